@@ -52,12 +52,12 @@ impl Graph {
     /// Each path is extended while it can be, because starting a path means rebuilding a node.
     pub(super) fn covering_paths(&self) -> impl Iterator<Item = Vec<usize>> {
         let mut uncovered: Vec<_> = (0..self.targets.len()).map(|edge| self.after(edge).iter()).collect();
-        let (mut start, mut closed) = (0, Closed::default());
+        let (mut starts, mut closed) = (self.post_order(), Closed::default());
         std::iter::from_fn(move || {
-            while uncovered.get(start)?.len() == 0 {
-                start += 1;
+            while uncovered[*starts.last()?].len() == 0 {
+                starts.pop();
             }
-            let mut path = vec![start];
+            let mut path = vec![*starts.last()?];
             while let Some(&last) = path.last().filter(|_| path.len() < COVERING_EDGES_MAX) {
                 if let Some(&next) = uncovered[last].next() {
                     path.push(next);
@@ -73,6 +73,24 @@ impl Graph {
             }
             Some(path)
         })
+    }
+
+    /// All edges, each after those that it leads to, except in cycles. Paths start from the end of this list, because
+    /// they then cover later edges on their way.
+    fn post_order(&self) -> Vec<usize> {
+        let (mut order, mut is_seen) = (Vec::new(), vec![false; self.targets.len()]);
+        let all: Vec<usize> = (0..self.targets.len()).collect();
+        let mut stack = vec![(None, all.iter())];
+        while let Some((edge, rest)) = stack.last_mut() {
+            if let Some(&next) = rest.find(|next| !is_seen[**next]) {
+                is_seen[next] = true;
+                stack.push((Some(next), self.after(next).iter()));
+            } else {
+                order.extend(*edge);
+                stack.pop();
+            }
+        }
+        order
     }
 
     /// At most `length` edges that follow `edge` and end with one that `is_open`, the last edge first.

@@ -8,7 +8,6 @@ use stateright::actor::{Actor, Id, Out, model_timeout};
 use super::inputs::{Given, Input, Inputs};
 use super::io::{Effect, Io};
 use super::live::{self, Run};
-use super::random::Random;
 use super::{IoOf, Machine, Observed};
 
 /// The key of the choice that supplies the next random number.
@@ -31,28 +30,25 @@ enum MissingDraw {
 
 impl<M: Machine> RealNode<M> {
     /// Calls the user's code.
-    fn give(&self, me: Id, run: &mut Run<M>, given: &Given<M>) -> IoOf<M> {
-        run.random.start_step(&given.draws);
-        let mut io = Io::new(run.random.clone());
-        match (&given.input, &mut run.node) {
-            (Input::Boot(disk), node) => *node = Some(self.0.boot(me, disk.as_ref(), &mut io)),
-            (Input::Message(from, message), Some(node)) => self.0.receive(node, *from, message, &mut io),
-            (Input::Timer(timer), Some(node)) => self.0.fire(node, timer, &mut io),
+    fn give(&self, me: Id, node: &mut Option<M::Node>, given: &Given<M>, io: &mut IoOf<M>) {
+        io.random.start_step(&given.draws);
+        match (&given.input, node) {
+            (Input::Boot(disk), node) => *node = Some(self.0.boot(me, disk.as_ref(), io)),
+            (Input::Message(from, message), Some(node)) => self.0.receive(node, *from, message, io),
+            (Input::Timer(timer), Some(node)) => self.0.fire(node, timer, io),
             (_, None) => unreachable!("the first input is the boot"),
         }
-        io
     }
 
     /// The live node if there is one, or else a rebuilt one.
     fn resume(&self, me: Id, before: Option<&Observed<M>>) -> Box<Run<M>> {
         let mut run = live::take(me.into()).filter(|_| before.is_some()).unwrap_or_else(|| {
             let inputs = before.map_or_else(Inputs::none, |state| state.inputs.clone());
-            Box::new(Run { node: None, random: Random::new(), inputs })
+            Box::new(Run { node: None, io: Io::new(), inputs })
         });
-        if run.node.is_none() {
-            for given in run.inputs.clone().in_order() {
-                self.give(me, &mut run, given);
-            }
+        let Run { node, io, inputs } = &mut *run;
+        if node.is_none() {
+            io.replay(|io| inputs.in_order().into_iter().for_each(|given| self.give(me, node, given, io)));
         }
         run
     }
@@ -66,29 +62,23 @@ impl<M: Machine> RealNode<M> {
         missing_draw: MissingDraw,
         out: &mut Out<Self>,
     ) -> Observed<M> {
-        let mut run = self.resume(me, before);
-        let inputs = run.inputs.clone().with(given.clone());
-        // If the step panics, a report can still list the inputs.
-        live::keep(me.into(), Box::new(Run { node: None, random: run.random.clone(), inputs: inputs.clone() }));
-        let io = self.give(me, &mut run, &given);
-        let seen = self.0.see(run.node.as_ref().expect("the node has booted"));
-        let state = if let (Some(options), MissingDraw::Wait) = (run.random.missing(), missing_draw) {
-            // The node has used a number that was not chosen, so it is discarded with its effects.
-            run.node = None;
-            let booting = || Observed { me, seen, timers: BTreeSet::new(), open: None, inputs: Inputs::none() };
-            wait(before.map_or_else(booting, Observed::clone), given, options, out)
-        } else {
-            for effect in io.effects {
+        live::keep_after(me.into(), self.resume(me, before), |Run { node, io, inputs }| {
+            self.give(me, node, inputs.push(given), io);
+            let seen = self.0.see(node.as_ref().expect("the node has booted"));
+            if let (Some(options), MissingDraw::Wait) = (io.random.missing(), missing_draw) {
+                // The node has used a number that was not chosen, so it is discarded with its effects.
+                *node = None;
+                let booting = || Observed { me, seen, timers: BTreeSet::new(), open: None, inputs: Inputs::none() };
+                return wait(before.map_or_else(booting, Observed::clone), inputs.pop(), options, out);
+            }
+            for effect in io.effects.drain(..) {
                 match effect {
                     Effect::Send(to, message) => out.send(to, message),
                     Effect::Save(disk) => out.save(disk),
                 }
             }
-            run.inputs = inputs;
-            Observed { me, timers: self.0.timers(&seen), seen, open: None, inputs: run.inputs.clone() }
-        };
-        live::keep(me.into(), run);
-        state
+            Observed { me, timers: self.0.timers(&seen), seen, open: None, inputs: inputs.clone() }
+        })
     }
 
     fn handle(&self, me: Id, state: &mut Cow<'_, Observed<M>>, input: Input<M>, out: &mut Out<Self>) {

@@ -42,14 +42,22 @@ impl<M: Machine> Inputs<M> {
         Self(None)
     }
 
-    #[must_use]
-    pub(super) fn with(self, last: Given<M>) -> Self {
-        Self(Some(Arc::new(Link { last, before: self })))
+    /// Appends an input, and returns it.
+    pub(super) fn push(&mut self, last: Given<M>) -> &Given<M> {
+        let before = Self(self.0.take());
+        &self.0.insert(Arc::new(Link { last, before })).last
+    }
+
+    /// Removes the last input, which must exist.
+    pub(super) fn pop(&mut self) -> Given<M> {
+        let link = self.0.take().expect("there is an input");
+        *self = link.before.clone();
+        link.last.clone()
     }
 
     /// The inputs, oldest first.
     pub(super) fn in_order(&self) -> Vec<&Given<M>> {
-        let mut all = Vec::new();
+        let mut all = Vec::with_capacity(16);
         let mut rest = self;
         while let Some(link) = &rest.0 {
             all.push(&link.last);
@@ -150,6 +158,10 @@ where
     M: Machine<Msg: Rename, Timer: Rename, Disk: Rename>,
 {
     fn rename(&self, names: &Renaming<'_>) -> Self {
-        self.in_order().into_iter().fold(Self::none(), |inputs, given| inputs.with(given.rename(names)))
+        let mut renamed = Self::none();
+        for given in self.in_order() {
+            renamed.push(given.rename(names));
+        }
+        renamed
     }
 }

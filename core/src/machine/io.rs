@@ -10,7 +10,9 @@ use super::random::Random;
 #[derive(Debug)]
 pub struct Io<Msg, Disk> {
     pub(super) effects: Vec<Effect<Msg, Disk>>,
-    random: Random,
+    pub(super) random: Random,
+    /// Whether the step only rebuilds a node, so that its effects are not needed.
+    is_replay: bool,
 }
 
 /// A message or a save.
@@ -21,18 +23,41 @@ pub(super) enum Effect<Msg, Disk> {
 }
 
 impl<Msg, Disk> Io<Msg, Disk> {
-    pub(super) fn new(random: Random) -> Self {
-        Self { effects: Vec::new(), random }
+    pub(super) fn new() -> Self {
+        Self { effects: Vec::new(), random: Random::new(), is_replay: false }
+    }
+
+    /// Drops the recorded effects, and runs steps without recording theirs.
+    pub(super) fn replay(&mut self, steps: impl FnOnce(&mut Self)) {
+        self.effects.clear();
+        self.is_replay = true;
+        steps(self);
+        self.is_replay = false;
     }
 
     /// Sends a message.
     pub fn send(&mut self, to: Id, message: Msg) {
-        self.effects.push(Effect::Send(to, message));
+        self.record(Effect::Send(to, message));
+    }
+
+    /// Like [`send`](Self::send), for a message that is costly to encode.
+    ///
+    /// `message` must not change the node, because it is not called when a step is replayed.
+    pub fn send_with(&mut self, to: Id, message: impl Fn() -> Msg) {
+        if !self.is_replay {
+            self.send(to, message());
+        }
     }
 
     /// Atomically replaces the contents of the disk, which survive a crash.
     pub fn save(&mut self, disk: Disk) {
-        self.effects.push(Effect::Save(disk));
+        self.record(Effect::Save(disk));
+    }
+
+    fn record(&mut self, effect: Effect<Msg, Disk>) {
+        if !self.is_replay {
+            self.effects.push(effect);
+        }
     }
 
     /// The node's source of random numbers. The node may keep it for later steps.

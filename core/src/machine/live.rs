@@ -5,17 +5,17 @@
 
 use std::any::Any;
 use std::cell::RefCell;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
-use super::Machine;
 use super::inputs::Inputs;
-use super::random::Random;
+use super::{IoOf, Machine};
 use crate::system::Value;
 
 /// A node and the inputs that it has handled.
 pub(super) struct Run<M: Machine> {
     /// `None` if the node must be rebuilt.
     pub(super) node: Option<M::Node>,
-    pub(super) random: Random,
+    pub(super) io: IoOf<M>,
     pub(super) inputs: Inputs<M>,
 }
 
@@ -61,12 +61,19 @@ pub(super) fn take<M: Machine>(node: usize) -> Option<Box<Run<M>>> {
     run.downcast().ok()
 }
 
-/// Keeps a node for the next handler call. Outside of [`alive`] it drops the node.
-pub(super) fn keep<M: Machine>(node: usize, run: Box<Run<M>>) {
+/// Runs a step, and keeps the node for the next handler call. Outside of [`alive`] it drops the node.
+///
+/// If the step panics, only the inputs are kept, so that a report can list them.
+pub(super) fn keep_after<M: Machine, T>(node: usize, mut run: Box<Run<M>>, step: impl FnOnce(&mut Run<M>) -> T) -> T {
+    let outcome = catch_unwind(AssertUnwindSafe(|| step(&mut run)));
+    if outcome.is_err() {
+        run.node = None;
+    }
     NODES.with_borrow_mut(|nodes| {
         if let Some(nodes) = nodes {
             nodes.resize_with(nodes.len().max(node + 1), || None);
             nodes[node] = Some(run);
         }
     });
+    outcome.unwrap_or_else(|panic| resume_unwind(panic))
 }

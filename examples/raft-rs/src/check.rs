@@ -16,8 +16,8 @@ use crate::server::{Disk, Mistake, Server, World, pair};
 impl World for Io<Packet, Disk> {
     fn send(&mut self, message: &Message) {
         // The network knows the sender and the receiver.
-        let bytes = Message { from: 0, to: 0, ..message.clone() }.write_to_bytes().expect("a message can be encoded");
-        self.send(Id::from(message.to as usize - 1), Packet::new(bytes, show));
+        let bytes = || Message { from: 0, to: 0, ..message.clone() }.write_to_bytes().expect("it can be encoded");
+        self.send_with(Id::from(message.to as usize - 1), || Packet::new(bytes(), show));
     }
 
     fn save(&mut self, disk: Disk) {
