@@ -8,7 +8,7 @@ use indexmap::IndexSet;
 use super::any::AnyCluster;
 use super::calls::Outcome;
 use super::event::Event;
-use super::inbox::{Flights, message_of};
+use super::inbox::message_of;
 use super::log::Made;
 use super::tables::{Effect, Sent};
 use crate::model::{InFlightAtCrash, NetworkKind};
@@ -122,7 +122,7 @@ impl AnyCluster {
     #[inline(always)]
     pub(super) fn add(&self, node: usize, word: Word, bundle: u32) -> Word {
         let tables = &self.nodes[node];
-        tables.added.get_or_compute(word, bundle, || {
+        tables.cache.added(word, bundle, move || {
             let lost = self.environment.crashes.in_flight == InFlightAtCrash::Lost;
             if lost && tables.state(word).is_down() { word } else { self.put(node, word, bundle) }
         })
@@ -132,14 +132,7 @@ impl AnyCluster {
     pub(super) fn put(&self, node: usize, word: Word, bundle: u32) -> Word {
         let tables = &self.nodes[node];
         let (state, inbox) = tables.words.get(word);
-        let inbox = tables.inbox_with.get_or_compute(inbox, bundle, || {
-            let mut flights = Flights::from_slice(tables.inboxes.get(inbox));
-            for message in tables.bundles.get(bundle) {
-                self.rules.add(&mut flights, *message, |message| tables.sender(message));
-            }
-            tables.inboxes.intern_like(&flights[..])
-        });
-        self.word(node, state, inbox)
+        self.word(node, state, tables.inbox_with(inbox, bundle, &self.rules))
     }
 
     /// The word of `node` for a state and the inbox with the given number, without stale messages.

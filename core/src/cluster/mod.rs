@@ -179,7 +179,7 @@
 //! | `interrupted`, `calls`, `disk` | crashes within a step; running a handler; failed saves and syncs |
 //! | `any` | the cluster's tables and its constructor |
 //! | `conditions`, `measures`, `stale`, `quotient`, `log` | caches, and the log of calls |
-//! | `tables`, `moves` | the interning tables of one node; its encoded steps |
+//! | `tables`, `words`, `moves` | the interning tables of one node; its cached steps; their encoding |
 //! | `node`, `inbox`, `event` | a node's state, incoming messages and events |
 //! | `clock`, `split`, `links`, `faults`, `group` | clocks; partitions; cut links; budgets; permutations of members |
 
@@ -232,6 +232,7 @@ mod time;
 mod tours;
 mod transitions;
 mod twins;
+mod words;
 
 pub use any::AnyCluster;
 pub use conditions::{HANDLERS_BEHAVE, handlers_behave};

@@ -3,18 +3,28 @@
 //! Every expansion reads rows in random order, so they are kept small: two numbers for a step that sends nothing, one
 //! more for each receiver.
 
+use std::sync::atomic::{AtomicU32, Ordering};
+
 use smallvec::SmallVec;
 
 use crate::system::{ActionKind, Word};
+
+/// Encoded moves, in the form in which [`Slices`](crate::system::Slices) stores them.
+pub(super) type Row = [AtomicU32];
+
+#[inline(always)]
+fn load(number: &AtomicU32) -> u32 {
+    number.load(Ordering::Relaxed)
+}
 
 /// A builder for a row of moves.
 ///
 /// A move is `[head, word, facts?, within*, send*]`. The head holds the kind, whether the move is visible, whether
 /// facts and wide sends follow, how many sends, and the number of the event. A send is a receiver and a bundle in one
 /// number, or in two where they are too large for that.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub(super) struct Moves {
-    row: SmallVec<[u32; 64]>,
+    row: SmallVec<[AtomicU32; 64]>,
 }
 
 /// Distinguishes special cases of a delivery.
@@ -61,7 +71,7 @@ pub(super) struct Within {
 
 #[derive(Clone, Copy, Debug)]
 struct Sends<'a> {
-    row: &'a [u32],
+    row: &'a Row,
     wide: bool,
 }
 
@@ -128,25 +138,29 @@ impl Moves {
             Manner::Untracked => UNTRACKED,
         };
         let head = code | flag(visible, VISIBLE) | flag(facts.is_some(), FACTS) | flag(wide, WIDE);
-        self.row.push(head | (sends.len() as u32) << SENDS_SHIFT | number << NUMBER_SHIFT);
-        self.row.push(word);
+        self.put(head | (sends.len() as u32) << SENDS_SHIFT | number << NUMBER_SHIFT);
+        self.put(word);
         if let Some(facts) = facts {
-            self.row.push(facts);
+            self.put(facts);
         }
         if let Some(within) = within {
             let kinds = kind as u32 | (within.kind as u32) << KIND_BITS | u32::from(within.is_again) << (2 * KIND_BITS);
-            self.row.extend([kinds, within.number, within.place]);
+            self.row.extend([kinds, within.number, within.place].map(AtomicU32::new));
         }
         for &(to, bundle) in sends {
             if wide {
-                self.row.extend([to, bundle]);
+                self.row.extend([to, bundle].map(AtomicU32::new));
             } else {
-                self.row.push(to << BUNDLE_BITS | bundle);
+                self.put(to << BUNDLE_BITS | bundle);
             }
         }
     }
 
-    pub(super) fn row(&self) -> &[u32] {
+    fn put(&mut self, number: u32) {
+        self.row.push(number.into());
+    }
+
+    pub(super) fn row(&self) -> &Row {
         &self.row
     }
 }
@@ -162,11 +176,12 @@ impl Move<'_> {
     pub(super) fn sends(&self) -> impl Iterator<Item = (usize, u32)> {
         let Sends { mut row, wide } = self.sends;
         std::iter::from_fn(move || {
-            let (&first, rest) = row.split_first()?;
+            let (first, rest) = row.split_first()?;
+            let first = load(first);
             if wide {
-                let (&bundle, rest) = rest.split_first()?;
+                let (bundle, rest) = rest.split_first()?;
                 row = rest;
-                Some((first as usize, bundle))
+                Some((first as usize, load(bundle)))
             } else {
                 row = rest;
                 Some(((first >> BUNDLE_BITS) as usize, first & ((1 << BUNDLE_BITS) - 1)))
@@ -176,7 +191,8 @@ impl Move<'_> {
 }
 
 impl Within {
-    fn read(&[kinds, number, place]: &[u32; 3]) -> Self {
+    fn read(numbers: &[AtomicU32; 3]) -> Self {
+        let [kinds, number, place] = numbers.each_ref().map(load);
         let kind = ActionKind::ALL[(kinds >> KIND_BITS & KIND_MASK) as usize];
         Self { kind, is_again: kinds >> (2 * KIND_BITS) != 0, number, place }
     }
@@ -213,8 +229,8 @@ pub(super) struct Head {
 impl Head {
     /// The head of the first move of a row, and what follows it.
     #[inline]
-    pub(super) fn of(row: &[u32]) -> Option<(Self, &[u32])> {
-        row.split_first_chunk().map(|(&[bits, word], rest)| (Self { bits, word }, rest))
+    pub(super) fn of(row: &Row) -> Option<(Self, &Row)> {
+        row.split_first_chunk().map(|([bits, word], rest)| (Self { bits: load(bits), word: load(word) }, rest))
     }
 
     /// Whether the move is plain, has narrow sends, and is of a kind in this bit set. The kinds must be those of nodes.
@@ -231,7 +247,7 @@ impl Head {
 
     /// Reads a [plain](Self::is_plain_of) move, and returns the rest of the row.
     #[inline(always)]
-    pub(super) fn plain(self, rest: &[u32]) -> (Move<'_>, &[u32]) {
+    pub(super) fn plain(self, rest: &Row) -> (Move<'_>, &Row) {
         let (facts, rest) = rest.split_at(usize::from(self.bits & FACTS != 0));
         let (sends, rest) = rest.split_at((self.bits >> SENDS_SHIFT & ((1 << SENDS_BITS) - 1)) as usize);
         let step = Move {
@@ -240,7 +256,7 @@ impl Head {
             visible: self.is_visible(),
             number: self.bits >> NUMBER_SHIFT,
             word: self.word,
-            facts: facts.first().copied(),
+            facts: facts.first().map(load),
             within: None,
             sends: Sends { row: sends, wide: false },
         };
@@ -261,14 +277,14 @@ impl Head {
 
 /// Reads the moves of a row.
 #[inline]
-pub(super) fn read(mut row: &[u32]) -> impl Iterator<Item = Move<'_>> {
+pub(super) fn read(mut row: &Row) -> impl Iterator<Item = Move<'_>> {
     std::iter::from_fn(move || take_first(&mut row))
 }
 
 /// Removes the first move from a row.
 #[inline]
-pub(super) fn take_first<'a>(row: &mut &'a [u32]) -> Option<Move<'a>> {
-    let (&[head, word], rest) = row.split_first_chunk::<2>()?;
+pub(super) fn take_first<'a>(row: &mut &'a Row) -> Option<Move<'a>> {
+    let (Head { bits: head, word }, rest) = Head::of(row)?;
     let (facts, rest) = rest.split_at(usize::from(head & FACTS != 0));
     let (within, rest) = rest.split_at(if head & KIND_MASK == WITHIN { 3 } else { 0 });
     let wide = head & WIDE != 0;
@@ -279,7 +295,7 @@ pub(super) fn take_first<'a>(row: &mut &'a [u32]) -> Option<Move<'a>> {
         IGNORED => (ActionKind::Deliver, Manner::Ignored),
         AGAIN => (ActionKind::Duplicate, Manner::Again),
         UNTRACKED => (ActionKind::Deliver, Manner::Untracked),
-        WITHIN => (ActionKind::ALL[(within[0] & KIND_MASK) as usize], Manner::Plain),
+        WITHIN => (ActionKind::ALL[(load(&within[0]) & KIND_MASK) as usize], Manner::Plain),
         code => (ActionKind::ALL[code as usize], Manner::Plain),
     };
     Some(Move {
@@ -288,7 +304,7 @@ pub(super) fn take_first<'a>(row: &mut &'a [u32]) -> Option<Move<'a>> {
         visible: head & VISIBLE != 0,
         number: head >> NUMBER_SHIFT,
         word,
-        facts: facts.first().copied(),
+        facts: facts.first().map(load),
         within: within.first_chunk().map(Within::read),
         sends: Sends { row: sends, wide },
     })

@@ -28,6 +28,14 @@ impl<'a> StateReadings<'a> {
     }
 }
 
+/// Concatenates readings, if each has at most that many bits.
+#[inline]
+fn pack(readings: impl Iterator<Item = u32>, bits: u32) -> Option<(u32, u32)> {
+    let add = |(packed, all_bits), reading| (packed << bits | u64::from(reading), all_bits | reading);
+    let (packed, all_bits): (u64, u32) = readings.fold((0, 0), add);
+    (all_bits >> bits == 0).then_some(((packed >> u32::BITS) as u32, packed as u32))
+}
+
 impl AnyCluster {
     /// Whether the two node states have different readings for some condition evaluated during the search.
     pub(super) fn sees_difference(&self, node: usize, before: u32, after: u32) -> bool {
@@ -66,21 +74,23 @@ impl AnyCluster {
         let of_nodes = readings.of_nodes.get_or_init(|| {
             let mut all = [0; SMALL_NODES];
             for ((small, tables), word) in all.iter_mut().zip(&self.nodes).zip(readings.state) {
-                *small = tables.small_readings.get(*word as usize).map_or(0, |cell| cell.load(Ordering::Relaxed));
+                *small = tables.small_readings.cell(*word as usize).load(Ordering::Relaxed);
             }
             all
         });
         let shift = remembered.reading_ix? as u32 * u8::BITS;
         let bits = (PACKED_BITS / self.nodes.len().max(1) as u32).min(MOST_READING_BITS);
-        let (mut packed, mut all_bits) = (0, 0);
-        for node in 0..self.nodes.len() {
-            let reading = match of_nodes.get(node).map_or(0, |small| small.unbounded_shr(shift) as u8) {
-                0 => self.remember_small(remembered, node, readings.state[node], shift),
-                small => u32::from(small) - 1,
-            };
-            (packed, all_bits) = (packed << bits | u64::from(reading), all_bits | reading);
+        if let (Some(of_nodes), true) = (of_nodes.get(..self.nodes.len()), shift < u64::BITS)
+            // An unknown reading wraps around, and then does not fit.
+            && let Some(packed) = pack(of_nodes.iter().map(|small| u32::from((small >> shift) as u8).wrapping_sub(1)), bits)
+        {
+            return Some(packed);
         }
-        (all_bits >> bits == 0).then_some(((packed >> u32::BITS) as u32, packed as u32))
+        let reading = |node: usize| match of_nodes.get(node).map_or(0, |small| small.unbounded_shr(shift) as u8) {
+            0 => self.remember_small(remembered, node, readings.state[node], shift),
+            small => u32::from(small) - 1,
+        };
+        pack((0..self.nodes.len()).map(reading), bits)
     }
 
     /// A condition's reading of a word. If it is small, it is stored with the word, `shift` bits up.

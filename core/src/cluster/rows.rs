@@ -5,7 +5,7 @@ use smallvec::SmallVec;
 use super::any::AnyCluster;
 use super::event::Event;
 use super::inbox::{Inbox, InboxRules, left_of, message_of};
-use super::moves::{Manner, Moves, Within, corruption};
+use super::moves::{Manner, Moves, Row, Within, corruption};
 use super::node::NodeState;
 use super::tables::Effect;
 use crate::behaviour::Kind;
@@ -59,17 +59,16 @@ enum InboxAfter {
 impl AnyCluster {
     /// The row of moves of `node` with this word, computed at the first call.
     #[inline]
-    pub(super) fn moves(&self, node: usize, word: Word) -> &[u32] {
-        match self.nodes[node].moves.get(word as usize) {
+    pub(super) fn moves(&self, node: usize, word: Word) -> &Row {
+        match self.nodes[node].cache.row(word) {
             Some(row) => row,
             None => self.remember_moves(node, word),
         }
     }
 
     #[cold]
-    fn remember_moves(&self, node: usize, word: Word) -> &[u32] {
-        let compute = || Box::from(self.compute_moves(node, word).row());
-        self.nodes[node].moves.get_or_set(word as usize, compute)
+    fn remember_moves(&self, node: usize, word: Word) -> &Row {
+        self.nodes[node].cache.set_row(word, self.compute_moves(node, word).row())
     }
 
     /// Computes the moves of `node` with this word, without caching.

@@ -2,11 +2,12 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 
-use super::inbox::{Inbox, InboxRules, message_of};
+use super::inbox::{Flights, Inbox, InboxRules, message_of};
 use super::node::{NodeState, NodeStates};
+use super::words::WordCache;
 use crate::system::memo::PairMemo;
 use crate::system::table::Table;
-use crate::system::{Chunks, Interner, PairInterner, Word};
+use crate::system::{Chunks, Interner, Pages, PairInterner, Slots, Word};
 
 /// The interning tables and caches of one node. All are filled as the search proceeds, and read by all threads.
 #[derive(Debug)]
@@ -35,12 +36,9 @@ pub(super) struct NodeTables {
     pub(super) effects: Interner<Effect>,
     /// (state, event) -> effect.
     pub(super) effect_of: PairMemo,
-    /// (inbox, bundle) -> inbox with it. There are fewer inboxes than words: most were computed for another state.
-    pub(super) inbox_with: PairMemo,
-    /// (inbox, place) -> inbox without the message there.
-    inbox_without: PairMemo,
-    /// (word, bundle) -> word.
-    pub(super) added: PairMemo,
+    /// (inbox, change) -> inbox. An even change removes a message, and an odd one adds a bundle. There are fewer inboxes
+    /// than words: most were computed for another state.
+    changed_inboxes: (Pages<Slots<8>>, PairMemo),
     /// (word, split) -> word without the messages from other sides.
     pub(super) cut: PairMemo,
     /// (word, split) -> word when the split has ended.
@@ -51,14 +49,13 @@ pub(super) struct NodeTables {
     pub(super) overdue: Table<Overdue>,
     /// The corrupted variants of each message.
     pub(super) corrupted: Table<Box<[u32]>>,
-    /// The moves of each word, see [`moves`](super::moves).
-    pub(super) moves: Table<Box<[u32]>>,
+    pub(super) cache: WordCache,
     /// For each move of each word: which message, timer or choice it is about.
     pub(super) instances: Table<Box<[u32]>>,
     /// The readings of each state, at `state * reading_stride + reading_ix`, plus 2. 0 where there is none yet.
     readings: Chunks<AtomicU32>,
     /// By word: a byte for each of the first eight readings, plus 1. 0 if it is unknown or larger.
-    pub(super) small_readings: Chunks<AtomicU64>,
+    pub(super) small_readings: Pages<AtomicU64>,
     reading_stride: usize,
 }
 
@@ -123,18 +120,16 @@ impl NodeTables {
             bundles: Interner::default(),
             effects: Interner::default(),
             effect_of: PairMemo::default(),
-            inbox_with: PairMemo::default(),
-            inbox_without: PairMemo::default(),
-            added: PairMemo::default(),
+            changed_inboxes: Default::default(),
             cut: PairMemo::default(),
             healed: PairMemo::default(),
             ticked: PairMemo::default(),
             overdue: Table::default(),
             corrupted: Table::default(),
-            moves: Table::default(),
+            cache: WordCache::default(),
             instances: Table::default(),
             readings: Chunks::default(),
-            small_readings: Chunks::default(),
+            small_readings: Pages::default(),
             reading_stride: reading_count,
         }
     }
@@ -156,7 +151,23 @@ impl NodeTables {
     /// The number of an inbox without the message at `place`.
     pub(super) fn inbox_without(&self, inbox: u32, place: usize) -> u32 {
         let without = || self.inboxes.intern_like(&InboxRules::without(self.inboxes.get(inbox), place)[..]);
-        if self.remembers() { self.inbox_without.get_or_compute(inbox, place as u32, without) } else { without() }
+        if self.remembers() { self.changed_inbox(inbox, 2 * place as u32, without) } else { without() }
+    }
+
+    /// The number of an inbox with a bundle.
+    pub(super) fn inbox_with(&self, inbox: u32, bundle: u32, rules: &InboxRules) -> u32 {
+        self.changed_inbox(inbox, bundle.checked_mul(2).expect("fewer than 2^31 bundles") + 1, || {
+            let mut flights = Flights::from_slice(self.inboxes.get(inbox));
+            for message in self.bundles.get(bundle) {
+                rules.add(&mut flights, *message, |message| self.sender(message));
+            }
+            self.inboxes.intern_like(&flights[..])
+        })
+    }
+
+    fn changed_inbox(&self, inbox: u32, change: u32, compute: impl FnOnce() -> u32) -> u32 {
+        let (slots, rest) = &self.changed_inboxes;
+        slots.cell(inbox as usize).get_or_compute(rest, (inbox, change), compute)
     }
 
     /// The number of the state behind a word.
@@ -214,15 +225,14 @@ impl NodeTables {
             + self.bundles.bytes()
             + self.effects.bytes()
             + self.effect_of.bytes()
-            + self.inbox_with.bytes()
-            + self.inbox_without.bytes()
-            + self.added.bytes()
+            + self.changed_inboxes.0.bytes()
+            + self.changed_inboxes.1.bytes()
             + self.cut.bytes()
             + self.healed.bytes()
             + self.ticked.bytes()
             + self.overdue.bytes()
             + self.corrupted.bytes()
-            + self.moves.bytes()
+            + self.cache.bytes()
             + self.instances.bytes()
             + self.readings.bytes()
             + self.small_readings.bytes()

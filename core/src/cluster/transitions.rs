@@ -3,7 +3,7 @@
 use super::any::AnyCluster;
 use super::faults::Cost;
 use super::inbox::message_of;
-use super::moves::{self, Head, Manner, Move, delivered};
+use super::moves::{self, Head, Manner, Move, Moves, Row, delivered};
 use super::split::WHOLE;
 use crate::model::{Clocks, InFlightAcrossSides};
 use crate::system::{ActionKind, Successors, Word};
@@ -50,7 +50,7 @@ impl AnyCluster {
         let free = if self.layout.split_of(state) == WHOLE { self.layout.free_kinds() } else { 0 };
         let spent = self.layout.spent_kinds(state);
         let (reads_world, assumes) = (self.conditions.read_world(out.asked()), self.conditions.assume_any());
-        let mut uncached = Vec::new();
+        let mut uncached = None;
         for (node, tables) in self.nodes.iter().enumerate() {
             let mut row = match tables.remembers() {
                 true => self.moves(node, state[node]),
@@ -76,14 +76,13 @@ impl AnyCluster {
     }
 
     #[inline(never)]
-    fn uncached_moves<'a>(&self, node: usize, word: Word, row: &'a mut Vec<u32>) -> &'a [u32] {
-        self.compute_moves(node, word).row().clone_into(row);
-        row
+    fn uncached_moves<'a>(&self, node: usize, word: Word, moves: &'a mut Option<Moves>) -> &'a Row {
+        moves.insert(self.compute_moves(node, word)).row()
     }
 
     /// Applies the first move of a row, and returns the others.
     #[inline(never)]
-    fn apply_first<'a>(&self, node: usize, mut row: &'a [u32], state: &[Word], out: &mut Successors) -> &'a [u32] {
+    fn apply_first<'a>(&self, node: usize, mut row: &'a Row, state: &[Word], out: &mut Successors) -> &'a Row {
         if let Some(step) = moves::take_first(&mut row) {
             self.apply(node, &step, state, out);
         }

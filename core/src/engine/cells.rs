@@ -146,6 +146,16 @@ impl<const N: usize> Cells<N> {
         }
     }
 
+    /// Fills a cell after which all are empty. Reading it first would wait for the overlapping store to the last one.
+    #[inline]
+    fn append(&mut self, mut at: usize, head: u64, mixed: &Key<N>) {
+        self.used += 1;
+        for (limb, value) in std::iter::once(&head).chain(&mixed[1..]).enumerate() {
+            self.bytes[at..at + 8].copy_from_slice(&value.to_le_bytes());
+            at += self.shape.limb_bytes[limb];
+        }
+    }
+
     /// Reads a key's home cell. Doing this for a batch of keys first overlaps their cache misses.
     #[inline]
     pub(super) fn approach(&self, mixed: &Key<N>) -> Approach {
@@ -248,22 +258,31 @@ impl<const N: usize> Cells<N> {
             if distance >= FARTHEST {
                 return None;
             }
-            cells.write(at * shape.cell_bytes, head + distance, &mixed);
+            cells.append(at * shape.cell_bytes, head + distance, &mixed);
             (last, free) = (home, at + 1);
         }
         Some(cells)
     }
 
+    /// The indexes of the cells that hold a key. A branch for each cell would often be mispredicted.
+    fn occupied(&self) -> Vec<u32> {
+        let (mut all, mut count) = (vec![0; self.used + 1], 0);
+        for (cell_ix, cell) in (0..).zip(self.bytes.chunks_exact(self.shape.cell_bytes)) {
+            all[count] = cell_ix;
+            count += usize::from(u64::from(cell[0]) & DISTANCE_MASK != 0);
+        }
+        all.truncate(count);
+        all
+    }
+
     /// The mixed keys, which are of that shard, in the order of the cells.
     pub(super) fn mixed_keys(&self, shard_ix: usize) -> impl Iterator<Item = Key<N>> {
         let shape = self.shape;
-        (0..shape.capacity + FARTHEST as usize).filter_map(move |cell_ix| {
+        self.occupied().into_iter().map(move |cell_ix| {
+            let cell_ix = cell_ix as usize;
             let mut at = cell_ix * shape.cell_bytes;
             let head = self.limb(at, 0);
             let distance = head & DISTANCE_MASK;
-            if distance == 0 {
-                return None;
-            }
             let home = cell_ix + 1 - distance as usize;
             let head = head >> DISTANCE_BITS;
             let place = home as u32 * shape.stride + (head & ((1 << shape.place_bits) - 1)) as u32;
@@ -273,7 +292,7 @@ impl<const N: usize> Cells<N> {
                 at += shape.limb_bytes[limb - 1];
                 *value = self.limb(at, limb);
             }
-            Some(mixed)
+            mixed
         })
     }
 }

@@ -13,7 +13,7 @@ use super::packing::Packing;
 const BATCH: usize = 16;
 const FIRST_CAPACITY: usize = 32;
 /// From this many cells on, a shard fills to seven eighths and grows by a quarter, because memory limits a search. A
-/// smaller shard fills to two thirds, for short probes, and doubles.
+/// smaller shard fills to four fifths, for shorter probes, and doubles.
 const LARGE: usize = 1 << 17;
 
 /// One part of the set.
@@ -87,7 +87,7 @@ impl<const N: usize> Shard<N> {
 
     /// Makes room for `count` more keys.
     fn make_room(&mut self, count: usize) {
-        let most = |capacity: usize| if capacity < LARGE { capacity / 3 * 2 } else { capacity / 8 * 7 };
+        let most = |capacity: usize| if capacity < LARGE { capacity / 5 * 4 } else { capacity / 8 * 7 };
         while self.cells.used() + count > most(self.cells.capacity()) {
             self.grow();
         }

@@ -193,7 +193,8 @@ impl<const N: usize> Visited for Shards<N> {
             return Some(for_limb_count!(packing.limb_count, M => self.widened_to::<M>(packing)));
         }
         parallel::for_each(self.shards.iter_mut(), |shard| shard.widen(packing));
-        (self.packing, self.deposit) = (Arc::clone(packing), Deposit::new(packing));
+        self.packing = Arc::clone(packing);
+        self.deposit.widen(packing);
         None
     }
 

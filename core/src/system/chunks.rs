@@ -34,7 +34,13 @@ impl<C: Default> Chunks<C> {
     #[inline]
     pub(crate) fn get(&self, ix: usize) -> Option<&C> {
         let (chunk_ix, offset) = place(ix);
-        self.chunks.get(chunk_ix)?.get()?.get(offset)
+        self.chunk(chunk_ix)?.get(offset)
+    }
+
+    /// A chunk, if it is allocated.
+    #[inline]
+    pub(super) fn chunk(&self, chunk_ix: usize) -> Option<&[C]> {
+        Some(self.chunks.get(chunk_ix)?.get()?)
     }
 
     #[inline]

@@ -57,7 +57,7 @@ impl PairMemo {
     }
 
     #[inline(never)]
-    fn put(&self, a: u32, b: u32, value: u32) -> u32 {
+    pub(super) fn put(&self, a: u32, b: u32, value: u32) -> u32 {
         match narrow_key(a, b) {
             Some(key) => self.narrow.put(key, value),
             None => self.wide.put(wide_key(a, b), value),

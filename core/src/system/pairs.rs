@@ -24,6 +24,13 @@ fn packed((first, second): (u32, u32)) -> u64 {
     !(u64::from(first) << u32::BITS | u64::from(second))
 }
 
+/// For a pair of small numbers, an even hash that no other pair has: multiplying by an odd number is a bijection.
+fn unique_hash((first, second): (u32, u32)) -> Option<u32> {
+    const SECOND_BITS: u32 = 18;
+    let is_small = first >> (31 - SECOND_BITS) == 0 && second >> SECOND_BITS == 0;
+    is_small.then(|| ((first << SECOND_BITS | second).wrapping_mul(0x4F1B_BCDD)) << 1)
+}
+
 impl PairInterner {
     /// The number of `pair`, a new one if it was not seen before. First numbers are dense.
     ///
@@ -39,7 +46,10 @@ impl PairInterner {
         if second == pair.1 {
             return number;
         }
-        self.index.intern(hash_of(&pair), pair, |number, pair| self.get(number) == *pair, put).0
+        // Comparing the pair would be another cache miss.
+        let unique = unique_hash(pair);
+        let hash = unique.unwrap_or_else(|| hash_of(&pair) | 1);
+        self.index.intern(hash, pair, |number, pair| unique.is_some() || self.get(number) == *pair, put).0
     }
 
     /// Whether there is a pair with this first number.
@@ -90,6 +100,15 @@ mod tests {
         assert_eq!(interner.len(), 770);
         for column in numbers {
             (0..5_000).zip(column).for_each(|(n, number)| assert_eq!(interner.get(number), pair(n)));
+        }
+    }
+
+    #[test]
+    fn pairs_around_the_limits_of_unique_hashes_stay_distinct() {
+        let near_powers = |bits: u32| (0..bits).flat_map(|bit| [(1 << bit) - 1, 1 << bit]);
+        let interner = PairInterner::default();
+        for pair in near_powers(16).flat_map(|first| near_powers(32).map(move |second| (first, second))) {
+            assert_eq!(interner.get(interner.intern(pair)), pair);
         }
     }
 }
