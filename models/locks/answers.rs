@@ -75,7 +75,7 @@ pub struct Answers {
 
 impl Default for Answers {
     fn default() -> Self {
-        Self { open: BTreeSet::new(), explanations: BTreeSet::from([Explanation::default()]), unexplained: None }
+        Self { open: BTreeSet::new(), explanations: [Explanation::default()].gather(), unexplained: None }
     }
 }
 

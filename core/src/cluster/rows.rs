@@ -177,7 +177,9 @@ impl AnyCluster {
             NetworkKind::Duplicating => !self.environment.keeps_delivered(),
         };
         let deliverable = self.rules.deliverable(inbox, |message| tables.sender(message));
-        for place in self.in_order(node, inbox, deliverable.filter(|place| arrives(message_of(inbox[*place])))) {
+        for place in
+            self.in_order(node, inbox, deliverable.filter(|place| arrives(message_of(inbox[*place]))).collect())
+        {
             let message = message_of(inbox[place]);
             let (event, number) = (Some(Event::Deliver(message)), place as u32);
             let taken = self.taken(node, message, place);
@@ -239,8 +241,7 @@ impl AnyCluster {
     }
 
     /// Sorts inbox indices by message content, because message numbers depend on discovery order.
-    fn in_order(&self, node: usize, inbox: &[u32], places: impl Iterator<Item = usize>) -> SmallVec<[usize; 16]> {
-        let mut places: SmallVec<[usize; 16]> = places.collect();
+    fn in_order(&self, node: usize, inbox: &[u32], mut places: SmallVec<[usize; 16]>) -> SmallVec<[usize; 16]> {
         let message = |place: &usize| self.nodes[node].messages.get(message_of(inbox[*place])).message;
         places.sort_by(|one, other| self.behaviour.compare(Kind::Message, message(one), message(other)));
         places
@@ -250,7 +251,7 @@ impl AnyCluster {
     fn losses(&self, node: usize, word: Word, plans: &mut Plans) {
         let tables = &self.nodes[node];
         let inbox = tables.inbox(word);
-        for place in self.in_order(node, inbox, self.rules.heads(inbox, |message| tables.sender(message))) {
+        for place in self.in_order(node, inbox, self.rules.heads(inbox, |message| tables.sender(message)).collect()) {
             let inbox = InboxAfter::Without(place);
             plans.push(Plan::new(ActionKind::Drop, place as u32, None, inbox));
         }

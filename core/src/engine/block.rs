@@ -8,7 +8,7 @@ use std::io;
 use std::sync::Arc;
 
 use super::disk::{Extent, ScratchFile};
-use super::key::{Key, for_limb_count, sort};
+use super::key::{Key, for_limb_count, padded, sort};
 use super::packing::MARK;
 
 /// The maximum number of keys in a block.
@@ -86,7 +86,7 @@ impl Block {
     /// The first key and the last one, without their marks.
     pub(super) fn bounds<const N: usize>(&self) -> [Key<N>; 2] {
         let (first, last) = self.bounds.split_at(self.bounds.len() / 2);
-        [first, last].map(|key| std::array::from_fn(|limb| key.get(limb).copied().unwrap_or_default()))
+        [padded(first), padded(last)]
     }
 
     /// Moves the keys to a file, unless they are in one.

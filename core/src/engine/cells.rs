@@ -5,7 +5,7 @@
 //! key, so that a cell holds only the remaining bits and its distance from home. A cell has as many bytes as that needs
 //! and no more.
 
-use super::key::{INDEX_BITS, Key, first_limb, place_of, rest_of};
+use super::key::{INDEX_BITS, Key, first_limb, padded, place_of, rest_of};
 use super::packing::Packing;
 
 /// Bits for a cell's distance from its home, counted from 1. An empty cell has 0.
@@ -38,6 +38,7 @@ impl<const N: usize> Shape<N> {
         Self::with_stride(((1_u64 << u32::BITS) / capacity as u64).max(2) as u32, packing)
     }
 
+    #[inline(never)]
     fn with_stride(stride: u32, packing: &Packing) -> Self {
         let place_bits = u32::BITS - (stride - 1).leading_zeros();
         let rest_bits = packing.used(0).saturating_sub(INDEX_BITS);
@@ -91,6 +92,7 @@ impl<const N: usize> Cells<N> {
         Self::shaped(Shape::new(capacity, packing))
     }
 
+    #[inline(never)]
     fn shaped(shape: Shape<N>) -> Self {
         Self { shape, bytes: vec![0; (shape.capacity + FARTHEST as usize + 1) * shape.cell_bytes + 8], used: 0 }
     }
@@ -242,8 +244,7 @@ impl<const N: usize> Cells<N> {
         // The home of the last key, and the first cell after all occupied ones.
         let (mut last, mut free) = (0, 0);
         for narrow in self.mixed_keys(shard_ix) {
-            let mut mixed = [0; M];
-            mixed[..N].copy_from_slice(&narrow);
+            let mixed: Key<M> = padded(&narrow);
             let (home, head) = shape.address(&mixed);
             if home < last {
                 // This key followed one that shared its home and now belongs to the next.
@@ -265,6 +266,7 @@ impl<const N: usize> Cells<N> {
     }
 
     /// The indexes of the cells that hold a key. A branch for each cell would often be mispredicted.
+    #[inline(never)]
     fn occupied(&self) -> Vec<u32> {
         let (mut all, mut count) = (vec![0; self.used + 1], 0);
         for (cell_ix, cell) in (0..).zip(self.bytes.chunks_exact(self.shape.cell_bytes)) {

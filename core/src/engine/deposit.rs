@@ -18,6 +18,7 @@ pub(super) struct Deposit<const N: usize> {
 const STRIDE: usize = 4 * 256 + 8;
 
 impl<const N: usize> Deposit<N> {
+    #[inline(never)]
     pub(super) fn new(packing: &Packing) -> Self {
         let word_count = packing.maxima().len();
         let mut deposit = Self { beyond: vec![u64::MAX; word_count], keys: vec![[0; N]; word_count * STRIDE] };
@@ -26,6 +27,7 @@ impl<const N: usize> Deposit<N> {
     }
 
     /// Adds the new bits of a packing of the same family.
+    #[inline(never)]
     pub(super) fn widen(&mut self, packing: &Packing) {
         // The bits of a word come in ascending order, so each doubles the filled part of a table.
         for bit in packing.bits() {

@@ -46,6 +46,13 @@ const SHARD_BITS: u32 = 6;
 pub(super) const INDEX_BITS: u32 = SHARD_BITS + u32::BITS;
 const INDEX_MASK: u64 = (1 << INDEX_BITS) - 1;
 
+/// A key with more limbs.
+pub(super) fn padded<const N: usize>(limbs: &[u64]) -> Key<N> {
+    let mut key = [0; N];
+    key[..limbs.len()].copy_from_slice(limbs);
+    key
+}
+
 /// The key without its mark.
 #[inline]
 pub(super) fn unmarked<const N: usize>(marked: &Key<N>) -> Key<N> {

@@ -27,6 +27,7 @@ pub(super) struct Outbox<const N: usize> {
 }
 
 impl<const N: usize> Outbox<N> {
+    #[inline(never)]
     pub(super) fn new() -> Self {
         let keys = [const { Vec::new() }; SHARD_COUNT];
         Self { keys, recent: Vec::new(), successors: Vec::new(), flips: Vec::new() }

@@ -28,6 +28,7 @@ pub(super) struct Shard<const N: usize> {
 }
 
 impl<const N: usize> Shard<N> {
+    #[inline(never)]
     pub(super) fn new(shard_ix: usize, packing: &Arc<Packing>) -> Self {
         Self { shard_ix, cells: Cells::new(FIRST_CAPACITY, packing), packing: Arc::clone(packing), fresh: Vec::new() }
     }
@@ -74,6 +75,7 @@ impl<const N: usize> Shard<N> {
     }
 
     /// Inserts a mixed key without recording it as fresh. Returns whether it was new.
+    #[inline(never)]
     fn insert(&mut self, mixed: &Key<N>) -> bool {
         self.make_room(1);
         loop {

@@ -73,6 +73,7 @@ pub(super) fn visited(packing: &Arc<Packing>) -> Box<dyn Visited> {
     for_limb_count!(packing.limb_count, N => Box::new(Shards::<N>::of(empty_shards(packing), packing)))
 }
 
+#[inline(never)]
 fn empty_shards<const N: usize>(packing: &Arc<Packing>) -> Vec<Shard<N>> {
     (0..SHARD_COUNT).map(|shard_ix| Shard::new(shard_ix, packing)).collect()
 }
@@ -86,6 +87,7 @@ struct Shards<const N: usize> {
 }
 
 impl<const N: usize> Shards<N> {
+    #[inline(never)]
     fn of(shards: Vec<Shard<N>>, packing: &Arc<Packing>) -> Self {
         let outboxes = (0..parallel::thread_count()).map(|_| Outbox::new()).collect();
         Self { packing: Arc::clone(packing), deposit: Deposit::new(packing), shards, outboxes }
@@ -141,6 +143,7 @@ impl<const N: usize> Visited for Shards<N> {
         }
     }
 
+    #[inline(never)]
     fn export(&mut self, share: Share) -> Vec<u8> {
         let mut limbs = vec![(N as u64).to_le_bytes()];
         for keys in self.outboxes.iter_mut().flat_map(|outbox| &mut outbox.keys[share.shards()]) {
@@ -150,6 +153,7 @@ impl<const N: usize> Visited for Shards<N> {
         limbs.into_flattened()
     }
 
+    #[inline(never)]
     fn import(&mut self, exported: &[u8]) {
         let (limb_count, limbs) = exported.as_chunks::<8>().0.split_first().expect("the limb count comes first");
         for limbs in limbs.chunks_exact(u64::from_le_bytes(*limb_count) as usize) {

@@ -11,6 +11,7 @@ use super::line::{Event, Line};
 use super::parsed::{Interner, Parsed, distinct};
 use super::pattern::{FieldPath, Names, Pattern};
 use super::time::{SECOND_NS, nanoseconds};
+use crate::model::Gather;
 use crate::nearest::nearest;
 
 /// How to read a log: where its lines have what, its names, and which events it always records.
@@ -189,7 +190,7 @@ impl<'m> Translator<'m> {
             Expression::Field(field) if *found == Some(false) => Some(field.to_string()),
             _ => None,
         });
-        missing.collect::<BTreeSet<_>>().into_iter().collect()
+        missing.gather::<BTreeSet<_>>().into_iter().collect()
     }
 
     /// Returns `false` if a rule skips the line.

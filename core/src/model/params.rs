@@ -28,6 +28,7 @@ pub struct Parameter {
 
 impl Parameter {
     /// A parameter. White space around `about` is removed.
+    #[inline(never)]
     pub fn new(name: &'static str, about: &str, domain: Domain) -> Self {
         Self { name, about: about.trim().to_owned(), domain }
     }

@@ -85,7 +85,7 @@ impl Estimate {
         }
         let mean = values.iter().sum::<f64>() / n;
         let mut sorted = values.to_vec();
-        sorted.sort_by(f64::total_cmp);
+        sorted.sort_unstable_by(f64::total_cmp);
         Some(Self {
             runs: runs as u64,
             is_probability,

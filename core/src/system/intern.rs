@@ -34,6 +34,7 @@ pub(crate) fn long_hash_of<T: Hash + ?Sized>(value: &T) -> u64 {
 }
 
 impl<T> Default for Interner<T> {
+    #[inline(never)]
     fn default() -> Self {
         Self { values: Table::default(), index: Index::default() }
     }

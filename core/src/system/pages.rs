@@ -19,6 +19,7 @@ pub(crate) struct Pages<C> {
     page_count: AtomicUsize,
 }
 
+#[inline(never)]
 fn defaults<T: Default, const N: usize>() -> Box<[T; N]> {
     let all: Box<[T]> = (0..N).map(|_| T::default()).collect();
     all.try_into().ok().expect("the slice has that length")

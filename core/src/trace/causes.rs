@@ -1,6 +1,6 @@
 //! Dependencies between the steps of a trace, through messages.
 
-use std::collections::BTreeMap;
+use rustc_hash::FxHashMap;
 
 use super::{Step, Trace};
 use crate::system::{InFlight, Snapshot};
@@ -31,7 +31,7 @@ pub fn causes_of(start: &Snapshot, steps: &[Step], keeps: bool) -> Vec<Vec<usize
 
 #[derive(Default)]
 struct Flying<'a> {
-    tokens: BTreeMap<(&'a str, &'a str, String), Vec<Token>>,
+    tokens: FxHashMap<(&'a str, &'a str, String), Vec<Token>>,
 }
 
 impl<'a> Flying<'a> {

@@ -12,6 +12,7 @@ use crate::system::ShowsIn;
 /// # Errors
 /// If the code is invalid, the protocol is not in the catalogue, a step is no longer possible, or the property has no
 /// finding at the end.
+#[inline] // As `Code::parse`, which it calls.
 pub fn confirm(catalogue: &[&dyn Entry], code: &str) -> Result<String, String> {
     let code = Code::parse(code).map_err(|error| error.to_string())?;
     let protocol = &code.instance.protocol;

@@ -2,7 +2,9 @@
 //!
 //! Recording and replay use the same checks, so a lasso that is no longer valid is not confirmed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+
+use rustc_hash::FxHashSet;
 
 use super::{Ending, How, Kept};
 use crate::engine::{self, Path};
@@ -91,7 +93,7 @@ pub(super) fn trapped(system: &dyn Explain, path: &Path, property_ix: usize) -> 
         return Ok(());
     }
     let start = path.states.last().expect("a path has at least one state").clone();
-    let (mut seen, mut open) = (BTreeSet::from([start.clone()]), vec![start]);
+    let (mut seen, mut open) = (FxHashSet::from_iter([start.clone()]), vec![start]);
     let mut successors = Successors::default();
     while let Some(state) = open.pop() {
         if system.evidence(&state, property_ix).is_none() {

@@ -220,6 +220,7 @@ pub enum Contrast {
 
 impl Trace {
     /// The text of the file, which [`Trace::parse`] reads.
+    #[inline] // As `parse`.
     pub fn to_json(&self) -> String {
         let mut text = format!("{:#}", json(self));
         text.push('\n');

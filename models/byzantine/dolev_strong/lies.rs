@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use quorate::Id;
+use quorate::model::Gather;
 
 use super::{Chain, SENDER, Value};
 
@@ -19,10 +20,10 @@ impl Liars {
         if self.0.is_empty() {
             return Vec::new();
         }
-        let mut said = BTreeSet::from([BTreeSet::new()]);
+        let mut said: BTreeSet<BTreeSet<Chain>> = [BTreeSet::new()].gather();
         for signers in self.signatures(round) {
             let [a, b] = Value::ALL.map(|value| Chain { value, signers: signers.clone() });
-            said.extend([BTreeSet::from([a.clone()]), BTreeSet::from([b.clone()]), BTreeSet::from([a, b])]);
+            said.extend([[a.clone()].gather::<BTreeSet<_>>(), [b.clone()].gather(), [a, b].gather()]);
         }
         said.into_iter().collect()
     }

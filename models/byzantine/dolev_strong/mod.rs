@@ -54,7 +54,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
 
-use quorate::model::{Deviations, NetworkKind, Property, Protocol, ProtocolInfo, Roster};
+use quorate::model::{Deviations, Gather, NetworkKind, Property, Protocol, ProtocolInfo, Roster};
 use quorate::{Actor, Id, Out, deviations, params};
 use serde::Serialize;
 use stateright::actor::model_timeout;
@@ -178,7 +178,7 @@ pub struct Resend;
 /// A correct sender signs its value and sends it to all, repeatedly.
 fn send_value(sender: Id, processes: &[Id], out: &mut Out<Member>) {
     let signed = Chain { value: Value::A, signers: vec![sender] };
-    out.broadcast(processes, &Msg { round: 1, chains: BTreeSet::from([signed]) });
+    out.broadcast(processes, &Msg { round: 1, chains: [signed].gather() });
     out.set_timer(Resend, model_timeout());
 }
 

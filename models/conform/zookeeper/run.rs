@@ -8,7 +8,7 @@ use std::io;
 use std::time::Duration;
 
 use quorate::Id;
-use quorate::model::Protocol;
+use quorate::model::{Gather, Protocol};
 
 use super::client::{self, BAD_VERSION, NO_NODE, NODE_EXISTS, OpCode, Response, SESSION_EXPIRED, create};
 use super::commands::{Operation, Target};
@@ -45,7 +45,7 @@ impl Run {
         let rules = Ensemble { ends_sessions: true, timeout: TTL_TICKS };
         let ensemble = Member::Ensemble { rules, numbering: Numbering::default(), has_heartbeat: true };
         let model = Node::start(Id::from(Client::ALL.len()), ensemble);
-        let paths = BTreeMap::from([(Path::Plain(LOCK), format!("{prefix}/{LOCK}"))]);
+        let paths = [(Path::Plain(LOCK), format!("{prefix}/{LOCK}"))].gather();
         Self { prefix, timeout, model, clients: [None, None], sessions: BTreeMap::new(), created: Vec::new(), paths }
     }
 

@@ -48,6 +48,7 @@ pub enum Fact {
 impl History for Past {
     type Fact = Fact;
 
+    #[inline] // Only the programs that check real nodes compile these maps.
     fn record(&mut self, fact: &Fact) {
         match fact {
             Fact::Leads { term, leader, log } => {

@@ -15,12 +15,12 @@ const NODE_TYPE: &str = "Id";
 
 /// Converts `value` to a plain value, or to the text of the error.
 pub(super) fn value_or_error(value: &dyn Erased) -> Value {
-    value.value().unwrap_or_else(|refusal| Value::Text(format!("not serialisable: {refusal}")))
+    value_of(value).unwrap_or_else(|refusal| Value::Text(format!("not serialisable: {refusal}")))
 }
 
 /// A serialisation error.
 #[derive(Debug)]
-pub(super) struct SerializeError(String);
+pub(super) struct SerializeError(Box<str>);
 
 impl fmt::Display for SerializeError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -32,51 +32,69 @@ impl std::error::Error for SerializeError {}
 
 impl serde::ser::Error for SerializeError {
     fn custom<T: fmt::Display>(message: T) -> Self {
-        Self(message.to_string())
+        Self(message.to_string().into())
     }
 }
 
-/// The stateless serializer. [`Members`], [`Entries`] and [`Fields`] accumulate compound values.
-struct Plain;
+type Done = Result<(), SerializeError>;
 
-fn whole(number: impl Into<i128>) -> Result<Value, SerializeError> {
-    Ok(Value::Int(number.into()))
+/// The serializer. It builds its value in place, so that the code derived for each type has nothing to move or drop.
+struct Plain<'a>(&'a mut Value);
+
+impl<'a> Plain<'a> {
+    #[inline(never)]
+    fn set(self, value: Value) -> Done {
+        *self.0 = value;
+        Ok(())
+    }
+
+    #[inline(never)]
+    fn whole(self, number: i128) -> Done {
+        self.set(Value::Int(number))
+    }
+
+    fn text(self, text: impl Into<String>) -> Done {
+        self.set(Value::Text(text.into()))
+    }
+
+    fn begin(self, empty: Value) -> Result<Compound<'a>, SerializeError> {
+        *self.0 = empty;
+        Ok(Compound(self.0))
+    }
+
+    fn newtype_struct(self, name: &str, value: &dyn Erased) -> Done {
+        value.write(self.0)?;
+        match *self.0 {
+            _ if name == VALUE_TYPE => *self.0 = with_nodes(Value::from_json(&self.0.to_json())),
+            Value::Int(number) if name == NODE_TYPE => {
+                *self.0 = number.try_into().map_or(Value::Int(number), Value::Node)
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn newtype_variant(self, name: &'static str, value: &dyn Erased) -> Done {
+        self.serialize_tuple_struct(name, 1)?.push(value)
+    }
 }
 
-fn text(text: impl Into<String>) -> Result<Value, SerializeError> {
-    Ok(Value::Text(text.into()))
+fn value_of(value: &dyn Erased) -> Result<Value, SerializeError> {
+    let mut plain = Value::Unit;
+    value.write(&mut plain)?;
+    Ok(plain)
 }
 
 /// A value of any type. The serializer's generic methods only cast to it, so that their bodies are compiled once and
 /// not for every type of every protocol.
 pub(super) trait Erased {
-    fn value(&self) -> Result<Value, SerializeError>;
+    fn write(&self, to: &mut Value) -> Done;
 }
 
 impl<T: Serialize + ?Sized> Erased for &T {
-    fn value(&self) -> Result<Value, SerializeError> {
-        (**self).serialize(Plain)
+    fn write(&self, to: &mut Value) -> Done {
+        (**self).serialize(Plain(to))
     }
-}
-
-fn newtype_struct(name: &str, value: &dyn Erased) -> Result<Value, SerializeError> {
-    let value = value.value()?;
-    if name == VALUE_TYPE {
-        return Ok(with_nodes(Value::from_json(&value.to_json())));
-    }
-    let node_ix = match value {
-        Value::Int(number) if name == NODE_TYPE => usize::try_from(number).ok(),
-        _ => None,
-    };
-    Ok(node_ix.map_or(value, Value::Node))
-}
-
-fn newtype_variant(variant: &str, value: &dyn Erased) -> Result<Value, SerializeError> {
-    Ok(Value::Variant { name: variant.to_owned(), payload: Payload::Values(vec![value.value()?]) })
-}
-
-fn empty_variant(name: &str) -> Result<Value, SerializeError> {
-    Ok(Value::Variant { name: name.to_owned(), payload: Payload::Empty })
 }
 
 /// Restores the nodes of a value that has passed through JSON, which writes a node as the text `Id(1)`.
@@ -106,109 +124,105 @@ fn with_nodes(value: Value) -> Value {
     }
 }
 
-impl Serializer for Plain {
-    type Ok = Value;
+impl<'a> Serializer for Plain<'a> {
+    type Ok = ();
     type Error = SerializeError;
-    type SerializeSeq = Members;
-    type SerializeTuple = Members;
-    type SerializeTupleStruct = Members;
-    type SerializeTupleVariant = Members;
-    type SerializeMap = Entries;
-    type SerializeStruct = Fields;
-    type SerializeStructVariant = Fields;
+    type SerializeSeq = Compound<'a>;
+    type SerializeTuple = Compound<'a>;
+    type SerializeTupleStruct = Compound<'a>;
+    type SerializeTupleVariant = Compound<'a>;
+    type SerializeMap = Compound<'a>;
+    type SerializeStruct = Compound<'a>;
+    type SerializeStructVariant = Compound<'a>;
 
-    fn serialize_bool(self, flag: bool) -> Result<Value, SerializeError> {
-        Ok(Value::Bool(flag))
+    fn serialize_bool(self, flag: bool) -> Done {
+        self.set(Value::Bool(flag))
     }
 
-    fn serialize_i8(self, number: i8) -> Result<Value, SerializeError> {
-        whole(number)
+    fn serialize_i8(self, number: i8) -> Done {
+        self.whole(number.into())
     }
 
-    fn serialize_i16(self, number: i16) -> Result<Value, SerializeError> {
-        whole(number)
+    fn serialize_i16(self, number: i16) -> Done {
+        self.whole(number.into())
     }
 
-    fn serialize_i32(self, number: i32) -> Result<Value, SerializeError> {
-        whole(number)
+    fn serialize_i32(self, number: i32) -> Done {
+        self.whole(number.into())
     }
 
-    fn serialize_i64(self, number: i64) -> Result<Value, SerializeError> {
-        whole(number)
+    fn serialize_i64(self, number: i64) -> Done {
+        self.whole(number.into())
     }
 
-    fn serialize_i128(self, number: i128) -> Result<Value, SerializeError> {
-        whole(number)
+    fn serialize_i128(self, number: i128) -> Done {
+        self.whole(number)
     }
 
-    fn serialize_u8(self, number: u8) -> Result<Value, SerializeError> {
-        whole(number)
+    fn serialize_u8(self, number: u8) -> Done {
+        self.whole(number.into())
     }
 
-    fn serialize_u16(self, number: u16) -> Result<Value, SerializeError> {
-        whole(number)
+    fn serialize_u16(self, number: u16) -> Done {
+        self.whole(number.into())
     }
 
-    fn serialize_u32(self, number: u32) -> Result<Value, SerializeError> {
-        whole(number)
+    fn serialize_u32(self, number: u32) -> Done {
+        self.whole(number.into())
     }
 
-    fn serialize_u64(self, number: u64) -> Result<Value, SerializeError> {
-        whole(number)
+    fn serialize_u64(self, number: u64) -> Done {
+        self.whole(number.into())
     }
 
     /// A number above `i128::MAX` becomes text.
-    fn serialize_u128(self, number: u128) -> Result<Value, SerializeError> {
-        i128::try_from(number).map_or_else(|_| text(number.to_string()), whole)
+    fn serialize_u128(self, number: u128) -> Done {
+        self.set(i128::try_from(number).map_or_else(|_| Value::Text(number.to_string()), Value::Int))
     }
 
     /// `Debug` is the shortest form that reads back as the same number, with an exponent where it is long.
-    fn serialize_f32(self, number: f32) -> Result<Value, SerializeError> {
-        text(format!("{number:?}"))
+    fn serialize_f32(self, number: f32) -> Done {
+        self.text(format!("{number:?}"))
     }
 
-    fn serialize_f64(self, number: f64) -> Result<Value, SerializeError> {
-        text(format!("{number:?}"))
+    fn serialize_f64(self, number: f64) -> Done {
+        self.text(format!("{number:?}"))
     }
 
-    fn serialize_char(self, character: char) -> Result<Value, SerializeError> {
-        text(character)
+    fn serialize_char(self, character: char) -> Done {
+        self.text(character)
     }
 
-    fn serialize_str(self, string: &str) -> Result<Value, SerializeError> {
-        text(string)
+    fn serialize_str(self, string: &str) -> Done {
+        self.text(string)
     }
 
-    fn serialize_bytes(self, bytes: &[u8]) -> Result<Value, SerializeError> {
-        Ok(Value::Seq(bytes.iter().map(|byte| Value::Int((*byte).into())).collect()))
+    fn serialize_bytes(self, bytes: &[u8]) -> Done {
+        self.set(Value::Seq(bytes.iter().map(|byte| Value::Int((*byte).into())).collect()))
     }
 
-    fn serialize_none(self) -> Result<Value, SerializeError> {
-        Ok(Value::None)
+    fn serialize_none(self) -> Done {
+        self.set(Value::None)
     }
 
-    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<Value, SerializeError> {
-        value.serialize(Self)
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Done {
+        value.serialize(self)
     }
 
-    fn serialize_unit(self) -> Result<Value, SerializeError> {
-        Ok(Value::Unit)
+    fn serialize_unit(self) -> Done {
+        self.set(Value::Unit)
     }
 
-    fn serialize_unit_struct(self, name: &'static str) -> Result<Value, SerializeError> {
-        empty_variant(name)
+    fn serialize_unit_struct(self, name: &'static str) -> Done {
+        self.set(Value::variant(name))
     }
 
-    fn serialize_unit_variant(self, _: &'static str, _: u32, variant: &'static str) -> Result<Value, SerializeError> {
-        empty_variant(variant)
+    fn serialize_unit_variant(self, _: &'static str, _: u32, variant: &'static str) -> Done {
+        self.serialize_unit_struct(variant)
     }
 
-    fn serialize_newtype_struct<T: Serialize + ?Sized>(
-        self,
-        name: &'static str,
-        value: &T,
-    ) -> Result<Value, SerializeError> {
-        newtype_struct(name, &value)
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(self, name: &'static str, value: &T) -> Done {
+        self.newtype_struct(name, &value)
     }
 
     fn serialize_newtype_variant<T: Serialize + ?Sized>(
@@ -217,20 +231,20 @@ impl Serializer for Plain {
         _: u32,
         variant: &'static str,
         value: &T,
-    ) -> Result<Value, SerializeError> {
-        newtype_variant(variant, &value)
+    ) -> Done {
+        self.newtype_variant(variant, &value)
     }
 
-    fn serialize_seq(self, _: Option<usize>) -> Result<Members, SerializeError> {
-        Ok(Members { of: Whole::Seq, values: Vec::new() })
+    fn serialize_seq(self, _: Option<usize>) -> Result<Compound<'a>, SerializeError> {
+        self.begin(Value::Seq(Vec::new()))
     }
 
-    fn serialize_tuple(self, _: usize) -> Result<Members, SerializeError> {
-        Ok(Members { of: Whole::Tuple, values: Vec::new() })
+    fn serialize_tuple(self, _: usize) -> Result<Compound<'a>, SerializeError> {
+        self.begin(Value::Tuple(Vec::new()))
     }
 
-    fn serialize_tuple_struct(self, name: &'static str, _: usize) -> Result<Members, SerializeError> {
-        Ok(Members { of: Whole::Named(name), values: Vec::new() })
+    fn serialize_tuple_struct(self, name: &'static str, count: usize) -> Result<Compound<'a>, SerializeError> {
+        self.begin(Value::Variant { name: name.to_owned(), payload: Payload::Values(Vec::with_capacity(count)) })
     }
 
     fn serialize_tuple_variant(
@@ -238,17 +252,17 @@ impl Serializer for Plain {
         _: &'static str,
         _: u32,
         variant: &'static str,
-        _: usize,
-    ) -> Result<Members, SerializeError> {
-        Ok(Members { of: Whole::Named(variant), values: Vec::new() })
+        count: usize,
+    ) -> Result<Compound<'a>, SerializeError> {
+        self.serialize_tuple_struct(variant, count)
     }
 
-    fn serialize_map(self, _: Option<usize>) -> Result<Entries, SerializeError> {
-        Ok(Entries { entries: Vec::new(), key: None })
+    fn serialize_map(self, _: Option<usize>) -> Result<Compound<'a>, SerializeError> {
+        self.begin(Value::Map(Vec::new()))
     }
 
-    fn serialize_struct(self, name: &'static str, _: usize) -> Result<Fields, SerializeError> {
-        Ok(Fields { name, fields: Vec::new() })
+    fn serialize_struct(self, name: &'static str, count: usize) -> Result<Compound<'a>, SerializeError> {
+        self.begin(Value::Record { name: name.to_owned(), fields: Vec::with_capacity(count) })
     }
 
     fn serialize_struct_variant(
@@ -256,165 +270,136 @@ impl Serializer for Plain {
         _: &'static str,
         _: u32,
         variant: &'static str,
-        _: usize,
-    ) -> Result<Fields, SerializeError> {
-        Ok(Fields { name: variant, fields: Vec::new() })
+        count: usize,
+    ) -> Result<Compound<'a>, SerializeError> {
+        self.begin(Value::Variant { name: variant.to_owned(), payload: Payload::Fields(Vec::with_capacity(count)) })
     }
 }
 
-/// Accumulates positional values.
-struct Members {
-    of: Whole,
-    values: Vec<Value>,
-}
+/// A value that is still getting its members.
+struct Compound<'a>(&'a mut Value);
 
-/// The container of positional values.
-enum Whole {
-    Seq,
-    Tuple,
-    /// A tuple struct or a tuple variant, with its name.
-    Named(&'static str),
-}
-
-impl Members {
-    fn push(&mut self, value: &dyn Erased) -> Result<(), SerializeError> {
-        self.values.push(value.value()?);
-        Ok(())
-    }
-
-    fn finish(self) -> Value {
-        match self.of {
-            Whole::Seq => Value::Seq(self.values),
-            Whole::Tuple => Value::Tuple(self.values),
-            Whole::Named(name) => Value::Variant { name: name.to_owned(), payload: Payload::Values(self.values) },
+impl Compound<'_> {
+    /// Adds an item, or a key to a map.
+    fn push(&mut self, value: &dyn Erased) -> Done {
+        match self.0 {
+            Value::Seq(items) | Value::Tuple(items) | Value::Variant { payload: Payload::Values(items), .. } => {
+                items.push(value_of(value)?)
+            }
+            Value::Map(entries) => entries.push((value_of(value)?, Value::Unit)),
+            _ => unreachable!("serde gives a struct only fields"),
         }
-    }
-}
-
-impl SerializeSeq for Members {
-    type Ok = Value;
-    type Error = SerializeError;
-
-    fn serialize_element<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), SerializeError> {
-        self.push(&value)
-    }
-
-    fn end(self) -> Result<Value, SerializeError> {
-        Ok(self.finish())
-    }
-}
-
-impl SerializeTuple for Members {
-    type Ok = Value;
-    type Error = SerializeError;
-
-    fn serialize_element<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), SerializeError> {
-        self.push(&value)
-    }
-
-    fn end(self) -> Result<Value, SerializeError> {
-        Ok(self.finish())
-    }
-}
-
-impl SerializeTupleStruct for Members {
-    type Ok = Value;
-    type Error = SerializeError;
-
-    fn serialize_field<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), SerializeError> {
-        self.push(&value)
-    }
-
-    fn end(self) -> Result<Value, SerializeError> {
-        Ok(self.finish())
-    }
-}
-
-impl SerializeTupleVariant for Members {
-    type Ok = Value;
-    type Error = SerializeError;
-
-    fn serialize_field<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), SerializeError> {
-        self.push(&value)
-    }
-
-    fn end(self) -> Result<Value, SerializeError> {
-        Ok(self.finish())
-    }
-}
-
-/// Accumulates map entries. `key` is waiting for its value.
-struct Entries {
-    entries: Vec<(Value, Value)>,
-    key: Option<Value>,
-}
-
-impl Entries {
-    fn push_key(&mut self, key: &dyn Erased) -> Result<(), SerializeError> {
-        self.key = Some(key.value()?);
         Ok(())
     }
 
-    fn push_value(&mut self, value: &dyn Erased) -> Result<(), SerializeError> {
-        let key = self.key.take().ok_or_else(|| SerializeError("a map's value came before its key".to_owned()))?;
-        self.entries.push((key, value.value()?));
+    /// Sets the value of a map's last key.
+    fn set_last(&mut self, value: &dyn Erased) -> Done {
+        let Value::Map(entries) = self.0 else { unreachable!("only a map has keys") };
+        let last = entries.last_mut().ok_or_else(|| SerializeError("a map's value came before its key".into()))?;
+        value.write(&mut last.1)
+    }
+
+    fn push_field(&mut self, name: &str, value: &dyn Erased) -> Done {
+        let (Value::Record { fields, .. } | Value::Variant { payload: Payload::Fields(fields), .. }) = self.0 else {
+            unreachable!("only a struct has fields")
+        };
+        fields.push((name.to_owned(), value_of(value)?));
         Ok(())
     }
 }
 
-impl SerializeMap for Entries {
-    type Ok = Value;
+impl SerializeSeq for Compound<'_> {
+    type Ok = ();
     type Error = SerializeError;
 
-    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), SerializeError> {
-        self.push_key(&key)
+    fn serialize_element<T: Serialize + ?Sized>(&mut self, value: &T) -> Done {
+        self.push(&value)
     }
 
-    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), SerializeError> {
-        self.push_value(&value)
-    }
-
-    fn end(self) -> Result<Value, SerializeError> {
-        Ok(Value::Map(self.entries))
-    }
-}
-
-/// Accumulates named fields.
-struct Fields {
-    name: &'static str,
-    fields: Vec<(String, Value)>,
-}
-
-impl Fields {
-    fn push(&mut self, field: &'static str, value: &dyn Erased) -> Result<(), SerializeError> {
-        self.fields.push((field.to_owned(), value.value()?));
+    fn end(self) -> Done {
         Ok(())
     }
 }
 
-impl SerializeStruct for Fields {
-    type Ok = Value;
+impl SerializeTuple for Compound<'_> {
+    type Ok = ();
     type Error = SerializeError;
 
-    fn serialize_field<T: Serialize + ?Sized>(&mut self, field: &'static str, value: &T) -> Result<(), SerializeError> {
-        self.push(field, &value)
+    fn serialize_element<T: Serialize + ?Sized>(&mut self, value: &T) -> Done {
+        self.push(&value)
     }
 
-    fn end(self) -> Result<Value, SerializeError> {
-        Ok(Value::Record { name: self.name.to_owned(), fields: self.fields })
+    fn end(self) -> Done {
+        Ok(())
     }
 }
 
-impl SerializeStructVariant for Fields {
-    type Ok = Value;
+impl SerializeTupleStruct for Compound<'_> {
+    type Ok = ();
     type Error = SerializeError;
 
-    fn serialize_field<T: Serialize + ?Sized>(&mut self, field: &'static str, value: &T) -> Result<(), SerializeError> {
-        self.push(field, &value)
+    fn serialize_field<T: Serialize + ?Sized>(&mut self, value: &T) -> Done {
+        self.push(&value)
     }
 
-    fn end(self) -> Result<Value, SerializeError> {
-        Ok(Value::Variant { name: self.name.to_owned(), payload: Payload::Fields(self.fields) })
+    fn end(self) -> Done {
+        Ok(())
+    }
+}
+
+impl SerializeTupleVariant for Compound<'_> {
+    type Ok = ();
+    type Error = SerializeError;
+
+    fn serialize_field<T: Serialize + ?Sized>(&mut self, value: &T) -> Done {
+        self.push(&value)
+    }
+
+    fn end(self) -> Done {
+        Ok(())
+    }
+}
+
+impl SerializeMap for Compound<'_> {
+    type Ok = ();
+    type Error = SerializeError;
+
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Done {
+        self.push(&key)
+    }
+
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Done {
+        self.set_last(&value)
+    }
+
+    fn end(self) -> Done {
+        Ok(())
+    }
+}
+
+impl SerializeStruct for Compound<'_> {
+    type Ok = ();
+    type Error = SerializeError;
+
+    fn serialize_field<T: Serialize + ?Sized>(&mut self, field: &'static str, value: &T) -> Done {
+        self.push_field(field, &value)
+    }
+
+    fn end(self) -> Done {
+        Ok(())
+    }
+}
+
+impl SerializeStructVariant for Compound<'_> {
+    type Ok = ();
+    type Error = SerializeError;
+
+    fn serialize_field<T: Serialize + ?Sized>(&mut self, field: &'static str, value: &T) -> Done {
+        self.push_field(field, &value)
+    }
+
+    fn end(self) -> Done {
+        Ok(())
     }
 }
 
