@@ -8,6 +8,7 @@
 //! Two duels are against SPIN. Two compare quorate with itself: wall time on two threads and on one, and memory per state with and without
 //! trace data.
 
+mod floor;
 mod measure;
 #[allow(dead_code, unreachable_pub, reason = "the tests use more of it")]
 #[path = "../../tests/search/peers/mod.rs"]
@@ -50,6 +51,8 @@ enum What {
     Protocol,
     /// A model in which caching cannot help, against stateright.
     WorstCase,
+    /// A model's own code without a checker, against stateright.
+    Floor,
     /// A protocol, against SPIN.
     Spin,
     /// Two threads, against one.
@@ -100,6 +103,12 @@ const DUELS: &[Duel] = &[
         ours: || measure(|| explore(&StaterightModel::new(opaque(6)), &settings(), &Silent).statistics.distinct),
         theirs: || measure(|| theirs(opaque(6), None)),
         what: What::WorstCase,
+    },
+    Duel {
+        name: "any-stateright-model-without-a-checker",
+        ours: || floor::model_alone(&opaque(6)),
+        theirs: || measure(|| theirs(opaque(6), None)),
+        what: What::Floor,
     },
     Duel {
         name: "small-two-phase-2-participants",
@@ -229,6 +238,7 @@ fn fight(duel: &Duel, round_count: usize) -> (f64, f64) {
     let smaller = of(&|(ours, theirs)| theirs.peak_mib / ours.peak_mib);
     let (this, that) = match duel.what {
         What::Protocol | What::WorstCase => ("quorate", "stateright"),
+        What::Floor => ("the model alone", "stateright"),
         What::Spin => ("quorate", "SPIN"),
         What::Threads => ("two", "one"),
         What::Memory => ("without", "with"),
