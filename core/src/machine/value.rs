@@ -8,6 +8,7 @@ use crate::system::{Payload, Value};
 
 /// Renames each [`Value::Node`]. A sorted map stays sorted. A sequence keeps its order, so write a set of ids as a map.
 impl Rename for Value {
+    #[inline] // Few programs need it.
     fn rename(&self, names: &Renaming<'_>) -> Self {
         match self {
             Self::Node(node) => Self::Node(names.id(Id::from(*node)).into()),

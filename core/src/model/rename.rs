@@ -123,6 +123,12 @@ impl<A: Rename, B: Rename, C: Rename> Rename for (A, B, C) {
     }
 }
 
+impl<A: Rename, B: Rename, C: Rename, D: Rename> Rename for (A, B, C, D) {
+    fn rename(&self, names: &Renaming<'_>) -> Self {
+        (self.0.rename(names), self.1.rename(names), self.2.rename(names), self.3.rename(names))
+    }
+}
+
 impl<M: Rename> Rename for Envelope<M> {
     fn rename(&self, names: &Renaming<'_>) -> Self {
         Self { src: names.id(self.src), dst: names.id(self.dst), msg: self.msg.rename(names) }
@@ -161,6 +167,7 @@ macro_rules! rename {
     () => {};
     (struct $name:ident { $($field:ident),* $(,)? } $($rest:tt)*) => {
         impl $crate::model::Rename for $name {
+            #[inline]
             fn rename(&self, names: &$crate::model::Renaming<'_>) -> Self {
                 let Self { $($field),* } = self;
                 Self { $($field: $crate::model::Rename::rename($field, names)),* }
@@ -170,6 +177,7 @@ macro_rules! rename {
     };
     (struct $name:ident ( $($field:ident),* $(,)? ) $($rest:tt)*) => {
         impl $crate::model::Rename for $name {
+            #[inline]
             fn rename(&self, names: &$crate::model::Renaming<'_>) -> Self {
                 let Self($($field),*) = self;
                 Self($($crate::model::Rename::rename($field, names)),*)
@@ -181,6 +189,7 @@ macro_rules! rename {
         $($variant:ident $({ $($field:ident),* $(,)? })? $(( $($item:ident),* $(,)? ))?),* $(,)?
     } $($rest:tt)*) => {
         impl $crate::model::Rename for $name {
+            #[inline]
             fn rename(&self, names: &$crate::model::Renaming<'_>) -> Self {
                 // Unused if no variant has fields.
                 let _ = names;
@@ -201,6 +210,7 @@ macro_rules! rename {
     };
     (no ids in $name:ident $($rest:tt)*) => {
         impl $crate::model::Rename for $name {
+            #[inline]
             fn rename(&self, _: &$crate::model::Renaming<'_>) -> Self {
                 ::core::clone::Clone::clone(self)
             }

@@ -43,7 +43,11 @@ fn print_memory(what: &str, Exploration { statistics, effort, .. }: &Exploration
 fn main() -> Result<(), String> {
     let protocol = || ReplicatedLog::<Server>::new(Params { servers: 3, terms: 2, requests: 1 }, Deviations::none());
     let environment = protocol()?.environment();
-    let pool = rayon::ThreadPoolBuilder::new().num_threads(1).build().map_err(|error| error.to_string())?;
+    rayon::ThreadPoolBuilder::new()
+        .num_threads(1)
+        .use_current_thread()
+        .build_global()
+        .map_err(|error| error.to_string())?;
     let (mut rates, mut shares) = (Vec::new(), Vec::new());
     for round in 0..ROUND_COUNT {
         let start = Instant::now();
@@ -53,8 +57,9 @@ fn main() -> Result<(), String> {
 
         // The search has compared the twins. Repeat that part alone to time it.
         let start = Instant::now();
-        pool.install(|| cluster.confirm(&|| true))?;
-        shares.push(100.0 * start.elapsed().div_duration_f64(total));
+        cluster.confirm(&|| true)?;
+        let twins = start.elapsed();
+        shares.push(100.0 * twins.div_duration_f64(total.saturating_sub(twins)));
         rates.push(found.statistics.distinct as f64 / total.as_secs_f64());
         if round == 0 {
             print_memory("raft-rs", &found);
@@ -67,6 +72,6 @@ fn main() -> Result<(), String> {
     let model = entry::<Raft>().build_for(&["log-matching".to_owned()], &instance, Reductions::NONE)?;
     print_memory("the model `raft`", &search(&*model));
     print_spread("states a second, twins included", rates);
-    print_spread("percent of that time for twins", shares);
+    print_spread("percent that twins add to the search", shares);
     Ok(())
 }

@@ -12,7 +12,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{RngCore, SeedableRng};
 use serde_json::json;
 
-use crate::server::{Disk, Server, World};
+use crate::server::{Disk, Server, World, encode};
 
 const SERVERS: u64 = 3;
 const TERMS: u64 = 3;
@@ -52,7 +52,7 @@ fn run(seed: u64) -> io::Result<()> {
         let event = if let Some(message) = network.0.get_mut(&(from, id)).and_then(VecDeque::pop_front) {
             let event =
                 json!({"id": id, "what": format!("{:?}", message.msg_type), "from": from, "term": message.term});
-            server.receive(message, &mut network);
+            server.receive(message.from, &encode(&message), &mut network);
             event
         } else if leads && entries < ENTRIES {
             server.propose(format!("request {term}.{entries}"), &mut network);

@@ -2,11 +2,12 @@
 //!
 //! The lines with `mistakes` add common mistakes, to show that the check finds them.
 
+use protobuf::Message as _;
 use quorate::model::Deviations;
-use quorate::serde::Serialize;
 use raft::eraftpb::{Entry, HardState, Message};
 use raft::storage::MemStorage;
 use raft::{Config, GetEntriesContext, RawNode, Storage};
+use serde::Serialize;
 
 quorate::deviations! {
     /// Mistakes in the loop around raft-rs.
@@ -34,7 +35,6 @@ pub trait World {
 
 /// What survives a crash.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
-#[serde(crate = "quorate::serde")]
 pub struct Disk {
     /// The current term.
     pub term: u64,
@@ -50,7 +50,6 @@ pub struct Disk {
 
 /// The application: it records the requests.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
-#[serde(crate = "quorate::serde")]
 pub struct StateMachine {
     /// Index of the last entry that was applied.
     pub index: u64,
@@ -105,10 +104,10 @@ impl Server {
         server
     }
 
-    /// Handles a message.
-    pub fn receive(&mut self, message: Message, world: &mut impl World) {
+    /// Handles an encoded message.
+    pub fn receive(&mut self, from: u64, bytes: &[u8], world: &mut impl World) {
         // It fails only for messages that the node must ignore.
-        let _ = self.raft.step(message);
+        let _ = self.raft.step(Message { from, to: self.raft.raft.id, ..decode(bytes) });
         self.on_ready(world);
     }
 
@@ -176,8 +175,23 @@ impl Server {
             _ => store.entries(1, last + 1, None, GetEntriesContext::empty(false)).expect("nothing is compacted"),
         };
         let &HardState { term, vote, commit, .. } = store.rl().hard_state();
-        Disk { term, vote, commit, log: entries.iter().map(pair).collect(), machine: self.machine.clone() }
+        Disk { term, vote, commit, log: pairs(&entries), machine: self.machine.clone() }
     }
+}
+
+/// A message as it is sent. The connection knows the sender and the receiver.
+pub fn encode(message: &Message) -> Vec<u8> {
+    Message { from: 0, to: 0, ..message.clone() }.write_to_bytes().expect("a message can be encoded")
+}
+
+/// The inverse of [`encode`].
+pub fn decode(bytes: &[u8]) -> Message {
+    Message::parse_from_bytes(bytes).expect("no message is corrupt")
+}
+
+/// Term and data of each entry.
+pub fn pairs(entries: &[Entry]) -> Vec<(u64, String)> {
+    entries.iter().map(pair).collect()
 }
 
 /// Term and data of an entry.

@@ -1,9 +1,12 @@
-//! Renames the servers on a disk. Only the reduction `symmetry` needs it.
+//! Renames the servers on a disk and in a role. Only the reduction `symmetry` needs it.
 
 use quorate::Id;
 use quorate::model::{Rename, Renaming};
 
+use crate::check::Role;
 use crate::server::Disk;
+
+quorate::rename! { enum Role { Follower { leader, vote }, Candidate { votes }, Leader { progress } } }
 
 impl Rename for Disk {
     fn rename(&self, names: &Renaming<'_>) -> Self {
