@@ -3,7 +3,7 @@
 //! Such a search must call the model for each step, and evaluate the properties in each state. This one does nothing
 //! else: it neither hashes nor compares states, because an earlier run has noted which ones are new.
 
-use std::collections::{HashSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 use std::hash::{BuildHasher, Hash, RandomState};
 
 use stateright::Model;
@@ -11,7 +11,7 @@ use stateright::Model;
 use crate::measure::{Took, measure};
 
 pub(crate) fn model_alone<M: Model<State: Hash>>(model: &M) -> Took {
-    let (hasher, mut seen, mut answers) = (RandomState::new(), HashSet::new(), Vec::new());
+    let (hasher, mut seen, mut answers) = (RandomState::new(), BTreeSet::new(), Vec::new());
     search(model, |state| {
         let is_new = seen.insert(hasher.hash_one(state));
         answers.push(is_new);

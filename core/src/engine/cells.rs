@@ -5,7 +5,7 @@
 //! key, so that a cell holds only the remaining bits and its distance from home. A cell has as many bytes as that needs
 //! and no more.
 
-use super::key::{INDEX_BITS, Key, first_limb, padded, place_of, rest_of};
+use super::key::{INDEX_BITS, Key, first_limb, place_of, rest_of};
 use super::packing::Packing;
 
 /// Bits for a cell's distance from its home, counted from 1. An empty cell has 0.
@@ -227,8 +227,8 @@ impl<const N: usize> Cells<N> {
         Shape::<N>::with_stride(self.shape.stride, packing).limb_bytes == self.shape.limb_bytes
     }
 
-    /// Rehashes the shard's keys into at least `capacity` cells, for a packing of the same family.
-    pub(super) fn rebuilt<const M: usize>(&self, shard_ix: usize, mut capacity: usize, packing: &Packing) -> Cells<M> {
+    /// Rehashes the shard's keys into at least `capacity` cells, for a packing of the same family and width.
+    pub(super) fn rebuilt(&self, shard_ix: usize, mut capacity: usize, packing: &Packing) -> Self {
         loop {
             if let Some(cells) = self.moved(shard_ix, Shape::new(capacity, packing)) {
                 return cells;
@@ -239,12 +239,11 @@ impl<const N: usize> Cells<N> {
 
     /// Copies the keys in one pass, because their order changes only within a home. `None` if a cell would be too far
     /// from its home.
-    fn moved<const M: usize>(&self, shard_ix: usize, shape: Shape<M>) -> Option<Cells<M>> {
-        let mut cells = Cells::shaped(shape);
+    fn moved(&self, shard_ix: usize, shape: Shape<N>) -> Option<Self> {
+        let mut cells = Self::shaped(shape);
         // The home of the last key, and the first cell after all occupied ones.
         let (mut last, mut free) = (0, 0);
-        for narrow in self.mixed_keys(shard_ix) {
-            let mixed: Key<M> = padded(&narrow);
+        for mixed in self.mixed_keys(shard_ix) {
             let (home, head) = shape.address(&mixed);
             if home < last {
                 // This key followed one that shared its home and now belongs to the next.

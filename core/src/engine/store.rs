@@ -3,10 +3,11 @@
 //! The set is sharded by mixed key. In each round, a single thread inserts all keys of a shard. This needs no locks or
 //! atomics, and the result does not depend on scheduling.
 
+use std::slice::ChunksExact;
 use std::sync::Arc;
 
 use super::cells::{Approach, Cells, Put};
-use super::key::{Key, unmarked, unmix};
+use super::key::{Key, padded, unmarked, unmix};
 use super::packing::Packing;
 
 /// Number of lookups whose cache misses overlap.
@@ -113,8 +114,23 @@ impl<const N: usize> Shard<N> {
     /// The same keys for a packing of the same family, with more limbs.
     pub(super) fn widened<const M: usize>(self, packing: &Arc<Packing>) -> Shard<M> {
         assert!(self.fresh.is_empty(), "fresh keys are taken before keys get more limbs");
-        let cells = self.cells.rebuilt(self.shard_ix, self.cells.capacity(), packing);
-        Shard { shard_ix: self.shard_ix, cells, packing: Arc::clone(packing), fresh: Vec::new() }
+        Shard::holding(self.shard_ix, Cells::new(self.cells.capacity(), packing), self.limbs().chunks_exact(N), packing)
+    }
+
+    // These two are compiled for each width, and not for each pair of widths.
+
+    #[inline(never)]
+    fn limbs(&self) -> Vec<u64> {
+        Vec::from_iter(self.cells.mixed_keys(self.shard_ix)).into_flattened()
+    }
+
+    #[inline(never)]
+    fn holding(shard_ix: usize, cells: Cells<N>, mixed_keys: ChunksExact<'_, u64>, packing: &Arc<Packing>) -> Self {
+        let mut shard = Self { shard_ix, cells, packing: Arc::clone(packing), fresh: Vec::new() };
+        for key in mixed_keys {
+            shard.insert(&padded(key));
+        }
+        shard
     }
 
     /// The keys, not mixed.

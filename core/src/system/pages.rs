@@ -37,7 +37,7 @@ impl<C: Default> Pages<C> {
     #[inline(always)]
     pub(crate) fn cell(&self, ix: usize) -> &C {
         let page = self.near.get(ix / PAGE_CELLS).and_then(OnceLock::get);
-        &page.map_or_else(|| self.page(ix / PAGE_CELLS), |page| page)[ix % PAGE_CELLS]
+        &page.map_or_else(|| self.page(ix / PAGE_CELLS), Box::as_ref)[ix % PAGE_CELLS]
     }
 
     #[cold]

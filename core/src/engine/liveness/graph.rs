@@ -10,7 +10,7 @@ use super::super::block::BLOCK_STATES;
 use super::super::level::Level;
 use super::super::packing::Packing;
 use crate::parallel;
-use crate::system::{Explain, FairInstances, PropertySet, Successors, Word};
+use crate::system::{Explain, FairInstances, PropertySet, Successor, Successors, Word};
 
 /// The index of a state.
 pub(super) type StateIx = u32;
@@ -198,18 +198,7 @@ impl<'a> Graph<'a> {
         let is_quotient = self.system.is_quotient();
         for successor in successors.iter() {
             let start = keys.len();
-            if is_quotient {
-                after.clone_from(words);
-                successor.apply(after);
-                self.system.represent(after);
-                keys.resize(start + self.packing.limb_count, 0);
-                self.packing.pack(after, &mut keys[start..]);
-            } else {
-                keys.extend_from_slice(self.key(state));
-                for &(position, word) in successor.edits {
-                    self.packing.replace(&mut keys[start..], position as usize, words[position as usize], word);
-                }
-            }
+            self.push_key((state, words), successor, is_quotient.then_some(&mut *after), keys);
             let first = self.first_cell(&keys[start..]);
             first_cells.push(first);
             targets.push(self.cells[first]);
@@ -218,6 +207,49 @@ impl<'a> Graph<'a> {
         for ((target, key), first) in targets.iter_mut().zip(keys).zip(first_cells) {
             *target = self.cells[self.cell_from(*first, key)];
             debug_assert_ne!(*target, EMPTY, "every successor of a finished exploration was found");
+        }
+    }
+
+    /// Whether a step that is `wanted` leads from a state to one that `is_goal`. It stops at the first such
+    /// step. Puts the words and the successors into `scratch`.
+    pub(super) fn has_step_to(
+        &self,
+        state: StateIx,
+        scratch: &mut Scratch,
+        wanted: impl Fn(&Successor<'_>) -> bool,
+        is_goal: impl Fn(StateIx) -> bool,
+    ) -> bool {
+        self.load(state, scratch);
+        let Scratch { words, after, successors, keys, .. } = scratch;
+        self.system.successors(words, successors);
+        successors.iter().filter(wanted).any(|successor| {
+            keys.clear();
+            self.push_key((state, words), successor, self.system.is_quotient().then_some(&mut *after), keys);
+            is_goal(self.cells[self.cell(keys)])
+        })
+    }
+
+    /// Appends the key of a successor. Under symmetry, `after` is a buffer for its words.
+    #[inline]
+    fn push_key(
+        &self,
+        (state, words): (StateIx, &[Word]),
+        successor: Successor<'_>,
+        after: Option<&mut Vec<Word>>,
+        keys: &mut Vec<u64>,
+    ) {
+        let start = keys.len();
+        if let Some(after) = after {
+            words.clone_into(after);
+            successor.apply(after);
+            self.system.represent(after);
+            keys.resize(start + self.packing.limb_count, 0);
+            self.packing.pack(after, &mut keys[start..]);
+        } else {
+            keys.extend_from_slice(self.key(state));
+            for &(position, word) in successor.edits {
+                self.packing.replace(&mut keys[start..], position as usize, words[position as usize], word);
+            }
         }
     }
 

@@ -11,7 +11,7 @@ use super::region::Marks;
 use super::ways::Nodes;
 use crate::engine::StopReason;
 use crate::parallel;
-use crate::system::ActionKind;
+use crate::system::{ActionKind, Successor};
 
 /// States that a worker takes at once.
 const CHUNK_STATES: usize = 1 << 12;
@@ -26,8 +26,8 @@ pub(super) fn trapped(graph: &Graph<'_>, marks: &Marks, watch: &Watch<'_>) -> Re
             let reaching = |states: &[StateIx]| {
                 let mut scratch = Scratch::default();
                 let leads = |state: &StateIx| {
-                    graph.expand(*state, &mut scratch);
-                    escapes(&scratch) || onward(&scratch).any(|target| can_reach[target as usize])
+                    graph.has_step_to(*state, &mut scratch, is_onward, |target| can_reach[target as usize])
+                        || escapes(&scratch)
                 };
                 states.iter().copied().filter(leads).collect::<Vec<_>>()
             };
@@ -40,10 +40,14 @@ pub(super) fn trapped(graph: &Graph<'_>, marks: &Marks, watch: &Watch<'_>) -> Re
     spread(graph, &rest, &mut can_reach, watch)
 }
 
+fn is_onward(successor: &Successor<'_>) -> bool {
+    !successor.kind.is_fault() && !successor.optional
+}
+
 /// The targets of steps that are neither faults nor optional.
 fn onward(scratch: &Scratch) -> impl Iterator<Item = StateIx> {
     let steps = scratch.successors.iter().zip(&scratch.targets);
-    steps.filter(|(successor, _)| !successor.kind.is_fault() && !successor.optional).map(|(_, target)| *target)
+    steps.filter(|(successor, _)| is_onward(successor)).map(|(_, target)| *target)
 }
 
 fn escapes(scratch: &Scratch) -> bool {

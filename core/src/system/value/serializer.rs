@@ -67,7 +67,7 @@ impl<'a> Plain<'a> {
         match *self.0 {
             _ if name == VALUE_TYPE => *self.0 = with_nodes(Value::from_json(&self.0.to_json())),
             Value::Int(number) if name == NODE_TYPE => {
-                *self.0 = number.try_into().map_or(Value::Int(number), Value::Node)
+                *self.0 = number.try_into().map_or(Value::Int(number), Value::Node);
             }
             _ => {}
         }
@@ -284,7 +284,7 @@ impl Compound<'_> {
     fn push(&mut self, value: &dyn Erased) -> Done {
         match self.0 {
             Value::Seq(items) | Value::Tuple(items) | Value::Variant { payload: Payload::Values(items), .. } => {
-                items.push(value_of(value)?)
+                items.push(value_of(value)?);
             }
             Value::Map(entries) => entries.push((value_of(value)?, Value::Unit)),
             _ => unreachable!("serde gives a struct only fields"),
@@ -458,7 +458,9 @@ mod tests {
         assert_eq!(Value::of(&BTreeSet::from([2_u8, 1])), expected);
         assert_eq!(Value::of(&(1_u8, 2_u64)), tuple([1, 2]));
         assert_eq!(Value::of(&[1_u8, 2]), tuple([1, 2]));
-        assert_eq!(Plain.serialize_bytes(&[1, 2]).unwrap(), expected);
+        let mut bytes = Value::Unit;
+        Plain(&mut bytes).serialize_bytes(&[1, 2]).unwrap();
+        assert_eq!(bytes, expected);
     }
 
     #[test]
