@@ -30,6 +30,8 @@ impl<P: Protocol> fmt::Debug for Cluster<P> {
 impl<P: Protocol> Cluster<P> {
     /// The cluster of `protocol` in `environment`.
     ///
+    /// The network is that of `environment`. Start from [`Protocol::environment`] to get the one that the protocol assumes.
+    ///
     /// # Errors
     /// If a fault targets an unknown role, faults conflict, or an assumption is unknown or does not hold initially.
     pub fn new(protocol: P, environment: &Environment) -> Result<Self, String> {

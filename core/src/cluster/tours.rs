@@ -8,7 +8,7 @@ use rustc_hash::FxBuildHasher;
 use crate::sort::Arrange;
 
 /// A covering path ends when it has this many edges. Short paths keep reports readable.
-const COVERING_EDGES_MAX: usize = 64;
+const COVERING_EDGES_MAX: usize = 128;
 /// The most edges that a path repeats to reach a new pair. Rebuilding a node costs about as much.
 const DETOUR_EDGES_MAX: usize = 4;
 /// The number and length of random paths. Together they take some milliseconds.

@@ -54,14 +54,14 @@ impl<M: Machine> RealNode<M> {
     }
 
     /// Runs one step of the node. The caller updates the timers.
-    fn step(
+    fn step<'a>(
         &self,
         me: Id,
-        before: Option<&Observed<M>>,
+        before: Option<&'a Observed<M>>,
         given: Given<M>,
         missing_draw: MissingDraw,
         out: &mut Out<Self>,
-    ) -> Observed<M> {
+    ) -> Cow<'a, Observed<M>> {
         live::keep_after(me.into(), self.resume(me, before), |Run { node, io, inputs }| {
             self.give(me, node, inputs.push(given), io);
             let seen = self.0.see(node.as_ref().expect("the node has booted"));
@@ -69,7 +69,7 @@ impl<M: Machine> RealNode<M> {
                 // The node has used a number that was not chosen, so it is discarded with its effects.
                 *node = None;
                 let booting = || Observed { me, seen, timers: BTreeSet::new(), open: None, inputs: Inputs::none() };
-                return wait(before.map_or_else(booting, Observed::clone), inputs.pop(), options, out);
+                return Cow::Owned(wait(before.map_or_else(booting, Observed::clone), inputs.pop(), options, out));
             }
             for effect in io.effects.drain(..) {
                 match effect {
@@ -77,7 +77,12 @@ impl<M: Machine> RealNode<M> {
                     Effect::Save(disk) => out.save(disk),
                 }
             }
-            Observed { me, timers: self.0.timers(&seen), seen, open: None, inputs: inputs.clone() }
+            match before {
+                Some(before) if before.open.is_none() && before.seen == seen => Cow::Borrowed(before),
+                Some(_) | None => {
+                    Cow::Owned(Observed { me, timers: self.0.timers(&seen), seen, open: None, inputs: inputs.clone() })
+                }
+            }
         })
     }
 
@@ -97,12 +102,14 @@ impl<M: Machine> RealNode<M> {
                     out.remove_random(NEXT_RANDOM);
                     ended
                 } else {
-                    wait(ended, given, 1, out)
+                    Cow::Owned(wait(ended.into_owned(), given, 1, out))
                 }
             }
         };
         update_timers(&timers, &next.timers, out);
-        if next != **state {
+        if let Cow::Owned(next) = next
+            && next != **state
+        {
             *state = Cow::Owned(next);
         }
     }
@@ -131,7 +138,7 @@ impl<M: Machine> Actor for RealNode<M> {
 
     fn on_start(&self, me: Id, disk: &Option<M::Disk>, out: &mut Out<Self>) -> Observed<M> {
         let boot = Given { input: Input::Boot(disk.clone()), draws: Vec::new() };
-        let state = self.step(me, None, boot, MissingDraw::Wait, out);
+        let state = self.step(me, None, boot, MissingDraw::Wait, out).into_owned();
         update_timers(&BTreeSet::new(), &state.timers, out);
         state
     }
@@ -147,7 +154,7 @@ impl<M: Machine> Actor for RealNode<M> {
     fn on_random(&self, me: Id, state: &mut Cow<'_, Observed<M>>, number: &u32, out: &mut Out<Self>) {
         let mut given = state.open.clone().expect("only a waiting step opens a choice");
         given.draws.push(*number);
-        let next = self.step(me, Some(state), given, MissingDraw::Wait, out);
+        let next = self.step(me, Some(state), given, MissingDraw::Wait, out).into_owned();
         update_timers(&state.timers, &next.timers, out);
         *state = Cow::Owned(next);
     }

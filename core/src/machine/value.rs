@@ -29,3 +29,19 @@ impl Rename for Value {
 }
 
 crate::rename! { enum Payload { Empty, Values(values), Fields(fields) } }
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+
+    #[test]
+    fn nodes_are_renamed_and_maps_stay_sorted() {
+        let seen = |[one, other]: [usize; 2]| {
+            let votes = BTreeMap::from([(Id::from(one), true), (Id::from(other), false)]);
+            Value::variant("Candidate").with("votes", &votes).with("asked", &vec![Id::from(one), Id::from(other)])
+        };
+        assert_eq!(seen([0, 1]).rename(&Renaming::new(&[1, 0])), seen([1, 0]));
+    }
+}

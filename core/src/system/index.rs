@@ -85,7 +85,8 @@ impl Index {
     #[inline(never)]
     fn find_or_lock(&self, hash: u32, is_it: &dyn Fn(u32) -> bool) -> Result<u32, MutexGuard<'_, ()>> {
         loop {
-            let lock = self.lock(hash as usize % LOCK_COUNT);
+            // The lowest bit is a flag in the hashes of pairs.
+            let lock = self.lock((hash >> 1) as usize % LOCK_COUNT);
             if !self.is_full() {
                 return self.find(hash, is_it).ok_or(lock);
             }
