@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use quorate::cluster::Entry;
 use quorate::engine::{Paths, Silent, Statistics};
+use quorate::model::{Deviations, NetworkKind, Params, Protocol};
 use quorate::spec::{self, Check, Checked, Expected, Manifest, RunOptions, Size};
 use quorate::system::{PropertyKind, PropertySet};
 use quorate::trace::{Code, Replay, Trace, confirm, replay};
 use quorate_models::CATALOGUE;
+use quorate_models::services::Checksum;
 use quorate_test_support::root;
 
 pub fn manifest(entry: &dyn Entry) -> Manifest {
@@ -175,4 +177,12 @@ fn take_again(entry: &dyn Entry, checked: &Checked, name: &str) {
             trace.property
         );
     }
+}
+
+#[test]
+fn the_environment_of_a_protocol_has_its_network() {
+    type Sizes = <Checksum as Protocol>::Params;
+    let defaults: Vec<_> = Sizes::schema().iter().map(|parameter| parameter.domain.default_value()).collect();
+    let protocol = Checksum::new(Sizes::from_values(&defaults), Deviations::none()).unwrap();
+    assert_eq!(protocol.environment().network, NetworkKind::Fifo);
 }
