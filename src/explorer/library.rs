@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::Shelf;
+use super::shelf::Shelf;
 use crate::cluster::{Entry, Instance};
 use crate::model::Environment;
 use crate::spec::Expected;

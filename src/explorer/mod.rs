@@ -11,7 +11,7 @@
 //! | `http`, `response`, `semaphore` | connections and their limits |
 //! | `guard` | access control |
 //! | `routes` | the API |
-//! | `library` | the checks and protocols on the home page |
+//! | `shelf`, `library` | the checks and protocols on the home page |
 //! | `runs` | replaying a code, and forking a run |
 //! | `comparison`, `settings` | the same schedule in another variant, or under other settings |
 //! | `export` | a run in other formats |
@@ -28,6 +28,7 @@ mod runs;
 mod searches;
 mod semaphore;
 mod settings;
+mod shelf;
 
 use std::collections::hash_map::RandomState;
 use std::hash::{BuildHasher, Hasher};
@@ -35,28 +36,12 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::{io, thread};
 
-use crate::cluster::Entry;
 use crate::report::viewer::served;
-use crate::spec::Check;
 use guard::Guard;
 use http::{Connection, POLL};
 use routes::Router;
 use semaphore::Semaphore;
-
-/// The protocols and checks that the explorer offers.
-#[derive(Clone)]
-pub struct Shelf<'c> {
-    /// The protocols.
-    pub catalogue: &'c [&'c dyn Entry],
-    /// The checks that the home page lists.
-    pub checks: Vec<Check>,
-}
-
-impl std::fmt::Debug for Shelf<'_> {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Shelf").field("checks", &self.checks.len()).finish_non_exhaustive()
-    }
-}
+pub use shelf::Shelf;
 
 /// Open connections, each with a thread. Further ones wait in the listener's queue.
 const CONNECTIONS_MAX: usize = 128;

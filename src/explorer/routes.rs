@@ -23,7 +23,6 @@ use std::thread::Scope;
 
 use serde_json::json;
 
-use super::Shelf;
 use super::comparison::compare;
 use super::export::export;
 use super::guard::Guard;
@@ -34,6 +33,7 @@ use super::runs::Runs;
 use super::searches::{Search, SearchRequest, Searches};
 use super::semaphore::Semaphore;
 use super::settings::{reconfigure, settings};
+use super::shelf::Shelf;
 use crate::report::cause::Cause;
 use crate::report::viewer::{ASSETS, options};
 

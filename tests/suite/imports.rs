@@ -1,7 +1,6 @@
 //! Checks that there are no import cycles between files.
 //!
-//! An import counts against the file that defines the name, even through a `pub use`. Imports from enclosing modules
-//! are ignored, because a protocol's `mod.rs` both defines its parameters and imports its roles.
+//! An import counts against the file that defines the name, even through a `pub use`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -90,14 +89,14 @@ fn definition(files: &BTreeMap<Module, Imports>, module: &[String], path: &[Stri
     Some(place)
 }
 
-/// The files that each file imports from, except enclosing modules.
+/// The files that each file imports from.
 fn graph(folder: &str) -> BTreeMap<String, BTreeSet<String>> {
     let mut files = BTreeMap::new();
     read(&root().join(folder), &[], &mut files);
     let edges = |(module, imports): (&Module, &Imports)| {
         let own = imports.iter().filter(|(is_public, _)| !is_public);
         let from = own.filter_map(|(_, path)| definition(&files, module, path));
-        (module.join("/"), from.filter(|from| !module.starts_with(from)).map(|from| from.join("/")).collect())
+        (module.join("/"), from.filter(|from| from != module).map(|from| from.join("/")).collect())
     };
     files.iter().map(edges).collect()
 }

@@ -3,7 +3,7 @@
 use quorate::model::{Deviations, Role};
 use quorate::{Id, Out};
 
-use super::Deviation;
+use super::deviation::Deviation;
 use super::message::{Ballot, Msg, Vote};
 use super::stored::{AcceptorState, Commands, Stored};
 

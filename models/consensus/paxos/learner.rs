@@ -6,7 +6,7 @@ use quorate::model::{Deviations, Gather, Role};
 use quorate::{Id, Out, rename};
 use serde::{Deserialize, Serialize};
 
-use super::Deviation;
+use super::deviation::Deviation;
 use super::message::{Msg, Value, Vote};
 use super::stored::{Commands, Stored};
 

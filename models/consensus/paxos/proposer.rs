@@ -5,7 +5,7 @@ use quorate::{Id, Out, rename};
 use serde::{Deserialize, Serialize};
 use stateright::actor::model_timeout;
 
-use super::Deviation;
+use super::deviation::Deviation;
 use super::message::{Ballot, Msg, Retry, Value, Vote};
 use super::stored::{Commands, Stored};
 

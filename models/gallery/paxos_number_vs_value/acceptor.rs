@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::{Exception, Method, Object};
+use super::message::{Exception, Method, Object};
 
 /// `Acceptor`.
 #[derive(Clone, Copy, Debug)]

@@ -57,11 +57,10 @@
 //! it.
 
 mod acceptor;
+mod message;
 mod proposer;
 
 use std::borrow::Cow;
-use std::cmp::Ordering;
-use std::fmt;
 
 use quorate::model::{Deviations, Facts, History, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster, Step};
 use quorate::system::Evidence;
@@ -69,7 +68,8 @@ use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
 use acceptor::{Acceptor, AcceptorState};
-use proposer::{Frame, Proposer, ProposerState, Timer};
+pub use message::{Exception, Method, Msg, Object};
+use proposer::{Caller, Frame, Proposer, ProposerState, Timer};
 
 use super::decisions::Decisions;
 
@@ -103,64 +103,6 @@ quorate::params! {
     }
 }
 
-/// A Python object.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub enum Object {
-    /// `None`.
-    None,
-    /// An `int`.
-    Int(i8),
-    /// A `str` of one letter.
-    Str(char),
-}
-
-impl Object {
-    /// `number > self`.
-    fn is_less_than_number(self, number: i8) -> Result<bool, Exception> {
-        match self {
-            Self::Int(own) => Ok(number.cmp(&own) == Ordering::Greater),
-            Self::None | Self::Str(_) => Err(Exception::TypeError),
-        }
-    }
-}
-
-impl fmt::Display for Object {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::None => write!(f, "None"),
-            Self::Int(number) => write!(f, "{number}"),
-            Self::Str(letter) => write!(f, "'{letter}'"),
-        }
-    }
-}
-
-/// An exception, as Python raises it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub enum Exception {
-    /// `'>' not supported between instances of 'int' and` what it is compared with.
-    TypeError,
-    /// `'Acceptor' object has no attribute 'learn'`.
-    AttributeError,
-}
-
-/// A method of the acceptor, with its arguments but `proposer_id`, which is the sender.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub enum Method {
-    /// `promise(proposer_id, propose_number, propose_value)`.
-    Promise(i8, Object),
-    /// `accept(proposer_id, accept_number, accept_value)`.
-    Accept(i8, Object),
-}
-
-/// A message. Each call of a proposer has a number, so that a response that comes too late is not taken for another.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub enum Msg {
-    /// A method is called.
-    Call(usize, Method),
-    /// It returns `(proposer_id, object)`: a number from `promise`, a value from `accept`; or it raises.
-    Return(usize, Result<Object, Exception>),
-}
-
 /// The state of a member.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum State {
@@ -178,6 +120,8 @@ pub enum Member {
     /// `Acceptor`.
     Acceptor(Acceptor),
 }
+
+impl Caller for Member {}
 
 impl Actor for Member {
     type Msg = Msg;

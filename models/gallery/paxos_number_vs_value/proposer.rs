@@ -1,10 +1,10 @@
 //! `Proposer`.
 
-use quorate::{Id, Out};
+use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::{Exception, Member, Method, Msg, Object};
+use super::message::{Exception, Method, Msg, Object};
 
 /// `Proposer`, and the calls that it receives.
 #[derive(Clone, Debug)]
@@ -48,9 +48,12 @@ pub enum Frame {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub struct Timer;
 
+/// The actor that a proposer is part of.
+pub(super) trait Caller: Actor<Msg = Msg, Timer = Timer> {}
+
 impl Proposer {
     /// The start, and the first call of `propose`.
-    pub(super) fn start(&self, out: &mut Out<Member>) -> ProposerState {
+    pub(super) fn start(&self, out: &mut Out<impl Caller>) -> ProposerState {
         let mut me = ProposerState {
             next_propose_number: 0,
             calls: 0,
@@ -62,7 +65,7 @@ impl Proposer {
     }
 
     /// `propose`, up to its first call.
-    fn propose(&self, me: &mut ProposerState, out: &mut Out<Member>) {
+    fn propose(&self, me: &mut ProposerState, out: &mut Out<impl Caller>) {
         me.next_propose_number += 1;
         me.frame = Frame::Prepare(Vec::new());
         self.call_next(me, 0, out);
@@ -74,7 +77,7 @@ impl Proposer {
     }
 
     /// The next call of a list comprehension that has made `made` calls.
-    fn call_next(&self, me: &mut ProposerState, made: usize, out: &mut Out<Member>) {
+    fn call_next(&self, me: &mut ProposerState, made: usize, out: &mut Out<impl Caller>) {
         let number = Self::propose_number(me);
         let method = match &me.frame {
             Frame::Prepare(_) => Method::Promise(number, self.value),
@@ -94,7 +97,7 @@ impl Proposer {
         me: &mut ProposerState,
         call: usize,
         outcome: Result<Object, Exception>,
-        out: &mut Out<Member>,
+        out: &mut Out<impl Caller>,
     ) {
         if call != me.calls {
             return;
@@ -107,13 +110,13 @@ impl Proposer {
     }
 
     /// A call has returned None.
-    pub(super) fn call_lost(&self, me: &mut ProposerState, _: Timer, out: &mut Out<Member>) {
+    pub(super) fn call_lost(&self, me: &mut ProposerState, _: Timer, out: &mut Out<impl Caller>) {
         me.calls_to_lose -= 1;
         self.goes_on(me, None, out);
     }
 
     /// The list comprehension continues with the next acceptor, or `propose` with its next line.
-    fn goes_on(&self, me: &mut ProposerState, result: Option<Object>, out: &mut Out<Member>) {
+    fn goes_on(&self, me: &mut ProposerState, result: Option<Object>, out: &mut Out<impl Caller>) {
         let number = Self::propose_number(me);
         let made = match &mut me.frame {
             Frame::Prepare(results) | Frame::Accept(results) => {
@@ -144,7 +147,7 @@ impl Proposer {
     }
 
     /// `propose` returns without a decision; it may be called again.
-    fn returns(&self, me: &mut ProposerState, out: &mut Out<Member>) {
+    fn returns(&self, me: &mut ProposerState, out: &mut Out<impl Caller>) {
         if Self::propose_number(me) + 1 < i8::try_from(self.attempts).expect("attempts are few") {
             self.propose(me, out);
         } else {

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::CheckpointError;
+use super::error::CheckpointError;
 
 /// The file that lists the others. It is written last.
 const MANIFEST: &str = "checkpoint";

@@ -9,10 +9,12 @@
 //!
 //! | file | what |
 //! |---|---|
+//! | `error` | what can go wrong |
 //! | `folder` | atomic file writes |
 //! | `identity` | whether a checkpoint belongs to the same search |
 //! | `record` | keys as bytes |
 
+mod error;
 mod folder;
 pub(super) mod identity;
 mod record;
@@ -27,6 +29,7 @@ use std::time::{Duration, Instant};
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
+pub use self::error::CheckpointError;
 use self::folder::{Folder, Kept, Lock};
 use self::record::Record;
 use super::block::{Block, sorted_blocks};
@@ -66,53 +69,6 @@ impl Checkpoints {
     pub fn is_in_use(folder: &Path) -> bool {
         Folder::new(folder).is_in_use()
     }
-}
-
-/// Why a checkpoint cannot be resumed or written.
-#[derive(Debug, thiserror::Error)]
-pub enum CheckpointError {
-    /// A file cannot be read.
-    #[error("{}: {source}", path.display())]
-    Unreadable {
-        /// The file.
-        path: PathBuf,
-        /// The cause.
-        source: io::Error,
-    },
-    /// A file is truncated or corrupted.
-    #[error("{}: the file was cut short or has changed since it was written", path.display())]
-    Damaged {
-        /// The file.
-        path: PathBuf,
-    },
-    /// The checkpoint belongs to a different search.
-    #[error("{}: the checkpoint belongs to another search: {difference}", path.display())]
-    OfAnother {
-        /// The folder.
-        path: PathBuf,
-        /// The difference, with both values.
-        difference: String,
-    },
-    /// The tables cannot be restored.
-    #[error("{}: {reason}", path.display())]
-    Tables {
-        /// The folder.
-        path: PathBuf,
-        /// The cause.
-        reason: String,
-    },
-    /// Another run writes its checkpoints there.
-    #[error("{}: another run is using this folder; wait for it, or choose another folder", path.display())]
-    InUse {
-        /// The folder.
-        path: PathBuf,
-    },
-    /// The target folder already has a checkpoint.
-    #[error("{}: a checkpoint exists already; continue with --resume, or delete it", path.display())]
-    Taken {
-        /// The folder.
-        path: PathBuf,
-    },
 }
 
 /// The manifest's entry for a level.

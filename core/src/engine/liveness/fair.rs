@@ -8,10 +8,10 @@
 use hashbrown::{HashMap, HashSet};
 use rustc_hash::FxBuildHasher;
 
-use super::Watch;
 use super::components::Parts;
 use super::graph::{Graph, Scratch, StateIx};
 use super::region::{Marks, Region};
+use super::watch::Watch;
 use crate::engine::StopReason;
 use crate::parallel;
 use crate::system::{FairInstance, Fairness, Level};

@@ -32,6 +32,7 @@
 //!
 //! | file | what |
 //! |---|---|
+//! | `watch` | time and memory limits |
 //! | `graph` | states by number, and their edges |
 //! | `region` | the trimmed region that misses the goal |
 //! | `components` | strongly connected components |
@@ -48,50 +49,17 @@ mod lasso;
 mod region;
 mod stem;
 mod trap;
+mod watch;
 mod ways;
-
-use std::time::Instant;
 
 pub(super) use graph::Graph;
 use lasso::Basin;
 use region::{Marks, Region};
 use stem::Ends;
+pub(super) use watch::Watch;
 
-use super::exploration::{Ending, Finding, Limits, Progress, Statistics, StopReason};
-use crate::memory::Meter;
+use super::exploration::{Ending, Finding, StopReason};
 use crate::system::{FairnessOverride, PropertyKind, Successors};
-
-/// Enforces the limits of the search during liveness checking.
-pub(super) struct Watch<'a> {
-    pub(super) progress: &'a dyn Progress,
-    pub(super) statistics: &'a Statistics,
-    pub(super) limits: Limits,
-    pub(super) memory: &'a Meter,
-    pub(super) started: Instant,
-    /// Bytes already in use, including the graph.
-    pub(super) bytes: u64,
-}
-
-impl Watch<'_> {
-    /// Checks that `bytes` more fit within the memory limit.
-    fn room_for(&self, bytes: usize) -> Result<(), StopReason> {
-        let fits = self.limits.memory_bytes.is_none_or(|limit| self.bytes + bytes as u64 <= limit);
-        if fits { Ok(()) } else { Err(StopReason::Memory) }
-    }
-
-    pub(super) fn check(&self) -> Result<(), StopReason> {
-        self.progress.tick(self.statistics, 0);
-        if self.progress.interrupted() {
-            Err(StopReason::Interrupted)
-        } else if self.limits.time.is_some_and(|limit| self.started.elapsed() > limit) {
-            Err(StopReason::Time)
-        } else if self.memory.is_exhausted() {
-            Err(StopReason::Memory)
-        } else {
-            Ok(())
-        }
-    }
-}
 
 /// Detects a Zeno trap: from some state on, only instantaneous steps and faults are enabled. The graph then lacks all
 /// later behaviour, so no property can be decided.

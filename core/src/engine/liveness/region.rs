@@ -4,9 +4,9 @@
 //! the region. Most edges lead to the next level, so this pass removes most states without an infinite run, and edges
 //! are stored only for the rest. The component search discards any leftovers.
 
-use super::Watch;
 use super::components::Edges;
 use super::graph::{Graph, Scratch, StateIx};
+use super::watch::Watch;
 use super::ways::Nodes;
 use crate::engine::StopReason;
 use crate::parallel;

@@ -1,9 +1,9 @@
 //! The stem of a counterexample: the path to a stop or a loop.
 
-use super::Watch;
 use super::graph::{Graph, Scratch, StateIx};
 use super::lasso::{Basin, nodes_of_loop};
 use super::region::Marks;
+use super::watch::Watch;
 use super::ways::{Layers, Nodes, Walk, Way};
 use crate::engine::exploration::{Ending, Path};
 use crate::engine::retrace::{States, walk};

@@ -4,10 +4,10 @@
 //! edges are stored and reversed, and reachability is propagated along them. Each edge is visited a constant number of
 //! times, whatever the shape of the graph.
 
-use super::Watch;
 use super::components::Edges;
 use super::graph::{Graph, Scratch, StateIx};
 use super::region::Marks;
+use super::watch::Watch;
 use super::ways::Nodes;
 use crate::engine::StopReason;
 use crate::parallel;

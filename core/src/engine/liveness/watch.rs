@@ -1,0 +1,38 @@
+//! Time and memory limits.
+
+use std::time::Instant;
+
+use crate::engine::exploration::{Limits, Progress, Statistics, StopReason};
+use crate::memory::Meter;
+
+/// Enforces the limits of the search during liveness checking.
+pub(in super::super) struct Watch<'a> {
+    pub(in super::super) progress: &'a dyn Progress,
+    pub(in super::super) statistics: &'a Statistics,
+    pub(in super::super) limits: Limits,
+    pub(in super::super) memory: &'a Meter,
+    pub(in super::super) started: Instant,
+    /// Bytes already in use, including the graph.
+    pub(in super::super) bytes: u64,
+}
+
+impl Watch<'_> {
+    /// Checks that `bytes` more fit within the memory limit.
+    pub(super) fn room_for(&self, bytes: usize) -> Result<(), StopReason> {
+        let fits = self.limits.memory_bytes.is_none_or(|limit| self.bytes + bytes as u64 <= limit);
+        if fits { Ok(()) } else { Err(StopReason::Memory) }
+    }
+
+    pub(in super::super) fn check(&self) -> Result<(), StopReason> {
+        self.progress.tick(self.statistics, 0);
+        if self.progress.interrupted() {
+            Err(StopReason::Interrupted)
+        } else if self.limits.time.is_some_and(|limit| self.started.elapsed() > limit) {
+            Err(StopReason::Time)
+        } else if self.memory.is_exhausted() {
+            Err(StopReason::Memory)
+        } else {
+            Ok(())
+        }
+    }
+}
