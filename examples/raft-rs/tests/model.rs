@@ -28,11 +28,12 @@ fn compare(options: &str) -> Json {
     run(&format!("{command} {options}"), None).parse().unwrap()
 }
 
-/// After this many steps, raft-rs has `real` in `field` and the model has `model`.
+/// After this many steps, these fields differ: each with the value of raft-rs, and that of the model.
 #[track_caller]
-fn assert_differs(report: &Json, steps: usize, field: &str, [real, model]: [&str; 2]) {
+fn assert_differs(report: &Json, steps: usize, fields: &[[&str; 3]]) {
+    let difference = |[field, real, model]: &[&str; 3]| json!({"field": field, "log": real, "model": model});
     assert_eq!((&report["verdict"], report["steps"].as_array().unwrap().len()), (&json!("rejected"), steps));
-    assert_eq!(report["mismatch"]["nearest"][0]["differences"], json!([{"field": field, "log": real, "model": model}]));
+    assert_eq!(report["mismatch"]["nearest"][0]["differences"], fields.iter().map(difference).collect::<Json>());
 }
 
 #[test]
@@ -55,18 +56,18 @@ fn model_follows_every_run_of_one_term() {
 
 #[test]
 fn raft_rs_learns_the_commit_index_from_a_refused_vote() {
-    assert_differs(&compare("-p servers=2 -p terms=2"), 10, "state.commit", ["1", "0"]);
+    assert_differs(&compare("-p servers=2 -p terms=2"), 10, &[["state.commit", "1", "0"]]);
 }
 
 #[test]
 fn raft_rs_keeps_the_commit_index_across_a_restart() {
-    assert_differs(&compare("-p terms=1 -p requests=0 --crashes 1"), 7, "state.commit", ["1", "0"]);
+    assert_differs(&compare("-p terms=1 -p requests=0 --crashes 1"), 7, &[["state.commit", "1", "0"]]);
 }
 
 #[test]
 fn unsaved_hard_state_differs_at_the_restart() {
     let report = compare("-p terms=1 --crashes 1 --deviation hard-state-not-saved");
-    assert_differs(&report, 3, "state.durable.term", ["0", "1"]);
+    assert_differs(&report, 3, &[["state.durable.term", "0", "1"], ["state.durable.voted_for", "null", "server0"]]);
 }
 
 #[test]
