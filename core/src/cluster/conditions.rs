@@ -10,7 +10,7 @@ use rustc_hash::FxBuildHasher;
 use crate::behaviour::{ConditionInfo, Outline, Reads};
 use crate::system::memo::PairMemo;
 use crate::system::table::Table;
-use crate::system::{PropertyCard, PropertyKind, PropertySet, ShowsIn};
+use crate::system::{Chunks, KnownFindings, PropertyCard, PropertyKind, PropertySet, ShowsIn};
 
 /// The built-in property: no handler panics, and none gives two results for one event. A panic in a witness or an
 /// assumption also violates it.
@@ -44,6 +44,9 @@ pub(super) struct CachedCondition {
     pub(super) has_panicked: AtomicBool,
 }
 
+/// Bit limits of a packed cache key: for all nodes together, and for one reading.
+const PACKED_BITS: u32 = 60;
+const MOST_READING_BITS: u32 = 7;
 /// Readings that fill a cache of this size hardly recur.
 const READINGS_BYTES_MAX: usize = 1 << 20;
 
@@ -74,6 +77,13 @@ pub(super) struct Conditions {
     pub(super) cards: Vec<PropertyCard>,
     pub(super) of_history: PropertySet,
     of_world: PropertySet,
+    /// Readings below this power of two are packed into cache keys.
+    pub(super) reading_radix: u64,
+    /// The protocol's properties whose conditions are about states: those that read the history, and the others.
+    pub(super) of_state_history: PropertySet,
+    pub(super) of_state_others: PropertySet,
+    /// By history: the findings of those that read it.
+    pub(super) found_in_history: Chunks<KnownFindings>,
 }
 
 impl Conditions {
@@ -87,6 +97,10 @@ impl Conditions {
             cards: outline.properties.clone(),
             of_history: PropertySet::EMPTY,
             of_world: PropertySet::EMPTY,
+            reading_radix: 1 << (PACKED_BITS / outline.members.len().max(1) as u32).min(MOST_READING_BITS),
+            of_state_history: PropertySet::EMPTY,
+            of_state_others: PropertySet::EMPTY,
+            found_in_history: Chunks::default(),
             assumed_ix,
         };
         for (ix, info) in outline.conditions.iter().enumerate() {
@@ -98,6 +112,9 @@ impl Conditions {
         }
         conditions.of_history = conditions.reading(Reads::History);
         conditions.of_world = conditions.reading(Reads::World);
+        let of_states = PropertySet::of(conditions.cards.len(), |ix| !outline.conditions[ix].of_steps);
+        conditions.of_state_history = of_states.filter(|ix| outline.conditions[ix].reads == Reads::History);
+        conditions.of_state_others = of_states.without(conditions.of_state_history);
         conditions.cards.push(handlers_behave());
         conditions
     }
@@ -148,9 +165,10 @@ impl Conditions {
         !properties.intersection(self.of_world).is_empty()
     }
 
-    /// Size of the caches of readings, in bytes.
+    /// Size of the caches of findings, in bytes.
     pub(super) fn bytes(&self) -> usize {
-        self.remembered.iter().map(|remembered| remembered.found_in_readings.bytes()).sum()
+        let of_readings = self.remembered.iter().map(|remembered| remembered.found_in_readings.bytes());
+        of_readings.sum::<usize>() + self.found_in_history.bytes()
     }
 
     /// Whether anything is assumed.

@@ -10,7 +10,7 @@ use super::calls::Outcome;
 use super::event::Event;
 use super::inbox::message_of;
 use super::log::Made;
-use super::tables::{Effect, Sent};
+use super::tables::{Effect, NodeTables, Sent};
 use crate::model::{InFlightAtCrash, NetworkKind};
 use crate::system::Word;
 
@@ -121,7 +121,12 @@ impl AnyCluster {
     /// The word of `node` after a bundle was sent to it.
     #[inline(always)]
     pub(super) fn add(&self, node: usize, word: Word, bundle: u32) -> Word {
-        let tables = &self.nodes[node];
+        self.add_to(&self.nodes[node], node, word, bundle)
+    }
+
+    /// Like [`add`](Self::add), for a loop that has the node's tables at hand.
+    #[inline(always)]
+    pub(super) fn add_to(&self, tables: &NodeTables, node: usize, word: Word, bundle: u32) -> Word {
         tables.cache.added(word, bundle, move || {
             let lost = self.environment.crashes.in_flight == InFlightAtCrash::Lost;
             if lost && tables.state(word).is_down() { word } else { self.put(node, word, bundle) }
@@ -149,6 +154,7 @@ impl AnyCluster {
     }
 
     /// The history's word after some facts.
+    #[inline]
     pub(super) fn record(&self, history: Word, facts: u32) -> Word {
         self.recorded.get_or_compute(history, facts, || {
             let next = self.behaviour.record(*self.histories.get(history), *self.facts.get(facts));

@@ -132,6 +132,11 @@ impl Layout {
         self.budgets.iter().zip(words).map(|((name, _), left)| ((*name).to_owned(), *left)).collect()
     }
 
+    /// Whether the state has a budget or a partition.
+    pub(super) fn has_budgets(&self) -> bool {
+        !self.budgets.is_empty() || self.split.is_some()
+    }
+
     /// A bit set of kinds of node steps that need no budget.
     #[inline]
     pub(super) fn free_kinds(&self) -> u32 {

@@ -15,30 +15,32 @@ impl AnyCluster {
     }
 
     fn find_here(&self, state: &[Word], open: PropertySet) -> PropertySet {
-        let readings = StateReadings::of(state);
-        PropertySet::of(self.conditions.cards.len(), |property_ix| {
-            open.contains(property_ix)
-                && match self.conditions.is_of_protocol(property_ix) {
-                    true => self.finds(&readings, property_ix),
-                    false => self.some_failed() && self.failure(state).is_some(),
-                }
-        })
+        let (conditions, readings) = (&self.conditions, &StateReadings::of(state));
+        let mut found = open.intersection(conditions.of_state_others).filter(|ix| self.finds(readings, ix));
+        let of_history = open.intersection(conditions.of_state_history);
+        if !of_history.is_empty() {
+            let known = conditions.found_in_history.cell(state[self.layout.history()] as usize);
+            found = found.union(known.get_or_compute(of_history, |ix| self.finds_in(state, ix)));
+        }
+        // This comes last, because evaluating the others may reveal a panic.
+        let built_in = conditions.cards.len() - 1;
+        let has_failed = self.some_failed() && open.contains(built_in) && self.failure(state).is_some();
+        if has_failed { found.with(built_in) } else { found }
     }
 
     /// See [`TransitionSystem::asks`](crate::system::TransitionSystem::asks).
     pub(super) fn find_triggered(&self, state: &[Word], open: PropertySet) -> PropertySet {
-        let readings = StateReadings::of(state);
-        PropertySet::of(self.conditions.triggers.len(), |property_ix| {
-            open.contains(property_ix)
-                && self.finds(&readings, self.conditions.triggers[property_ix].unwrap_or(property_ix))
-        })
+        let finds = |ix: usize, trigger: &Option<usize>| self.finds_in(state, trigger.unwrap_or(ix));
+        open.filter(|ix| self.conditions.triggers.get(ix).is_some_and(|trigger| finds(ix, trigger)))
     }
 
     /// Whether a condition finds something in a state.
+    #[inline(never)]
     pub(super) fn finds_in(&self, state: &[Word], condition_ix: usize) -> bool {
         self.finds(&StateReadings::of(state), condition_ix)
     }
 
+    #[inline(always)]
     pub(super) fn finds<'a>(&'a self, readings: &StateReadings<'a>, condition_ix: usize) -> bool {
         let remembered = &self.conditions.remembered[condition_ix];
         if remembered.info.of_steps {
@@ -67,11 +69,10 @@ impl AnyCluster {
 
     pub(super) fn find_in_step_here(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
         let (count, ends) = (self.conditions.cards.len() - 1, [before, after].map(StateReadings::of));
-        PropertySet::of(count, |property_ix| {
-            let remembered = &self.conditions.remembered[property_ix];
-            if !remembered.info.of_steps || !open.contains(property_ix) {
+        open.filter(|property_ix| {
+            let Some(remembered) = self.conditions.remembered[..count].get(property_ix).filter(|it| it.info.of_steps) else {
                 return false;
-            }
+            };
             let finds = || self.evidence_of_step(before, after, property_ix).is_some();
             let [from, to] = [before, after].map(|state| state[self.layout.history()]);
             match remembered.info.reads {
@@ -95,6 +96,7 @@ impl AnyCluster {
         }
     }
 
+    #[inline(never)]
     fn evidence_in(&self, state: &[Word], condition_ix: usize) -> Option<Evidence> {
         let remembered = &self.conditions.remembered[condition_ix];
         if remembered.info.of_steps {

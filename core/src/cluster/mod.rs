@@ -171,7 +171,7 @@
 //! | `lookup` | finding a protocol by its name or alias |
 //! | `fingerprint` | a hash of all values that the protocol produced |
 //! | `labels`, `instances` | step labels for random walks; fairness instances |
-//! | `transitions`, `rows` | global steps; the steps of one node |
+//! | `batch`, `transitions`, `rows` | the steps of many states; those of one state; those of one node |
 //! | `symmetry`, `alike` | representatives of states; checks that conditions are symmetric |
 //! | `future`, `cautious`, `missable` | deadlocks and liveness when messages can be missed |
 //! | `findings`, `assumptions`, `readings`, `panics` | evaluating properties and assumptions |
@@ -187,6 +187,7 @@ mod alike;
 mod any;
 mod assumptions;
 mod audit;
+mod batch;
 mod calls;
 mod cautious;
 mod clock;

@@ -8,7 +8,7 @@ use super::forward::forward;
 use crate::behaviour::Erase;
 use crate::model::{Environment, Protocol, Reductions};
 use crate::system::{
-    Action, Evidence, Explain, FairInstances, Future, Label, Linearization, ObservableCard, PropertyCard, PropertySet,
+    Action, Batch, Evidence, Explain, FairInstances, Future, Label, Linearization, ObservableCard, PropertyCard, PropertySet,
     Snapshot, Successors, TransitionSystem, Word,
 };
 
@@ -53,6 +53,7 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn word_count(&self) -> usize;
         fn initial(&self) -> Vec<Box<[Word]>>;
         fn successors(&self, state: &[Word], out: &mut Successors);
+        fn expand_batch(&self, batch: &mut Batch) -> bool;
         fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>);
         fn properties(&self) -> &[PropertyCard];
         fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet;

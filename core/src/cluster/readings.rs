@@ -1,39 +1,41 @@
 //! The values that conditions read from nodes, cached by node state.
 
-use std::cell::OnceCell;
+use std::cell::Cell;
 use std::sync::atomic::Ordering;
 
 use super::any::AnyCluster;
 use super::conditions::CachedCondition;
 use super::inbox::message_of;
+use super::tables::NodeTables;
 use crate::behaviour::WorldView;
 use crate::system::Word;
 
-/// Bit limits of a packed cache key: for all nodes together, and for one reading.
-const PACKED_BITS: u32 = 60;
-const MOST_READING_BITS: u32 = 8;
 /// The most nodes whose small readings are looked up once for all conditions.
 const SMALL_NODES: usize = 16;
 
 /// A state and the readings of its nodes.
 pub(super) struct StateReadings<'a> {
     pub(super) state: &'a [Word],
-    /// By node: what the conditions have read of it. Looked up once for all of them, when the first needs it.
-    of_nodes: OnceCell<[u64; SMALL_NODES]>,
+    /// By node and condition: a small reading, or `u8::MAX`. They are looked up together, when the first is needed.
+    of_nodes: [Cell<[u8; 8]>; SMALL_NODES],
+    are_looked_up: Cell<bool>,
 }
 
 impl<'a> StateReadings<'a> {
+    #[inline]
     pub(super) fn of(state: &'a [Word]) -> Self {
-        Self { state, of_nodes: OnceCell::new() }
+        Self { state, of_nodes: Default::default(), are_looked_up: Cell::new(false) }
     }
 }
 
-/// Concatenates readings, if each has at most that many bits.
-#[inline]
-fn pack(readings: impl Iterator<Item = u32>, bits: u32) -> Option<(u32, u32)> {
-    let add = |(packed, all_bits), reading| (packed << bits | u64::from(reading), all_bits | reading);
-    let (packed, all_bits): (u64, u32) = readings.fold((0, 0), add);
-    (all_bits >> bits == 0).then_some(((packed >> u32::BITS) as u32, packed as u32))
+/// Concatenates readings, if each is below `radix`, which is a power of two.
+#[inline(always)]
+fn pack(readings: impl Iterator<Item = u32>, radix: u64) -> Option<(u32, u32)> {
+    let add = |(packed, all_bits): (u64, u64), reading: u32| {
+        (packed.wrapping_mul(radix).wrapping_add(reading.into()), all_bits | u64::from(reading))
+    };
+    let (packed, all_bits) = readings.fold((0, 0), add);
+    (all_bits < radix).then_some(((packed >> u32::BITS) as u32, packed as u32))
 }
 
 impl AnyCluster {
@@ -65,43 +67,45 @@ impl AnyCluster {
     }
 
     /// Packs the readings of all nodes into a cache key, if they are few and small enough to recur.
-    #[inline]
+    #[inline(always)]
     pub(super) fn packed_readings(
         &self,
         remembered: &CachedCondition,
         readings: &StateReadings<'_>,
     ) -> Option<(u32, u32)> {
-        let of_nodes = readings.of_nodes.get_or_init(|| {
-            let mut all = [0; SMALL_NODES];
-            for ((small, tables), word) in all.iter_mut().zip(&self.nodes).zip(readings.state) {
-                *small = tables.small_readings.cell(*word as usize).load(Ordering::Relaxed);
+        let reading_ix = remembered.reading_ix?;
+        if let (Some(of_nodes), true) = (readings.of_nodes.get(..self.nodes.len()), reading_ix < size_of::<u64>()) {
+            if !readings.are_looked_up.replace(true) {
+                for ((small, tables), word) in of_nodes.iter().zip(&self.nodes).zip(readings.state) {
+                    small.set((!tables.small_readings.cell(*word as usize).load(Ordering::Relaxed)).to_le_bytes());
+                }
             }
-            all
-        });
-        let shift = remembered.reading_ix? as u32 * u8::BITS;
-        let bits = (PACKED_BITS / self.nodes.len().max(1) as u32).min(MOST_READING_BITS);
-        if let (Some(of_nodes), true) = (of_nodes.get(..self.nodes.len()), shift < u64::BITS)
-            // An unknown reading wraps around, and then does not fit.
-            && let Some(packed) = pack(of_nodes.iter().map(|small| u32::from((small >> shift) as u8).wrapping_sub(1)), bits)
-        {
-            return Some(packed);
+            let small = |of_node: &Cell<[u8; 8]>| (of_node as &Cell<[u8]>).as_slice_of_cells()[reading_ix].get().into();
+            if let Some(packed) = pack(of_nodes.iter().map(small), self.conditions.reading_radix) {
+                return Some(packed);
+            }
         }
-        let reading = |node: usize| match of_nodes.get(node).map_or(0, |small| small.unbounded_shr(shift) as u8) {
-            0 => self.remember_small(remembered, node, readings.state[node], shift),
-            small => u32::from(small) - 1,
-        };
-        pack((0..self.nodes.len()).map(reading), bits)
+        self.remember_readings(remembered, readings.state)
     }
 
-    /// A condition's reading of a word. If it is small, it is stored with the word, `shift` bits up.
-    #[cold]
-    fn remember_small(&self, remembered: &CachedCondition, node: usize, word: Word, shift: u32) -> u32 {
-        let tables = &self.nodes[node];
-        let reading = self.reading(remembered, node, tables.state_number(word));
-        if reading < u32::from(u8::MAX) && shift < u64::BITS && node < SMALL_NODES {
-            tables.small_readings.cell(word as usize).fetch_or(u64::from(reading + 1) << shift, Ordering::Relaxed);
-        }
-        reading
+    /// Packs readings that are not all stored with their words, and stores the small ones.
+    #[inline(never)]
+    fn remember_readings(&self, remembered: &CachedCondition, state: &[Word]) -> Option<(u32, u32)> {
+        let shift = remembered.reading_ix? as u32 * u8::BITS;
+        let reading = |(node, tables): (usize, &NodeTables)| {
+            let cell = (shift < u64::BITS).then(|| tables.small_readings.cell(state[node] as usize));
+            match cell.map_or(u8::MAX, |cell| !(cell.load(Ordering::Relaxed) >> shift) as u8) {
+                u8::MAX => {
+                    let reading = self.reading(remembered, node, tables.state_number(state[node]));
+                    if let Some(cell) = cell.filter(|_| reading < u8::MAX.into()) {
+                        cell.fetch_or(u64::from(!(reading as u8)) << shift, Ordering::Relaxed);
+                    }
+                    reading
+                }
+                small => small.into(),
+            }
+        };
+        pack(self.nodes.iter().enumerate().map(reading), self.conditions.reading_radix)
     }
 
     /// The whole state as properties see it.

@@ -67,7 +67,7 @@ impl AnyCluster {
     }
 
     #[cold]
-    fn remember_moves(&self, node: usize, word: Word) -> &Row {
+    pub(super) fn remember_moves(&self, node: usize, word: Word) -> &Row {
         self.nodes[node].cache.set_row(word, self.compute_moves(node, word).row())
     }
 

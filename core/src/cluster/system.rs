@@ -9,7 +9,7 @@ use super::node::NodeState;
 use super::quotient::Quotient;
 use super::stale::Stale;
 use super::tables::NodeTables;
-use crate::system::{FairInstances, Label, PropertyCard, PropertySet, Successors, TransitionSystem, Word};
+use crate::system::{Batch, FairInstances, Label, PropertyCard, PropertySet, Successors, TransitionSystem, Word};
 
 impl TransitionSystem for AnyCluster {
     fn word_count(&self) -> usize {
@@ -47,10 +47,12 @@ impl TransitionSystem for AnyCluster {
         }
         self.apply_all(state, out);
         if self.world_turns() {
-            for turn in self.turns(state) {
-                self.turn(turn, state, out);
-            }
+            self.apply_turns(state, out);
         }
+    }
+
+    fn expand_batch(&self, batch: &mut Batch) -> bool {
+        self.apply_batch(batch)
     }
 
     fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {

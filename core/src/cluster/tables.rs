@@ -54,7 +54,7 @@ pub(super) struct NodeTables {
     pub(super) instances: Table<Box<[u32]>>,
     /// The readings of each state, at `state * reading_stride + reading_ix`, plus 2. 0 where there is none yet.
     readings: Chunks<AtomicU32>,
-    /// By word: a byte for each of the first eight readings, plus 1. 0 if it is unknown or larger.
+    /// By word: the complement of each of the first eight readings, in a byte. 0 if it is unknown or larger.
     pub(super) small_readings: Pages<AtomicU64>,
     reading_stride: usize,
 }

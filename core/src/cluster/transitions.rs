@@ -44,7 +44,7 @@ impl Turn {
 }
 
 impl AnyCluster {
-    /// Adds the successors for the steps of all nodes. This is the hottest loop of a search.
+    /// Adds the successors for the steps of all nodes.
     #[inline]
     pub(super) fn apply_all(&self, state: &[Word], out: &mut Successors) {
         let free = if self.layout.split_of(state) == WHOLE { self.layout.free_kinds() } else { 0 };
@@ -195,6 +195,14 @@ impl AnyCluster {
     /// Whether the environment has any global steps.
     pub(super) fn world_turns(&self) -> bool {
         self.layout.split.is_some() || self.environment.timing().is_some()
+    }
+
+    /// Adds the successors for all global steps.
+    #[inline(never)]
+    pub(super) fn apply_turns(&self, state: &[Word], out: &mut Successors) {
+        for turn in self.turns(state) {
+            self.turn(turn, state, out);
+        }
     }
 
     /// The candidate global steps in `state`.

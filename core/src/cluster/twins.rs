@@ -20,7 +20,7 @@ use super::log::{Made, all_made};
 use super::tours::Graph;
 use super::transitions::Taken;
 use crate::behaviour::{Command, Input, Kind, Reaction, Reason};
-use crate::machine::{alive, live_inputs};
+use crate::machine::{Recording, alive, live_inputs, recorded};
 use crate::running::{self, Handler};
 use crate::sort::Arrange;
 use crate::system::{Evidence, Word};
@@ -53,6 +53,15 @@ impl Step {
 /// What a handler did, or the message of its panic.
 type Response = Result<Reaction, String>;
 
+/// A step that twins are compared on.
+struct Edge {
+    step: Step,
+    /// The response of the representative.
+    expected: OnceLock<Response>,
+    /// Set once a live node has given that response.
+    recording: OnceLock<Option<Box<dyn Recording>>>,
+}
+
 /// Between two saves, the order of messages to different receivers has no effect.
 fn normalised(mut reaction: Reaction) -> Reaction {
     let receiver = |command: &Command| if let Command::Send { to, .. } = command { Some(*to) } else { None };
@@ -82,26 +91,45 @@ impl AnyCluster {
         }
         let steps = self.real_steps();
         let graph = Graph::new(steps.iter().map(|(step, target)| (step.source(), *target)));
-        let steps: Vec<Step> = steps.into_keys().collect();
-        let expected: Vec<OnceLock<Response>> =
-            steps.iter().map(|step| self.known_response(*step).map(OnceLock::from).unwrap_or_default()).collect();
-        let run = |path: &[usize]| {
-            let taken: Vec<Step> = path.iter().map(|edge| steps[*edge]).collect();
-            let live = alive(|| self.follow(&taken));
-            // The first step of a path runs on the representative.
-            expected[*path.first()?].get_or_init(|| live[0].clone());
-            let expected = |edge: usize| expected[edge].get_or_init(|| self.respond(steps[edge]));
-            let at = path.iter().zip(&live).position(|(edge, live)| live != expected(*edge))?;
-            Some(self.describe_twins(&taken[..=at]))
-        };
+        let edge = |step| Edge { step, expected: OnceLock::new(), recording: OnceLock::new() };
+        let edges: Vec<Edge> = steps.into_keys().map(edge).collect();
         let mut paths = graph.covering_paths().chain(graph.random_paths()).peekable();
         while paths.peek().is_some() && go_on() {
             let batch: Vec<Vec<usize>> = paths.by_ref().take(BATCH_PATHS).collect();
-            if let Some(difference) = first(batch.len(), go_on, &|ix| run(&batch[ix])) {
+            if let Some(difference) = first(batch.len(), go_on, &|ix| self.compare_twins(&edges, &batch[ix])) {
                 return Err(difference);
             }
         }
         Ok(go_on())
+    }
+
+    /// Runs a path of one node on a live node. Describes the first step that differs from that of the representative.
+    fn compare_twins(&self, edges: &[Edge], path: &[usize]) -> Option<String> {
+        let (mut compared, mut state) = (Vec::with_capacity(path.len()), edges[*path.first()?].step.source());
+        for edge @ Edge { step, expected, .. } in path.iter().map(|edge| &edges[*edge]) {
+            // A message that is wrongly declared stale leads elsewhere. The check of reductions reports that.
+            if step.source() != state {
+                break;
+            }
+            let expected = expected.get_or_init(|| self.known_response(*step).unwrap_or_else(|| self.respond(*step)));
+            compared.push((edge, expected));
+            state = expected.as_ref().ok().map(|reaction| reaction.state);
+        }
+        let at = alive(|| compared.iter().position(|(edge, expected)| !self.responds_with(edge, expected)))?;
+        Some(self.describe_twins(&compared[..=at].iter().map(|(edge, _)| edge.step).collect::<Vec<_>>()))
+    }
+
+    /// Runs a step on the live node, and compares its response.
+    fn responds_with(&self, Edge { step, recording, .. }: &Edge, expected: &Response) -> bool {
+        if let Some(Some(recording)) = recording.get() {
+            let _running = running::enter(self.running_key, step.node(), Handler::Other);
+            return running::caught(|| recording.recurs()) == Ok(true);
+        }
+        let (response, made) = recorded(|| self.respond(*step));
+        if response == *expected {
+            recording.get_or_init(|| made.filter(|_| response.is_ok()));
+        }
+        response == *expected
     }
 
     /// Runs a path of the cluster on live nodes.

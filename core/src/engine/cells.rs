@@ -1,105 +1,170 @@
 //! The hash table of one shard of the visited set.
 //!
-//! An open addressing table with linear probing, whose cells are in the order of their homes (the *Robin Hood* rule),
-//! after Cleary ("Compact hash tables using bidirectional linear probing", 1984): shard and home are bits of the mixed
-//! key, so that a cell holds only the remaining bits and its distance from home. A cell has as many bytes as that needs
-//! and no more.
+//! The table is open addressed, with buckets of eight cells and triangular probing. Shard and home bucket are bits of
+//! the mixed key, so a cell holds only the remaining bits and the number of the probe that found it (after Cleary,
+//! "Compact hash tables using bidirectional linear probing", 1984). A cell has as many bytes as that needs.
+//!
+//! The first byte of a cell is its *tag*, and the others are its *tail*. A bucket has its eight tails, and then its
+//! eight tags, which are compared at once as one number. Cells are filled in order and never move.
 
 use super::key::{INDEX_BITS, Key, first_limb, place_of, rest_of};
 use super::packing::Packing;
 
-/// Bits for a cell's distance from its home, counted from 1. An empty cell has 0.
-const DISTANCE_BITS: u32 = 7;
-const DISTANCE_MASK: u64 = (1 << DISTANCE_BITS) - 1;
-/// The maximum distance. A probe that goes further always finds a cell nearer to its home, and stops as usual.
-const FARTHEST: u64 = DISTANCE_MASK - 1;
+const BUCKET_CELLS: usize = 8;
+/// The bits of a key in a tag. Its highest bit marks the cell as used.
+const TAG_BITS: u32 = 7;
+const USED: u64 = 1 << TAG_BITS;
+const EACH_TAG: u64 = u64::from_le_bytes([1; BUCKET_CELLS]);
+/// The lowest bits of a tail count the full buckets that the key has passed.
+const PROBE_BITS: u32 = 5;
+const PROBES_MAX: usize = 1 << PROBE_BITS;
+const PROBE_MASK: u64 = PROBES_MAX as u64 - 1;
+
+/// By limb: the bits that keys use.
+pub(super) type Widths<const N: usize> = [u8; N];
+
+pub(super) fn widths<const N: usize>(packing: &Packing) -> Widths<N> {
+    std::array::from_fn(|limb| packing.used(limb) as u8)
+}
 
 /// The layout of a shard's cells.
 #[derive(Clone, Copy, Debug)]
 struct Shape<const N: usize> {
-    /// Number of home cells. [`FARTHEST`] overflow cells follow them.
-    capacity: usize,
+    bucket_count: usize,
     /// How many places have the same home.
     stride: u32,
     /// To divide by the stride: 2^64 over it, rounded up.
     reciprocal: u64,
     /// Bits that distinguish the places of one home.
     place_bits: u32,
-    /// Bytes of a cell, and those of each limb: in the first, the distance, the place and the rest of the limb.
-    cell_bytes: usize,
+    /// So few that a key never goes round the table twice.
+    probe_count: usize,
+    /// Bytes of a tail, and those of each limb in it.
+    tail_bytes: usize,
     limb_bytes: [usize; N],
     /// The mask of those bytes.
     limb_masks: [u64; N],
 }
 
-impl<const N: usize> Shape<N> {
-    /// At least `capacity` homes, for keys of that packing.
-    fn new(capacity: usize, packing: &Packing) -> Self {
-        Self::with_stride(((1_u64 << u32::BITS) / capacity as u64).max(2) as u32, packing)
+/// By number of earlier probes: how far the bucket is from the home.
+static DISTANCES: [u32; PROBES_MAX] = {
+    let (mut distances, mut probe) = ([0; PROBES_MAX], 1);
+    while probe < PROBES_MAX {
+        distances[probe] = distances[probe - 1] + probe as u32;
+        probe += 1;
     }
+    distances
+};
 
+fn limb_bytes<const N: usize>(place_bits: u32, widths: &Widths<N>) -> [usize; N] {
+    let mut bits = widths.map(u32::from);
+    bits[0] = PROBE_BITS + (place_bits + bits[0].saturating_sub(INDEX_BITS)).saturating_sub(TAG_BITS);
+    bits.map(|bits| bits.div_ceil(8) as usize)
+}
+
+impl<const N: usize> Shape<N> {
+    const EMPTY: Self = Self {
+        bucket_count: 0,
+        stride: 0,
+        reciprocal: 0,
+        place_bits: 0,
+        probe_count: 0,
+        tail_bytes: 0,
+        limb_bytes: [0; N],
+        limb_masks: [0; N],
+    };
+
+    /// At least `capacity` cells, and at least two buckets.
     #[inline(never)]
-    fn with_stride(stride: u32, packing: &Packing) -> Self {
+    fn new(capacity: usize, widths: &Widths<N>) -> Self {
+        let stride = ((1_u64 << u32::BITS) / capacity.div_ceil(BUCKET_CELLS).max(2) as u64).max(2) as u32;
         let place_bits = u32::BITS - (stride - 1).leading_zeros();
-        let rest_bits = packing.used(0).saturating_sub(INDEX_BITS);
-        let limb_bytes: [usize; N] = std::array::from_fn(|limb| {
-            let bits = if limb == 0 { DISTANCE_BITS + place_bits + rest_bits } else { packing.used(limb) };
-            bits.div_ceil(8) as usize
-        });
+        let bucket_count = (1_u64 << u32::BITS).div_ceil(u64::from(stride)) as usize;
+        let limb_bytes = limb_bytes(place_bits, widths);
         Self {
-            capacity: (1_u64 << u32::BITS).div_ceil(u64::from(stride)) as usize,
+            bucket_count,
             stride,
             reciprocal: u64::MAX / u64::from(stride) + 1,
             place_bits,
-            cell_bytes: limb_bytes.iter().sum(),
+            probe_count: DISTANCES.partition_point(|distance| (*distance as usize) < bucket_count),
+            tail_bytes: limb_bytes.iter().sum(),
             limb_bytes,
             limb_masks: limb_bytes.map(|bytes| u64::MAX.checked_shr(64 - bytes as u32 * 8).unwrap_or_default()),
         }
     }
 
-    /// The home of a key, and its first limb as stored there.
     #[inline]
-    fn address(&self, mixed: &Key<N>) -> (usize, u64) {
+    fn bucket_bytes(&self) -> usize {
+        (self.tail_bytes + 1) * BUCKET_CELLS
+    }
+
+    #[inline]
+    fn home(&self, mixed: &Key<N>) -> Probe {
         let place = place_of(mixed);
         let home = ((u128::from(place) * u128::from(self.reciprocal)) >> u64::BITS) as u32;
         let head = (rest_of(mixed) << self.place_bits) | u64::from(place - home * self.stride);
-        (home as usize, (head << DISTANCE_BITS) | 1)
+        Probe { at: home as usize * self.bucket_bytes(), head: head << PROBE_BITS }
     }
 }
 
-/// The result of an insertion.
+/// A bucket of one table in which to look for a key.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Probe {
+    /// The first byte of the bucket.
+    at: usize,
+    /// The bits of the first limb that shard and home do not imply, above the number of earlier probes.
+    head: u64,
+}
+
+/// The result of a probe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Put {
     Known,
     New,
-    /// Some cell would be too far from home.
-    NoRoom,
+    /// The bucket is full of other keys.
+    Full,
 }
 
 /// The cells of a shard.
 #[derive(Debug)]
 pub(super) struct Cells<const N: usize> {
     shape: Shape<N>,
-    /// All cells, padded so that the last one can be read as eight bytes.
     bytes: Vec<u8>,
     /// Number of occupied cells.
     used: usize,
 }
 
+#[inline(always)]
+fn read(bytes: &[u8], at: usize) -> u64 {
+    u64::from_le_bytes(*bytes[at..].first_chunk().expect("the tags follow every tail"))
+}
+
+#[inline(always)]
+fn write(bytes: &mut [u8], at: usize, value: u64) {
+    bytes[at..at + 8].copy_from_slice(&value.to_le_bytes());
+}
+
+/// The highest bit of each byte that is 0.
+#[inline(always)]
+fn zero_bytes(bytes: u64) -> u64 {
+    const LOW: u64 = EACH_TAG * 0x7F;
+    !(((bytes & LOW) + LOW) | bytes | LOW)
+}
+
 impl<const N: usize> Cells<N> {
-    /// An empty table with at least `capacity` home cells.
-    pub(super) fn new(capacity: usize, packing: &Packing) -> Self {
-        Self::shaped(Shape::new(capacity, packing))
-    }
+    /// A table without cells.
+    pub(super) const EMPTY: Self = Self { shape: Shape::EMPTY, bytes: Vec::new(), used: 0 };
 
+    /// An empty table with at least `capacity` cells.
     #[inline(never)]
-    fn shaped(shape: Shape<N>) -> Self {
-        Self { shape, bytes: vec![0; (shape.capacity + FARTHEST as usize + 1) * shape.cell_bytes + 8], used: 0 }
+    fn new(capacity: usize, widths: &Widths<N>) -> Self {
+        let shape = Shape::new(capacity, widths);
+        Self { shape, bytes: vec![0; shape.bucket_count * shape.bucket_bytes()], used: 0 }
     }
 
-    /// Number of home cells.
+    /// Number of cells.
     pub(super) fn capacity(&self) -> usize {
-        self.shape.capacity
+        self.shape.bucket_count * BUCKET_CELLS
     }
 
     /// Number of keys.
@@ -112,198 +177,121 @@ impl<const N: usize> Cells<N> {
         self.bytes.capacity()
     }
 
-    /// The limb of a cell that starts at the byte `at`.
+    /// The first probe for a mixed key.
     #[inline]
-    fn limb(&self, at: usize, limb: usize) -> u64 {
-        let bytes = self.bytes[at..].first_chunk::<8>().expect("there is room for reading eight bytes");
-        u64::from_le_bytes(*bytes) & self.shape.limb_masks[limb]
+    pub(super) fn home(&self, mixed: &Key<N>) -> Probe {
+        self.shape.home(mixed)
     }
 
-    /// Whether nothing is in the cell that starts at the byte `at`.
+    /// The probe after one that found a full bucket, if the key may use another.
     #[inline]
-    fn is_empty(&self, at: usize) -> bool {
-        u64::from(self.bytes[at]) & DISTANCE_MASK == 0
+    pub(super) fn next(&self, Probe { at, head }: Probe) -> Option<Probe> {
+        let count = head as usize % PROBES_MAX + 1;
+        let at = at + count * self.shape.bucket_bytes();
+        let at = at.checked_sub(self.bytes.len()).unwrap_or(at);
+        (count < self.shape.probe_count).then_some(Probe { at, head: head + 1 })
     }
 
-    /// Whether the further limbs of the cell that starts at the byte `at` are those of the key.
+    /// Reads both ends of a bucket. Doing this for a batch of keys first overlaps their cache misses.
     #[inline]
-    fn has_tail(&self, mut at: usize, mixed: &Key<N>) -> bool {
-        (1..N).all(|limb| {
-            at += self.shape.limb_bytes[limb - 1];
-            self.limb(at, limb) == mixed[limb]
-        })
+    pub(super) fn touch(&self, probe: Probe) -> u8 {
+        let last = self.bytes[probe.at + self.shape.bucket_bytes() - 1];
+        last ^ self.bytes[probe.at]
     }
 
-    /// Fills an empty cell.
-    #[inline]
-    fn write(&mut self, mut at: usize, head: u64, mixed: &Key<N>) {
-        self.used += 1;
-        let Shape { limb_bytes, limb_masks, .. } = &self.shape;
-        for (limb, value) in std::iter::once(&head).chain(&mixed[1..]).enumerate() {
-            // Eight bytes at once, with what follows left as it is.
-            let bytes = self.bytes[at..].first_chunk_mut::<8>().expect("there is room for eight bytes");
-            let rest = u64::from_le_bytes(*bytes) & !limb_masks[limb];
-            *bytes = (value & limb_masks[limb] | rest).to_le_bytes();
-            at += limb_bytes[limb];
-        }
-    }
-
-    /// Fills a cell after which all are empty. Reading it first would wait for the overlapping store to the last one.
-    #[inline]
-    fn append(&mut self, mut at: usize, head: u64, mixed: &Key<N>) {
-        self.used += 1;
-        for (limb, value) in std::iter::once(&head).chain(&mixed[1..]).enumerate() {
-            self.bytes[at..at + 8].copy_from_slice(&value.to_le_bytes());
-            at += self.shape.limb_bytes[limb];
-        }
-    }
-
-    /// Reads a key's home cell. Doing this for a batch of keys first overlaps their cache misses.
-    #[inline]
-    pub(super) fn approach(&self, mixed: &Key<N>) -> Approach {
-        let (home, wanted) = self.shape.address(mixed);
-        let at = home * self.shape.cell_bytes;
-        Approach { at, wanted, met: self.limb(at, 0) }
-    }
-
-    /// Whether the key is in its home cell. If not, it may still be elsewhere.
-    #[inline]
-    pub(super) fn is_at_home(&self, mixed: &Key<N>, approach: &Approach) -> bool {
-        approach.met == approach.wanted && self.has_tail(approach.at, mixed)
-    }
-
-    /// The offset of a mixed key, or else its insertion offset and the first limb to store there.
-    #[inline]
-    fn find(&self, mixed: &Key<N>, approach: &Approach) -> Result<usize, (usize, u64)> {
-        let &Approach { mut at, mut wanted, .. } = approach;
-        loop {
-            let cell = self.limb(at, 0);
-            if cell == wanted && self.has_tail(at, mixed) {
-                return Ok(at);
-            }
-            // An empty cell, or one that is nearer to its home: the key would be before it.
-            if cell & DISTANCE_MASK < wanted & DISTANCE_MASK {
-                return Err((at, wanted));
-            }
-            wanted += 1;
-            at += self.shape.cell_bytes;
-        }
-    }
-
-    /// Inserts a mixed key. `approach` must come from this table.
+    /// Looks for a mixed key in one bucket, whatever its mark, and inserts it if there is room.
     #[inline(always)]
-    pub(super) fn put(&mut self, mixed: &Key<N>, approach: &Approach) -> Put {
-        let Err((at, head)) = self.find(mixed, approach) else { return Put::Known };
-        let cell_bytes = self.shape.cell_bytes;
-        let (mut end, mut distance) = (at, head & DISTANCE_MASK);
-        // Each displaced cell moves one further from its home.
-        while distance <= FARTHEST {
-            // The distance is in the lowest bits.
-            distance = u64::from(self.bytes[end]) & DISTANCE_MASK;
-            if distance == 0 {
-                self.shift_cells(at, end);
-                self.write(at, head, mixed);
-                return Put::New;
+    pub(super) fn put(&mut self, mixed: &Key<N>, probe: Probe) -> Put {
+        self.place::<true>(mixed, probe)
+    }
+
+    /// Like [`put`](Self::put). Without `MAY_BE_KNOWN` the key must be new.
+    #[inline(always)]
+    fn place<const MAY_BE_KNOWN: bool>(&mut self, mixed: &Key<N>, Probe { at: start, head }: Probe) -> Put {
+        let Self { shape, bytes, used } = self;
+        let (tag, mut tail) = (head >> PROBE_BITS & (USED - 1) | USED, *mixed);
+        tail[0] = head >> TAG_BITS & !PROBE_MASK | head & PROBE_MASK;
+        let tags_at = start + shape.tail_bytes * BUCKET_CELLS;
+        let tags = read(bytes, tags_at);
+        let mut matches = if MAY_BE_KNOWN { zero_bytes(tags ^ (tag * EACH_TAG)) } else { 0 };
+        while matches != 0 {
+            let mut at = start + matches.trailing_zeros() as usize / 8 * shape.tail_bytes;
+            let mut difference = 0;
+            for limb in 0..N {
+                difference |= (read(bytes, at) ^ tail[limb]) & shape.limb_masks[limb];
+                at += shape.limb_bytes[limb];
             }
-            distance += 1;
-            end += cell_bytes;
+            if difference == 0 {
+                return Put::Known;
+            }
+            matches &= matches - 1;
         }
-        Put::NoRoom
-    }
-
-    /// Shifts the cells from byte `at` up to the empty cell at `end` by one position.
-    #[inline]
-    fn shift_cells(&mut self, at: usize, end: usize) {
-        if end > at {
-            let cell_bytes = self.shape.cell_bytes;
-            self.bytes.copy_within(at..end, at + cell_bytes);
-            let moved = &mut self.bytes[at + cell_bytes..end + cell_bytes];
-            moved.iter_mut().step_by(cell_bytes).for_each(|distance| *distance += 1);
+        let free = !tags & (USED * EACH_TAG);
+        if free == 0 {
+            return Put::Full;
         }
+        let cell_ix = free.trailing_zeros() as usize / 8;
+        // Whole limbs overwrite what follows: empty tails, and the tags, which are written last.
+        let mut at = start + cell_ix * shape.tail_bytes;
+        for limb in 0..N {
+            write(bytes, at, tail[limb]);
+            at += shape.limb_bytes[limb];
+        }
+        write(bytes, tags_at, tags | tag << (8 * cell_ix));
+        *used += 1;
+        Put::New
     }
 
-    /// Whether the cells have room for keys of that packing, which is of the same family and has as many limbs.
-    pub(super) fn has_room_for(&self, packing: &Packing) -> bool {
-        Shape::<N>::with_stride(self.shape.stride, packing).limb_bytes == self.shape.limb_bytes
+    /// Inserts distinct mixed keys that the table lacks. Returns whether all have found room.
+    #[inline(never)]
+    fn put_all(&mut self, keys: &[Key<N>]) -> bool {
+        for mixed in keys {
+            let mut probe = self.home(mixed);
+            while self.place::<false>(mixed, probe) == Put::Full {
+                let Some(next) = self.next(probe) else { return false };
+                probe = next;
+            }
+        }
+        true
     }
 
-    /// Rehashes the shard's keys into at least `capacity` cells, for a packing of the same family and width.
-    pub(super) fn rebuilt(&self, shard_ix: usize, mut capacity: usize, packing: &Packing) -> Self {
+    /// Whether the cells have room for keys of these widths.
+    pub(super) fn has_room_for(&self, widths: &Widths<N>) -> bool {
+        self.bytes.is_empty() || limb_bytes(self.shape.place_bits, widths) == self.shape.limb_bytes
+    }
+
+    /// A table with at least `capacity` cells and these distinct mixed keys.
+    pub(super) fn holding(keys: &[Key<N>], mut capacity: usize, widths: &Widths<N>) -> Self {
         loop {
-            if let Some(cells) = self.moved(shard_ix, Shape::new(capacity, packing)) {
+            let mut cells = Self::new(capacity, widths);
+            if cells.put_all(keys) {
                 return cells;
             }
-            capacity += capacity / 8 + 1;
+            capacity = cells.capacity() + cells.capacity() / 8 + 1;
         }
     }
 
-    /// Copies the keys in one pass, because their order changes only within a home. `None` if a cell would be too far
-    /// from its home.
-    fn moved(&self, shard_ix: usize, shape: Shape<N>) -> Option<Self> {
-        let mut cells = Self::shaped(shape);
-        // The home of the last key, and the first cell after all occupied ones.
-        let (mut last, mut free) = (0, 0);
-        for mixed in self.mixed_keys(shard_ix) {
-            let (home, head) = shape.address(&mixed);
-            if home < last {
-                // This key followed one that shared its home and now belongs to the next.
-                if cells.put(&mixed, &cells.approach(&mixed)) != Put::New {
-                    return None;
-                }
-                free += usize::from(!cells.is_empty(free * shape.cell_bytes));
-                continue;
-            }
-            let at = home.max(free);
-            let distance = (at - home) as u64;
-            if distance >= FARTHEST {
-                return None;
-            }
-            cells.append(at * shape.cell_bytes, head + distance, &mixed);
-            (last, free) = (home, at + 1);
-        }
-        Some(cells)
-    }
-
-    /// The indexes of the cells that hold a key. A branch for each cell would often be mispredicted.
+    /// The mixed keys, which are of that shard, roughly in the order of their places.
     #[inline(never)]
-    fn occupied(&self) -> Vec<u32> {
-        let (mut all, mut count) = (vec![0; self.used + 1], 0);
-        for (cell_ix, cell) in (0..).zip(self.bytes.chunks_exact(self.shape.cell_bytes)) {
-            all[count] = cell_ix;
-            count += usize::from(u64::from(cell[0]) & DISTANCE_MASK != 0);
-        }
-        all.truncate(count);
-        all
-    }
-
-    /// The mixed keys, which are of that shard, in the order of the cells.
-    pub(super) fn mixed_keys(&self, shard_ix: usize) -> impl Iterator<Item = Key<N>> {
+    pub(super) fn mixed_keys(&self, shard_ix: usize) -> Vec<Key<N>> {
         let shape = self.shape;
-        self.occupied().into_iter().map(move |cell_ix| {
-            let cell_ix = cell_ix as usize;
-            let mut at = cell_ix * shape.cell_bytes;
-            let head = self.limb(at, 0);
-            let distance = head & DISTANCE_MASK;
-            let home = cell_ix + 1 - distance as usize;
-            let head = head >> DISTANCE_BITS;
-            let place = home as u32 * shape.stride + (head & ((1 << shape.place_bits) - 1)) as u32;
-            let mut mixed = [0; N];
-            mixed[0] = first_limb(shard_ix, place, head >> shape.place_bits);
-            for (limb, value) in mixed.iter_mut().enumerate().skip(1) {
-                at += shape.limb_bytes[limb - 1];
-                *value = self.limb(at, limb);
+        let (mut keys, mut count) = (vec![[0; N]; self.used], 0);
+        let (bucket_count, place_mask) = (shape.bucket_count as u32, (1 << shape.place_bits) - 1);
+        for (bucket_ix, bucket) in (0_u32..).zip(self.bytes.chunks_exact(shape.bucket_bytes())) {
+            let (mut tags, mut at) = (read(bucket, shape.tail_bytes * BUCKET_CELLS), 0);
+            while tags != 0 {
+                let mixed = &mut keys[count];
+                for limb in 0..N {
+                    mixed[limb] = read(bucket, at) & shape.limb_masks[limb];
+                    at += shape.limb_bytes[limb];
+                }
+                let distance = DISTANCES[(mixed[0] & PROBE_MASK) as usize];
+                let home = bucket_ix.checked_sub(distance).unwrap_or(bucket_ix + bucket_count - distance);
+                let head = mixed[0] >> PROBE_BITS << TAG_BITS | tags & (USED - 1);
+                mixed[0] = first_limb(shard_ix, home * shape.stride + (head & place_mask) as u32, head >> shape.place_bits);
+                (tags, count) = (tags >> u8::BITS, count + 1);
             }
-            mixed
-        })
+        }
+        keys
     }
-}
-
-/// The result of reading a key's home cell.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Approach {
-    /// The first byte of the cell.
-    at: usize,
-    /// The first limb that the key would have there, and the one actually stored.
-    wanted: u64,
-    met: u64,
 }

@@ -64,14 +64,16 @@ impl Dictionary {
         self.shared[position].get(local)
     }
 
-    /// Translates shared states, one after the other, into `local`.
+    /// The local word for a shared one.
+    #[inline]
+    pub(super) fn local(&self, position: usize, shared: Word) -> Word {
+        self.local[position].get(shared).try_into().expect("a word is defined before its use")
+    }
+
+    /// Translates a shared state into `local`.
     pub(super) fn localise<'a>(&self, shared: &[Word], local: &'a mut Vec<Word>) -> &'a [Word] {
-        local.resize(shared.len(), 0);
-        for (position, map) in self.local.iter().enumerate() {
-            for at in (position..shared.len()).step_by(self.local.len()) {
-                local[at] = map.get(shared[at]).try_into().expect("a word is defined before its use");
-            }
-        }
+        local.clear();
+        local.extend(shared.iter().enumerate().map(|(position, word)| self.local(position, *word)));
         local
     }
 }

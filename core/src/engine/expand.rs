@@ -1,11 +1,12 @@
-//! Computes the successors of one state, and evaluates the properties of steps and deadlocks on the way.
+//! Computes the successors of states, and evaluates the properties of steps and deadlocks on the way.
 
 use hashbrown::HashSet;
 use rustc_hash::FxBuildHasher;
 use serde::{Deserialize, Serialize};
 
 use super::dictionary::{Dictionary, UNKNOWN};
-use crate::system::{ActionKind, PropertySet, Successors, TransitionSystem, Word};
+use super::packing::Packing;
+use crate::system::{ActionKind, BATCH_STATES, Batch, Edit, PropertySet, Successors, TransitionSystem, Word};
 
 /// The properties that have no finding yet.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -17,13 +18,6 @@ pub(super) struct Open {
 
 /// A state, and the properties that have a finding there.
 pub(super) type Found = (PropertySet, Box<[Word]>);
-
-/// A state in the words of keys, and in those of this process. They differ only in a distributed search.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct State<'a> {
-    pub(super) shared: &'a [Word],
-    pub(super) local: &'a [Word],
-}
 
 /// The counts of an expansion.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
@@ -73,13 +67,15 @@ pub(super) struct Expander<'a> {
     system: &'a dyn TransitionSystem,
     open: Open,
     is_quotient: bool,
-    pub(super) dictionary: Option<&'a Dictionary>,
+    dictionary: Option<&'a Dictionary>,
     /// The successors of the last state. Under symmetry these are their representatives.
     pub(super) successors: Successors,
     spare: Successors,
     after: Vec<Word>,
     /// The untranslated words that a notable state leads to, with their positions.
     reported: HashSet<(u32, Word), FxBuildHasher>,
+    /// By state of the batch: whether the leader must expand it too.
+    is_notable: [bool; BATCH_STATES],
     pub(super) tally: Tally,
 }
 
@@ -94,22 +90,74 @@ impl<'a> Expander<'a> {
             spare: Successors::asking(open.all),
             after: vec![0; system.word_count()],
             reported: HashSet::default(),
+            is_notable: [false; BATCH_STATES],
             tally: Tally::default(),
         }
     }
 
-    /// Like [`expand`](Self::expand). In a distributed search a finding, or anything else that the leader must know,
-    /// makes the state notable.
-    #[inline]
-    pub(super) fn expand_noting(&mut self, state: State<'_>) {
-        if self.dictionary.is_none() {
-            return self.expand(state.local);
+    /// Computes the successors of a batch. Its states, and then its edits, have the words of keys. In a distributed search
+    /// these differ from the words of this process.
+    pub(super) fn expand_batch(&mut self, batch: &mut Batch) {
+        batch.clear();
+        batch.asked = self.open.all;
+        if let Some(dictionary) = self.dictionary {
+            return self.expand_shared(batch, dictionary);
         }
-        let learned = self.system.learned();
-        self.expand(state.local);
-        let has_finding = self.tally.stuck.pop().is_some() | self.tally.stepped.pop().is_some();
-        if has_finding || self.system.learned() != learned {
-            self.tally.notable.extend(state.shared);
+        if !self.is_quotient && self.open.steps.is_empty() && self.system.expand_batch(batch) {
+            return self.count_batch(batch);
+        }
+        let mut state = vec![0; batch.words.len()];
+        for state_ix in (0..=u8::MAX).take(batch.state_count) {
+            batch.read(state_ix, &mut state);
+            self.expand(&state);
+            batch.add(state_ix, &self.successors);
+        }
+    }
+
+    /// Counts the steps that the system has added, and evaluates deadlocks.
+    fn count_batch(&mut self, batch: &Batch) {
+        let counts = &mut self.tally.counts;
+        counts.states += batch.state_count as u64;
+        counts.ruled_out.iter_mut().zip(batch.ruled_out).for_each(|(sum, count)| *sum += count);
+        batch.steps.iter().filter_map(|step| step.kind).for_each(|kind| counts.actions[kind as usize] += 1);
+        if self.open.deadlocks.is_empty() {
+            return;
+        }
+        let (mut goes_on, mut state) = ([false; BATCH_STATES], vec![0; batch.words.len()]);
+        for step in &batch.steps {
+            goes_on[usize::from(step.state_ix)] |= step.kind.is_some_and(|kind| !kind.is_fault()) & !step.optional;
+        }
+        for state_ix in (0..=u8::MAX).take(batch.state_count).filter(|state_ix| !goes_on[usize::from(*state_ix)]) {
+            batch.read(state_ix, &mut state);
+            self.judge_deadlocks(&state);
+        }
+    }
+
+    /// Expands a batch in a distributed search. A finding, or anything else that the leader must know, makes a state
+    /// notable.
+    fn expand_shared(&mut self, batch: &mut Batch, dictionary: &Dictionary) {
+        let (word_count, mut shared) = (batch.words.len(), vec![0; batch.words.len()]);
+        // Translating a column at once overlaps its cache misses.
+        let mut states = vec![0; batch.state_count * word_count];
+        for (position, column) in batch.words.iter().enumerate() {
+            for (state, word) in states.chunks_exact_mut(word_count).zip(column) {
+                state[position] = dictionary.local(position, *word);
+            }
+        }
+        for (state_ix, state) in (0..=u8::MAX).zip(states.chunks_exact(word_count)) {
+            let learned = self.system.learned();
+            self.expand(state);
+            batch.add(state_ix, &self.successors);
+            let has_finding = self.tally.stuck.pop().is_some() | self.tally.stepped.pop().is_some();
+            self.is_notable[usize::from(state_ix)] = has_finding || self.system.learned() != learned;
+        }
+        self.hold(batch, &|position, word| dictionary.shared(position, word) != UNKNOWN);
+        for (position, edits) in batch.edits.iter_mut().enumerate() {
+            edits.iter_mut().for_each(|edit| edit.word = dictionary.shared(position, edit.word) as Word);
+        }
+        for state_ix in (0..=u8::MAX).take(batch.state_count).filter(|ix| self.is_notable[usize::from(*ix)]) {
+            batch.read(state_ix, &mut shared);
+            self.tally.notable.extend(&shared);
         }
     }
 
@@ -126,13 +174,17 @@ impl<'a> Expander<'a> {
             self.judge_steps(state);
         }
         if !self.open.deadlocks.is_empty() && !self.successors.goes_on() {
-            let found = self.system.findings(state, self.open.deadlocks);
-            if !found.is_empty() {
-                self.tally.stuck.push((found, state.into()));
-            }
+            self.judge_deadlocks(state);
         }
         if self.is_quotient {
             self.represent(state);
+        }
+    }
+
+    fn judge_deadlocks(&mut self, state: &[Word]) {
+        let found = self.system.findings(state, self.open.deadlocks);
+        if !found.is_empty() {
+            self.tally.stuck.push((found, state.into()));
         }
     }
 
@@ -165,19 +217,45 @@ impl<'a> Expander<'a> {
         std::mem::swap(&mut self.successors, &mut self.spare);
     }
 
-    /// Holds the successor with these edits back until it has a key.
-    #[cold]
-    pub(super) fn hold(&mut self, state: State<'_>, edits: std::ops::Range<usize>) {
-        let Tally { held, notable, .. } = &mut self.tally;
-        let start = held.len();
-        held.extend_from_slice(state.local);
-        for &(position, word) in &self.successors.edits()[edits] {
-            held[start + position as usize] = word;
-            let is_unknown =
-                self.dictionary.is_some_and(|dictionary| dictionary.shared(position as usize, word) == UNKNOWN);
-            if is_unknown && self.reported.insert((position, word)) && !notable.ends_with(state.shared) {
-                notable.extend(state.shared);
+    /// Holds back the successors with a word that has no room in the packing.
+    pub(super) fn hold_misfits(&mut self, batch: &mut Batch, packing: &Packing) {
+        assert!(self.dictionary.is_none(), "a shared word has room once it is defined");
+        self.hold(batch, &|position, word| word <= packing.largest(position));
+    }
+
+    /// Holds back the successors with a word that does not satisfy `has_key`. In the batch they become steps that
+    /// change nothing.
+    #[inline(never)]
+    fn hold(&mut self, batch: &mut Batch, has_key: &dyn Fn(usize, Word) -> bool) {
+        // By step: where its state starts among the held ones.
+        let mut starts = Vec::new();
+        for (position, edits) in batch.edits.iter().enumerate() {
+            for edit in edits.iter().filter(|edit| !has_key(position, edit.word)) {
+                starts.resize(batch.steps.len(), None);
+                let state_ix = batch.steps[edit.step_ix as usize].state_ix;
+                starts[edit.step_ix as usize].get_or_insert_with(|| self.hold_copy(batch, state_ix));
+                if self.dictionary.is_some() && self.reported.insert((position as u32, edit.word)) {
+                    self.is_notable[usize::from(state_ix)] = true;
+                }
             }
         }
+        if starts.is_empty() {
+            return;
+        }
+        for (position, edits) in batch.edits.iter_mut().enumerate() {
+            edits.retain(|&Edit { step_ix, word }| {
+                starts[step_ix as usize].map(|start| self.tally.held[start + position] = word).is_none()
+            });
+        }
+    }
+
+    /// Appends a state to the held ones, in the words of this process. Returns where it starts.
+    fn hold_copy(&mut self, batch: &Batch, state_ix: u8) -> usize {
+        let start = self.tally.held.len();
+        self.tally.held.extend(batch.words.iter().enumerate().map(|(position, column)| {
+            let word = column[usize::from(state_ix)];
+            self.dictionary.map_or(word, |dictionary| dictionary.local(position, word))
+        }));
+        start
     }
 }

@@ -104,21 +104,15 @@ const fn inverse(factor: u64) -> u64 {
 /// A key and the same key with more limbs of zeros have the same mixed low bits.
 #[inline]
 pub(super) fn mix<const N: usize>(key: &Key<N>) -> Key<N> {
-    let mut index = (key[0] & INDEX_MASK).wrapping_mul(FACTORS[0]) & INDEX_MASK;
-    index ^= index >> (INDEX_BITS / 2);
-    index = index.wrapping_mul(FACTORS[1]) & INDEX_MASK;
-    index ^= index >> (INDEX_BITS / 2);
-    with_index(key, index.wrapping_add(spread(key)))
+    let index = key[0].wrapping_add(spread(key)).wrapping_mul(FACTORS[0]) & INDEX_MASK;
+    with_index(key, (index ^ index >> (INDEX_BITS / 2)).wrapping_mul(FACTORS[1]))
 }
 
 /// The inverse of [`mix`].
 #[inline]
 pub(super) fn unmix<const N: usize>(mixed: &Key<N>) -> Key<N> {
-    let mut index = (mixed[0] & INDEX_MASK).wrapping_sub(spread(mixed)) & INDEX_MASK;
-    index ^= index >> (INDEX_BITS / 2);
-    index = index.wrapping_mul(INVERSES[1]) & INDEX_MASK;
-    index ^= index >> (INDEX_BITS / 2);
-    with_index(mixed, index.wrapping_mul(INVERSES[0]))
+    let index = mixed[0].wrapping_mul(INVERSES[1]) & INDEX_MASK;
+    with_index(mixed, (index ^ index >> (INDEX_BITS / 2)).wrapping_mul(INVERSES[0]).wrapping_sub(spread(mixed)))
 }
 
 #[inline]
@@ -131,13 +125,10 @@ fn with_index<const N: usize>(key: &Key<N>, index: u64) -> Key<N> {
 /// A hash of all bits except the index.
 #[inline]
 fn spread<const N: usize>(key: &Key<N>) -> u64 {
-    let draw = |limb: u64, factor: u64| {
-        let drawn = limb.wrapping_mul(factor);
-        (drawn ^ drawn >> 32).wrapping_mul(0xD6E8_FEB8_6659_FD93)
-    };
-    let (mut sum, mut factor) = (draw(rest_of(key), 0xA076_1D64_78BD_642F), 0xE703_7ED1_A0B4_28DB_u64);
+    let (mut sum, mut factor) = (rest_of(key).wrapping_mul(0xA076_1D64_78BD_642F), 0xE703_7ED1_A0B4_28DB_u64);
     for limb in &key[1..] {
-        sum = sum.wrapping_add(draw(*limb, factor));
+        // The shift lets the high bits of a limb reach all of the hash.
+        sum = sum.wrapping_add((limb ^ limb >> u32::BITS).wrapping_mul(factor));
         factor = factor.wrapping_mul(0x8EBC_6AF0_9C88_C6E3);
     }
     sum >> (u64::BITS - INDEX_BITS)

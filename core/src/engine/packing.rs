@@ -7,7 +7,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::system::Word;
+use crate::system::{BATCH_STATES, Column, Word};
 
 /// The bit of a key's first limb that no word uses. It is free for use as a mark.
 pub(super) const MARK: u64 = 1 << 63;
@@ -113,28 +113,48 @@ impl Packing {
         self.places.iter().map(|place| place.largest).collect()
     }
 
-    /// Every bit that is in use.
-    pub(super) fn bits(&self) -> Vec<Bit> {
-        let mut all = Vec::with_capacity(self.used.len() * 64);
-        for piece in self.places.iter().flat_map(|place| &place.pieces).chain(&self.further) {
-            all.extend((0..bits(piece.mask) as usize).map(|bit| Bit {
-                position: piece.word as usize,
-                of_word: usize::from(piece.from) + bit,
-                of_key: usize::from(piece.limb) * 64 + usize::from(piece.shift) + bit,
-            }));
+    /// The largest word that fits at a position.
+    pub(super) fn largest(&self, position: usize) -> Word {
+        self.places[position].largest
+    }
+
+    pub(super) fn word_count(&self) -> usize {
+        self.places.len()
+    }
+
+    /// Visits every bit that is in use, those of one word in ascending order.
+    #[inline]
+    pub(super) fn for_each_bit(&self, mut visit: impl FnMut(Bit)) {
+        for piece in self.pieces() {
+            for bit in 0..bits(piece.mask) as usize {
+                visit(Bit {
+                    position: piece.word as usize,
+                    of_word: usize::from(piece.from) + bit,
+                    of_key: usize::from(piece.limb) * 64 + usize::from(piece.shift) + bit,
+                });
+            }
         }
-        all
     }
 
     /// Appends `keys` to `out` in another packing, which has room for them. They keep their marks.
     pub(super) fn repack(&self, keys: &[u64], to: &Self, out: &mut Vec<u64>) {
-        let mut unpacker = Unpacker::new(self);
+        // By bit of an old key: its place in a new one.
+        let (mut of_word, mut places) = (vec![[0; Word::BITS as usize]; to.word_count()], vec![0; self.limb_count * 64]);
+        to.for_each_bit(|bit| of_word[bit.position][bit.of_word] = bit.of_key);
+        self.for_each_bit(|bit| places[bit.of_key] = of_word[bit.position][bit.of_word]);
+        places[MARK.ilog2() as usize] = MARK.ilog2() as usize;
+        // Sorted keys differ in few bits, so each is made from the last.
+        let (mut last, mut repacked) = (vec![0; self.limb_count], vec![0; to.limb_count]);
         for key in keys.chunks_exact(self.limb_count) {
-            let start = out.len();
-            out.resize(start + to.limb_count, 0);
-            let fits = to.pack(unpacker.words(key), &mut out[start..]);
-            debug_assert!(fits, "a packing is replaced by one with as much room");
-            out[start] |= key[0] & MARK;
+            for ((limb, last), places) in key.iter().zip(&mut last).zip(places.as_chunks::<64>().0) {
+                let mut flipped = std::mem::replace(last, *limb) ^ limb;
+                while flipped != 0 {
+                    let place = places[flipped.trailing_zeros() as usize];
+                    repacked[place / 64] ^= 1 << (place % 64);
+                    flipped &= flipped - 1;
+                }
+            }
+            out.extend(repacked.iter().copied());
         }
     }
 
@@ -205,8 +225,7 @@ impl Packing {
     /// # Panics
     /// If the key has too few limbs.
     pub(super) fn pack(&self, words: &[Word], key: &mut [u64]) -> bool {
-        let pieces = self.places.iter().flat_map(|place| &place.pieces).filter(|piece| piece.mask > 0);
-        for piece in pieces.chain(&self.further) {
+        for piece in self.pieces() {
             key[usize::from(piece.limb)] |= piece.of(words[piece.word as usize]);
         }
         self.places.iter().zip(words).all(|(place, word)| *word <= place.largest)
@@ -226,6 +245,14 @@ impl Packing {
         after <= place.largest
     }
 
+    /// Writes the bits of a word that have room into `key`.
+    pub(super) fn set(&self, key: &mut [u64], position: usize, word: Word) {
+        for piece in self.places[position].pieces.iter().chain(self.further(position)) {
+            let limb = &mut key[usize::from(piece.limb)];
+            *limb = *limb & !piece.of(Word::MAX) | piece.of(word);
+        }
+    }
+
     /// Writes the words of `key` into `words`. This is fastest with a fixed-size key.
     pub(super) fn unpack<K: AsRef<[u64]> + ?Sized>(&self, key: &K, words: &mut [Word]) {
         let key = key.as_ref();
@@ -239,6 +266,37 @@ impl Packing {
         for piece in &self.further {
             words[piece.word as usize] |= piece.taken(key);
         }
+    }
+
+    /// Writes the words of up to a batch of keys into columns, by position.
+    #[inline(never)]
+    pub(super) fn unpack_all(&self, keys: &[u64], columns: &mut [Column]) {
+        let count = keys.len() / self.limb_count;
+        columns.iter_mut().for_each(|column| column[..count].fill(0));
+        // Loops over numbers of 32 bits are the ones that the compiler vectorises.
+        let mut halves = [[0; BATCH_STATES]; 2];
+        for limb in 0..self.used.len() {
+            let [low, high] = &mut halves;
+            for ((low, high), key) in low.iter_mut().zip(high).zip(keys.chunks_exact(self.limb_count)) {
+                (*low, *high) = (key[limb] as Word, (key[limb] >> Word::BITS) as Word);
+            }
+            for piece in self.pieces().filter(|piece| usize::from(piece.limb) == limb) {
+                let (words, shift) = (&mut columns[piece.word as usize][..count], u32::from(piece.shift) % Word::BITS);
+                let mut add = |half: &Column, shift: u32, mask: Word, from: u32| {
+                    words.iter_mut().zip(half).for_each(|(word, half)| *word |= (half >> shift & mask) << from);
+                };
+                add(&halves[usize::from(piece.shift) / Word::BITS as usize], shift, piece.mask, piece.from.into());
+                let taken = Word::BITS - shift;
+                if bits(piece.mask) > taken {
+                    add(&halves[1], 0, piece.mask >> taken, u32::from(piece.from) + taken);
+                }
+            }
+        }
+    }
+
+    /// All pieces, those of one word from the lowest up.
+    fn pieces(&self) -> impl Iterator<Item = &Piece> {
+        self.places.iter().flat_map(|place| &place.pieces).filter(|piece| piece.mask > 0).chain(&self.further)
     }
 }
 
@@ -261,9 +319,7 @@ pub(super) struct Unpacker {
 impl Unpacker {
     pub(super) fn new(packing: &Packing) -> Self {
         let mut limbs = vec![(0, [(0, 0); 64]); packing.used.len()];
-        for bit in packing.bits() {
-            limbs[bit.of_key / 64].1[bit.of_key % 64] = (bit.position as u32, 1 << bit.of_word);
-        }
+        packing.for_each_bit(|bit| limbs[bit.of_key / 64].1[bit.of_key % 64] = (bit.position as u32, 1 << bit.of_word));
         Self { limbs, words: vec![0; packing.places.len()] }
     }
 

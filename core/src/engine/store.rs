@@ -4,17 +4,13 @@
 //! atomics, and the result does not depend on scheduling.
 
 use std::slice::ChunksExact;
-use std::sync::Arc;
 
-use super::cells::{Approach, Cells, Put};
-use super::key::{Key, padded, unmarked, unmix};
-use super::packing::Packing;
+use super::cells::{Cells, Probe, Put, Widths};
+use super::key::{Key, padded, unmix};
 
 /// Number of lookups whose cache misses overlap.
-const BATCH: usize = 16;
-const FIRST_CAPACITY: usize = 32;
-/// From this many cells on, a shard fills to seven eighths and grows by a quarter, because memory limits a search. A
-/// smaller shard fills to four fifths, for shorter probes, and doubles.
+const BATCH: usize = 64;
+/// From this many cells on, a shard grows by a quarter, because memory limits a search. A smaller shard doubles.
 const LARGE: usize = 1 << 17;
 
 /// One part of the set.
@@ -23,43 +19,45 @@ const LARGE: usize = 1 << 17;
 pub(super) struct Shard<const N: usize> {
     shard_ix: usize,
     cells: Cells<N>,
-    packing: Arc<Packing>,
+    widths: Widths<N>,
     /// The keys inserted since [`take_fresh`](Self::take_fresh), unmixed, with their marks.
     fresh: Vec<Key<N>>,
 }
 
 impl<const N: usize> Shard<N> {
-    #[inline(never)]
-    pub(super) fn new(shard_ix: usize, packing: &Arc<Packing>) -> Self {
-        Self { shard_ix, cells: Cells::new(FIRST_CAPACITY, packing), packing: Arc::clone(packing), fresh: Vec::new() }
+    pub(super) fn new(shard_ix: usize, widths: Widths<N>) -> Self {
+        Self { shard_ix, cells: Cells::EMPTY, widths, fresh: Vec::new() }
     }
 
     /// Inserts the new mixed keys and records them as fresh, with their marks.
+    #[inline(never)]
     pub(super) fn absorb(&mut self, marked_keys: &[Key<N>]) {
-        for batch in marked_keys.chunks(BATCH) {
-            self.make_room(batch.len());
-            let mut approaches = [Approach::default(); BATCH];
-            for (approach, marked) in approaches.iter_mut().zip(batch) {
-                *approach = self.cells.approach(marked);
+        // A key that finds a full bucket waits for the next pass, in which that cache miss overlaps with others too.
+        let (mut waiting, mut count, mut rest) = ([(&[0; N], Probe::default()); BATCH], 0, marked_keys);
+        let mut is_crowded = false;
+        while count > 0 || !rest.is_empty() {
+            let more = rest.split_off(..rest.len().min(BATCH - count)).expect("the range is within the slice");
+            while std::mem::take(&mut is_crowded) || self.cells.used() + count + more.len() > self.cells.capacity() / 8 * 7 {
+                self.grow();
+                waiting[..count].iter_mut().for_each(|(marked, probe)| *probe = self.cells.home(marked));
             }
-            let mut moved = false;
-            for (approach, marked) in approaches.iter().zip(batch) {
-                let approach = if moved { self.cells.approach(marked) } else { *approach };
-                if self.cells.is_at_home(marked, &approach) {
-                    continue;
-                }
-                let key = unmarked(marked);
-                let is_new = match self.cells.put(&key, &approach) {
-                    Put::Known => false,
-                    Put::New => true,
-                    Put::NoRoom => {
-                        self.grow();
-                        moved = true;
-                        self.insert(&key)
+            for (place, marked) in waiting[count..].iter_mut().zip(more) {
+                *place = (marked, self.cells.home(marked));
+            }
+            let batch = &mut waiting[..count + more.len()];
+            std::hint::black_box(batch.iter().fold(0, |touched, (_, probe)| touched ^ self.cells.touch(*probe)));
+            count = 0;
+            for ix in 0..batch.len() {
+                let (marked, probe) = batch[ix];
+                match self.cells.put(marked, probe) {
+                    Put::Known => {}
+                    Put::New => self.fresh.push(unmix(marked)),
+                    Put::Full => {
+                        let next = self.cells.next(probe);
+                        is_crowded |= next.is_none();
+                        batch[count] = (marked, next.unwrap_or(probe));
+                        count += 1;
                     }
-                };
-                if is_new {
-                    self.fresh.push(unmix(marked));
                 }
             }
         }
@@ -75,68 +73,42 @@ impl<const N: usize> Shard<N> {
         self.fresh.len()
     }
 
-    /// Inserts a mixed key without recording it as fresh. Returns whether it was new.
-    #[inline(never)]
-    fn insert(&mut self, mixed: &Key<N>) -> bool {
-        self.make_room(1);
-        loop {
-            match self.cells.put(mixed, &self.cells.approach(mixed)) {
-                Put::Known => return false,
-                Put::New => return true,
-                Put::NoRoom => self.grow(),
-            }
-        }
-    }
-
-    /// Makes room for `count` more keys.
-    fn make_room(&mut self, count: usize) {
-        let most = |capacity: usize| if capacity < LARGE { capacity / 5 * 4 } else { capacity / 8 * 7 };
-        while self.cells.used() + count > most(self.cells.capacity()) {
-            self.grow();
-        }
-    }
-
     #[cold]
     fn grow(&mut self) {
         let capacity = self.cells.capacity();
-        let more = if capacity < LARGE { capacity } else { capacity / 4 };
-        self.cells = self.cells.rebuilt(self.shard_ix, capacity + more, &self.packing);
+        self.rebuild(if capacity < LARGE { capacity * 2 } else { capacity + capacity / 4 });
+    }
+
+    fn rebuild(&mut self, capacity: usize) {
+        let keys = std::mem::replace(&mut self.cells, Cells::EMPTY).mixed_keys(self.shard_ix);
+        self.cells = Cells::holding(&keys, capacity, &self.widths);
+    }
+
+    /// Whether [`widen`](Self::widen) takes no time.
+    pub(super) fn has_room_for(&self, widths: &Widths<N>) -> bool {
+        self.cells.has_room_for(widths)
     }
 
     /// Switches to another packing of the same family, with as many limbs.
-    pub(super) fn widen(&mut self, packing: &Arc<Packing>) {
-        if !self.cells.has_room_for(packing) {
-            self.cells = self.cells.rebuilt(self.shard_ix, self.cells.capacity(), packing);
+    pub(super) fn widen(&mut self, widths: Widths<N>) {
+        self.widths = widths;
+        if !self.has_room_for(&widths) {
+            self.rebuild(self.cells.capacity());
         }
-        self.packing = Arc::clone(packing);
     }
 
     /// The same keys for a packing of the same family, with more limbs.
-    pub(super) fn widened<const M: usize>(self, packing: &Arc<Packing>) -> Shard<M> {
+    pub(super) fn widened<const M: usize>(self, widths: Widths<M>) -> Shard<M> {
         assert!(self.fresh.is_empty(), "fresh keys are taken before keys get more limbs");
-        Shard::holding(self.shard_ix, Cells::new(self.cells.capacity(), packing), self.limbs().chunks_exact(N), packing)
+        let limbs = self.cells.mixed_keys(self.shard_ix).into_flattened();
+        Shard::holding(self.shard_ix, limbs.chunks_exact(N), self.cells.capacity(), widths)
     }
 
-    // These two are compiled for each width, and not for each pair of widths.
-
+    /// Compiled for each width, and not for each pair of widths.
     #[inline(never)]
-    fn limbs(&self) -> Vec<u64> {
-        Vec::from_iter(self.cells.mixed_keys(self.shard_ix)).into_flattened()
-    }
-
-    #[inline(never)]
-    fn holding(shard_ix: usize, cells: Cells<N>, mixed_keys: ChunksExact<'_, u64>, packing: &Arc<Packing>) -> Self {
-        let mut shard = Self { shard_ix, cells, packing: Arc::clone(packing), fresh: Vec::new() };
-        for key in mixed_keys {
-            shard.insert(&padded(key));
-        }
-        shard
-    }
-
-    /// The keys, not mixed.
-    #[cfg(test)]
-    fn keys(&self) -> impl Iterator<Item = Key<N>> {
-        self.cells.mixed_keys(self.shard_ix).map(|mixed| unmix(&mixed))
+    fn holding(shard_ix: usize, mixed_keys: ChunksExact<'_, u64>, capacity: usize, widths: Widths<N>) -> Self {
+        let keys: Vec<Key<N>> = mixed_keys.map(padded).collect();
+        Self { cells: Cells::holding(&keys, capacity, &widths), ..Self::new(shard_ix, widths) }
     }
 
     pub(super) fn bytes(&self) -> usize {
@@ -150,15 +122,29 @@ mod tests {
 
     use proptest::prelude::*;
 
+    use super::super::cells::widths;
     use super::super::key::{mix, shard_of};
-    use super::super::packing::MARK;
+    use super::super::packing::{MARK, Packing};
     use super::*;
     use crate::system::Word;
 
+    impl<const N: usize> Shard<N> {
+        /// Whether a mixed key was new.
+        fn insert(&mut self, mixed: &Key<N>) -> bool {
+            self.absorb(&[*mixed]);
+            self.fresh.pop().is_some()
+        }
+
+        /// The keys, not mixed.
+        fn keys(&self) -> impl Iterator<Item = Key<N>> {
+            self.cells.mixed_keys(self.shard_ix).into_iter().map(|mixed| unmix(&mixed))
+        }
+    }
+
     /// Packings whose words need the given bits, and keys of pseudo-random words in that many values.
-    fn keys<const N: usize>(widths: &[u32], count: u32, distinct: u32) -> (Arc<Packing>, Vec<Key<N>>) {
+    fn keys<const N: usize>(widths: &[u32], count: u32, distinct: u32) -> (Packing, Vec<Key<N>>) {
         let maxima: Vec<Word> = widths.iter().map(|width| (1_u64 << width) as Word).collect();
-        let packing = Arc::new(Packing::with_room_for(&maxima, 0));
+        let packing = Packing::with_room_for(&maxima, 0);
         let key = |n: u32| {
             let word = |ix: usize| {
                 (n % distinct).wrapping_mul(0x9E37_79B1 ^ (ix as u32).wrapping_mul(0x85EB_CA6A)) % (maxima[ix] + 1)
@@ -168,7 +154,8 @@ mod tests {
             assert!(packing.pack(&words, &mut key));
             mix(&key)
         };
-        (packing.clone(), (0..count).map(key).collect())
+        let keys = (0..count).map(key).collect();
+        (packing, keys)
     }
 
     /// Takes the fresh keys.
@@ -179,9 +166,9 @@ mod tests {
     }
 
     /// Compares the shards with a reference set.
-    fn assert_behaves_as_set<const N: usize>(widths: &[u32], distinct: u32) {
-        let (packing, keys) = keys::<N>(widths, distinct * 3, distinct);
-        let mut shards: Vec<Shard<N>> = (0..64).map(|ix| Shard::new(ix, &packing)).collect();
+    fn assert_behaves_as_set<const N: usize>(word_bits: &[u32], distinct: u32) {
+        let (packing, keys) = keys::<N>(word_bits, distinct * 3, distinct);
+        let mut shards: Vec<Shard<N>> = (0..64).map(|ix| Shard::new(ix, widths(&packing))).collect();
         let mut expected = BTreeSet::new();
         for key in &keys {
             shards[shard_of(key)].absorb(&[*key]);
@@ -213,8 +200,8 @@ mod tests {
     proptest! {
         #[test]
         fn a_shard_is_a_set_of_numbers(numbers in prop::collection::vec(0_u64..3_000, 0..4_000), spread in 0_u32..44) {
-            let packing = Arc::new(Packing::with_room_for(&[1 << 28, 1 << 28], 0));
-            let mut shard = Shard::<1>::new(0, &packing);
+            let packing = Packing::with_room_for(&[1 << 28, 1 << 28], 0);
+            let mut shard = Shard::<1>::new(0, widths(&packing));
             let mut set = BTreeSet::new();
             for number in numbers {
                 // As if all were of this shard.
@@ -222,7 +209,7 @@ mod tests {
                 let key = [mixed & !(63 << 32)];
                 prop_assert_eq!(shard.insert(&key), set.insert(key));
             }
-            let held: BTreeSet<Key<1>> = shard.cells.mixed_keys(shard.shard_ix).collect();
+            let held: BTreeSet<Key<1>> = shard.cells.mixed_keys(shard.shard_ix).into_iter().collect();
             prop_assert_eq!(held, set);
         }
     }
@@ -230,20 +217,20 @@ mod tests {
     #[test]
     fn keys_stay_when_their_packing_is_widened() {
         let (packing, keys) = keys::<1>(&[20, 20, 18], 20_000, 20_000);
-        let mut shard = Shard::<1>::new(0, &packing);
+        let mut shard = Shard::<1>::new(0, widths(&packing));
         let keys: Vec<Key<1>> = keys.into_iter().filter(|key| shard_of(key) == 0).collect();
         shard.absorb(&keys);
         fresh_keys(&mut shard);
-        let wider = Arc::new(packing.widened(&[1 << 24, 1 << 24, 1 << 24]));
-        let mut wide = shard.widened::<2>(&wider);
+        let wider = packing.widened(&[1 << 24, 1 << 24, 1 << 24]);
+        let mut wide = shard.widened::<2>(widths(&wider));
         assert!(keys.iter().all(|key| !wide.insert(&[key[0], 0])));
         assert!(keys.iter().all(|key| wide.insert(&[key[0], 1])));
     }
 
     #[test]
     fn a_mark_is_kept_with_the_fresh_key_and_is_no_part_of_it() {
-        let packing = Arc::new(Packing::with_room_for(&[7], 0));
-        let mut shard = Shard::<1>::new(0, &packing);
+        let packing = Packing::with_room_for(&[7], 0);
+        let mut shard = Shard::<1>::new(0, widths(&packing));
         shard.absorb(&[5, 5 | MARK, 6 | MARK, 6].map(|key| mix(&[key])));
         assert_eq!(fresh_keys(&mut shard), BTreeSet::from([vec![5], vec![6 | MARK]]));
     }
@@ -252,11 +239,11 @@ mod tests {
     /// until none is too far from its home. Keys that differ only in the second limb always share a home.
     #[test]
     fn crowded_keys_stay_distinct() {
-        let packing = Arc::new(Packing::with_room_for(&[Word::MAX >> 1; 3], 0));
+        let packing = Packing::with_room_for(&[Word::MAX >> 1; 3], 0);
         for (count, step) in [(100, 1), (127, 50), (300, 1), (300, 299), (300, 77)] {
             let key = |n: u64| [(n / 2) << 16 | (n / 2 % 3) << 40, n % 2];
             let keys: Vec<Key<2>> = (0..count).map(|n| key(n * step % count)).collect();
-            let mut shard = Shard::<2>::new(0, &packing);
+            let mut shard = Shard::<2>::new(0, widths(&packing));
             shard.absorb(&keys);
             assert_eq!((shard.cells.used() as u64, shard.fresh_count() as u64), (count, count));
             let expected: BTreeSet<Vec<u64>> = keys.iter().map(|key| unmix(key).to_vec()).collect();
@@ -271,7 +258,7 @@ mod tests {
     #[test]
     fn cells_are_as_small_as_can_be() {
         let (packing, keys) = keys::<1>(&[20, 20, 19], 1 << 21, 1 << 21);
-        let mut shards: Vec<Shard<1>> = (0..8).map(|ix| Shard::new(ix, &packing)).collect();
+        let mut shards: Vec<Shard<1>> = (0..8).map(|ix| Shard::new(ix, widths(&packing))).collect();
         for key in &keys {
             shards[shard_of(key) % 8].insert(key);
         }

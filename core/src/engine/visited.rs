@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::block::{Block, sorted_blocks};
-use super::deposit::Deposit;
+use super::cells::widths;
 use super::dictionary::Dictionary;
 use super::expand::{Expander, Open, Tally};
-use super::key::{Key, SHARD_COUNT, Share, for_limb_count, is_less, mix, shard_of, sort, xor};
-use super::level::Chunk;
+use super::key::{Key, SHARD_COUNT, Share, for_limb_count, is_less, mix, padded, shard_of, sort};
+use super::deposit::Deposit;
 use super::outbox::Outbox;
 use super::packing::{MARK, Packing};
 use super::store::Shard;
@@ -29,6 +29,22 @@ pub(super) struct Work<'a> {
     pub(super) next: AtomicUsize,
     /// Threads take no further block when the memory is exhausted.
     pub(super) memory: &'a Meter,
+}
+
+impl Work<'_> {
+    /// One thread's part: calls `expand` with blocks while there are any.
+    fn run(&self, expand: &mut dyn FnMut(&Block, &mut Expander<'_>)) -> Tally {
+        let mut expander = Expander::new(self.system, self.open, self.dictionary);
+        while let Some(block) = self.blocks.get(self.next.fetch_add(1, Ordering::Relaxed)) {
+            expand(block, &mut expander);
+            // Stop for a wider packing, because holding successors back is slow.
+            let is_outgrown = self.dictionary.is_none() && !expander.tally.held.is_empty();
+            if is_outgrown || self.memory.is_exhausted() {
+                break;
+            }
+        }
+        expander.tally
+    }
 }
 
 /// The visited set, with the width of its keys hidden. Keys are posted first, and inserted later in bulk.
@@ -74,12 +90,12 @@ pub(super) fn visited(packing: &Arc<Packing>) -> Box<dyn Visited> {
 }
 
 #[inline(never)]
-fn empty_shards<const N: usize>(packing: &Arc<Packing>) -> Vec<Shard<N>> {
-    (0..SHARD_COUNT).map(|shard_ix| Shard::new(shard_ix, packing)).collect()
+fn empty_shards<const N: usize>(packing: &Packing) -> Vec<Shard<N>> {
+    let widths = widths(packing);
+    (0..SHARD_COUNT).map(|shard_ix| Shard::new(shard_ix, widths)).collect()
 }
 
 struct Shards<const N: usize> {
-    packing: Arc<Packing>,
     deposit: Deposit<N>,
     shards: Vec<Shard<N>>,
     /// By thread.
@@ -89,8 +105,8 @@ struct Shards<const N: usize> {
 impl<const N: usize> Shards<N> {
     #[inline(never)]
     fn of(shards: Vec<Shard<N>>, packing: &Arc<Packing>) -> Self {
-        let outboxes = (0..parallel::thread_count()).map(|_| Outbox::new()).collect();
-        Self { packing: Arc::clone(packing), deposit: Deposit::new(packing), shards, outboxes }
+        let outboxes = (0..parallel::thread_count()).map(|_| Outbox::new(packing.word_count())).collect();
+        Self { deposit: Deposit::new(packing), shards, outboxes }
     }
 
     fn widened_to<const M: usize>(&mut self, packing: &Arc<Packing>) -> Box<dyn Visited> {
@@ -99,7 +115,7 @@ impl<const N: usize> Shards<N> {
             unreachable!("keys only grow");
         }
         // One by one, so that the set is never in memory twice.
-        let shards = self.shards.drain(..).map(|shard| shard.widened(packing)).collect();
+        let shards = self.shards.drain(..).map(|shard| shard.widened(widths(packing))).collect();
         let mut wider = Shards::<M>::of(shards, packing);
         wider.import(&self.export(Share::ALL));
         Box::new(wider)
@@ -108,28 +124,13 @@ impl<const N: usize> Shards<N> {
 
 impl<const N: usize> Visited for Shards<N> {
     fn expand(&mut self, work: &Work<'_>) -> Vec<Tally> {
-        parallel::map(self.outboxes.iter_mut().take(work.blocks.len()), |outbox| {
-            let mut expander = Expander::new(work.system, work.open, work.dictionary);
-            while let Some(block) = work.blocks.get(work.next.fetch_add(1, Ordering::Relaxed)) {
-                outbox.expand(Chunk { packing: &self.packing, block }, &self.deposit, &mut expander);
-                // Stop for a wider packing, because holding successors back is slow.
-                let is_outgrown = work.dictionary.is_none() && !expander.tally.held.is_empty();
-                if is_outgrown || work.memory.is_exhausted() {
-                    break;
-                }
-            }
-            expander.tally
-        })
+        let outboxes = self.outboxes.iter_mut().take(work.blocks.len());
+        parallel::map(outboxes, |outbox| work.run(&mut |block, expander| outbox.expand(block, &self.deposit, expander)))
     }
 
     fn post(&mut self, state: &[Word]) {
-        let mut key = [0; N];
-        key[0] = MARK;
-        for (position, word) in state.iter().enumerate() {
-            let (bits, fits) = self.deposit.key(position, u64::from(*word));
-            assert!(fits, "the packing was widened for this state");
-            key = xor(key, &bits);
-        }
+        let mut key = padded(&[MARK]);
+        assert!(self.deposit.packing.pack(state, &mut key), "the packing was widened for this state");
         self.outboxes[0].post(mix(&key));
     }
 
@@ -166,7 +167,8 @@ impl<const N: usize> Visited for Shards<N> {
         let Self { shards, outboxes, .. } = self;
         let count: usize = outboxes.iter().flat_map(|outbox| &outbox.keys).map(Vec::len).sum();
         let absorb = |(shard_ix, shard): (usize, &mut Shard<N>)| {
-            outboxes.iter().for_each(|outbox| shard.absorb(&outbox.keys[shard_ix]));
+            let posted = outboxes.iter().map(|outbox| &outbox.keys[shard_ix]);
+            posted.filter(|keys| !keys.is_empty()).for_each(|keys| shard.absorb(keys));
         };
         let owned = share.shards().zip(&mut shards[share.shards()]);
         if count >= WORTH_SHARING {
@@ -189,15 +191,19 @@ impl<const N: usize> Visited for Shards<N> {
     }
 
     fn clear(&mut self) {
-        self.shards = empty_shards(&self.packing);
+        self.shards = empty_shards(&self.deposit.packing);
     }
 
     fn widen(&mut self, packing: &Arc<Packing>) -> Option<Box<dyn Visited>> {
         if packing.limb_count != N {
             return Some(for_limb_count!(packing.limb_count, M => self.widened_to::<M>(packing)));
         }
-        parallel::for_each(self.shards.iter_mut(), |shard| shard.widen(packing));
-        self.packing = Arc::clone(packing);
+        let widths = widths(packing);
+        if self.shards.iter().all(|shard| shard.has_room_for(&widths)) {
+            self.shards.iter_mut().for_each(|shard| shard.widen(widths));
+        } else {
+            parallel::for_each(self.shards.iter_mut(), |shard| shard.widen(widths));
+        }
         self.deposit.widen(packing);
         None
     }

@@ -2,12 +2,14 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use stateright::actor::{Actor, Id, Out, model_timeout};
 
 use super::inputs::{Given, Input, Inputs};
-use super::io::{Effect, Io};
+use super::io::{Effect, Io, normalise};
 use super::live::{self, Run};
+use super::recording::{Recording, record};
 use super::{IoOf, Machine, Observed};
 
 /// The key of the choice that supplies the next random number.
@@ -31,7 +33,7 @@ enum MissingDraw {
 impl<M: Machine> RealNode<M> {
     /// Calls the user's code.
     fn give(&self, me: Id, node: &mut Option<M::Node>, given: &Given<M>, io: &mut IoOf<M>) {
-        io.random.start_step(&given.draws);
+        io.start_step(&given.draws);
         match (&given.input, node) {
             (Input::Boot(disk), node) => *node = Some(self.0.boot(me, disk.as_ref(), io)),
             (Input::Message(from, message), Some(node)) => self.0.receive(node, *from, message, io),
@@ -41,9 +43,9 @@ impl<M: Machine> RealNode<M> {
     }
 
     /// The live node if there is one, or else a rebuilt one.
-    fn resume(&self, me: Id, before: Option<&Observed<M>>) -> Box<Run<M>> {
+    fn resume(&self, me: Id, before: Option<&Inputs<M>>) -> Box<Run<M>> {
         let mut run = live::take(me.into()).filter(|_| before.is_some()).unwrap_or_else(|| {
-            let inputs = before.map_or_else(Inputs::none, |state| state.inputs.clone());
+            let inputs = before.map_or_else(Inputs::none, Inputs::clone);
             Box::new(Run { node: None, io: Io::new(), inputs })
         });
         let Run { node, io, inputs } = &mut *run;
@@ -51,6 +53,12 @@ impl<M: Machine> RealNode<M> {
             io.replay(|io| inputs.in_order().into_iter().for_each(|given| self.give(me, node, given, io)));
         }
         run
+    }
+
+    /// Gives the node its next input, and observes it.
+    fn advance(&self, me: Id, Run { node, io, inputs }: &mut Run<M>, given: &Arc<Given<M>>) -> M::Seen {
+        self.give(me, node, inputs.push(Arc::clone(given)), io);
+        self.0.see(node.as_ref().expect("the node has booted"))
     }
 
     /// Runs one step of the node. The caller updates the timers.
@@ -62,10 +70,17 @@ impl<M: Machine> RealNode<M> {
         missing_draw: MissingDraw,
         out: &mut Out<Self>,
     ) -> Cow<'a, Observed<M>> {
-        live::keep_after(me.into(), self.resume(me, before), |Run { node, io, inputs }| {
-            self.give(me, node, inputs.push(given), io);
-            let seen = self.0.see(node.as_ref().expect("the node has booted"));
-            if let (Some(options), MissingDraw::Wait) = (io.random.missing(), missing_draw) {
+        let (given, earlier) = (Arc::new(given), before.map(|state| &state.inputs));
+        live::keep_after(me.into(), self.resume(me, earlier), |run| {
+            let seen = self.advance(me, run, &given);
+            let Run { node, io, inputs } = run;
+            record(&|| {
+                let (actor, earlier, mut effects) = (self.clone(), earlier.cloned(), io.effects.clone());
+                normalise(&mut effects);
+                let step = RecordedStep { actor, me, earlier, given: Arc::clone(&given), seen: seen.clone(), effects };
+                io.missing_draw().is_none().then(|| Box::new(step) as _)
+            });
+            if let (Some(options), MissingDraw::Wait) = (io.missing_draw(), missing_draw) {
                 // The node has used a number that was not chosen, so it is discarded with its effects.
                 *node = None;
                 let booting = || Observed { me, seen, timers: BTreeSet::new(), open: None, inputs: Inputs::none() };
@@ -115,6 +130,30 @@ impl<M: Machine> RealNode<M> {
     }
 }
 
+/// A step that needed no further random number.
+struct RecordedStep<M: Machine> {
+    actor: RealNode<M>,
+    me: Id,
+    /// The inputs that lead to the state before it. `None` for a boot.
+    earlier: Option<Inputs<M>>,
+    given: Arc<Given<M>>,
+    seen: M::Seen,
+    /// [Normalised](normalise).
+    effects: Vec<Effect<M::Msg, M::Disk>>,
+}
+
+impl<M: Machine> Recording for RecordedStep<M> {
+    fn recurs(&self) -> bool {
+        live::keep_after(self.me.into(), self.actor.resume(self.me, self.earlier.as_ref()), |run| {
+            let seen = self.actor.advance(self.me, run, &self.given);
+            normalise(&mut run.io.effects);
+            let is_same = seen == self.seen && run.io.effects == self.effects && run.io.missing_draw().is_none();
+            run.io.effects.clear();
+            is_same
+        })
+    }
+}
+
 /// Makes `given` wait for a choice among `options` numbers.
 fn wait<M: Machine>(mut state: Observed<M>, given: Given<M>, options: u32, out: &mut Out<RealNode<M>>) -> Observed<M> {
     out.choose_random(NEXT_RANDOM, (0..options).collect());
@@ -125,8 +164,9 @@ fn wait<M: Machine>(mut state: Observed<M>, given: Given<M>, options: u32, out: 
 }
 
 fn update_timers<M: Machine>(set: &BTreeSet<M::Timer>, wanted: &BTreeSet<M::Timer>, out: &mut Out<RealNode<M>>) {
-    set.difference(wanted).for_each(|timer| out.cancel_timer(timer.clone()));
-    wanted.difference(set).for_each(|timer| out.set_timer(timer.clone(), model_timeout()));
+    // These sets have a timer or two, and `difference` takes longer to start than to look them up.
+    set.iter().filter(|timer| !wanted.contains(timer)).for_each(|timer| out.cancel_timer(timer.clone()));
+    wanted.iter().filter(|timer| !set.contains(timer)).for_each(|timer| out.set_timer(timer.clone(), model_timeout()));
 }
 
 impl<M: Machine> Actor for RealNode<M> {

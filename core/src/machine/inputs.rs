@@ -32,7 +32,8 @@ pub(super) struct Given<M: Machine> {
 pub(super) struct Inputs<M: Machine>(Option<Arc<Link<M>>>);
 
 struct Link<M: Machine> {
-    last: Given<M>,
+    /// Shared by all lists that repeat a recorded step.
+    last: Arc<Given<M>>,
     before: Inputs<M>,
 }
 
@@ -43,7 +44,7 @@ impl<M: Machine> Inputs<M> {
     }
 
     /// Appends an input, and returns it.
-    pub(super) fn push(&mut self, last: Given<M>) -> &Given<M> {
+    pub(super) fn push(&mut self, last: Arc<Given<M>>) -> &Arc<Given<M>> {
         let before = Self(self.0.take());
         &self.0.insert(Arc::new(Link { last, before })).last
     }
@@ -52,7 +53,7 @@ impl<M: Machine> Inputs<M> {
     pub(super) fn pop(&mut self) -> Given<M> {
         let link = self.0.take().expect("there is an input");
         *self = link.before.clone();
-        link.last.clone()
+        Given::clone(&link.last)
     }
 
     /// The inputs, oldest first.
@@ -60,7 +61,7 @@ impl<M: Machine> Inputs<M> {
         let mut all = Vec::with_capacity(16);
         let mut rest = self;
         while let Some(link) = &rest.0 {
-            all.push(&link.last);
+            all.push(&*link.last);
             rest = &link.before;
         }
         all.reverse();
@@ -160,7 +161,7 @@ where
     fn rename(&self, names: &Renaming<'_>) -> Self {
         let mut renamed = Self::none();
         for given in self.in_order() {
-            renamed.push(given.rename(names));
+            renamed.push(Arc::new(given.rename(names)));
         }
         renamed
     }

@@ -26,7 +26,7 @@
 //! |---|---|
 //! | `log` | the protocol and the properties of a replicated log |
 //! | `actor` | the actor that drives a node |
-//! | `live` | nodes that are kept between handler calls |
+//! | `live`, `recording` | nodes that are kept between handler calls; steps that are repeated on them |
 //! | `state`, `inputs`, `value` | the observation of a node; the inputs that lead to it; renaming for symmetry |
 //! | `io`, `random`, `packet` | sends and saves; random numbers; encoded messages |
 
@@ -37,6 +37,7 @@ mod live;
 pub mod log;
 mod packet;
 mod random;
+mod recording;
 mod state;
 mod value;
 
@@ -49,6 +50,7 @@ pub use self::io::Io;
 pub(crate) use self::live::{alive, live_inputs};
 pub use self::packet::Packet;
 pub use self::random::Random;
+pub(crate) use self::recording::{Recording, recorded};
 pub use self::state::Observed;
 use crate::model::Datum;
 

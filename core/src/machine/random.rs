@@ -22,8 +22,9 @@ struct Draws {
 }
 
 impl Random {
-    pub(super) fn new() -> Self {
-        Self(Arc::default())
+    /// A source within a step whose draws return `chosen`.
+    pub(super) fn new(chosen: &[u32]) -> Self {
+        Self(Arc::new(Mutex::new(Draws { chosen: chosen.to_vec(), ..Draws::default() })))
     }
 
     /// Draws a number below `options`.

@@ -8,6 +8,7 @@
 //! This module does not depend on any protocol, network or search.
 
 mod action;
+mod batch;
 mod chunks;
 mod counter;
 mod cut_links;
@@ -33,6 +34,8 @@ mod values;
 use std::sync::Arc;
 
 pub use action::{Action, ActionKind};
+pub use batch::Batch;
+pub(crate) use batch::{BATCH_STATES, BatchStep, Column, Edit};
 pub(crate) use chunks::Chunks;
 pub use cut_links::CutLinks;
 pub use evidence::Evidence;
@@ -45,6 +48,7 @@ pub use linearization::Linearization;
 pub use observable::{ObservableCard, ObservableKind};
 pub(crate) use pages::Pages;
 pub use pairs::PairInterner;
+pub(crate) use property::KnownFindings;
 pub use property::{PropertyCard, PropertyKind, PropertySet, ShowsIn};
 pub(crate) use slices::{Slices, Span};
 pub(crate) use slots::Slots;
@@ -73,6 +77,14 @@ pub trait TransitionSystem: Send + Sync {
     /// Self-loops are omitted. The order depends on the content of the state, not on how its parts were numbered, so
     /// the index of a transition is the same for any number of threads.
     fn successors(&self, state: &[Word], out: &mut Successors);
+
+    /// Adds the transitions of all states of a batch, none of which leaves the explored state space. Returns `false`,
+    /// and adds nothing, if the states must be expanded one by one.
+    #[doc(hidden)]
+    fn expand_batch(&self, batch: &mut Batch) -> bool {
+        let _ = batch;
+        false
+    }
 
     /// Like [`successors`](Self::successors), with a [`Label`] for each transition.
     ///

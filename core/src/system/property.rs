@@ -1,5 +1,7 @@
 //! Properties as a search sees them: names, kinds and sets.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use serde::{Deserialize, Serialize};
 
 use super::Fairness;
@@ -178,7 +180,39 @@ impl PropertySet {
     }
 
     /// The indices in the set, ascending.
+    #[inline]
     pub fn iter(self) -> impl Iterator<Item = usize> {
-        (0..Self::CAPACITY).filter(move |ix| self.contains(*ix))
+        let mut left = self.0;
+        std::iter::from_fn(move || {
+            let lowest = (left != 0).then(|| left.trailing_zeros() as usize)?;
+            left &= left - 1;
+            Some(lowest)
+        })
+    }
+
+    /// The properties in this set that satisfy `belongs`.
+    #[inline]
+    pub(crate) fn filter(self, belongs: impl Fn(usize) -> bool) -> Self {
+        Self(self.iter().fold(0, |bits, ix| bits | u64::from(belongs(ix)) << ix))
+    }
+}
+
+/// Which properties have a finding in one value, as far as they were evaluated. All threads share it.
+#[derive(Debug, Default)]
+pub(crate) struct KnownFindings {
+    evaluated: AtomicU64,
+    found: AtomicU64,
+}
+
+impl KnownFindings {
+    /// The properties in `open` that have a finding. `finds` evaluates those that are not known yet.
+    #[inline]
+    pub(crate) fn get_or_compute(&self, open: PropertySet, finds: impl Fn(usize) -> bool) -> PropertySet {
+        let unknown = open.without(PropertySet(self.evaluated.load(Ordering::Acquire)));
+        if !unknown.is_empty() {
+            self.found.fetch_or(unknown.filter(finds).0, Ordering::Relaxed);
+            self.evaluated.fetch_or(unknown.0, Ordering::Release);
+        }
+        open.intersection(PropertySet(self.found.load(Ordering::Relaxed)))
     }
 }

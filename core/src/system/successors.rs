@@ -195,17 +195,6 @@ impl Successors {
         &self.edits[..self.finished()]
     }
 
-    /// Where the edits of a successor end in [`edits`](Self::edits).
-    pub(crate) fn end(&self, index: usize) -> usize {
-        self.entries[index].end as usize
-    }
-
-    /// The [`end`](Self::end) of each successor, and whether it is visible.
-    #[inline]
-    pub(crate) fn ends(&self) -> impl Iterator<Item = (usize, bool)> {
-        self.entries.iter().map(|entry| (entry.end as usize, entry.visible))
-    }
-
     /// The kind of each successor.
     #[inline]
     pub(crate) fn kinds(&self) -> impl Iterator<Item = ActionKind> {

@@ -4,6 +4,8 @@
 mod check;
 #[path = "../src/server.rs"]
 pub mod server;
+#[path = "../src/store.rs"]
+pub mod store;
 #[path = "../src/symmetry.rs"]
 mod symmetry;
 

@@ -12,15 +12,16 @@ use raft::StateRole::{Follower, Leader};
 use raft::eraftpb::Message;
 use serde::Serialize;
 
-use crate::server::{Disk, Mistake, Server, World, decode, encode, pair, pairs};
+use crate::server::{Mistake, Server, World, decode, encode};
+use crate::store::{Disk, pairs};
 
 impl World for Io<Packet, Disk> {
     fn send(&mut self, message: &Message) {
         self.send_with(Id::from(message.to as usize - 1), || Packet::new(encode(message), show));
     }
 
-    fn save(&mut self, disk: Disk) {
-        self.save(disk);
+    fn save(&mut self, disk: &Disk) {
+        self.save_with(|| disk.clone());
     }
 }
 
@@ -60,7 +61,7 @@ impl Replica for Server {
     }
 
     fn see(&self) -> Seen<Role> {
-        let (raft, leads, applied) = (&self.raft.raft, self.raft.raft.state == Leader, self.machine.data.clone());
+        let (raft, Disk { log, machine, .. }) = (&self.raft.raft, &self.raft.store().disk);
         // raft-rs counts servers from 1, and writes 0 for none.
         let id = |id: u64| (id as usize).checked_sub(1).map(Id::from);
         let progress = |(to, of): (&u64, &Progress)| (id(*to), (of.matched, of.next_idx, of.state as u8, of.paused));
@@ -69,7 +70,7 @@ impl Replica for Server {
             Leader => Role::Leader { progress: raft.prs().iter().map(progress).gather() },
             _ => Role::Candidate { votes: raft.prs().votes().iter().map(|(by, vote)| (id(*by), *vote)).gather() },
         };
-        let log = raft.raft_log.all_entries().iter().map(|entry| pair(entry).into()).collect();
-        Seen { term: raft.term, leads, log, committed: raft.raft_log.committed as usize, applied, rest }
+        let (log, committed) = (log.iter().cloned().map(Into::into).collect(), raft.raft_log.committed as usize);
+        Seen { term: raft.term, leads: raft.state == Leader, log, committed, applied: machine.data.clone(), rest }
     }
 }

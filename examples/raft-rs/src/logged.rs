@@ -12,7 +12,8 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{RngCore, SeedableRng};
 use serde_json::json;
 
-use crate::server::{Disk, Server, World, encode};
+use crate::server::{Server, World, encode};
+use crate::store::Disk;
 
 const SERVERS: u64 = 3;
 const TERMS: u64 = 3;
@@ -29,7 +30,7 @@ impl World for Network {
     }
 
     /// No server crashes, so none reads its disk.
-    fn save(&mut self, _: Disk) {}
+    fn save(&mut self, _: &Disk) {}
 }
 
 /// Prints the log of the run that `seed` chooses.

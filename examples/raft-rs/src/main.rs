@@ -3,6 +3,7 @@
 mod check;
 mod logged;
 pub mod server;
+pub mod store;
 mod symmetry;
 
 use std::process::ExitCode;

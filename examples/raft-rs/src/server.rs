@@ -4,10 +4,10 @@
 
 use protobuf::Message as _;
 use quorate::model::Deviations;
-use raft::eraftpb::{Entry, HardState, Message};
-use raft::storage::MemStorage;
-use raft::{Config, GetEntriesContext, RawNode, Storage};
-use serde::Serialize;
+use raft::eraftpb::{Entry, Message};
+use raft::{Config, RawNode};
+
+use crate::store::{Disk, Store, pair};
 
 quorate::deviations! {
     /// Mistakes in the loop around raft-rs.
@@ -30,39 +30,13 @@ pub trait World {
     /// Sends a message to the server `message.to`.
     fn send(&mut self, message: &Message);
     /// Replaces what is on the disk.
-    fn save(&mut self, disk: Disk);
-}
-
-/// What survives a crash.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
-pub struct Disk {
-    /// The current term.
-    pub term: u64,
-    /// The server that got the vote in this term, or 0.
-    pub vote: u64,
-    /// The commit index.
-    pub commit: u64,
-    /// Term and data of each entry, from index 1 on.
-    pub log: Vec<(u64, String)>,
-    /// The state machine.
-    pub machine: StateMachine,
-}
-
-/// The application: it records the requests.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
-pub struct StateMachine {
-    /// Index of the last entry that was applied.
-    pub index: u64,
-    /// The applied requests, in order.
-    pub data: Vec<String>,
+    fn save(&mut self, disk: &Disk);
 }
 
 /// A server.
 pub struct Server {
     /// The node of raft-rs.
-    pub raft: RawNode<MemStorage>,
-    /// The state machine.
-    pub machine: StateMachine,
+    pub raft: RawNode<Store>,
     mistakes: Deviations<Mistake>,
 }
 
@@ -76,19 +50,6 @@ impl Server {
         world: &mut impl World,
     ) -> Self {
         let disk = disk.cloned().unwrap_or_default();
-        let store = MemStorage::new_with_conf_state(((1..=servers).collect::<Vec<_>>(), vec![]));
-        let entry = |(at, (term, data)): (usize, &(u64, String))| Entry {
-            index: at as u64 + 1,
-            term: *term,
-            data: data.clone().into(),
-            ..Entry::default()
-        };
-        let entries: Vec<Entry> = disk.log.iter().enumerate().map(entry).collect();
-        store.wl().append(&entries).expect("the entries on the disk follow each other");
-        if disk != Disk::default() {
-            let Disk { term, vote, commit, .. } = disk;
-            store.wl().set_hardstate(HardState { term, vote, commit, ..HardState::default() });
-        }
         let config = Config {
             id,
             election_tick: 3,
@@ -97,9 +58,9 @@ impl Server {
             applied: if mistakes.has(Mistake::AppliedAgain) { 0 } else { disk.machine.index },
             ..Config::default()
         };
-        let raft = RawNode::new(&config, store, &slog::Logger::root(slog::Discard, slog::o!()))
+        let raft = RawNode::new(&config, Store { servers, disk }, &slog::Logger::root(slog::Discard, slog::o!()))
             .expect("a valid configuration");
-        let mut server = Self { raft, machine: disk.machine, mistakes };
+        let mut server = Self { raft, mistakes };
         server.on_ready(world);
         server
     }
@@ -126,7 +87,7 @@ impl Server {
 
     /// The loop that every user of raft-rs writes.
     fn on_ready(&mut self, world: &mut impl World) {
-        let (store, mistakes) = (self.raft.store().clone(), self.mistakes);
+        let mistakes = self.mistakes;
         while self.raft.has_ready() {
             let mut ready = self.raft.ready();
             ready.take_messages().iter().for_each(|message| world.send(message));
@@ -136,22 +97,23 @@ impl Server {
             if mistakes.has(Mistake::AppliedFirst) {
                 self.apply(&ready.take_committed_entries(), world);
             }
+            let disk = &mut self.raft.mut_store().disk;
             if let (Some(hard_state), true) = (ready.hs(), mistakes.has(Mistake::CommitFirst)) {
-                store.wl().set_hardstate(hard_state.clone());
-                world.save(self.disk());
+                disk.set_hard_state(hard_state);
+                world.save(disk);
             }
-            store.wl().append(ready.entries()).expect("new entries follow the old ones");
+            disk.append(ready.entries());
             if let (Some(hard_state), false) = (ready.hs(), mistakes.has(Mistake::HardStateNotSaved)) {
-                store.wl().set_hardstate(hard_state.clone());
+                disk.set_hard_state(hard_state);
             }
             if ready.hs().is_some() || !ready.entries().is_empty() {
-                world.save(self.disk());
+                world.save(disk);
             }
             ready.take_persisted_messages().iter().for_each(|message| world.send(message));
             self.apply(&ready.take_committed_entries(), world);
             let mut light = self.raft.advance(ready);
             if let Some(commit) = light.commit_index() {
-                store.wl().mut_hard_state().commit = commit;
+                self.raft.mut_store().disk.commit = commit;
             }
             light.take_messages().iter().for_each(|message| world.send(message));
             self.apply(&light.take_committed_entries(), world);
@@ -161,21 +123,10 @@ impl Server {
 
     fn apply(&mut self, entries: &[Entry], world: &mut impl World) {
         let Some(last) = entries.last() else { return };
-        self.machine.index = last.index;
-        self.machine.data.extend(entries.iter().map(|entry| pair(entry).1).filter(|data| !data.is_empty()));
-        world.save(self.disk());
-    }
-
-    fn disk(&self) -> Disk {
-        let store = self.raft.store();
-        // Read the store, because the node's own log also has entries that are not saved yet.
-        let last = store.last_index().expect("it is in memory");
-        let entries = match last {
-            0 => vec![],
-            _ => store.entries(1, last + 1, None, GetEntriesContext::empty(false)).expect("nothing is compacted"),
-        };
-        let &HardState { term, vote, commit, .. } = store.rl().hard_state();
-        Disk { term, vote, commit, log: pairs(&entries), machine: self.machine.clone() }
+        let disk = &mut self.raft.mut_store().disk;
+        disk.machine.index = last.index;
+        disk.machine.data.extend(entries.iter().map(|entry| pair(entry).1).filter(|data| !data.is_empty()));
+        world.save(disk);
     }
 }
 
@@ -187,14 +138,4 @@ pub fn encode(message: &Message) -> Vec<u8> {
 /// The inverse of [`encode`].
 pub fn decode(bytes: &[u8]) -> Message {
     Message::parse_from_bytes(bytes).expect("no message is corrupt")
-}
-
-/// Term and data of each entry.
-pub fn pairs(entries: &[Entry]) -> Vec<(u64, String)> {
-    entries.iter().map(pair).collect()
-}
-
-/// Term and data of an entry.
-pub fn pair(entry: &Entry) -> (u64, String) {
-    (entry.term, String::from_utf8_lossy(&entry.data).into_owned())
 }

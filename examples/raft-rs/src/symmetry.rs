@@ -4,7 +4,7 @@ use quorate::Id;
 use quorate::model::{Rename, Renaming};
 
 use crate::check::Role;
-use crate::server::Disk;
+use crate::store::Disk;
 
 quorate::rename! { enum Role { Follower { leader, vote }, Candidate { votes }, Leader { progress } } }
 
