@@ -26,8 +26,10 @@ impl AnyCluster {
         }
         let mut single = Single { state: vec![0; batch.words.len()], successors: Successors::asking(batch.asked) };
         let kinds = self.kinds(batch, &mut single.state);
+        let mut rows = vec![(0, &[][..]); batch.state_count];
         for node in 0..self.layout.node_count {
-            self.read_moves(node, &kinds, batch, &mut single);
+            let row_count = self.find_rows(node, &batch.words[node][..batch.state_count], &mut rows);
+            self.read_moves(node, &rows[..row_count], &kinds, batch, &mut single);
         }
         for node in 0..self.layout.node_count {
             self.deliver_pending(node, batch);
@@ -55,11 +57,9 @@ impl AnyCluster {
 
     /// Adds the steps of one node. What they send and record is left pending.
     #[inline(never)]
-    fn read_moves(&self, node: usize, kinds: &Kinds, batch: &mut Batch, single: &mut Single) {
-        let (mut rows, mut row_count) = ([(0, &[][..]); BATCH_STATES], 0);
-        self.find_rows(node, &batch.words[node][..batch.state_count], &mut rows, &mut row_count);
+    fn read_moves(&self, node: usize, rows: &[(u8, &Row)], kinds: &Kinds, batch: &mut Batch, single: &mut Single) {
         let reads_world = self.conditions.read_world(batch.asked);
-        for &(state_ix, mut row) in &rows[..row_count] {
+        for &(state_ix, mut row) in rows {
             let [free, spent] = kinds[usize::from(state_ix)];
             while let Some((head, rest)) = Head::of(row) {
                 if !head.is_plain_of(free) {
@@ -93,20 +93,20 @@ impl AnyCluster {
         }
     }
 
-    /// Lists the rows of these words that have moves, each with the index of its word.
+    /// Lists the rows of these words that have moves, each with the index of its word. Returns their number.
     #[inline(never)]
-    fn find_rows<'a>(&'a self, node: usize, words: &[Word], rows: &mut [(u8, &'a Row); BATCH_STATES], count: &mut usize) {
-        let (cache, mut found) = (&self.nodes[node].cache, 0);
-        let mut last = (Word::MAX, &[][..]);
+    fn find_rows<'a>(&'a self, node: usize, words: &[Word], rows: &mut [(u8, &'a Row)]) -> usize {
+        let (mut count, mut last) = (0, (Word::MAX, &[][..]));
         for (state_ix, &word) in words.iter().enumerate() {
+            // Sorted states often have the same word.
             if word != last.0 {
-                last = (word, cache.row(word).unwrap_or_else(|| self.remember_moves(node, word)));
+                last = (word, self.moves(node, word));
             }
-            rows[found % BATCH_STATES] = (state_ix as u8, last.1);
-            found += usize::from(!last.1.is_empty());
+            rows[count] = (state_ix as u8, last.1);
+            count += usize::from(!last.1.is_empty());
         }
-        std::hint::black_box(rows[..found].iter().fold(0, |touched, (_, row)| touched ^ moves::touch(row)));
-        *count = found;
+        if crate::knob(0,1)==1 {std::hint::black_box(rows[..count].iter().fold(0, |touched, (_, row)| touched ^ moves::touch(row)));}
+        count
     }
 
     /// Adds the first move of a row, and returns the others.

@@ -7,7 +7,7 @@ use super::event::Event;
 use super::forward::forward;
 use super::inbox::Inbox;
 use super::missable::Gone;
-use super::moves;
+use super::moves::{self, Manner};
 use crate::system::table::Table;
 use crate::system::{
     Action, ActionKind, Evidence, Explain, FairInstance, FairInstances, PropertyCard, PropertySet, Snapshot,
@@ -23,6 +23,8 @@ pub(super) struct Cautious<'a> {
     gone: Vec<Gone>,
     /// By node and its word: whether some delivery may be missed.
     missing: Vec<Table<bool>>,
+    /// By node and its word: whether it has a step that needs no budget, is no fault, and cannot be missed.
+    going_on: Vec<Table<bool>>,
     /// By property: whether it ever depended on which messages are in flight.
     network_dependence: Vec<AtomicBool>,
     /// By node and its state: the missable messages that its timers send again, with their receivers, while the node
@@ -40,6 +42,7 @@ impl<'a> Cautious<'a> {
             missable,
             gone,
             missing: any.nodes.iter().map(|_| Table::default()).collect(),
+            going_on: any.nodes.iter().map(|_| Table::default()).collect(),
             network_dependence: any.conditions.cards.iter().map(|_| AtomicBool::new(false)).collect(),
             repeated: any.nodes.iter().map(|_| Table::default()).collect(),
         }
@@ -57,6 +60,21 @@ impl<'a> Cautious<'a> {
         let compute =
             || moves::read(self.any.moves(node, word)).any(|step| self.maybe_gone(node, word, &step).is_some());
         *self.missing[node].get_or_set(word as usize, compute)
+    }
+
+    /// Whether some node has a step that nothing can disable or make optional.
+    pub(super) fn surely_goes_on(&self, state: &[Word]) -> bool {
+        let goes_on = |node: usize, word: Word| {
+            moves::read(self.any.moves(node, word)).any(|step| {
+                let is_plain = step.manner == Manner::Plain && step.within.is_none();
+                let needs_no_budget = matches!(step.kind, ActionKind::Deliver | ActionKind::Timeout | ActionKind::Choose);
+                let changes_node = step.word != word && step.sends().all(|(receiver, _)| receiver != node);
+                is_plain && needs_no_budget && changes_node && self.maybe_gone(node, word, &step).is_none()
+            })
+        };
+        let mut nodes = self.going_on.iter().zip(state).enumerate();
+        self.any.is_unrestricted(state)
+            && nodes.any(|(node, (known, word))| *known.get_or_set(*word as usize, || goes_on(node, *word)))
     }
 
     /// By index of the successor: a delivery that may be missed. The list may end after the last such delivery.

@@ -10,7 +10,7 @@ use rustc_hash::FxBuildHasher;
 use crate::behaviour::{ConditionInfo, Outline, Reads};
 use crate::system::memo::PairMemo;
 use crate::system::table::Table;
-use crate::system::{Chunks, KnownFindings, PropertyCard, PropertyKind, PropertySet, ShowsIn};
+use crate::system::{Chunks, Interner, KnownFindings, PropertyCard, PropertyKind, PropertySet, ShowsIn};
 
 /// The built-in property: no handler panics, and none gives two results for one event. A panic in a witness or an
 /// assumption also violates it.
@@ -77,6 +77,8 @@ pub(super) struct Conditions {
     pub(super) cards: Vec<PropertyCard>,
     pub(super) of_history: PropertySet,
     of_world: PropertySet,
+    /// The distinct lists of what the conditions of the search read of a node.
+    pub(super) classes: Interner<Box<[u32]>>,
     /// Readings below this power of two are packed into cache keys.
     pub(super) reading_radix: u64,
     /// The protocol's properties whose conditions are about states: those that read the history, and the others.
@@ -97,6 +99,7 @@ impl Conditions {
             cards: outline.properties.clone(),
             of_history: PropertySet::EMPTY,
             of_world: PropertySet::EMPTY,
+            classes: Interner::default(),
             reading_radix: 1 << (PACKED_BITS / outline.members.len().max(1) as u32).min(MOST_READING_BITS),
             of_state_history: PropertySet::EMPTY,
             of_state_others: PropertySet::EMPTY,
@@ -168,7 +171,7 @@ impl Conditions {
     /// Size of the caches of findings, in bytes.
     pub(super) fn bytes(&self) -> usize {
         let of_readings = self.remembered.iter().map(|remembered| remembered.found_in_readings.bytes());
-        of_readings.sum::<usize>() + self.found_in_history.bytes()
+        of_readings.sum::<usize>() + self.found_in_history.bytes() + self.classes.bytes()
     }
 
     /// Whether anything is assumed.

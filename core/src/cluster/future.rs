@@ -107,6 +107,10 @@ impl Future for Undecided<'_> {
         &self.cautious
     }
 
+    fn surely_goes_on(&self, state: &[Word]) -> bool {
+        self.cautious.surely_goes_on(state)
+    }
+
     fn suspect(&self, state: &[Word]) -> bool {
         if self.cautious.repeats(state) {
             return false;

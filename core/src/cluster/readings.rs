@@ -3,6 +3,8 @@
 use std::cell::Cell;
 use std::sync::atomic::Ordering;
 
+use smallvec::SmallVec;
+
 use super::any::AnyCluster;
 use super::conditions::CachedCondition;
 use super::inbox::message_of;
@@ -40,17 +42,28 @@ fn pack(readings: impl Iterator<Item = u32>, radix: u64) -> Option<(u32, u32)> {
 
 impl AnyCluster {
     /// Whether the two node states have different readings for some condition evaluated during the search.
+    #[inline]
     pub(super) fn sees_difference(&self, node: usize, before: u32, after: u32) -> bool {
-        if before == after {
-            return false;
+        before != after
+            && (self.reading_class(node, before) != self.reading_class(node, after)
+                || self.some_failed() && self.nodes[node].states.get(after).has_failed())
+    }
+
+    /// A number that is equal for node states with equal readings for the conditions of the search.
+    #[inline]
+    fn reading_class(&self, node: usize, state: u32) -> u32 {
+        let cell = self.nodes[node].classes.cell(state as usize);
+        if cell.load(Ordering::Acquire) == 0 {
+            cell.store(self.new_reading_class(node, state), Ordering::Release);
         }
-        let failed = self.some_failed() && self.nodes[node].states.get(after).has_failed();
-        failed
-            || self.conditions.remembered.iter().any(|remembered| {
-                remembered.in_search
-                    && remembered.reading_ix.is_some()
-                    && self.reading(remembered, node, before) != self.reading(remembered, node, after)
-            })
+        cell.load(Ordering::Relaxed)
+    }
+
+    #[cold]
+    fn new_reading_class(&self, node: usize, state: u32) -> u32 {
+        let conditions = self.conditions.remembered.iter().filter(|it| it.in_search && it.reading_ix.is_some());
+        let readings: SmallVec<[u32; 16]> = conditions.map(|it| self.reading(it, node, state)).collect();
+        self.conditions.classes.intern_like(&readings[..]) + 1
     }
 
     /// A condition's reading of `node` in a state.

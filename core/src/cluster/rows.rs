@@ -1,5 +1,7 @@
 //! Computes the steps that a node can take from one word.
 
+use std::borrow::Cow;
+
 use smallvec::SmallVec;
 
 use super::any::AnyCluster;
@@ -67,24 +69,18 @@ impl AnyCluster {
     }
 
     #[cold]
-    pub(super) fn remember_moves(&self, node: usize, word: Word) -> &Row {
-        self.nodes[node].cache.set_row(word, self.compute_moves(node, word).row())
+    fn remember_moves(&self, node: usize, word: Word) -> &Row {
+        let mut moves = Moves::default();
+        self.compute_moves(node, word, &mut moves);
+        self.nodes[node].cache.set_row(word, moves.row())
     }
 
-    /// Computes the moves of `node` with this word, without caching.
+    /// Appends the moves of `node` with this word, without caching.
     #[inline(never)]
-    pub(super) fn compute_moves(&self, node: usize, word: Word) -> Moves {
-        let tables = &self.nodes[node];
-        let state = tables.state_number(word);
-        let plans = self.plans(node, word, |_| true);
-        let mut moves = Moves::default();
-        for plan in &plans {
-            match plan.event {
-                Some(event) => self.push(node, word, plan, &self.effect(node, state, event), &mut moves),
-                None => self.push(node, word, plan, &Effect::idle(state), &mut moves),
-            }
-        }
-        moves
+    pub(super) fn compute_moves(&self, node: usize, word: Word, moves: &mut Moves) {
+        let mut plans = Plans::new();
+        self.plan(node, word, &|_| true, &mut plans);
+        self.carry_out(node, word, &plans, moves);
     }
 
     /// The moves of `node` that `wanted` selects, each with its event. Handlers run only for these. The row of an event
@@ -95,31 +91,27 @@ impl AnyCluster {
         word: Word,
         wanted: &dyn Fn(ActionKind, Option<Event>) -> bool,
     ) -> Vec<(ActionKind, Option<Event>, Moves)> {
-        let state = self.nodes[node].state_number(word);
         // Sorting a large inbox costs more than the rest of a step, so messages are selected first.
         let arrives =
             |message| self.targets.corrupting[node] || wanted(ActionKind::Deliver, Some(Event::Deliver(message)));
-        let mut selected = Vec::new();
-        for plan in self.plans(node, word, arrives).iter().filter(|plan| wanted(plan.kind, plan.event)) {
+        let (mut plans, mut selected) = (Plans::new(), Vec::new());
+        self.plan(node, word, &arrives, &mut plans);
+        for plan in plans.iter().filter(|plan| wanted(plan.kind, plan.event)) {
             let mut moves = Moves::default();
-            match plan.event {
-                Some(event) => self.push(node, word, plan, &self.effect(node, state, event), &mut moves),
-                None => self.push(node, word, plan, &Effect::idle(state), &mut moves),
-            }
+            self.carry_out(node, word, &[*plan], &mut moves);
             selected.push((plan.kind, plan.event, moves));
         }
         selected
     }
 
-    /// The steps that the node may take. `arrives` selects the messages that may be delivered.
-    fn plans(&self, node: usize, word: Word, arrives: impl Fn(u32) -> bool) -> Plans {
+    /// Lists the steps that the node may take. `arrives` selects the messages that may be delivered.
+    fn plan(&self, node: usize, word: Word, arrives: &dyn Fn(u32) -> bool, plans: &mut Plans) {
         let state = self.nodes[node].state(word);
-        let mut plans = Plans::new();
         if state.is_going() {
-            self.deliveries(node, word, arrives, &mut plans);
+            self.deliveries(node, word, arrives, plans);
             for (timer, set) in self.lists.timers(state).iter().enumerate() {
                 if set.span.may_fire() {
-                    self.own_step(Event::Timeout(timer as u32), &mut plans);
+                    self.own_step(Event::Timeout(timer as u32), plans);
                 }
             }
             for option in 0..self.lists.option_count(state) {
@@ -129,24 +121,23 @@ impl AnyCluster {
             }
         }
         if state.is_down() && self.environment.crashes.restart {
-            self.own_step(Event::Restart, &mut plans);
+            self.own_step(Event::Restart, plans);
         }
         if state.is_up() && !state.is_going() && self.environment.pauses.resume {
-            self.own_step(Event::Resume, &mut plans);
+            self.own_step(Event::Resume, plans);
         }
         if self.targets.lossy[node] {
-            self.losses(node, word, &mut plans);
+            self.losses(node, word, plans);
         }
         if state.is_up() {
-            self.crashes(node, word, &mut plans);
+            self.crashes(node, word, plans);
         }
         if state.is_going() && self.targets.pausing[node] && !self.must_catch_up(node, word) {
-            self.own_step(Event::Pause, &mut plans);
+            self.own_step(Event::Pause, plans);
         }
         if self.may_interrupt(node) {
-            self.interruptions_of(node, word, &mut plans);
+            self.interruptions_of(node, word, plans);
         }
-        plans
     }
 
     /// The crashes within these steps.
@@ -168,7 +159,7 @@ impl AnyCluster {
     }
 
     /// The deliveries to `node`: as sent, those that leave the message in flight, those with another payload.
-    fn deliveries(&self, node: usize, word: Word, arrives: impl Fn(u32) -> bool, plans: &mut Plans) {
+    fn deliveries(&self, node: usize, word: Word, arrives: &dyn Fn(u32) -> bool, plans: &mut Plans) {
         let tables = &self.nodes[node];
         let inbox = tables.inbox(word);
         let duplicating = match self.rules.kind {
@@ -294,35 +285,35 @@ impl AnyCluster {
         plans.push(Plan::new(kind, number, Some(event), inbox));
     }
 
-    /// Appends the move with this effect, unless it changes nothing.
-    fn push(&self, node: usize, before: Word, plan: &Plan, effect: &Effect, moves: &mut Moves) {
+    /// Appends the moves for these plans, except those that change nothing.
+    fn carry_out(&self, node: usize, before: Word, plans: &[Plan], moves: &mut Moves) {
         let tables = &self.nodes[node];
         let (state, inbox) = tables.words.get(before);
-        let changes = effect.changes(state);
-        let (after, manner) = match plan.if_ignored {
-            _ if changes => (plan.inbox, plan.manner),
-            Some(if_ignored) => if_ignored,
-            None => return,
-        };
-        let word = match after {
-            InboxAfter::Same if self.stale.is_none() => tables.words.intern((effect.state, inbox)),
-            InboxAfter::Same => self.word(node, effect.state, inbox),
-            InboxAfter::Without(place) => self.word(node, effect.state, tables.inbox_without(inbox, place)),
-            InboxAfter::Arrived(place) => {
-                let arrived = InboxRules::arrived(tables.inboxes.get(inbox), place);
-                self.word(node, effect.state, tables.inboxes.intern_like(&arrived[..]))
+        for plan in plans {
+            let effect = plan.event.map_or(Cow::Owned(Effect::idle(state)), |event| self.effect(node, state, event));
+            let changes = effect.changes(state);
+            let Some((after, manner)) = (if changes { Some((plan.inbox, plan.manner)) } else { plan.if_ignored }) else {
+                continue;
+            };
+            let word = self.word(node, effect.state, self.inbox_after(node, inbox, after));
+            // A crash during a restart may leave the node unchanged, but still uses the budget.
+            if word != before || changes || plan.within.is_some() {
+                let visible = self.sees_difference(node, state, effect.state);
+                moves.push((plan.kind, manner, plan.number), visible, word, effect.facts, plan.within, &effect.sends);
             }
-            InboxAfter::Delayed => {
-                let delayed = self.rules.delayed_again(tables.inboxes.get(inbox), |_| true);
-                self.word(node, effect.state, tables.inboxes.intern(delayed))
-            }
-            InboxAfter::Empty => self.word(node, effect.state, tables.inboxes.intern(Inbox::default())),
-        };
-        // A crash during a restart may leave the node unchanged, but still uses the budget.
-        if word == before && !changes && plan.within.is_none() {
-            return;
         }
-        let visible = self.sees_difference(node, state, effect.state);
-        moves.push((plan.kind, manner, plan.number), visible, word, effect.facts, plan.within, &effect.sends);
+    }
+
+    /// The number of an inbox after a change.
+    #[inline]
+    fn inbox_after(&self, node: usize, inbox: u32, after: InboxAfter) -> u32 {
+        let (tables, inboxes) = (&self.nodes[node], &self.nodes[node].inboxes);
+        match after {
+            InboxAfter::Same => inbox,
+            InboxAfter::Without(place) => tables.inbox_without(inbox, place),
+            InboxAfter::Arrived(place) => inboxes.intern_like(&InboxRules::arrived(inboxes.get(inbox), place)[..]),
+            InboxAfter::Delayed => inboxes.intern(self.rules.delayed_again(inboxes.get(inbox), |_| true)),
+            InboxAfter::Empty => inboxes.intern(Inbox::default()),
+        }
     }
 }

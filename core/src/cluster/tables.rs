@@ -54,6 +54,8 @@ pub(super) struct NodeTables {
     pub(super) instances: Table<Box<[u32]>>,
     /// The readings of each state, at `state * reading_stride + reading_ix`, plus 2. 0 where there is none yet.
     readings: Chunks<AtomicU32>,
+    /// By state: the number of its readings for the conditions of the search, plus 1. 0 where there is none yet.
+    pub(super) classes: Chunks<AtomicU32>,
     /// By word: the complement of each of the first eight readings, in a byte. 0 if it is unknown or larger.
     pub(super) small_readings: Pages<AtomicU64>,
     reading_stride: usize,
@@ -129,6 +131,7 @@ impl NodeTables {
             cache: WordCache::default(),
             instances: Table::default(),
             readings: Chunks::default(),
+            classes: Chunks::default(),
             small_readings: Pages::default(),
             reading_stride: reading_count,
         }
@@ -235,6 +238,7 @@ impl NodeTables {
             + self.cache.bytes()
             + self.instances.bytes()
             + self.readings.bytes()
+            + self.classes.bytes()
             + self.small_readings.bytes()
     }
 }

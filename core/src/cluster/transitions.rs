@@ -77,7 +77,9 @@ impl AnyCluster {
 
     #[inline(never)]
     fn uncached_moves<'a>(&self, node: usize, word: Word, moves: &'a mut Option<Moves>) -> &'a Row {
-        moves.insert(self.compute_moves(node, word)).row()
+        let moves = moves.insert(Moves::default());
+        self.compute_moves(node, word, moves);
+        moves.row()
     }
 
     /// Applies the first move of a row, and returns the others.
@@ -190,6 +192,12 @@ impl AnyCluster {
     #[cold]
     fn is_lost_between(&self, split: Word, from: usize, to: usize) -> bool {
         self.environment.partitions.in_flight == InFlightAcrossSides::Lost && !self.splits.connects(split, from, to)
+    }
+
+    /// Whether neither a partition nor an assumption can disable a step out of this state.
+    #[inline]
+    pub(super) fn is_unrestricted(&self, state: &[Word]) -> bool {
+        self.layout.split_of(state) == WHOLE && !self.conditions.assume_any()
     }
 
     /// Whether the environment has any global steps.

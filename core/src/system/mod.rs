@@ -250,6 +250,12 @@ pub trait Future: Sync {
     /// finding here has none in any run.
     fn cautious(&self) -> &dyn Explain;
 
+    /// A quick test: `true` only if `state` is not terminal in the cautious system.
+    fn surely_goes_on(&self, state: &[Word]) -> bool {
+        let _ = state;
+        false
+    }
+
     /// Reports a terminal state of the cautious system that has a finding, so that events which may be missed in it are
     /// tracked. Returns `false` if the state is not really terminal, because a node retries the missed event.
     fn suspect(&self, state: &[Word]) -> bool;

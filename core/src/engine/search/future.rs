@@ -5,7 +5,7 @@ use super::super::exploration::{
 };
 use super::super::future::shown_path;
 use super::super::level::Chunk;
-use super::super::liveness::{self, Graph};
+use super::super::liveness::{self, Graph, Watch};
 use super::Search;
 use crate::parallel;
 use crate::system::{Future, FutureSystems, Level, PropertySet, ShowsIn, Successors, Word};
@@ -116,39 +116,48 @@ impl Search<'_> {
         let deadlocks = open.intersection(self.that_show_in(ShowsIn::Deadlock));
         let cautious = future.cautious();
         let stuck = |words: &[Word], successors: &mut Successors| {
-            let found = cautious.findings(words, deadlocks);
+            let found = if future.surely_goes_on(words) { PropertySet::EMPTY } else { cautious.findings(words, deadlocks) };
             if found.is_empty() {
                 return found;
             }
             cautious.successors(words, successors);
             if !successors.goes_on() && future.suspect(words) { found } else { PropertySet::EMPTY }
         };
-        let mut suspected = PropertySet::EMPTY;
-        let watch = self.watch(0);
-        if let Some(graph) = graph {
-            let graph = graph.with_system(cautious);
-            if !deadlocks.is_empty() {
-                suspected = suspected.union(graph.find(&stuck));
-            }
+        let (watch, graph) = (self.watch(0), graph.map(|graph| graph.with_system(cautious)));
+        let find = |look: Look<'_>| graph.as_ref().map_or_else(|| self.find(look, &watch), |graph| Ok(graph.find(look)));
+        let mut suspected = if deadlocks.is_empty() { deadlocks } else { find(&stuck)? };
+        if !suspected.is_empty() {
+            // The future must know whether these depend on the messages in flight in any state.
+            find(&|words, _| cautious.findings(words, suspected))?;
+        }
+        if let Some(graph) = &graph {
             for property_ix in open.intersection(self.that_show_in(ShowsIn::Graph)).iter() {
-                if liveness::decide(&graph, property_ix, self.settings.fairness, &watch)?.is_some() {
+                if liveness::decide(graph, property_ix, self.settings.fairness, &watch)?.is_some() {
                     suspected = suspected.with(property_ix);
                 }
             }
-            return Ok(suspected);
-        }
-        for level in &self.space.levels {
-            let find = |chunk: Chunk<'_>| {
-                let (mut found, mut successors) = (PropertySet::EMPTY, Successors::default());
-                chunk.for_each(false, &mut |words| found = found.union(stuck(words, &mut successors)));
-                found
-            };
-            suspected = parallel::map(level.chunks(), find).into_iter().fold(suspected, PropertySet::union);
-            watch.check()?;
         }
         Ok(suspected)
     }
+
+    /// The union of `look` over all states of the levels.
+    fn find(&self, look: Look<'_>, watch: &Watch<'_>) -> Result<PropertySet, StopReason> {
+        let mut all = PropertySet::EMPTY;
+        for level in &self.space.levels {
+            let find = |chunk: Chunk<'_>| {
+                let (mut found, mut successors) = (PropertySet::EMPTY, Successors::default());
+                chunk.for_each(false, &mut |words| found = found.union(look(words, &mut successors)));
+                found
+            };
+            all = parallel::map(level.chunks(), find).into_iter().fold(all, PropertySet::union);
+            watch.check()?;
+        }
+        Ok(all)
+    }
 }
+
+/// Finds properties in a state, with a buffer for its successors.
+type Look<'a> = &'a (dyn Fn(&[Word], &mut Successors) -> PropertySet + Sync);
 
 /// Whether a finding depends on untracked messages. They are tracked from now on.
 fn refines(future: &dyn Future, found: &Finding) -> bool {
