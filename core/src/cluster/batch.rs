@@ -105,7 +105,6 @@ impl AnyCluster {
             rows[count] = (state_ix as u8, last.1);
             count += usize::from(!last.1.is_empty());
         }
-        if crate::knob(0,1)==1 {std::hint::black_box(rows[..count].iter().fold(0, |touched, (_, row)| touched ^ moves::touch(row)));}
         count
     }
 

@@ -275,12 +275,6 @@ impl Head {
     }
 }
 
-/// Reads both ends of a row, to bring it into the CPU's cache.
-#[inline]
-pub(super) fn touch(row: &Row) -> u32 {
-    row.first().map_or(0, load) ^ row.last().map_or(0, load)
-}
-
 /// Reads the moves of a row.
 #[inline]
 pub(super) fn read(mut row: &Row) -> impl Iterator<Item = Move<'_>> {

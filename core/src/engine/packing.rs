@@ -7,6 +7,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::sort::Arrange;
 use crate::system::{BATCH_STATES, Column, Word};
 
 /// The bit of a key's first limb that no word uses. It is free for use as a mark.
@@ -159,8 +160,11 @@ impl Packing {
     }
 
     fn widen(&mut self, maxima: &[Word]) {
-        for (word_ix, max) in maxima.iter().enumerate() {
-            let (need, width) = (bits(*max), self.width(word_ix));
+        // The widest words go on top. Sorted keys then share those, whose tables are the largest.
+        let mut word_ixs: Vec<usize> = (0..maxima.len()).collect();
+        word_ixs.arrange_by_key(|word_ix| bits(maxima[*word_ix]));
+        for word_ix in word_ixs {
+            let (need, width) = (bits(maxima[word_ix]), self.width(word_ix));
             if need > width {
                 self.give(word_ix, need - width);
             }

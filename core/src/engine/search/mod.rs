@@ -32,7 +32,9 @@ use crate::memory::Meter;
 use crate::parallel;
 use crate::system::{Explain, PropertySet, ShowsIn, Word};
 
-/// With this many states a search compacts its packing, and calls its workers.
+/// With this many states a search compacts its packing. Later, that would cost more than it saves.
+const COMPACTED_STATES: u64 = 1 << 12;
+/// With this many states a search calls its workers.
 const LARGE_STATES: u64 = 1 << 15;
 
 /// What a search may use besides the memory and the threads of this process.
@@ -142,7 +144,7 @@ struct Search<'a> {
     /// Whether the visited set must be built from the levels.
     needs_set: bool,
     /// Whether the packing keeps its family from now on.
-    is_large: bool,
+    is_compacted: bool,
     /// The workers until the search is large, and then their leader.
     workers: Option<Workers<'a>>,
     leader: Option<Leader<'a>>,
@@ -172,7 +174,7 @@ impl<'a> Search<'a> {
             started: Instant::now(),
             space: Space::new(system, room, Share::ALL, packing),
             needs_set: false,
-            is_large: false,
+            is_compacted: false,
             workers: None,
             leader: None,
             wanted: PropertySet::ALL,
@@ -204,7 +206,7 @@ impl<'a> Search<'a> {
     fn resume(&mut self, kernel: Kernel) {
         let Kernel { open, found, statistics, levels, packing, is_of_another_build } = kernel;
         (self.space.levels, self.space.packing) = (levels, packing);
-        (self.needs_set, self.is_large) = (true, statistics.distinct >= 8 * LARGE_STATES);
+        (self.needs_set, self.is_compacted) = (true, statistics.distinct >= 8 * LARGE_STATES);
         (self.earlier_us, self.statistics) = (statistics.elapsed_us, statistics);
         if !is_of_another_build {
             (self.open, self.found) = (open, found);
@@ -294,11 +296,11 @@ impl<'a> Search<'a> {
 
     /// Makes the visited set ready for the next level.
     fn prepare(&mut self) -> Result<(), Halt> {
-        if !self.is_large && self.statistics.distinct >= LARGE_STATES {
+        if !self.is_compacted && self.statistics.distinct >= COMPACTED_STATES {
             self.space.compact();
-            (self.is_large, self.needs_set) = (true, true);
+            (self.is_compacted, self.needs_set) = (true, true);
         }
-        if let Some(Workers { link, job }) = self.workers.take_if(|_| self.is_large) {
+        if let Some(Workers { link, job }) = self.workers.take_if(|_| self.statistics.distinct >= LARGE_STATES) {
             match self.system.put_away().filter(|_| self.system.represents_by_content()) {
                 Some(_) if !link.claim() => {
                     self.progress
@@ -318,7 +320,7 @@ impl<'a> Search<'a> {
     /// deadlocks behind missed messages.
     fn needs_levels(&self) -> bool {
         let of_future = self.that_show_in(ShowsIn::Graph).union(self.that_show_in(ShowsIn::Deadlock));
-        let for_set = !self.is_large || self.space.room.disk.is_some();
+        let for_set = !self.is_compacted || self.space.room.disk.is_some();
         for_set
             || self.settings.paths != Paths::None
             || self.keeper.is_some()
