@@ -6,14 +6,12 @@
 use std::slice::ChunksExact;
 
 use super::cells::{Cells, Probe, Put, Widths};
-use super::key::{Key, SHARD_COUNT, padded, unmix};
+use super::key::{Key, padded, unmix};
 
 /// Number of lookups whose cache misses overlap.
 const BATCH: usize = 64;
-/// The base 2 logarithms of a shard's first capacity, and of the one from which it grows by a factor of √2, because
-/// memory limits a search. A smaller shard doubles.
-const FIRST_SIZE: f32 = 4.0;
-const LARGE_SIZE: f32 = 17.0;
+/// From this many cells on, a shard grows by a quarter, because memory limits a search. A smaller shard doubles.
+const LARGE: usize = 1 << 17;
 
 /// One part of the set.
 #[derive(Debug)]
@@ -77,12 +75,8 @@ impl<const N: usize> Shard<N> {
 
     #[cold]
     fn grow(&mut self) {
-        // Shards fill at the same rate. Different sizes keep them from all being at their emptiest at the same time.
-        let offset = self.shard_ix as f32 / SHARD_COUNT as f32;
-        let size = (self.cells.capacity() as f32).log2();
-        let step = if size < LARGE_SIZE { 1.0 } else { 0.5 };
-        let steps = ((size.max(FIRST_SIZE - step) - offset) / step).round() + 1.0;
-        self.rebuild((offset + steps * step).exp2() as usize);
+        let capacity = self.cells.capacity();
+        self.rebuild(if capacity < LARGE { capacity * 2 } else { capacity + capacity / 4 });
     }
 
     fn rebuild(&mut self, capacity: usize) {

@@ -11,7 +11,7 @@ use crate::parallel;
 use crate::system::ShowsIn;
 
 /// Blocks for each thread in a round: enough to amortise a pass over each shard's memory.
-const ROUND_BLOCKS: usize = 64;
+const ROUND_BLOCKS: usize = 32;
 
 impl Search<'_> {
     /// Computes the next level. At the depth limit it only finds out whether there is one. An unfinished level is not
