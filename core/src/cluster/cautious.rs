@@ -67,7 +67,8 @@ impl<'a> Cautious<'a> {
         let goes_on = |node: usize, word: Word| {
             moves::read(self.any.moves(node, word)).any(|step| {
                 let is_plain = step.manner == Manner::Plain && step.within.is_none();
-                let needs_no_budget = matches!(step.kind, ActionKind::Deliver | ActionKind::Timeout | ActionKind::Choose);
+                let needs_no_budget =
+                    matches!(step.kind, ActionKind::Deliver | ActionKind::Timeout | ActionKind::Choose);
                 let changes_node = step.word != word && step.sends().all(|(receiver, _)| receiver != node);
                 is_plain && needs_no_budget && changes_node && self.maybe_gone(node, word, &step).is_none()
             })

@@ -70,7 +70,8 @@ impl AnyCluster {
     pub(super) fn find_in_step_here(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
         let (count, ends) = (self.conditions.cards.len() - 1, [before, after].map(StateReadings::of));
         open.filter(|property_ix| {
-            let Some(remembered) = self.conditions.remembered[..count].get(property_ix).filter(|it| it.info.of_steps) else {
+            let Some(remembered) = self.conditions.remembered[..count].get(property_ix).filter(|it| it.info.of_steps)
+            else {
                 return false;
             };
             let finds = || self.evidence_of_step(before, after, property_ix).is_some();

@@ -263,6 +263,15 @@ impl Head {
         (step, rest)
     }
 
+    /// The moves after this one, given what follows the head.
+    #[inline]
+    pub(super) fn skip(self, rest: &Row) -> &Row {
+        let send_count = self.bits >> SENDS_SHIFT & ((1 << SENDS_BITS) - 1);
+        let within = if self.bits & KIND_MASK == WITHIN { 3 } else { 0 };
+        &rest
+            [(u32::from(self.bits & FACTS != 0) + within + (send_count << u32::from(self.bits & WIDE != 0))) as usize..]
+    }
+
     /// The kind of a plain move.
     #[inline]
     pub(super) fn kind(self) -> ActionKind {

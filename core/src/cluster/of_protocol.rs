@@ -8,8 +8,8 @@ use super::forward::forward;
 use crate::behaviour::Erase;
 use crate::model::{Environment, Protocol, Reductions};
 use crate::system::{
-    Action, Batch, Evidence, Explain, FairInstances, Future, Label, Linearization, ObservableCard, PropertyCard, PropertySet,
-    Snapshot, Successors, TransitionSystem, Word,
+    Action, Batch, Evidence, Explain, FairInstances, Future, Label, Linearization, ObservableCard, PropertyCard,
+    PropertySet, Snapshot, Successors, TransitionSystem, Word,
 };
 
 /// The transition system of a protocol in an environment. [The module documentation](super) defines the rules.

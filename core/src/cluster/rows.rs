@@ -69,7 +69,7 @@ impl AnyCluster {
     }
 
     #[cold]
-    fn remember_moves(&self, node: usize, word: Word) -> &Row {
+    pub(super) fn remember_moves(&self, node: usize, word: Word) -> &Row {
         let mut moves = Moves::default();
         self.compute_moves(node, word, &mut moves);
         self.nodes[node].cache.set_row(word, moves.row())
@@ -292,7 +292,8 @@ impl AnyCluster {
         for plan in plans {
             let effect = plan.event.map_or(Cow::Owned(Effect::idle(state)), |event| self.effect(node, state, event));
             let changes = effect.changes(state);
-            let Some((after, manner)) = (if changes { Some((plan.inbox, plan.manner)) } else { plan.if_ignored }) else {
+            let Some((after, manner)) = (if changes { Some((plan.inbox, plan.manner)) } else { plan.if_ignored })
+            else {
                 continue;
             };
             let word = self.word(node, effect.state, self.inbox_after(node, inbox, after));

@@ -2,13 +2,16 @@
 //!
 //! The table is open addressed, with buckets of eight cells and triangular probing. Shard and home bucket are bits of
 //! the mixed key, so a cell holds only the remaining bits and the number of the probe that found it (after Cleary,
-//! "Compact hash tables using bidirectional linear probing", 1984). A cell has as many bytes as that needs.
+//! "Compact hash tables using bidirectional linear probing", 1984).
 //!
 //! The first byte of a cell is its *tag*, and the others are its *tail*. A bucket has its eight tails, and then its
 //! eight tags, which are compared at once as one number. Cells are filled in order and never move.
 
 use super::key::{INDEX_BITS, Key, first_limb, place_of, rest_of};
 use super::packing::Packing;
+
+/// From this many cells on, a table saves memory rather than time: it grows in small steps, and has narrow cells.
+pub(super) const LARGE: usize = 1 << 17;
 
 const BUCKET_CELLS: usize = 8;
 /// The bits of a key in a tag. Its highest bit marks the cell as used.
@@ -39,10 +42,10 @@ struct Shape<const N: usize> {
     place_bits: u32,
     /// So few that a key never goes round the table twice.
     probe_count: usize,
-    /// Bytes of a tail, and those of each limb in it.
-    tail_bytes: usize,
-    limb_bytes: [usize; N],
-    /// The mask of those bytes.
+    /// Bits of a tail, and those of each limb in it. The tails of a bucket take as many bytes.
+    tail_bits: usize,
+    limb_bits: [usize; N],
+    /// The mask of those bits.
     limb_masks: [u64; N],
 }
 
@@ -56,10 +59,11 @@ static DISTANCES: [u32; PROBES_MAX] = {
     distances
 };
 
-fn limb_bytes<const N: usize>(place_bits: u32, widths: &Widths<N>) -> [usize; N] {
+/// By limb: the bits that a tail needs.
+fn needed_bits<const N: usize>(place_bits: u32, widths: &Widths<N>) -> [usize; N] {
     let mut bits = widths.map(u32::from);
     bits[0] = PROBE_BITS + (place_bits + bits[0].saturating_sub(INDEX_BITS)).saturating_sub(TAG_BITS);
-    bits.map(|bits| bits.div_ceil(8) as usize)
+    bits.map(|bits| bits as usize)
 }
 
 impl<const N: usize> Shape<N> {
@@ -69,8 +73,8 @@ impl<const N: usize> Shape<N> {
         reciprocal: 0,
         place_bits: 0,
         probe_count: 0,
-        tail_bytes: 0,
-        limb_bytes: [0; N],
+        tail_bits: 0,
+        limb_bits: [0; N],
         limb_masks: [0; N],
     };
 
@@ -80,22 +84,25 @@ impl<const N: usize> Shape<N> {
         let stride = ((1_u64 << u32::BITS) / capacity.div_ceil(BUCKET_CELLS).max(2) as u64).max(2) as u32;
         let place_bits = u32::BITS - (stride - 1).leading_zeros();
         let bucket_count = (1_u64 << u32::BITS).div_ceil(u64::from(stride)) as usize;
-        let limb_bytes = limb_bytes(place_bits, widths);
+        let needed = needed_bits(place_bits, widths);
+        // Spare bits let keys widen without a new table. A limb that starts within a byte must end within eight bytes.
+        let unit = if capacity >= LARGE && needed.iter().all(|bits| *bits <= 56) { 2 } else { 8 };
+        let limb_bits = needed.map(|bits| bits.next_multiple_of(unit));
         Self {
             bucket_count,
             stride,
             reciprocal: u64::MAX / u64::from(stride) + 1,
             place_bits,
             probe_count: DISTANCES.partition_point(|distance| (*distance as usize) < bucket_count),
-            tail_bytes: limb_bytes.iter().sum(),
-            limb_bytes,
-            limb_masks: limb_bytes.map(|bytes| u64::MAX.checked_shr(64 - bytes as u32 * 8).unwrap_or_default()),
+            tail_bits: limb_bits.iter().sum(),
+            limb_bits,
+            limb_masks: limb_bits.map(|bits| u64::MAX.checked_shr(64 - bits as u32).unwrap_or_default()),
         }
     }
 
     #[inline]
     fn bucket_bytes(&self) -> usize {
-        (self.tail_bytes + 1) * BUCKET_CELLS
+        self.tail_bits + BUCKET_CELLS
     }
 
     #[inline]
@@ -137,6 +144,12 @@ pub(super) struct Cells<const N: usize> {
 #[inline(always)]
 fn read(bytes: &[u8], at: usize) -> u64 {
     u64::from_le_bytes(*bytes[at..].first_chunk().expect("the tags follow every tail"))
+}
+
+/// At least 57 bits from this one on, or 64 from the start of a byte.
+#[inline(always)]
+fn read_bits(bytes: &[u8], at: usize) -> u64 {
+    read(bytes, at / 8) >> (at % 8)
 }
 
 #[inline(always)]
@@ -211,15 +224,15 @@ impl<const N: usize> Cells<N> {
         let Self { shape, bytes, used } = self;
         let (tag, mut tail) = (head >> PROBE_BITS & (USED - 1) | USED, *mixed);
         tail[0] = head >> TAG_BITS & !PROBE_MASK | head & PROBE_MASK;
-        let tags_at = start + shape.tail_bytes * BUCKET_CELLS;
+        let tags_at = start + shape.tail_bits;
         let tags = read(bytes, tags_at);
         let mut matches = if MAY_BE_KNOWN { zero_bytes(tags ^ (tag * EACH_TAG)) } else { 0 };
         while matches != 0 {
-            let mut at = start + matches.trailing_zeros() as usize / 8 * shape.tail_bytes;
+            let mut at = 8 * start + matches.trailing_zeros() as usize / 8 * shape.tail_bits;
             let mut difference = 0;
             for limb in 0..N {
-                difference |= (read(bytes, at) ^ tail[limb]) & shape.limb_masks[limb];
-                at += shape.limb_bytes[limb];
+                difference |= (read_bits(bytes, at) ^ tail[limb]) & shape.limb_masks[limb];
+                at += shape.limb_bits[limb];
             }
             if difference == 0 {
                 return Put::Known;
@@ -232,10 +245,11 @@ impl<const N: usize> Cells<N> {
         }
         let cell_ix = free.trailing_zeros() as usize / 8;
         // Whole limbs overwrite what follows: empty tails, and the tags, which are written last.
-        let mut at = start + cell_ix * shape.tail_bytes;
+        let mut at = 8 * start + cell_ix * shape.tail_bits;
         for limb in 0..N {
-            write(bytes, at, tail[limb]);
-            at += shape.limb_bytes[limb];
+            let earlier_bits = u64::from(bytes[at / 8]);
+            write(bytes, at / 8, tail[limb] << (at % 8) | earlier_bits);
+            at += shape.limb_bits[limb];
         }
         write(bytes, tags_at, tags | tag << (8 * cell_ix));
         *used += 1;
@@ -257,7 +271,8 @@ impl<const N: usize> Cells<N> {
 
     /// Whether the cells have room for keys of these widths.
     pub(super) fn has_room_for(&self, widths: &Widths<N>) -> bool {
-        self.bytes.is_empty() || limb_bytes(self.shape.place_bits, widths) == self.shape.limb_bytes
+        let needed = needed_bits(self.shape.place_bits, widths);
+        self.bytes.is_empty() || needed.iter().zip(self.shape.limb_bits).all(|(needed, bits)| *needed <= bits)
     }
 
     /// A table with at least `capacity` cells and these distinct mixed keys.
@@ -278,17 +293,18 @@ impl<const N: usize> Cells<N> {
         let (mut keys, mut count) = (vec![[0; N]; self.used], 0);
         let (bucket_count, place_mask) = (shape.bucket_count as u32, (1 << shape.place_bits) - 1);
         for (bucket_ix, bucket) in (0_u32..).zip(self.bytes.chunks_exact(shape.bucket_bytes())) {
-            let (mut tags, mut at) = (read(bucket, shape.tail_bytes * BUCKET_CELLS), 0);
+            let (mut tags, mut at) = (read(bucket, shape.tail_bits), 0);
             while tags != 0 {
                 let mixed = &mut keys[count];
                 for limb in 0..N {
-                    mixed[limb] = read(bucket, at) & shape.limb_masks[limb];
-                    at += shape.limb_bytes[limb];
+                    mixed[limb] = read_bits(bucket, at) & shape.limb_masks[limb];
+                    at += shape.limb_bits[limb];
                 }
                 let distance = DISTANCES[(mixed[0] & PROBE_MASK) as usize];
                 let home = bucket_ix.checked_sub(distance).unwrap_or(bucket_ix + bucket_count - distance);
                 let head = mixed[0] >> PROBE_BITS << TAG_BITS | tags & (USED - 1);
-                mixed[0] = first_limb(shard_ix, home * shape.stride + (head & place_mask) as u32, head >> shape.place_bits);
+                mixed[0] =
+                    first_limb(shard_ix, home * shape.stride + (head & place_mask) as u32, head >> shape.place_bits);
                 (tags, count) = (tags >> u8::BITS, count + 1);
             }
         }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::dictionary::{Dictionary, UNKNOWN};
 use super::packing::Packing;
-use crate::system::{ActionKind, BATCH_STATES, Batch, Edit, PropertySet, Successors, TransitionSystem, Word};
+use crate::system::{ActionKind, BATCH_STATES, Batch, Change, Edit, PropertySet, Successors, TransitionSystem, Word};
 
 /// The properties that have no finding yet.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -107,7 +107,7 @@ impl<'a> Expander<'a> {
             return self.count_batch(batch);
         }
         let mut state = vec![0; batch.words.len()];
-        for state_ix in (0..=u8::MAX).take(batch.state_count) {
+        for state_ix in batch.state_ixs() {
             batch.read(state_ix, &mut state);
             self.expand(&state);
             batch.add(state_ix, &self.successors);
@@ -119,15 +119,18 @@ impl<'a> Expander<'a> {
         let counts = &mut self.tally.counts;
         counts.states += batch.state_count as u64;
         counts.ruled_out.iter_mut().zip(batch.ruled_out).for_each(|(sum, count)| *sum += count);
-        batch.steps.iter().filter_map(|step| step.kind).for_each(|kind| counts.actions[kind as usize] += 1);
+        batch
+            .steps
+            .iter()
+            .for_each(|step| counts.actions[step.kind as usize] += u64::from(step.change != Change::Nothing));
         if self.open.deadlocks.is_empty() {
             return;
         }
         let (mut goes_on, mut state) = ([false; BATCH_STATES], vec![0; batch.words.len()]);
         for step in &batch.steps {
-            goes_on[usize::from(step.state_ix)] |= step.kind.is_some_and(|kind| !kind.is_fault()) & !step.optional;
+            goes_on[usize::from(step.state_ix)] |= !step.kind.is_fault() & (step.change == Change::Something);
         }
-        for state_ix in (0..=u8::MAX).take(batch.state_count).filter(|state_ix| !goes_on[usize::from(*state_ix)]) {
+        for state_ix in batch.state_ixs().filter(|state_ix| !goes_on[usize::from(*state_ix)]) {
             batch.read(state_ix, &mut state);
             self.judge_deadlocks(&state);
         }
@@ -144,7 +147,7 @@ impl<'a> Expander<'a> {
                 state[position] = dictionary.local(position, *word);
             }
         }
-        for (state_ix, state) in (0..=u8::MAX).zip(states.chunks_exact(word_count)) {
+        for (state_ix, state) in batch.state_ixs().zip(states.chunks_exact(word_count)) {
             let learned = self.system.learned();
             self.expand(state);
             batch.add(state_ix, &self.successors);
@@ -155,7 +158,7 @@ impl<'a> Expander<'a> {
         for (position, edits) in batch.edits.iter_mut().enumerate() {
             edits.iter_mut().for_each(|edit| edit.word = dictionary.shared(position, edit.word) as Word);
         }
-        for state_ix in (0..=u8::MAX).take(batch.state_count).filter(|ix| self.is_notable[usize::from(*ix)]) {
+        for state_ix in batch.state_ixs().filter(|ix| self.is_notable[usize::from(*ix)]) {
             batch.read(state_ix, &mut shared);
             self.tally.notable.extend(&shared);
         }

@@ -7,7 +7,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::sort::Arrange;
 use crate::system::{BATCH_STATES, Column, Word};
 
 /// The bit of a key's first limb that no word uses. It is free for use as a mark.
@@ -140,7 +139,8 @@ impl Packing {
     /// Appends `keys` to `out` in another packing, which has room for them. They keep their marks.
     pub(super) fn repack(&self, keys: &[u64], to: &Self, out: &mut Vec<u64>) {
         // By bit of an old key: its place in a new one.
-        let (mut of_word, mut places) = (vec![[0; Word::BITS as usize]; to.word_count()], vec![0; self.limb_count * 64]);
+        let (mut of_word, mut places) =
+            (vec![[0; Word::BITS as usize]; to.word_count()], vec![0; self.limb_count * 64]);
         to.for_each_bit(|bit| of_word[bit.position][bit.of_word] = bit.of_key);
         self.for_each_bit(|bit| places[bit.of_key] = of_word[bit.position][bit.of_word]);
         places[MARK.ilog2() as usize] = MARK.ilog2() as usize;
@@ -160,11 +160,8 @@ impl Packing {
     }
 
     fn widen(&mut self, maxima: &[Word]) {
-        // The widest words go on top. Sorted keys then share those, whose tables are the largest.
-        let mut word_ixs: Vec<usize> = (0..maxima.len()).collect();
-        word_ixs.arrange_by_key(|word_ix| bits(maxima[*word_ix]));
-        for word_ix in word_ixs {
-            let (need, width) = (bits(maxima[word_ix]), self.width(word_ix));
+        for (word_ix, max) in maxima.iter().enumerate() {
+            let (need, width) = (bits(*max), self.width(word_ix));
             if need > width {
                 self.give(word_ix, need - width);
             }

@@ -5,13 +5,11 @@
 
 use std::slice::ChunksExact;
 
-use super::cells::{Cells, Probe, Put, Widths};
+use super::cells::{Cells, LARGE, Probe, Put, Widths};
 use super::key::{Key, padded, unmix};
 
 /// Number of lookups whose cache misses overlap.
 const BATCH: usize = 64;
-/// From this many cells on, a shard grows by a quarter, because memory limits a search. A smaller shard doubles.
-const LARGE: usize = 1 << 17;
 
 /// One part of the set.
 #[derive(Debug)]
@@ -37,7 +35,9 @@ impl<const N: usize> Shard<N> {
         let mut is_crowded = false;
         while count > 0 || !rest.is_empty() {
             let more = rest.split_off(..rest.len().min(BATCH - count)).expect("the range is within the slice");
-            while std::mem::take(&mut is_crowded) || self.cells.used() + count + more.len() > self.cells.capacity() / 8 * 7 {
+            while std::mem::take(&mut is_crowded)
+                || self.cells.used() + count + more.len() > self.cells.capacity() / 8 * 7
+            {
                 self.grow();
                 waiting[..count].iter_mut().for_each(|(marked, probe)| *probe = self.cells.home(marked));
             }

@@ -5,10 +5,10 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::block::{Block, sorted_blocks};
 use super::cells::widths;
+use super::deposit::Deposit;
 use super::dictionary::Dictionary;
 use super::expand::{Expander, Open, Tally};
 use super::key::{Key, SHARD_COUNT, Share, for_limb_count, is_less, mix, padded, shard_of, sort};
-use super::deposit::Deposit;
 use super::outbox::Outbox;
 use super::packing::{MARK, Packing};
 use super::store::Shard;

@@ -16,10 +16,26 @@ pub(crate) type Column = [Word; BATCH_STATES];
 #[repr(align(4))]
 pub(crate) struct BatchStep {
     pub(crate) state_ix: u8,
-    /// `None` if it turned out to change nothing, so that it is no transition.
-    pub(crate) kind: Option<ActionKind>,
+    pub(crate) kind: ActionKind,
     pub(crate) visible: bool,
-    pub(crate) optional: bool,
+    pub(crate) change: Change,
+}
+
+/// Whether a step changes its state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Change {
+    /// It does not, so it is no transition.
+    Nothing,
+    Something,
+    /// It does, and is [optional](super::Successor::optional).
+    Optional,
+}
+
+impl Change {
+    #[inline]
+    pub(crate) fn of(before: Word, after: Word) -> Self {
+        if before == after { Self::Nothing } else { Self::Something }
+    }
 }
 
 /// The new word of a step at one position. It may equal the old one.
@@ -67,6 +83,10 @@ impl Batch {
         self.ruled_out.fill(0);
     }
 
+    pub(crate) fn state_ixs(&self) -> impl Iterator<Item = u8> + use<> {
+        (0..self.state_count).map(|state_ix| state_ix as u8)
+    }
+
     /// Copies the words of one state.
     #[inline]
     pub(crate) fn read(&self, state_ix: u8, state: &mut [Word]) {
@@ -76,8 +96,9 @@ impl Batch {
     /// Adds transitions out of one state.
     pub(crate) fn add(&mut self, state_ix: u8, successors: &Successors) {
         for successor in successors.iter() {
-            let (step_ix, visible, optional) = (self.steps.len() as u32, successor.visible, successor.optional);
-            self.steps.push(BatchStep { state_ix, kind: Some(successor.kind), visible, optional });
+            let step_ix = self.steps.len() as u32;
+            let change = if successor.optional { Change::Optional } else { Change::Something };
+            self.steps.push(BatchStep { state_ix, kind: successor.kind, visible: successor.visible, change });
             for &(position, word) in successor.edits {
                 self.edits[position as usize].push(Edit { step_ix, word });
             }

@@ -35,7 +35,7 @@ use std::sync::Arc;
 
 pub use action::{Action, ActionKind};
 pub use batch::Batch;
-pub(crate) use batch::{BATCH_STATES, BatchStep, Column, Edit};
+pub(crate) use batch::{BATCH_STATES, BatchStep, Change, Column, Edit};
 pub(crate) use chunks::Chunks;
 pub use cut_links::CutLinks;
 pub use evidence::Evidence;

@@ -68,7 +68,13 @@ impl Storage for Store {
         Ok(RaftState::new(hard_state, ConfState::from((1..=self.servers, []))))
     }
 
-    fn entries(&self, low: u64, high: u64, max_size: impl Into<Option<u64>>, _: GetEntriesContext) -> Result<Vec<Entry>> {
+    fn entries(
+        &self,
+        low: u64,
+        high: u64,
+        max_size: impl Into<Option<u64>>,
+        _: GetEntriesContext,
+    ) -> Result<Vec<Entry>> {
         let entry = |index: u64| {
             let (term, data) = &self.disk.log[index as usize - 1];
             Entry { index, term: *term, data: data.clone().into(), ..Entry::default() }

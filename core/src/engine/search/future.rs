@@ -116,7 +116,8 @@ impl Search<'_> {
         let deadlocks = open.intersection(self.that_show_in(ShowsIn::Deadlock));
         let cautious = future.cautious();
         let stuck = |words: &[Word], successors: &mut Successors| {
-            let found = if future.surely_goes_on(words) { PropertySet::EMPTY } else { cautious.findings(words, deadlocks) };
+            let found =
+                if future.surely_goes_on(words) { PropertySet::EMPTY } else { cautious.findings(words, deadlocks) };
             if found.is_empty() {
                 return found;
             }
@@ -124,7 +125,8 @@ impl Search<'_> {
             if !successors.goes_on() && future.suspect(words) { found } else { PropertySet::EMPTY }
         };
         let (watch, graph) = (self.watch(0), graph.map(|graph| graph.with_system(cautious)));
-        let find = |look: Look<'_>| graph.as_ref().map_or_else(|| self.find(look, &watch), |graph| Ok(graph.find(look)));
+        let find =
+            |look: Look<'_>| graph.as_ref().map_or_else(|| self.find(look, &watch), |graph| Ok(graph.find(look)));
         let mut suspected = if deadlocks.is_empty() { deadlocks } else { find(&stuck)? };
         if !suspected.is_empty() {
             // The future must know whether these depend on the messages in flight in any state.
