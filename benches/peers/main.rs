@@ -5,8 +5,8 @@
 //! benchmark measures peak memory, and the CPU time to build, search and free. Both sides must count the same states,
 //! and both keep the data needed for traces.
 //!
-//! Two duels are against SPIN. Two compare quorate with itself: wall time on two threads and on one, and memory per state with and without
-//! trace data.
+//! Two duels are against SPIN. Three compare quorate with itself: wall time on two threads and on one, the same for two
+//! separate searches, and memory per state with and without trace data.
 
 mod floor;
 mod measure;
@@ -57,6 +57,8 @@ enum What {
     Spin,
     /// Two threads, against one.
     Threads,
+    /// Two separate searches at once, against one. This is what the machine allows two threads.
+    Cores,
     /// Without trace data, against with it.
     Memory,
 }
@@ -127,6 +129,12 @@ const DUELS: &[Duel] = &[
         what: What::Threads,
     },
     Duel {
+        name: "two-searches-against-one",
+        ours: two_searches,
+        theirs: || measure(|| with_threads(1)),
+        what: What::Cores,
+    },
+    Duel {
         name: "two-phase-8-participants-without-traces-against-with",
         ours: || measure(|| large(Paths::None)),
         theirs: || measure(|| large(Paths::Violations)),
@@ -141,6 +149,17 @@ const HOARD: Hoard = Hoard { counters: 10, limit: 3, falters_at: None };
 fn with_threads(threads: usize) -> u64 {
     let settings = Settings { threads, ..settings() };
     ours_with(&settings, Paxos::registers(3, 3), &environment(NetworkKind::Unordered, false))
+}
+
+/// The states of one search, and the speed of both together.
+fn two_searches() -> Took {
+    let took = measure(|| {
+        std::thread::scope(|scope| {
+            scope.spawn(|| with_threads(1));
+            with_threads(1)
+        })
+    });
+    Took { wall_rate: 2.0 * took.wall_rate, ..took }
 }
 
 fn large(paths: Paths) -> u64 {
@@ -232,7 +251,7 @@ fn fight(duel: &Duel, round_count: usize) -> (f64, f64) {
     let rounds: Vec<(Took, Took)> = (0..round_count).map(|_| (send_out(duel, OURS), send_out(duel, THEIRS))).collect();
     let (ours, theirs) = rounds[0];
     assert_eq!(ours.count, theirs.count, "{}: distinct states", duel.name);
-    let rate = |took: &Took| if duel.what == What::Threads { took.wall_rate } else { took.rate };
+    let rate = |took: &Took| if matches!(duel.what, What::Threads | What::Cores) { took.wall_rate } else { took.rate };
     let of = |value: &dyn Fn(&(Took, Took)) -> f64| median(rounds.iter().map(value).collect());
     let faster = of(&|(ours, theirs)| rate(ours) / rate(theirs));
     let smaller = of(&|(ours, theirs)| theirs.peak_mib / ours.peak_mib);
@@ -240,7 +259,7 @@ fn fight(duel: &Duel, round_count: usize) -> (f64, f64) {
         What::Protocol | What::WorstCase => ("quorate", "stateright"),
         What::Floor => ("the model alone", "stateright"),
         What::Spin => ("quorate", "SPIN"),
-        What::Threads => ("two", "one"),
+        What::Threads | What::Cores => ("two", "one"),
         What::Memory => ("without", "with"),
     };
     if duel.what == What::Memory {

@@ -6,6 +6,7 @@
 
 use super::any::AnyCluster;
 use super::moves::{self, Head, Row};
+use super::tables::NodeTables;
 use crate::system::{BATCH_STATES, Batch, BatchStep, Change, Edit, Successors, Word};
 
 /// Bit sets of the kinds of node steps in one state.
@@ -22,7 +23,7 @@ type RowOf<'a> = (u8, &'a Row);
 impl AnyCluster {
     /// See [`TransitionSystem::expand_batch`](crate::system::TransitionSystem::expand_batch).
     pub(super) fn apply_batch(&self, batch: &mut Batch) -> bool {
-        if self.missable.is_some() || !self.nodes.iter().all(|tables| tables.remembers()) {
+        if self.missable.is_some() || !self.nodes.iter().all(NodeTables::remembers) {
             return false;
         }
         let (mut state, mut successors) = (vec![0; batch.words.len()], Successors::asking(batch.asked));

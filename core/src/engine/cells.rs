@@ -230,8 +230,8 @@ impl<const N: usize> Cells<N> {
         while matches != 0 {
             let mut at = 8 * start + matches.trailing_zeros() as usize / 8 * shape.tail_bits;
             let mut difference = 0;
-            for limb in 0..N {
-                difference |= (read_bits(bytes, at) ^ tail[limb]) & shape.limb_masks[limb];
+            for (limb, wanted) in tail.iter().enumerate() {
+                difference |= (read_bits(bytes, at) ^ wanted) & shape.limb_masks[limb];
                 at += shape.limb_bits[limb];
             }
             if difference == 0 {
@@ -246,10 +246,10 @@ impl<const N: usize> Cells<N> {
         let cell_ix = free.trailing_zeros() as usize / 8;
         // Whole limbs overwrite what follows: empty tails, and the tags, which are written last.
         let mut at = 8 * start + cell_ix * shape.tail_bits;
-        for limb in 0..N {
+        for (value, bit_count) in tail.iter().zip(shape.limb_bits) {
             let earlier_bits = u64::from(bytes[at / 8]);
-            write(bytes, at / 8, tail[limb] << (at % 8) | earlier_bits);
-            at += shape.limb_bits[limb];
+            write(bytes, at / 8, value << (at % 8) | earlier_bits);
+            at += bit_count;
         }
         write(bytes, tags_at, tags | tag << (8 * cell_ix));
         *used += 1;
@@ -296,8 +296,8 @@ impl<const N: usize> Cells<N> {
             let (mut tags, mut at) = (read(bucket, shape.tail_bits), 0);
             while tags != 0 {
                 let mixed = &mut keys[count];
-                for limb in 0..N {
-                    mixed[limb] = read_bits(bucket, at) & shape.limb_masks[limb];
+                for (limb, value) in mixed.iter_mut().enumerate() {
+                    *value = read_bits(bucket, at) & shape.limb_masks[limb];
                     at += shape.limb_bits[limb];
                 }
                 let distance = DISTANCES[(mixed[0] & PROBE_MASK) as usize];

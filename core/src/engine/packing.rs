@@ -414,6 +414,12 @@ mod tests {
             let mut unpacker = Unpacker::new(&packing);
             assert_eq!(unpacker.words(&large), maxima);
             assert_eq!(unpacker.words(&key), words);
+            let mut columns = vec![[Word::MAX; BATCH_STATES]; 9];
+            packing.unpack_all(&[&large[..], &key[..packing.limb_count]].concat(), &mut columns);
+            assert!((0..9).all(|position| columns[position][..2] == [maxima[position], words[position]]));
+            let mut overwritten = large.clone();
+            (0..9).for_each(|position| packing.set(&mut overwritten, position, words[position]));
+            assert_eq!(overwritten, key[..packing.limb_count]);
             // Replace each word, however many pieces it has by now.
             for position in (0..9).map(|n| n * 4 % 9) {
                 assert!(packing.replace(&mut large, position, maxima[position], words[position]));
@@ -421,6 +427,25 @@ mod tests {
             assert_eq!(large, key[..packing.limb_count]);
         }
         assert_eq!(packing.limb_count, 8);
+    }
+
+    #[test]
+    fn repacked_keys_keep_their_words_and_marks() {
+        let scattered = Packing::with_room_for(&[1; 5], 0).widened(&[255; 5]).widened(&[Word::MAX; 5]);
+        let compact = scattered.compacted();
+        let keys = |packing: &Packing| -> Vec<u64> {
+            let key = |n: Word| {
+                let mut key = vec![0; packing.limb_count];
+                assert!(packing.pack(&[1, 3, 5, 7, 9].map(|factor| (n * factor).wrapping_mul(0x9E37_79B1)), &mut key));
+                key[0] |= if n.is_multiple_of(3) { MARK } else { 0 };
+                key
+            };
+            (0..50).flat_map(key).collect()
+        };
+        let mut repacked = Vec::new();
+        scattered.repack(&keys(&scattered), &compact, &mut repacked);
+        assert_ne!(repacked, keys(&scattered));
+        assert_eq!(repacked, keys(&compact));
     }
 
     #[test]

@@ -26,9 +26,6 @@ use crate::system::{TransitionSystem, Word};
 /// Blocks that are inserted together when the set is refilled.
 const FILL_BLOCKS: usize = 32;
 
-/// The bytes of the set that allow a round one more block for each thread.
-const ROUND_BLOCK_BYTES: usize = 1 << 18;
-
 /// Where a process keeps states, and for how long it may work.
 #[derive(Clone, Copy)]
 pub(super) struct Room<'a> {
@@ -81,9 +78,7 @@ impl<'a> Space<'a> {
         open: Open,
         dictionary: Option<&Dictionary>,
     ) -> Tally {
-        // The keys of a round should take less memory than the set.
-        let for_set = (self.visited.bytes() / ROUND_BLOCK_BYTES).max(2);
-        let count = count.min(for_set).min(self.blocks_within(1_024)) * parallel::thread_count();
+        let count = count.min(self.blocks_within(1_024)) * parallel::thread_count();
         let round = &blocks[..count.min(blocks.len())];
         let (system, memory) = (self.system, self.room.memory);
         let work = Work { system, open, dictionary, blocks: round, next: AtomicUsize::new(0), memory };

@@ -197,6 +197,30 @@ mod tests {
         assert_behaves_as_set::<8>(&[20; 20], 30_000);
     }
 
+    /// The cells of a large shard start within bytes. Its keys then widen bit by bit, into a second limb.
+    #[test]
+    fn a_large_shard_is_a_set_while_its_keys_widen() {
+        let (mut shard, mut set) = (Shard::<2>::new(0, [40, 0]), BTreeSet::new());
+        let all_widths = (41..=63).map(|bits| [bits, 0]).chain((1..=64).step_by(3).map(|bits| [63, bits]));
+        for widths in all_widths {
+            shard.widen(widths);
+            let key = |n: u64| {
+                let limbs =
+                    widths.map(|bits| n.wrapping_mul(0x9E37_79B9_7F4A_7C15).unbounded_shr(64 - u32::from(bits)));
+                let [low, high] = mix(&limbs);
+                // As if all were of this shard.
+                [low & !(63 << 32), high]
+            };
+            let count = if set.is_empty() { LARGE as u64 } else { 1_000 };
+            for key in (0..count).map(key) {
+                assert_eq!(shard.insert(&key), set.insert(key));
+            }
+        }
+        shard.absorb(&Vec::from_iter(set.iter().copied()));
+        assert_eq!(shard.fresh_count(), 0);
+        assert_eq!(BTreeSet::from_iter(shard.cells.mixed_keys(0)), set);
+    }
+
     proptest! {
         #[test]
         fn a_shard_is_a_set_of_numbers(numbers in prop::collection::vec(0_u64..3_000, 0..4_000), spread in 0_u32..44) {
@@ -236,7 +260,7 @@ mod tests {
     }
 
     /// Keys with nearby places crowd into a few homes, in any insertion order. The shard grows, even within a batch,
-    /// until none is too far from its home. Keys that differ only in the second limb always share a home.
+    /// until each has found a bucket. Keys that differ only in the second limb always share a home.
     #[test]
     fn crowded_keys_stay_distinct() {
         let packing = Packing::with_room_for(&[Word::MAX >> 1; 3], 0);
