@@ -15,8 +15,8 @@ pub(super) struct Numbers {
     size: u32,
     width: usize,
     bits: u32,
-    /// Whether there is a step from each to 0.
-    goes_round: bool,
+    /// Where a third step leads, if there is one.
+    back: fn(u32) -> Option<u32>,
     /// The number that must not be reached.
     never: u32,
     cards: Vec<PropertyCard>,
@@ -31,12 +31,18 @@ impl Numbers {
             card("none-left", PropertyKind::NoDeadlock),
             card("some-million", PropertyKind::Sometimes),
         ];
-        Self { size, width, bits, goes_round: false, never: 700, cards }
+        Self { size, width, bits, back: |_| None, never: 700, cards }
     }
 
     /// The same with another number that must not be reached.
     pub(super) fn never(self, never: u32) -> Self {
         Self { never, ..self }
+    }
+
+    /// The same with a step back to a third of each number, and only a property of states.
+    pub(super) fn going_back(mut self) -> Self {
+        self.cards.truncate(1);
+        Self { back: |number| Some(number / 3), ..self }
     }
 
     fn words(&self, number: u32) -> Box<[Word]> {
@@ -47,8 +53,7 @@ impl Numbers {
 
     fn next(&self, number: u32) -> Vec<u32> {
         let doubled = number.is_multiple_of(2).then_some(number * 2);
-        let back = self.goes_round.then_some(0);
-        [Some(number + 1), doubled, back]
+        [Some(number + 1), doubled, (self.back)(number)]
             .into_iter()
             .flatten()
             .filter(|next| *next < self.size && *next != number)
@@ -198,7 +203,7 @@ fn a_depth_limit_beyond_the_last_level_cuts_nothing() {
 
 #[test]
 fn a_violating_step_beyond_the_depth_limit_leaves_its_property_undecided() {
-    let mut system = Numbers { goes_round: true, ..Numbers::new(4, 1, 1).never(3) };
+    let mut system = Numbers { back: |_| Some(0), ..Numbers::new(4, 1, 1).never(3) };
     system.cards[0].kind = PropertyKind::AlwaysStep;
     for (depth, verdict) in [(3, Verdict::Undecided(StopReason::Depth)), (4, Verdict::Violated)] {
         let settings = Settings { limits: Limits { depth: Some(depth), ..Limits::default() }, ..settings(1) };
@@ -210,7 +215,7 @@ fn a_violating_step_beyond_the_depth_limit_leaves_its_property_undecided() {
 #[test]
 fn a_disk_replaces_memory_for_keys_of_any_width() {
     for (width, memory_bytes) in [(1, 1 << 20), (5, 2 << 20), (12, 4 << 20)] {
-        let system = Numbers { goes_round: true, ..Numbers::new(200_000, width, 20).never(199_999) };
+        let system = Numbers { back: |_| Some(0), ..Numbers::new(200_000, width, 20).never(199_999) };
         let expected = without_time(explore(&system, &settings(2), &Silent));
         let limits = Limits { memory_bytes: Some(memory_bytes), ..Limits::default() };
         let (settings, folder) = (Settings { limits, ..settings(2) }, std::env::temp_dir());
@@ -256,7 +261,7 @@ fn a_graph_that_does_not_fit_is_not_begun() {
 #[test]
 fn liveness_analysis_stops_at_the_memory_limit() {
     for kind in [PropertyKind::Eventually, PropertyKind::AlwaysPossible] {
-        let mut numbers = Numbers { goes_round: true, ..Numbers::new(30_000, 3, 9) };
+        let mut numbers = Numbers { back: |_| Some(0), ..Numbers::new(30_000, 3, 9) };
         numbers.cards[2].kind = kind;
         let within = |memory_bytes| {
             let limits = Limits { memory_bytes, ..Limits::default() };

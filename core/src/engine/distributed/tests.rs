@@ -6,7 +6,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
 use super::super::tests::{Numbers, settings, without_time};
-use super::super::{Exploration, Resources, Silent, Workers, explore, explore_with};
+use super::super::{Exploration, Paths, Resources, Settings, Silent, Workers, explore, explore_with};
 use super::{Allowance, Channel, Link, serve};
 use crate::system::{
     Action, Evidence, Explain, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Word,
@@ -49,7 +49,7 @@ impl Link for End<'_> {
     }
 }
 
-fn distributed(build: &(dyn Fn() -> Box<dyn Explain> + Sync)) -> Exploration {
+fn distributed(build: &(dyn Fn() -> Box<dyn Explain> + Sync), settings: &Settings) -> Exploration {
     let queue = |(sender, receiver)| (sender, Mutex::new(receiver));
     let queues = &[(); PROCESSES].map(|()| [(); PROCESSES].map(|()| [channel(), channel()].map(queue)));
     std::thread::scope(|scope| {
@@ -58,7 +58,7 @@ fn distributed(build: &(dyn Fn() -> Box<dyn Explain> + Sync)) -> Exploration {
             scope.spawn(move || serve(&End(process_ix, queues), allowance, &|_| Ok(build())).unwrap());
         }
         let resources = Resources { disk: None, workers: Some(Workers { link: &End(0, queues), job: "" }) };
-        without_time(explore_with(&*build(), &settings(1), &Silent, None, resources).unwrap())
+        without_time(explore_with(&*build(), settings, &Silent, None, resources).unwrap())
     })
 }
 
@@ -66,9 +66,18 @@ fn distributed(build: &(dyn Fn() -> Box<dyn Explain> + Sync)) -> Exploration {
 fn workers_change_nothing_for_keys_of_any_width() {
     for (width, bits) in [(1, 1), (4, 16), (12, 20)] {
         let build = || Box::new(Numbers::new(SIZE, width, bits).never(131_071)) as Box<dyn Explain>;
-        let (expected, found) = (without_time(explore(&*build(), &settings(1), &Silent)), distributed(&build));
+        let (expected, found) =
+            (without_time(explore(&*build(), &settings(1), &Silent)), distributed(&build, &settings(1)));
         assert_eq!((found.statistics, found.findings), (expected.statistics, expected.findings));
     }
+}
+
+/// Without paths, a search drops the levels that it has expanded.
+#[test]
+fn workers_know_the_states_from_before_they_joined() {
+    let build = || Box::new(Numbers::new(SIZE, 1, 1).never(SIZE).going_back()) as Box<dyn Explain>;
+    let found = distributed(&build, &Settings { paths: Paths::None, ..settings(1) });
+    assert_eq!(found.statistics.distinct, u64::from(SIZE));
 }
 
 /// Notices a wrong declaration in one state: when it is expanded, or else when it is evaluated.
@@ -138,6 +147,6 @@ impl Explain for Flawed {
 fn the_leader_learns_what_only_a_worker_has_noticed() {
     for flaw in (131_067..131_072).flat_map(|number| [(number, false), (number, true)]) {
         let flawed = || Flawed { numbers: Numbers::new(SIZE, 1, 1), flaw, is_noticed: AtomicBool::new(false) };
-        assert_eq!(distributed(&|| Box::new(flawed())).refused.as_deref(), Some("flawed"), "{flaw:?}");
+        assert_eq!(distributed(&|| Box::new(flawed()), &settings(1)).refused.as_deref(), Some("flawed"), "{flaw:?}");
     }
 }

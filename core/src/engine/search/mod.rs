@@ -36,6 +36,8 @@ use crate::system::{Explain, PropertySet, ShowsIn, Word};
 const COMPACTED_STATES: u64 = 1 << 12;
 /// With this many states a search calls its workers.
 const LARGE_STATES: u64 = 1 << 15;
+/// A resumed search with fewer states than this compacts its packing again.
+const RECOMPACTED_STATES: u64 = 1 << 18;
 
 /// What a search may use besides the memory and the threads of this process.
 #[derive(Clone, Copy, Default)]
@@ -206,7 +208,7 @@ impl<'a> Search<'a> {
     fn resume(&mut self, kernel: Kernel) {
         let Kernel { open, found, statistics, levels, packing, is_of_another_build } = kernel;
         (self.space.levels, self.space.packing) = (levels, packing);
-        (self.needs_set, self.is_compacted) = (true, statistics.distinct >= 8 * LARGE_STATES);
+        (self.needs_set, self.is_compacted) = (true, statistics.distinct >= RECOMPACTED_STATES);
         (self.earlier_us, self.statistics) = (statistics.elapsed_us, statistics);
         if !is_of_another_build {
             (self.open, self.found) = (open, found);
@@ -320,7 +322,8 @@ impl<'a> Search<'a> {
     /// deadlocks behind missed messages.
     fn needs_levels(&self) -> bool {
         let of_future = self.that_show_in(ShowsIn::Graph).union(self.that_show_in(ShowsIn::Deadlock));
-        let for_set = !self.is_compacted || self.space.room.disk.is_some();
+        // The set is built again from the levels: after compaction, by workers that join, and from disk.
+        let for_set = !self.is_compacted || self.workers.is_some() || self.space.room.disk.is_some();
         for_set
             || self.settings.paths != Paths::None
             || self.keeper.is_some()
