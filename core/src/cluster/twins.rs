@@ -115,8 +115,15 @@ impl AnyCluster {
             compared.push((edge, expected));
             state = expected.as_ref().ok().map(|reaction| reaction.state);
         }
-        let at = alive(|| compared.iter().position(|(edge, expected)| !self.responds_with(edge, expected)))?;
-        Some(self.describe_twins(&compared[..=at].iter().map(|(edge, _)| edge.step).collect::<Vec<_>>()))
+        let difference = || alive(|| compared.iter().position(|(edge, expected)| !self.responds_with(edge, expected)));
+        let at = difference()?;
+        // A recording has more than a response: it includes what an actor around the real node drops.
+        let steps: Vec<Step> = compared.iter().map(|(edge, _)| edge.step).collect();
+        let responses = alive(|| self.follow(&steps));
+        let shown = responses.iter().zip(&compared).position(|(response, (_, expected))| response != *expected);
+        // A difference that does not come again shows that the node is not deterministic.
+        let at = shown.or_else(|| (difference() != Some(at)).then_some(at))?;
+        Some(self.describe_twins(&steps[..=at]))
     }
 
     /// Runs a step on the live node, and compares its response.

@@ -199,3 +199,59 @@ impl<M: Machine> Actor for RealNode<M> {
         *state = Cow::Owned(next);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Mutex;
+
+    use super::super::{alive, recorded};
+    use super::*;
+
+    /// What a boot observes, what it saves, and whether it draws a number.
+    type Boot = (u32, u32, bool);
+
+    /// A node whose boot the test can change.
+    #[derive(Clone)]
+    struct Scripted(Arc<Mutex<Boot>>);
+
+    impl Machine for Scripted {
+        type Node = u32;
+        type Msg = ();
+        type Timer = ();
+        type Disk = u32;
+        type Seen = u32;
+
+        fn boot(&self, _: Id, _: Option<&u32>, io: &mut IoOf<Self>) -> u32 {
+            let (seen, saved, draws) = *self.0.lock().unwrap();
+            io.save(saved);
+            if draws {
+                io.random().choose(2);
+            }
+            seen
+        }
+
+        fn receive(&self, _: &mut u32, _: Id, (): &(), _: &mut IoOf<Self>) {}
+
+        fn fire(&self, _: &mut u32, (): &(), _: &mut IoOf<Self>) {}
+
+        fn timers(&self, _: &u32) -> BTreeSet<()> {
+            BTreeSet::new()
+        }
+
+        fn see(&self, node: &u32) -> u32 {
+            *node
+        }
+    }
+
+    #[test]
+    fn a_recorded_step_recurs_only_with_the_same_observation_effects_and_draws() {
+        let first = (1, 2, false);
+        let script = Arc::new(Mutex::new(first));
+        let node = RealNode(Scripted(Arc::clone(&script)));
+        let recording = recorded(|| node.on_start(Id::from(0), &None, &mut Out::new())).1.unwrap();
+        for boot in [first, (7, 2, false), (1, 7, false), (1, 2, true), first] {
+            *script.lock().unwrap() = boot;
+            assert_eq!(alive(|| recording.recurs()), boot == first, "{boot:?}");
+        }
+    }
+}

@@ -1,7 +1,7 @@
 //! Steps of real nodes, recorded in their own types.
 //!
-//! The test of twins runs each step many times, on nodes with different inputs. Numbering all that a step does costs
-//! half as much as the step. So its first result is recorded, and later ones are compared with that directly.
+//! The test of twins runs each step many times, on nodes with different inputs. Interning the result costs half as
+//! much as the step itself. So the first result is recorded, and later ones are compared with it directly.
 
 use std::cell::RefCell;
 

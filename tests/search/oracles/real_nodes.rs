@@ -5,6 +5,7 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use quorate::cli::Session;
@@ -16,7 +17,7 @@ use quorate::model::{
     Budget, Crashes, Deviations, Environment, NetworkKind, Node, Property, Protocol, ProtocolActor, ProtocolInfo,
     Reductions, Rename, Roster, Symmetry, WithinSteps,
 };
-use quorate::stateright::actor::model_timeout;
+use quorate::stateright::actor::{Command, model_timeout};
 use quorate::system::{Evidence, PropertyKind, Value};
 use quorate::{Actor, Id, Out};
 use quorate_test_support::server::Server;
@@ -37,6 +38,10 @@ quorate::deviations! {
         PanicsLate = "panics-late" harmless;
         /// A message that is late before the first request changes the second request.
         Delayed = "delayed" harmless;
+        /// After two late messages, the node skips a request, which only `see` shows.
+        Skips = "skips" harmless;
+        /// The node answers the message at which `MESSAGES_LEFT` reaches 0.
+        Flaky = "flaky" harmless;
         /// The node panics when it receives 2 before its first request.
         Panics = "panics" breaks "handlers-behave";
         /// The node always sends before it saves.
@@ -52,6 +57,8 @@ quorate::deviations! {
 
 const REQUEST_COUNT: u32 = 2;
 const CATALOGUE: &[&dyn Entry] = &[entry::<Pair<Real>>()];
+
+static MESSAGES_LEFT: AtomicUsize = AtomicUsize::new(0);
 
 /// The number of a node, and the requests that it has handled.
 type Seen = (u32, u32);
@@ -91,6 +98,9 @@ impl Machine for Counting {
         if self.0.has(Quirk::Answers) && !node.late.is_empty() {
             io.send(node.peer, 77);
         }
+        if self.0.has(Quirk::Flaky) && MESSAGES_LEFT.fetch_sub(1, Ordering::Relaxed) == 1 {
+            io.send(node.peer, 77);
+        }
         if self.0.has(Quirk::Cancels) {
             node.random.choose(2);
             node.requests = REQUEST_COUNT;
@@ -110,6 +120,9 @@ impl Machine for Counting {
         }
         if self.0.has(Quirk::Delayed) && node.requests == 2 && node.late.contains(&0) {
             node.number += 100;
+        }
+        if self.0.has(Quirk::Skips) && node.late.len() >= 2 {
+            node.requests = REQUEST_COUNT;
         }
         if self.0.has(Quirk::SendsFirst) || self.0.has(Quirk::Reorders) && !node.late.is_empty() {
             io.send(node.peer, node.number);
@@ -163,6 +176,40 @@ impl Actor for Plain {
     }
 }
 
+/// An actor around the real node that drops its answers to late messages.
+#[derive(Clone)]
+struct Muted(Real);
+
+impl Muted {
+    fn pass<T>(out: &mut Out<Self>, handler: impl FnOnce(&mut Out<Real>) -> T) -> T {
+        let mut inner = Out::new();
+        let result = handler(&mut inner);
+        let is_kept = |command: &Command<_, _, _, _>| !matches!(command, Command::Send(_, 77));
+        out.append(&mut inner.into_iter().filter(is_kept).collect::<Out<Self>>());
+        result
+    }
+}
+
+impl Actor for Muted {
+    type Msg = u32;
+    type Timer = ();
+    type State = <Real as Actor>::State;
+    type Storage = u32;
+    type Random = u32;
+
+    fn on_start(&self, me: Id, disk: &Option<u32>, out: &mut Out<Self>) -> Self::State {
+        Self::pass(out, |out| self.0.on_start(me, disk, out))
+    }
+
+    fn on_msg(&self, me: Id, state: &mut Cow<'_, Self::State>, from: Id, number: u32, out: &mut Out<Self>) {
+        Self::pass(out, |out| self.0.on_msg(me, state, from, number, out));
+    }
+
+    fn on_timeout(&self, me: Id, state: &mut Cow<'_, Self::State>, (): &(), out: &mut Out<Self>) {
+        Self::pass(out, |out| self.0.on_timeout(me, state, &(), out));
+    }
+}
+
 trait Subject: Clone + ProtocolActor + Actor<Msg = u32, Timer = (), Storage = u32, Random = u32, State: Rename> {
     fn with(quirks: Deviations<Quirk>) -> Self;
     fn seen(state: &Self::State) -> Seen;
@@ -171,6 +218,16 @@ trait Subject: Clone + ProtocolActor + Actor<Msg = u32, Timer = (), Storage = u3
 impl Subject for Real {
     fn with(quirks: Deviations<Quirk>) -> Self {
         Self(Counting(quirks))
+    }
+
+    fn seen(state: &Self::State) -> Seen {
+        **state
+    }
+}
+
+impl Subject for Muted {
+    fn with(quirks: Deviations<Quirk>) -> Self {
+        Self(Real::with(quirks))
     }
 
     fn seen(state: &Self::State) -> Seen {
@@ -290,6 +347,7 @@ fn hidden_state_is_reported_with_both_runs() {
         (Quirk::Reorders, ", saves "),
         (Quirk::PanicsLate, "It panics: too late"),
         (Quirk::Delayed, "It saves 10"),
+        (Quirk::Skips, ", 2)"),
     ];
     for (quirk, difference) in cases {
         for reductions in [Reductions::NONE, Reductions::SYMMETRY] {
@@ -301,6 +359,25 @@ fn hidden_state_is_reported_with_both_runs() {
             }
         }
     }
+}
+
+#[test]
+fn twins_may_differ_in_what_an_actor_around_them_drops() {
+    let found = search(pair::<Muted>(Some(Quirk::Answers)), &calm(NetworkKind::Unordered), Reductions::NONE);
+    assert_eq!(found.verdict(0, PropertyKind::Always), Verdict::Holds, "{:?}", found.refused);
+}
+
+#[test]
+fn a_difference_that_shows_only_once_is_reported() {
+    let refusal_with = |message_count| {
+        MESSAGES_LEFT.store(message_count, Ordering::Relaxed);
+        let cluster = Cluster::new(pair::<Real>(Some(Quirk::Flaky)), &calm(NetworkKind::Unordered)).unwrap();
+        explore(&cluster, &everything(1), &Silent).refused
+    };
+    assert_eq!(refusal_with(usize::MAX), None);
+    // The last message of all goes to a twin.
+    let refused = refusal_with(usize::MAX - MESSAGES_LEFT.load(Ordering::Relaxed)).unwrap();
+    assert!(refused.contains("is not deterministic"), "{refused}");
 }
 
 /// Random walks do not compare twins, so only the live nodes can reject their counterexample.
