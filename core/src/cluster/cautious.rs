@@ -62,7 +62,8 @@ impl<'a> Cautious<'a> {
         *self.missing[node].get_or_set(word as usize, compute)
     }
 
-    /// Whether some node has a step that nothing can disable or make optional.
+    /// Whether some node has a step that nothing can disable or make optional. Nodes whose moves are not cached are
+    /// left out, because looking would fill their caches.
     pub(super) fn surely_goes_on(&self, state: &[Word]) -> bool {
         let goes_on = |node: usize, word: Word| {
             moves::read(self.any.moves(node, word)).any(|step| {
@@ -75,7 +76,9 @@ impl<'a> Cautious<'a> {
         };
         let mut nodes = self.going_on.iter().zip(state).enumerate();
         self.any.is_unrestricted(state)
-            && nodes.any(|(node, (known, word))| *known.get_or_set(*word as usize, || goes_on(node, *word)))
+            && nodes.any(|(node, (known, word))| {
+                self.any.nodes[node].remembers() && *known.get_or_set(*word as usize, || goes_on(node, *word))
+            })
     }
 
     /// By index of the successor: a delivery that may be missed. The list may end after the last such delivery.

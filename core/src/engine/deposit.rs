@@ -85,3 +85,38 @@ impl<const N: usize> Deposit<N> {
         all_bits <= self.packing.largest(position)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::system::Word;
+
+    /// Edits the key of `before` until it is that of `after`, in a packing whose words are split into pieces.
+    fn assert_agrees<const N: usize>(before: [Word; 5], after: [Word; 5]) {
+        let mut packing = Arc::new(Packing::with_room_for(&[0; 5], 0));
+        let (mut deposit, mut keys, mut expected) = (Deposit::<N>::new(&packing), [[0; N]; 2], [0; N]);
+        for words in [29, 22, 21, 9, 0].into_iter().flat_map(|shift| [before, after].map(|it| it.map(|w| w >> shift))) {
+            packing = Arc::new(packing.widened(&words));
+            deposit.widen(&packing);
+        }
+        assert!(packing.pack(&before, &mut keys[1]) && packing.pack(&after, &mut expected));
+        for (position, word) in after.into_iter().enumerate() {
+            assert!(deposit.apply(position, &[Edit { step_ix: 1, word }], &mut keys));
+        }
+        assert_eq!(keys, [[0; N], expected]);
+        let edits = [packing.largest(0) + 1, 0].map(|word| Edit { step_ix: 0, word });
+        assert!(!deposit.apply(0, &edits, &mut keys));
+    }
+
+    proptest! {
+        #[test]
+        fn keys_agree_with_the_packing([mut before, mut after] in any::<[[Word; 5]; 2]>()) {
+            // Some word must be too large for the first position.
+            (before[0], after[0]) = (before[0] >> 1, after[0] >> 1);
+            assert_agrees::<4>(before, after);
+            assert_agrees::<8>(before, after);
+        }
+    }
+}

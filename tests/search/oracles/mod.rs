@@ -19,6 +19,7 @@
 //! | `forgetting` | switching off the step cache affects only memory |
 //! | `rules` | the search alone, on random rules over words |
 //! | `shared`, `textbook` | algorithms over shared variables, with the verdicts of the textbooks and the counts of TLC |
+//! | `shortcuts` | batches and quick tests, against the successors of single states |
 //! | `small` | small actors in every environment, random actors in random ones |
 //! | `stateright` | stateright's examples, counted by stateright and by us |
 //! | `ticks` | timed mode and Zeno runs |
@@ -48,6 +49,7 @@ mod reference;
 mod rules;
 mod scenarios;
 mod shared;
+mod shortcuts;
 mod small;
 mod stateright;
 mod textbook;
