@@ -37,6 +37,7 @@ impl Disk {
     /// Replaces the log from the first of these entries on.
     pub fn append(&mut self, entries: &[Entry]) {
         if let Some(first) = entries.first() {
+            assert!(first.index as usize <= self.log.len() + 1, "entry {} leaves a gap in the log", first.index);
             self.log.truncate(first.index as usize - 1);
             self.log.extend(entries.iter().map(pair));
         }
