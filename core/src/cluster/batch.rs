@@ -1,8 +1,8 @@
 //! The transitions of many states at once. This is the hottest code of a search.
 //!
-//! Most steps are *plain*: no budget, partition or assumption can disable them. They take three passes. The first finds
-//! the rows of one node, the second reads their moves, and the last delivers what all moves have sent. The other steps
-//! follow the general [rules](super::transitions), one by one.
+//! Most steps are plain moves that no budget, partition or assumption can disable. They take three passes. The first
+//! finds the rows of one node, the second reads their moves, and the last delivers what all moves have sent. The other
+//! steps follow the general [rules](super::transitions), one by one.
 
 use super::any::AnyCluster;
 use super::moves::{self, Head, Row};

@@ -44,8 +44,9 @@ pub(super) struct CachedCondition {
     pub(super) has_panicked: AtomicBool,
 }
 
-/// Bit limits of a packed cache key: for all nodes together, and for one reading.
+/// The bits of a packed cache key, for all nodes together.
 const PACKED_BITS: u32 = 60;
+/// The bits of one reading. Less than a byte, so that `u8::MAX`, which marks an unknown reading, never fits.
 const MOST_READING_BITS: u32 = 7;
 /// Readings that fill a cache of this size hardly recur.
 const READINGS_BYTES_MAX: usize = 1 << 20;

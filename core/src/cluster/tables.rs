@@ -54,7 +54,7 @@ pub(super) struct NodeTables {
     pub(super) instances: Table<Box<[u32]>>,
     /// The readings of each state, at `state * reading_stride + reading_ix`, plus 2. 0 where there is none yet.
     readings: Chunks<AtomicU32>,
-    /// By state: the number of its readings for the conditions of the search, plus 1. 0 where there is none yet.
+    /// By state: the interned list of its readings for the conditions of the search, plus 1. 0 if not yet known.
     pub(super) classes: Chunks<AtomicU32>,
     /// By word: the complement of each of the first eight readings, in a byte. 0 if it is unknown or larger.
     pub(super) small_readings: Pages<AtomicU64>,

@@ -5,7 +5,7 @@ use rustc_hash::FxBuildHasher;
 
 use crate::system::Word;
 
-/// The translation of a word that has none yet. It fits no packing.
+/// The translation of a word that has none yet. It is larger than every word.
 pub(super) const UNKNOWN: u64 = u64::MAX;
 /// Interned values have small, dense numbers. Larger words, such as a huge budget, are hashed.
 const DENSE_WORDS: usize = 1 << 24;

@@ -95,8 +95,8 @@ impl<'a> Expander<'a> {
         }
     }
 
-    /// Computes the successors of a batch. Its states, and then its edits, have the words of keys. In a distributed search
-    /// these differ from the words of this process.
+    /// Adds the steps of a batch. The batch has the words that keys are made of: in a distributed search, the shared
+    /// words.
     pub(super) fn expand_batch(&mut self, batch: &mut Batch) {
         batch.clear();
         batch.asked = self.open.all;
@@ -226,8 +226,8 @@ impl<'a> Expander<'a> {
         self.hold(batch, &|position, word| word <= packing.largest(position));
     }
 
-    /// Holds back the successors with a word that does not satisfy `has_key`. In the batch they become steps that
-    /// change nothing.
+    /// Holds back the successors with a word that does not satisfy `has_key`. Their steps lose their edits, and
+    /// so lead to a known state.
     #[inline(never)]
     fn hold(&mut self, batch: &mut Batch, has_key: &dyn Fn(usize, Word) -> bool) {
         // By step: where its state starts among the held ones.

@@ -3,7 +3,7 @@
 //! The words of a state are small numbers, so the whole vector fits in a few dozen bits. The key *is* the state, so
 //! keys never collide. The width of each word is discovered during the search. A word that outgrows its bits gets more
 //! above all others, where existing keys have zeros, so those keys stay valid. A word can therefore be split into
-//! pieces. A search [compacts](Packing::compacted) its packing once, while it has few states.
+//! pieces. A search [compacts](Packing::compacted) its packing while it has few states.
 
 use serde::{Deserialize, Serialize};
 
