@@ -70,7 +70,7 @@ impl Replica for Server {
             Leader => Role::Leader { progress: raft.prs().iter().map(progress).gather() },
             _ => Role::Candidate { votes: raft.prs().votes().iter().map(|(by, vote)| (id(*by), *vote)).gather() },
         };
-        let (log, committed) = (log.iter().cloned().map(Into::into).collect(), raft.raft_log.committed as usize);
+        let (log, committed) = (log.clone(), raft.raft_log.committed as usize);
         Seen { term: raft.term, leads: raft.state == Leader, log, committed, applied: machine.data.clone(), rest }
     }
 }

@@ -1,5 +1,6 @@
 //! What a server keeps on its disk, and the storage that raft-rs reads it through.
 
+use quorate::machine::log;
 use raft::eraftpb::{ConfState, Entry, HardState, Snapshot};
 use raft::{GetEntriesContext, RaftState, Result, Storage, StorageError};
 use serde::Serialize;
@@ -13,8 +14,8 @@ pub struct Disk {
     pub vote: u64,
     /// The commit index.
     pub commit: u64,
-    /// Term and data of each entry, from index 1 on.
-    pub log: Vec<(u64, String)>,
+    /// The entries, from index 1 on.
+    pub log: Vec<log::Entry>,
     /// The state machine.
     pub machine: StateMachine,
 }
@@ -39,7 +40,7 @@ impl Disk {
         if let Some(first) = entries.first() {
             assert!(first.index as usize <= self.log.len() + 1, "entry {} leaves a gap in the log", first.index);
             self.log.truncate(first.index as usize - 1);
-            self.log.extend(entries.iter().map(pair));
+            self.log.extend(entries.iter().map(pair).map(log::Entry::from));
         }
     }
 }
@@ -77,7 +78,7 @@ impl Storage for Store {
         _: GetEntriesContext,
     ) -> Result<Vec<Entry>> {
         let entry = |index: u64| {
-            let (term, data) = &self.disk.log[index as usize - 1];
+            let log::Entry { term, data } = &self.disk.log[index as usize - 1];
             Entry { index, term: *term, data: data.clone().into(), ..Entry::default() }
         };
         let mut entries = (low..high).map(entry).collect();
@@ -87,7 +88,7 @@ impl Storage for Store {
 
     fn term(&self, index: u64) -> Result<u64> {
         let Some(at) = index.checked_sub(1) else { return Ok(0) };
-        self.disk.log.get(at as usize).map(|(term, _)| *term).ok_or(StorageError::Unavailable.into())
+        self.disk.log.get(at as usize).map(|entry| entry.term).ok_or(StorageError::Unavailable.into())
     }
 
     fn first_index(&self) -> Result<u64> {

@@ -100,12 +100,21 @@ impl<Rest: Clone + Rename> Rename for Seen<Rest> {
 }
 
 /// An entry of a log.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Debug, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[expect(clippy::derived_hash_with_manual_eq, reason = "`eq` gives the same results as a derived one")]
 pub struct Entry {
     /// The term in which a leader appended it.
     pub term: u64,
     /// The client's request; empty for a no-op, which the state machine does not apply.
     pub data: String,
+}
+
+/// Avoids `memcmp` for no-ops. An empty string points to unmapped memory, where the masked load of AVX-512 is very slow.
+impl PartialEq for Entry {
+    #[inline]
+    fn eq(&self, Self { term, data }: &Self) -> bool {
+        self.term == *term && if data.is_empty() { self.data.is_empty() } else { self.data == *data }
+    }
 }
 
 impl From<(u64, String)> for Entry {
