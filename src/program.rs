@@ -1,7 +1,8 @@
-//! The settings of a program besides its protocols: the path of its catalogue, its specs and its subcommands.
+//! The settings of a program besides its protocols: its name, the path of its catalogue, its specs and its subcommands.
 //!
 //! The program registers them once, when it starts. Every module may read them.
 
+use std::path::Path;
 use std::sync::OnceLock;
 
 use crate::sort::Arrange;
@@ -47,6 +48,15 @@ impl Program {
     pub(crate) fn register(self) {
         let _ = PROGRAM.set(self);
     }
+}
+
+/// The name of the program in commands for users to run. `quorate` does not know the protocols of another program.
+pub(crate) fn name() -> String {
+    let started_as = PROGRAM.get().and_then(|_| std::env::args_os().next());
+    let name = started_as.as_ref().and_then(|path| Path::new(path).file_name()?.to_str());
+    // Other names would need quotes, in shells and in Markdown.
+    let is_plain = |name: &&str| name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.".contains(letter));
+    name.filter(is_plain).unwrap_or("quorate").to_owned()
 }
 
 /// The path of the catalogue in Rust source.

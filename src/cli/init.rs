@@ -11,6 +11,7 @@ use super::{CliError, Session, Streams, ad_hoc, files, machine};
 use crate::cluster::Entry;
 use crate::engine::{Limits, Paths, StopWhen, Verdict};
 use crate::exit::Exit;
+use crate::program;
 use crate::report::{starter, starter_of};
 use crate::spec::{Checked, Outcome};
 
@@ -39,7 +40,8 @@ pub(super) fn init(session: &Session<'_>, args: &InitArgs, streams: &mut Streams
     let failed = |error| CliError::File { verb: "write", path: file.clone(), error };
     files::prepare(&path).and_then(|()| files::write(&path, text)).map_err(failed)?;
     let file = file.display();
-    writeln!(streams.err, "{file} written\n  quorate check {file}\n  quorate check {file} --update-lock")?;
+    let check = format!("{} check {file}", program::name());
+    writeln!(streams.err, "{file} written\n  {check}\n  {check} --update-lock")?;
     Ok(Exit::Expected)
 }
 

@@ -9,6 +9,7 @@ use super::args::{
 use super::source::{Taken, read_one, take};
 use super::{CliError, Session, Streams, files, logs, machine};
 use crate::exit::Exit;
+use crate::program;
 use crate::report::comparison;
 use crate::report::style::{FAINT, paint};
 use crate::report::traces::Retold;
@@ -33,7 +34,7 @@ fn show(session: &Session<'_>, args: &TraceShowArgs, streams: &mut Streams<'_>) 
         Ok(taken) => {
             let trace = in_full(session, &taken, args.max_states);
             write!(streams.out, "{}", story(&trace))?;
-            writeln!(streams.out, "{} quorate replay {}", paint(FAINT, "again:"), code(&taken))?;
+            writeln!(streams.out, "{} {} replay {}", paint(FAINT, "again:"), program::name(), code(&taken))?;
             Ok(Exit::Expected)
         }
         Err(CliError::Gone(why)) => {

@@ -8,6 +8,7 @@ use super::verdicts::clear;
 use super::visible::visible;
 use crate::cluster::Entry;
 use crate::exit::Exit;
+use crate::program;
 use crate::spec::{Checked, Conclusion, Failure, Outcome, Size};
 
 /// Explains why a check did not pass; empty if it passed.
@@ -83,7 +84,7 @@ fn again(checked: &Checked) -> String {
         Size::Small => String::new(),
         Size::Standard | Size::Stress => format!(" --size {}", checked.check.size.word()),
     };
-    format!("\n  {} quorate check {file}{size} --name {name}\n", paint(FAINT, "again:"))
+    format!("\n  {} {} check {file}{size} --name {name}\n", paint(FAINT, "again:"), program::name())
 }
 
 /// Joins words into a command line, with shell quoting.

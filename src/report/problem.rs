@@ -3,6 +3,7 @@
 use super::cause::Cause;
 use crate::cluster::Entry;
 use crate::exit::Exit;
+use crate::program;
 use crate::sort::Arrange;
 use crate::spec::{Checked, Conclusion, Failure, Outcome};
 use crate::trace::{Code, Trace};
@@ -76,7 +77,7 @@ pub(super) fn trace_of<'a>(outcome: &'a Outcome, failure: &Failure) -> Option<&'
 
 /// The command that opens a trace; `None` if its protocol is not in the catalogue.
 pub(super) fn open_command(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<String> {
-    Code::of_trace(trace, catalogue).ok().map(|code| format!("quorate explore {code}"))
+    Code::of_trace(trace, catalogue).ok().map(|code| format!("{} explore {code}", program::name()))
 }
 
 /// The evidence of a trace, its cause, and the command that opens it: a line each.

@@ -13,6 +13,7 @@ use super::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use super::verdicts::kind_width;
 use crate::cluster::Instance;
 use crate::exit::Exit;
+use crate::program;
 use crate::simulate::{Bound, Covered, Estimate, Freshness, Settings, Simulation, Stopped};
 use crate::spec::{Simulated, WalkFinding, Walked};
 use crate::system::{ActionKind, PropertyCard, PropertyKind, ShowsIn};
@@ -179,11 +180,12 @@ fn finding(told: &WalkFinding, walked: &Walked) -> String {
         _ => String::new(),
     };
     format!(
-        "\n{} walk {}{from}{times}\n{}  {} quorate replay {}\n",
+        "\n{} walk {}{from}{times}\n{}  {} {} replay {}\n",
         paint(STRONG, format!("{name}:")),
         count(told.walk),
         story(&told.trace),
         paint(FAINT, "replay:"),
+        program::name(),
         told.code
     )
 }

@@ -2,6 +2,7 @@
 
 use super::Retold;
 use super::mermaid::mermaid;
+use crate::program;
 use crate::report::cause::Cause;
 use crate::trace::{setting, story};
 
@@ -42,7 +43,7 @@ fn compose(retold: Retold<'_>, diagram: Option<String>, story: &str) -> String {
     }
     let fence = "`".repeat(longest_run(story, '`').max(2) + 1);
     text += &format!("\n<details><summary>Step by step</summary>\n\n{fence}text\n{story}{fence}\n\n</details>\n");
-    text + &format!("\nAgain: `quorate replay {}`\n", retold.code)
+    text + &format!("\nAgain: `{} replay {}`\n", program::name(), retold.code)
 }
 
 /// Escapes text for Markdown.
