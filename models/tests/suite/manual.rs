@@ -172,7 +172,10 @@ fn run_block(place: &Place, block: &str) -> String {
     assert!(block.starts_with("$ "), "a block without a command:\n{block}");
     for example in format!("\n{block}").split("\n$ ").skip(1) {
         let (command, now) = example.split_once('\n').unwrap_or((example, ""));
-        after += &format!("$ {command}\n{}", shown(&place.run(command), now));
+        // Only a process of its own knows the name of the program.
+        let program = if command.starts_with("cargo run") { "counter" } else { "quorate" };
+        let printed = place.run(command).replace("quorate explore q1:", &format!("{program} explore q1:"));
+        after += &format!("$ {command}\n{}", shown(&printed, now));
     }
     after
 }
