@@ -20,6 +20,7 @@ pub use quorum::QuorumCommit;
 pub use three_phase::ThreePhase;
 pub use two_phase::TwoPhase;
 
+#[cfg(feature = "gallery")]
 crate::moved::to_gallery! {
     three_phase_article::ThreePhaseArticle => three_phase_timeout_abort::ThreePhaseTimeoutAbort;
     two_phase_block::TwoPhaseBlock => two_phase_stale_votes::TwoPhaseStaleVotes;

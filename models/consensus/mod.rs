@@ -31,6 +31,7 @@ pub use raft::Raft;
 pub use viewstamped::Viewstamped;
 pub use zab::Zab;
 
+#[cfg(feature = "gallery")]
 crate::moved::to_gallery! {
     paxos_accept_unconditional::PaxosAcceptUnconditional => paxos_accept_unconditional::PaxosAcceptUnconditional;
     paxos_block::PaxosBlock => paxos_promise_without_vote::PaxosPromiseWithoutVote;

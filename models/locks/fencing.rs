@@ -11,11 +11,9 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::History;
+use quorate::model::{History, WriteAhead};
 use quorate::{Actor, Id, Out, rename};
 use serde::Serialize;
-
-use crate::write_ahead::WriteAhead;
 
 /// A write to the resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]

@@ -43,8 +43,10 @@ pub use redis_lock::RedisLock;
 pub use redlock::Redlock;
 pub use zookeeper::{ZookeeperLock, ZookeeperQueue};
 
+#[cfg(feature = "gallery")]
 crate::moved::to_gallery! {
     optimistic_article::OptimisticArticle => optimistic_no_validation::OptimisticNoValidation;
     redis_setnx::RedisSetnx => redis_setnx_no_owner::RedisSetnxNoOwner;
 }
+#[cfg(feature = "gallery")]
 crate::moved::to_gallery!(ZookeeperArticle => ZookeeperBlindDelete);

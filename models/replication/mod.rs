@@ -22,6 +22,7 @@ pub use cap_register::CapRegister;
 pub use primary_backup::PrimaryBackup;
 pub use shared_nothing::SharedNothing;
 
+#[cfg(feature = "gallery")]
 crate::moved::to_gallery! {
     failover_article::FailoverArticle => failover_on_suspicion::FailoverOnSuspicion;
 }

@@ -25,13 +25,11 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Node, Property, Protocol, ProtocolInfo, Roster};
+use quorate::model::{Deviations, Node, Property, Protocol, ProtocolInfo, Roster, WriteAhead};
 use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
-
-use crate::write_ahead::WriteAhead;
 
 quorate::params! {
     /// The size of the cluster, and the bounds of the search.

@@ -14,12 +14,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
+use quorate::model::WriteAhead;
 use quorate::rename;
 use serde::Serialize;
 use stateright::actor::{Actor, Id, Out, model_timeout};
 
 use super::ticks;
-use crate::write_ahead::WriteAhead;
 
 /// The name of a key.
 pub type Key = &'static str;

@@ -1,10 +1,10 @@
-//! Saves that can fail, and parts of the storage that are synced separately.
+//! Write-ahead saves, saves that can fail, and parts of the storage that are synced separately.
 //!
-//! stateright has no commands for these, so they are encoded as choices with reserved keys. An actor that uses them is
+//! stateright has no commands for the last two, so they are encoded as choices with reserved keys. An actor that uses them is
 //! still a valid stateright actor: there, every save may fail and a sync does nothing.
 
 use serde::Serialize;
-use stateright::actor::{Actor, Out};
+use stateright::actor::{Actor, Command, Out};
 
 use super::{Rename, Renaming};
 
@@ -15,6 +15,23 @@ pub const SAVE_KEY: &str = "try_save()";
 /// A sync closes the choice whose key is this prefix and the name of the part.
 #[doc(hidden)]
 pub const SYNC_PREFIX: &str = "sync() ";
+
+/// Write-ahead saving for handlers that save once, at the end of a step.
+pub trait WriteAhead<A: Actor> {
+    /// Saves `storage` before every message of this step, including those already queued. It replaces earlier saves of
+    /// the step.
+    ///
+    /// Commands take effect in order. With a plain `save` after a `send`, a crash within the step could deliver a vote
+    /// or an acknowledgement that never reached the disk.
+    fn save_before_sending(&mut self, storage: A::Storage);
+}
+
+impl<A: Actor> WriteAhead<A> for Out<A> {
+    fn save_before_sending(&mut self, storage: A::Storage) {
+        let others = std::mem::take(self).into_iter().filter(|command| !matches!(command, Command::Save(_)));
+        *self = std::iter::once(Command::Save(storage)).chain(others).collect();
+    }
+}
 
 /// More disk commands for a handler's [`Out`].
 pub trait Disk<A: Actor> {

@@ -54,7 +54,7 @@ pub use adversary::{Adversary, Alphabet, Knowledge, Utterance};
 #[allow(deprecated)]
 pub use deprecated::{Card, Claim, StepClaim};
 pub use deviation::{Deviation, DeviationCard, Deviations, NoDeviation};
-pub use disk::{Disk, SaveCompletion, SaveOutcome, StoragePart};
+pub use disk::{Disk, SaveCompletion, SaveOutcome, StoragePart, WriteAhead};
 pub use disk::{SAVE_KEY, SYNC_PREFIX};
 pub use environment::{
     Budget, Choosing, Clocks, Crashes, Delay, Environment, InFlightAcrossSides, InFlightAtCrash, Losses, NetworkKind,

@@ -42,11 +42,9 @@ mod properties;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Gather, NetworkKind, Property, Protocol, ProtocolInfo, Roster};
+use quorate::model::{Deviations, Gather, NetworkKind, Property, Protocol, ProtocolInfo, Roster, WriteAhead};
 use quorate::{Actor, Id, Out, deviations, params};
 use serde::Serialize;
-
-use crate::write_ahead::WriteAhead;
 
 pub use super::value::Value;
 pub use process::{Process, ProcessState};

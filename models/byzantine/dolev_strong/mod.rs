@@ -54,12 +54,10 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
 
-use quorate::model::{Deviations, Gather, NetworkKind, Property, Protocol, ProtocolInfo, Roster};
+use quorate::model::{Deviations, Gather, NetworkKind, Property, Protocol, ProtocolInfo, Roster, WriteAhead};
 use quorate::{Actor, Id, Out, deviations, params};
 use serde::Serialize;
 use stateright::actor::model_timeout;
-
-use crate::write_ahead::WriteAhead;
 
 pub use super::value::Value;
 pub use lies::Liars;

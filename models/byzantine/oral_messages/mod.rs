@@ -45,11 +45,9 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
 
-use quorate::model::{Deviations, Gather, NetworkKind, Property, Protocol, ProtocolInfo, Roster};
+use quorate::model::{Deviations, Gather, NetworkKind, Property, Protocol, ProtocolInfo, Roster, WriteAhead};
 use quorate::{Actor, Id, Out, deviations, params};
 use serde::Serialize;
-
-use crate::write_ahead::WriteAhead;
 
 pub use general::{General, GeneralState};
 

@@ -2,14 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Deviations, Role};
+use quorate::model::{Deviations, Role, WriteAhead};
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
 use super::message::{Certificate, Lie, Msg, Proof, Request, Seq, Timer, View};
 use super::{Deviation, Params};
-use crate::write_ahead::WriteAhead;
 
 /// The commands that a role can issue. A replica saves its whole state, and receives lies as random choices.
 pub type Commands = quorate::model::Commands<Msg, Timer, Lie, ReplicaState>;

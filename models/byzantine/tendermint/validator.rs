@@ -1,6 +1,6 @@
 //! A correct validator: its state, the messages that it keeps, and its timers.
 
-use quorate::model::{Deviations, Role};
+use quorate::model::{Deviations, Role, WriteAhead};
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
@@ -8,7 +8,6 @@ use stateright::actor::model_timeout;
 use super::message::{Block, Msg, Polka, Round, Timer};
 use super::start::Action;
 use super::{Deviation, Params};
-use crate::write_ahead::WriteAhead;
 
 /// The commands that a role can issue. A validator saves its whole state, and receives lies as random choices.
 pub type Commands = quorate::model::Commands<Msg, Timer, Msg, ValidatorState>;

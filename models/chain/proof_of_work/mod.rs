@@ -47,12 +47,10 @@ mod properties;
 use std::borrow::Cow;
 
 use quorate::model::{
-    Assumption, Deviations, Facts, Measure, Observable, Property, Protocol, ProtocolInfo, Roster, Step,
+    Assumption, Deviations, Facts, Measure, Observable, Property, Protocol, ProtocolInfo, Roster, Step, WriteAhead,
 };
 use quorate::{Actor, Id, Out, deviations, params};
 use serde::Serialize;
-
-use crate::write_ahead::WriteAhead;
 
 pub use attacker::{Attacker, AttackerState};
 pub use chain::{Block, Chain};

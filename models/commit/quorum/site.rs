@@ -3,14 +3,13 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Deviations, Gather};
+use quorate::model::{Deviations, Gather, WriteAhead};
 use quorate::{Actor, Id, Out, rename};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
 use super::{Deviation, Msg, QuorumCommit};
 use crate::commit::decision::{Outcome, Vote};
-use crate::write_ahead::WriteAhead;
 
 /// The name of the choice between Yes and No.
 const WORK: &str = "work";

@@ -1,13 +1,12 @@
 //! A server: its state, elections, and the rules of a secondary.
 
-use quorate::model::{Deviations, Ids};
+use quorate::model::{Deviations, Ids, WriteAhead};
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
 use super::message::{Config, Msg, Position, Term, Timer};
 use super::{Deviation, Params};
-use crate::write_ahead::WriteAhead;
 
 /// The commands that a server can issue. Its random choice is the next set of members.
 pub type Commands = quorate::model::Commands<Msg, Timer, Ids, Durable>;

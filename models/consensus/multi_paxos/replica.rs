@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, WriteAhead};
 use quorate::{Id, Out, rename};
 use serde::Serialize;
 use stateright::actor::model_timeout;
@@ -10,7 +10,6 @@ use stateright::actor::model_timeout;
 use super::message::{Ballot, Command, Msg, Request, Slot, Timer, Votes};
 use super::stored::{Commands, Durable, Stored};
 use super::{Deviation, Params};
-use crate::write_ahead::WriteAhead;
 
 /// A replica and its configuration.
 #[derive(Clone, Debug)]

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, WriteAhead};
 use quorate::{Actor, Id, Out};
 use stateright::actor::model_timeout;
 
@@ -11,7 +11,6 @@ use super::log::{Entry, Log, Term};
 use super::message::Msg;
 use super::state::{Durable, FollowerRead, Role, ServerState, Timer};
 use super::{Deviation, Membership, Params};
-use crate::write_ahead::WriteAhead;
 
 /// A server, with what it knows of the cluster.
 #[derive(Clone, Debug)]

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Deviations, Role};
+use quorate::model::{Deviations, Role, WriteAhead};
 use quorate::{Id, Out, rename};
 use serde::Serialize;
 use stateright::actor::model_timeout;
@@ -11,7 +11,6 @@ use super::message::{Entry, Msg, Record, Response, Timer, View, Vote};
 use super::start::Event;
 use super::stored::{Commands, Stored};
 use super::{Deviation, Params};
-use crate::write_ahead::WriteAhead;
 
 /// A replica and its configuration.
 #[derive(Clone, Debug)]

@@ -1,6 +1,6 @@
 //! A server: its disk, connections, and message dispatch.
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, WriteAhead};
 use quorate::{Id, Out};
 use stateright::actor::model_timeout;
 
@@ -8,7 +8,6 @@ use super::message::{Body, History, Link, Msg, Timer};
 use super::state::{Learner, Role, ServerState};
 use super::stored::{Commands, Durable, Stored};
 use super::{Deviation, Params};
-use crate::write_ahead::WriteAhead;
 
 /// A server and its configuration.
 #[derive(Clone, Debug)]

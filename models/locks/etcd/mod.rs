@@ -37,7 +37,7 @@ mod properties;
 
 use std::borrow::Cow;
 
-use quorate::model::{Assumption, Deviations, Facts, Property, Protocol, ProtocolInfo, Roster, Step};
+use quorate::model::{Assumption, Deviations, Facts, Property, Protocol, ProtocolInfo, Roster, Step, WriteAhead};
 use quorate::{Actor, Id, Out, choice_param, deviations, params};
 use serde::Serialize;
 
@@ -48,7 +48,6 @@ use super::answers::Answers;
 use super::fencing::{Fence, Resource, Write, Written};
 use crate::stores::Numbering;
 use crate::stores::etcd::{Answer, EtcdServer, Heartbeat, Keys, LeaseOver, Request};
-use crate::write_ahead::WriteAhead;
 
 choice_param! {
     /// How the key is deleted when the lock is released.

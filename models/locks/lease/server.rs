@@ -3,13 +3,12 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, WriteAhead};
 use quorate::{Id, Out};
 use serde::Serialize;
 
 use super::{Deviation, Member, Msg, Storage, Timer};
 use crate::stores::ticks;
-use crate::write_ahead::WriteAhead;
 
 /// The holder of the lock, as far as the server knows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]

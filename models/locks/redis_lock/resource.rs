@@ -1,11 +1,10 @@
 //! The protected resource: a separate store that checks fencing tokens.
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, WriteAhead};
 use quorate::{Id, Out};
 use serde::Serialize;
 
 use super::{Deviation, Member, Msg, Storage, Write};
-use crate::write_ahead::WriteAhead;
 
 /// The storage.
 #[derive(Clone, Debug)]

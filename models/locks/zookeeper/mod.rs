@@ -36,7 +36,7 @@ mod single;
 use std::borrow::Cow;
 use std::fmt;
 
-use quorate::model::Datum;
+use quorate::model::{Datum, WriteAhead};
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
@@ -48,8 +48,8 @@ pub use single::ZookeeperLock;
 use super::properties::Stance;
 use crate::stores::zookeeper::{Call, Ensemble, FromEnsemble, Mark, Request, SessionTimeout, Tree};
 use crate::stores::{Numbering, ticks};
-use crate::write_ahead::WriteAhead;
 
+#[cfg(feature = "gallery")]
 crate::moved::to_gallery!(ZookeeperArticle => ZookeeperBlindDelete);
 
 /// A write to the resource.

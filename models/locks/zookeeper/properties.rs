@@ -6,7 +6,9 @@ use quorate::model::{Assumption, Condition, Gather, Node, Property, Protocol, Wo
 use quorate::system::Evidence;
 
 use super::{Breach, Ledger, LockClient, Member, Msg, Outlook, State, Write};
-use crate::locks::properties::{Lock, Stance, at, by_stances};
+use crate::locks::properties::{Lock, Stance};
+#[cfg(feature = "gallery")]
+use crate::locks::properties::{at, by_stances};
 use crate::stores::zookeeper::{Call, FromEnsemble, Mark, Request, Session};
 
 /// A lock whose clients use ZooKeeper.
@@ -168,6 +170,7 @@ pub(crate) fn expiry<P: ZookeeperClients>() -> Property<P> {
 }
 
 /// No client ends with an exception.
+#[cfg(feature = "gallery")]
 pub(crate) fn no_raise<P: Lock>() -> Property<P> {
     by_stances(Property::always("no-raise", "The lock's code raises no exception"), |stances| {
         let raised = at(stances, Stance::Raised).next()?;
@@ -176,6 +179,7 @@ pub(crate) fn no_raise<P: Lock>() -> Property<P> {
 }
 
 /// A client tries again.
+#[cfg(feature = "gallery")]
 pub(crate) fn retry<P: Lock>() -> Property<P> {
     by_stances(Property::sometimes("retry", "A client sleeps before it tries again"), |stances| {
         let sleeping = at(stances, Stance::Pauses).next()?;
@@ -184,6 +188,7 @@ pub(crate) fn retry<P: Lock>() -> Property<P> {
 }
 
 /// No client retries forever.
+#[cfg(feature = "gallery")]
 pub(crate) fn retries_end<P: Lock>() -> Property<P> {
     by_stances(Property::eventually_always("retries-end", "Every client stops trying again"), |stances| {
         let sleeping = at(stances, Stance::Pauses).next()?;

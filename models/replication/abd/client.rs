@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Gather, Role};
+use quorate::model::{Deviations, Gather, Role, WriteAhead};
 use quorate::{Id, Out};
 use stateright::actor::model_timeout;
 
@@ -10,7 +10,6 @@ use super::message::{Invoke, Msg, Tag, Tagged};
 use super::stored::{ClientState, Commands, Phase, Stored};
 use super::{Deviation, Params};
 use crate::replication::register::{Operation, Value};
-use crate::write_ahead::WriteAhead;
 
 /// A client, which has one operation open at a time.
 #[derive(Clone, Debug)]

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, WriteAhead};
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
@@ -11,7 +11,6 @@ use super::message::{Msg, Position, Timer};
 use super::stored::{Commands, Durable, Stored};
 use super::writes::{Request, Writes};
 use super::{Deviation, Mode, Params, Reading};
-use crate::write_ahead::WriteAhead;
 
 /// A server and its configuration.
 #[derive(Clone, Debug)]

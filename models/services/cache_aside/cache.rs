@@ -2,14 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, WriteAhead};
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
 use super::message::{Call, Commands, Msg, Saved, Timer};
 use super::{Deviation, Fill};
-use crate::write_ahead::WriteAhead;
 
 /// The cache's state.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]

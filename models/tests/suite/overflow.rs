@@ -85,3 +85,9 @@ fn every_shipped_protocol_has_overflow_checks() {
         assert!(std::panic::catch_unwind(probe).is_err(), "{}", entry.card().name);
     }
 }
+
+#[test]
+fn the_stores_have_overflow_checks() {
+    let numbering = quorate_models::stores::Numbering::default();
+    assert!(std::panic::catch_unwind(|| numbering.after(std::hint::black_box(u32::MAX))).is_err());
+}

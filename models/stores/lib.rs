@@ -1,6 +1,6 @@
 //! Models of the servers that protocols use. Each is a pure state and the handlers that make it an actor.
 //!
-//! A store is independent of its clients. [`conform`](crate::conform) compares each with the real server.
+//! A store is independent of its clients. `quorate conform` compares each with the real server.
 
 pub mod etcd;
 pub mod redis;
