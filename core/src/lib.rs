@@ -7,6 +7,7 @@
 
 mod behaviour;
 pub mod cluster;
+mod deprecated;
 pub mod engine;
 pub mod exit;
 pub mod foreign;
@@ -24,6 +25,7 @@ pub mod running;
 pub mod simulate;
 #[doc(hidden)]
 pub mod sort;
+mod store;
 pub mod system;
 pub mod trace;
 

@@ -7,7 +7,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use crate::model::Datum;
-use crate::system::{AnyValue, Interner, Value, Values};
+use crate::store::{AnyValue, Interner, Values};
+use crate::system::Value;
 
 /// The type of an interned value. Each kind is numbered separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

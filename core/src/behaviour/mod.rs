@@ -147,8 +147,6 @@ pub(crate) trait Behaviour: Send + Sync {
 
     /// The history before the first step.
     fn first_history(&self) -> u32;
-    /// Whether the protocol is known to have no observer.
-    fn is_unobserved(&self) -> bool;
     /// The facts to record for these steps, if any.
     fn observe(&self, steps: &[StepView<'_>]) -> Option<u32>;
     /// The history after some facts.

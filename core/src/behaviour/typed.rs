@@ -5,7 +5,7 @@
 
 #![allow(clippy::manual_map, reason = "a closure is compiled for each protocol")]
 
-use std::any::{Any, TypeId};
+use std::any::Any;
 use std::borrow::Cow;
 use std::cmp::Ordering;
 
@@ -19,9 +19,10 @@ use super::{
 };
 use crate::model::{
     Assumption, Cause, Condition, History, Node, Observable, Property, Protocol, Reading, Renaming, Roster,
-    SYNC_PREFIX, Step, StepCondition, StoragePart, Symmetry, World, is_unobserved,
+    SYNC_PREFIX, Step, StepCondition, StoragePart, Symmetry, World,
 };
-use crate::system::{AnyValue, Evidence, Linearization, cast};
+use crate::store::{AnyValue, cast};
+use crate::system::{Evidence, Linearization};
 
 type StateOf<P> = <<P as Protocol>::Actor as Actor>::State;
 type StorageOf<P> = <<P as Protocol>::Actor as Actor>::Storage;
@@ -365,10 +366,6 @@ impl<P: Protocol> Behaviour for Typed<P> {
 
     fn first_history(&self) -> u32 {
         self.data().number(Kind::History, &self.0.history())
-    }
-
-    fn is_unobserved(&self) -> bool {
-        is_unobserved(TypeId::of::<P>())
     }
 
     fn observe(&self, steps: &[StepView<'_>]) -> Option<u32> {

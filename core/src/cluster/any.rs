@@ -19,8 +19,9 @@ use super::tables::NodeTables;
 use crate::behaviour::{Behaviour, Input, MemberInfo, Reaction};
 use crate::model::{Environment, NetworkKind, Reductions};
 use crate::running;
-use crate::system::memo::PairMemo;
-use crate::system::{Interner, Observation, TransitionSystem};
+use crate::store::Interner;
+use crate::store::memo::PairMemo;
+use crate::system::{Observation, TransitionSystem};
 
 /// Below this number of states, all steps are cached.
 const ALWAYS_CACHE_STATES: u64 = 1 << 15;

@@ -304,9 +304,6 @@ impl AnyCluster {
     }
 
     pub(super) fn observe(&self, call: &Call, outcome: &Outcome) -> Option<u32> {
-        if self.behaviour.is_unobserved() {
-            return None;
-        }
         self.behaviour.observe(&self.step_views(call, outcome))
     }
 

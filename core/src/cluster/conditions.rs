@@ -8,9 +8,10 @@ use hashbrown::HashSet;
 use rustc_hash::FxBuildHasher;
 
 use crate::behaviour::{ConditionInfo, Outline, Reads};
-use crate::system::memo::PairMemo;
-use crate::system::table::Table;
-use crate::system::{Chunks, Interner, KnownFindings, PropertyCard, PropertyKind, PropertySet, ShowsIn};
+use crate::store::memo::PairMemo;
+use crate::store::table::Table;
+use crate::store::{Chunks, Interner};
+use crate::system::{KnownFindings, PropertyCard, PropertyKind, PropertySet, ShowsIn};
 
 /// The built-in property: no handler panics, and none gives two results for one event. A panic in a witness or an
 /// assumption also violates it.

@@ -8,7 +8,7 @@ use super::any::AnyCluster;
 use super::event::Event;
 use super::log::{Made, Reader};
 use crate::behaviour::Kind;
-use crate::system::long_hash_of;
+use crate::store::long_hash_of;
 
 impl AnyCluster {
     /// The sum over all distinct states, messages, timers, choices, saves, facts and histories. It does not depend on

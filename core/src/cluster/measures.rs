@@ -1,7 +1,8 @@
 //! Observables and their cached values.
 
-use crate::system::memo::PairMemo;
-use crate::system::{Interner, ObservableCard};
+use crate::store::Interner;
+use crate::store::memo::PairMemo;
+use crate::system::ObservableCard;
 
 /// The observables of a protocol, with their cached values for each step.
 pub(super) struct Measures {

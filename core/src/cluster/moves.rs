@@ -9,7 +9,7 @@ use smallvec::SmallVec;
 
 use crate::system::{ActionKind, Word};
 
-/// Encoded moves, in the form in which [`Slices`](crate::system::Slices) stores them.
+/// Encoded moves, in the form in which [`Slices`](crate::store::Slices) stores them.
 pub(super) type Row = [AtomicU32];
 
 #[inline(always)]

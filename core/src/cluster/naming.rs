@@ -72,7 +72,7 @@ mod tests {
 
     use super::*;
     use crate::model::{Rename, Renaming};
-    use crate::system::Interner;
+    use crate::store::Interner;
 
     fn is_action(rename: &dyn Fn(&Vec<Id>, &Renaming<'_>) -> Vec<Id>) -> bool {
         let group = Group::new(4, vec![vec![1, 2, 3]]).unwrap();

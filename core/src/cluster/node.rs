@@ -6,9 +6,9 @@ use smallvec::SmallVec;
 
 use super::clock::Span;
 use crate::behaviour::NodeView;
-use crate::system::Interner;
-use crate::system::memo::PairMemo;
-use crate::system::table::Table;
+use crate::store::Interner;
+use crate::store::memo::PairMemo;
+use crate::store::table::Table;
 
 /// The state of one node: everything that its next step depends on, except the message.
 ///

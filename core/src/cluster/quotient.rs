@@ -5,8 +5,8 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering};
 
 use super::group::Group;
 use crate::behaviour::{MemberInfo, Outline};
-use crate::system::memo::PairMemo;
-use crate::system::table::Table;
+use crate::store::memo::PairMemo;
+use crate::store::table::Table;
 
 /// Maximum words in a state under symmetry.
 pub(super) const WORDS_MAX: usize = 96;

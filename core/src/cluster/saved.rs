@@ -21,7 +21,8 @@ use super::log::{INCONSISTENT, Made, NONE, Reader, Renamed, put_list};
 use super::node::{Life, NodeState, Pace};
 use super::tables::{Effect, NodeTables, Sent};
 use crate::behaviour::{Behaviour, Kind};
-use crate::system::{Interner, TransitionSystem};
+use crate::store::Interner;
+use crate::system::TransitionSystem;
 
 /// The version of the transition rules, saved with the number of nodes. It is 0 in checkpoints that predate it.
 const RULES: u32 = 3;

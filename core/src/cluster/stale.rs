@@ -5,7 +5,7 @@
 //! distinguish states. Declarations are [confirmed](super::confirm) when the search is over.
 
 use crate::model::{Environment, NetworkKind, NoOpDelivery};
-use crate::system::memo::PairMemo;
+use crate::store::memo::PairMemo;
 
 /// The cache of stale messages.
 #[derive(Debug)]

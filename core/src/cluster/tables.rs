@@ -5,9 +5,10 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use super::inbox::{Flights, Inbox, InboxRules, message_of};
 use super::node::{NodeState, NodeStates};
 use super::words::WordCache;
-use crate::system::memo::PairMemo;
-use crate::system::table::Table;
-use crate::system::{Chunks, Interner, Pages, PairInterner, Slots, Word};
+use crate::store::memo::PairMemo;
+use crate::store::table::Table;
+use crate::store::{Chunks, Interner, Pages, PairInterner, Slots};
+use crate::system::Word;
 
 /// The interning tables and caches of one node. All are filled as the search proceeds, and read by all threads.
 #[derive(Debug)]

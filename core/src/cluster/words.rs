@@ -4,8 +4,9 @@
 //! receivers. Both lookups start in the same record.
 
 use super::moves::Row;
-use crate::system::memo::PairMemo;
-use crate::system::{Pages, Slices, Slots, Span, Word};
+use crate::store::memo::PairMemo;
+use crate::store::{Pages, Slices, Slots, Span};
+use crate::system::Word;
 
 #[derive(Debug, Default)]
 #[repr(align(32))] // A record is on one cache line.

@@ -111,9 +111,8 @@ where
     is_restored_exactly: AtomicBool,
 }
 
-/// The former name of [`StaterightModel`].
-#[deprecated(note = "use `StaterightModel`")]
-pub type Foreign<M> = StaterightModel<M>;
+#[allow(deprecated)]
+pub use crate::deprecated::Foreign;
 
 impl<M: Model> fmt::Debug for StaterightModel<M>
 where

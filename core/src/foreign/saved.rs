@@ -7,7 +7,8 @@ use std::hash::Hash;
 use stateright::Model;
 
 use super::states::{INITIAL, States};
-use crate::system::{Word, long_hash_of};
+use crate::store::long_hash_of;
+use crate::system::Word;
 
 /// Starts the numbers. Earlier checkpoints have only origins, and no origin looks like this.
 const WITH_HASHES: [u32; 2] = [INITIAL, u32::MAX];

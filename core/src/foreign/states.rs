@@ -10,8 +10,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use stateright::Model;
 
-use crate::system::table::Table;
-use crate::system::{Chunks, Index, Word, long_hash_of};
+use crate::store::table::Table;
+use crate::store::{Chunks, Index, long_hash_of};
+use crate::system::Word;
 
 /// The predecessor that marks an initial state.
 pub(super) const INITIAL: Word = Word::MAX;

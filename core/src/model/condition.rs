@@ -4,7 +4,8 @@ use std::hash::Hash;
 use std::marker::PhantomData;
 
 use super::{Assumption, Condition, Node, Nodes, NodesStep, Protocol, StepCondition, World};
-use crate::system::{Evidence, Values, cast};
+use crate::store::{Values, cast};
+use crate::system::Evidence;
 
 impl<P: Protocol> Condition<P> {
     /// A condition that reads the history only.

@@ -17,24 +17,19 @@
 //! | `property` | properties |
 //! | `condition` | conditions, by what they read; assumptions |
 //! | `observable` | quantities of a run, for estimates |
-//! | `adversary` | a Byzantine member that respects signatures |
 //! | `environment`, `fault_options` | network and fault budgets |
 //! | `disk` | saves that can fail; parts of the storage that are synced separately |
-//! | `symmetry`, `rename` | members that are interchangeable; how values are renamed when they change places |
-//! | `ids` | a small set of members |
+//! | `symmetry` | members that are interchangeable |
+//! | `values` | for states and messages: a small set of members, and how values are renamed |
 //! | `reduction` | reductions of the search |
 
 mod actor;
-mod adversary;
 mod condition;
-mod deprecated;
 mod deviation;
 mod disk;
 mod environment;
 mod fault_options;
-mod gather;
 mod history;
-mod ids;
 mod log_invariant;
 mod observable;
 mod operations;
@@ -42,17 +37,12 @@ mod params;
 mod property;
 mod protocol;
 mod reduction;
-mod rename;
 mod role;
 mod roster;
 mod symmetry;
-mod unobserved;
+mod values;
 
 pub use actor::{Datum, Node, ProtocolActor};
-#[allow(deprecated)]
-pub use adversary::{Adversary, Alphabet, Knowledge, Utterance};
-#[allow(deprecated)]
-pub use deprecated::{Card, Claim, StepClaim};
 pub use deviation::{Deviation, DeviationCard, Deviations, NoDeviation};
 pub use disk::{Disk, SaveCompletion, SaveOutcome, StoragePart, WriteAhead};
 pub use disk::{SAVE_KEY, SYNC_PREFIX};
@@ -61,9 +51,7 @@ pub use environment::{
     NoOpDelivery, Partitions, Pauses, Time, Timing, WithinSteps,
 };
 pub use fault_options::FaultOptions;
-pub use gather::Gather;
 pub use history::{Cause, Facts, History, Step};
-pub use ids::Ids;
 pub use log_invariant::LogInvariant;
 pub use observable::Measure;
 pub(crate) use operations::judged_answers;
@@ -75,9 +63,17 @@ pub use protocol::{
     StepCondition, Symmetry, World,
 };
 pub use reduction::Reductions;
-pub use rename::{Rename, Renaming};
 #[doc(hidden)]
 pub use role::handle;
 pub use role::{Commands, Role};
 pub use roster::{Member, Roster};
-pub(crate) use unobserved::is_unobserved;
+pub use values::gather::Gather;
+pub use values::ids::Ids;
+pub use values::rename::{Rename, Renaming};
+
+#[allow(deprecated)]
+pub use crate::deprecated::{
+    Card,
+    adversary::{Adversary, Alphabet, Knowledge, Utterance},
+    claim::{Claim, StepClaim},
+};

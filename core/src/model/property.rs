@@ -99,7 +99,7 @@ pub struct PropertyBuilder<P> {
 }
 
 impl<P: Protocol> PropertyBuilder<P> {
-    pub(super) fn from_card(card: PropertyCard) -> Self {
+    pub(crate) fn from_card(card: PropertyCard) -> Self {
         Self { card, protocol: PhantomData }
     }
 
@@ -147,7 +147,7 @@ pub struct StepPropertyBuilder<P> {
 }
 
 impl<P: Protocol> StepPropertyBuilder<P> {
-    pub(super) fn from_card(card: PropertyCard) -> Self {
+    pub(crate) fn from_card(card: PropertyCard) -> Self {
         Self { card, protocol: PhantomData }
     }
 

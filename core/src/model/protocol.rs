@@ -3,13 +3,11 @@
 //! They name one another, so they are defined in one file. How they are made stands in `property`, `condition`, `observable` and
 //! `symmetry`.
 
-use std::any::TypeId;
-
 use stateright::actor::{Actor, Envelope, Id};
 
 use super::{
     Cause, Deviation, Deviations, Environment, Facts, History, LogInvariant, NetworkKind, Node, Params, ProtocolActor,
-    Reductions, Renaming, Roster, Step, StoragePart, unobserved,
+    Reductions, Renaming, Roster, Step, StoragePart,
 };
 use crate::system::{Evidence, Linearization, ObservableCard, PropertyCard};
 
@@ -82,7 +80,6 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// Records facts about `step`.
     fn observe(&self, step: &Step<'_, Self::Actor>, facts: &mut Facts<<Self::History as History>::Fact>) {
         let _ = (step, facts);
-        unobserved::note(TypeId::of::<Self>());
     }
 
     /// An order of the calls in a history that explains their results, as far as there is one; `None` if the protocol

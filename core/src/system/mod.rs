@@ -9,61 +9,43 @@
 
 mod action;
 mod batch;
-mod chunks;
-mod counter;
 mod cut_links;
 mod deadlock;
 mod evidence;
 mod fairness;
-mod index;
-mod intern;
 mod label;
 mod linearization;
-pub mod memo;
 mod observable;
 mod observation;
-mod pages;
-mod pairs;
 mod property;
-mod slices;
-mod slots;
 mod snapshot;
 mod successors;
-pub mod table;
 mod vacuity;
 mod value;
-mod values;
 
 use std::sync::Arc;
 
 pub use action::{Action, ActionKind};
 pub use batch::Batch;
 pub(crate) use batch::{BATCH_STATES, BatchStep, Change, Column, Edit};
-pub(crate) use chunks::Chunks;
 pub use cut_links::CutLinks;
 pub(crate) use deadlock::deadlocked;
 pub use deadlock::is_deadlock;
 pub use evidence::Evidence;
 pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level};
-pub(crate) use index::Index;
-pub use intern::Interner;
-pub(crate) use intern::long_hash_of;
 pub use label::Label;
 pub use linearization::Linearization;
 pub use observable::{ObservableCard, ObservableKind};
 pub use observation::Observation;
-pub(crate) use pages::Pages;
-pub use pairs::PairInterner;
 pub(crate) use property::KnownFindings;
 pub use property::{PropertyCard, PropertyKind, PropertySet, ShowsIn};
-pub(crate) use slices::{Slices, Span};
-pub(crate) use slots::Slots;
 pub use snapshot::{InFlight, NodeSnapshot, Snapshot};
 pub use successors::{Successor, Successors};
 pub use vacuity::Vacuity;
 pub(crate) use value::present;
 pub use value::{Payload, Value};
-pub(crate) use values::{AnyValue, Values, cast};
+
+pub use crate::store::{Interner, PairInterner, memo, table};
 
 /// One integer of a state vector.
 pub type Word = u32;

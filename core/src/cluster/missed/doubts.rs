@@ -7,8 +7,9 @@ use super::gone::Gone;
 use crate::cluster::any::AnyCluster;
 use crate::cluster::moves::{self, Move};
 use crate::cluster::split::WHOLE;
-use crate::system::table::Table;
-use crate::system::{ActionKind, Fairness, Interner, PropertySet, ShowsIn, Successors, Word};
+use crate::store::Interner;
+use crate::store::table::Table;
+use crate::system::{ActionKind, Fairness, PropertySet, ShowsIn, Successors, Word};
 
 /// A node, and a message by its number among those to the node.
 pub(super) type Receipt = (usize, u32);

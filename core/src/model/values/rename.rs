@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use stateright::actor::{Envelope, Id};
 
-use super::Gather;
+use super::gather::Gather;
 
 /// A permutation of the ids of members.
 #[derive(Clone, Copy, Debug)]

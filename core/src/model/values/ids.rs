@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Serialize, Serializer};
 use stateright::actor::Id;
 
-use super::{Rename, Renaming};
+use super::rename::{Rename, Renaming};
 
 /// A set of members with ids below 64, stored as one number. It keeps states small and `Copy`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default)]

@@ -54,7 +54,6 @@ pub struct Adversary<A> {
     pub sends: Option<u8>,
 }
 
-#[allow(deprecated)]
 impl<A: Alphabet> Adversary<A> {
     /// The key of its choice.
     pub const SAYS: &'static str = "says";

@@ -1,13 +1,7 @@
-//! Names of the first release.
+//! The former builders of properties.
 
-#![allow(deprecated)]
-
-use super::{Node, Property, PropertyBuilder, Protocol, ProtocolInfo, StepPropertyBuilder, World};
+use crate::model::{Node, Property, PropertyBuilder, Protocol, StepPropertyBuilder, World};
 use crate::system::{Evidence, PropertyCard, PropertyKind};
-
-/// The former name of [`ProtocolInfo`].
-#[deprecated(note = "use `ProtocolInfo`")]
-pub type Card = ProtocolInfo;
 
 /// The former [`PropertyBuilder`].
 #[deprecated(note = "use the constructors of `Property`, such as `Property::always`")]
