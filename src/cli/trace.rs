@@ -13,7 +13,7 @@ use crate::program;
 use crate::report::comparison;
 use crate::report::style::{FAINT, paint};
 use crate::report::traces::Retold;
-use crate::trace::{Bounds, Code, NO_RETURN_STATES_MAX, Trace, minimise_within, story, test_source, understood_within};
+use crate::trace::{Bounds, Code, NO_RETURN_STATES_MAX, Trace, analysed_within, minimise_within, story, test_source};
 
 pub(super) fn trace(session: &Session<'_>, args: &TraceArgs, streams: &mut Streams<'_>) -> Result<Exit, CliError> {
     match &args.command {
@@ -52,7 +52,7 @@ fn in_full(session: &Session<'_>, taken: &Taken, states_max: usize) -> Trace {
     let entry = session.entry(&taken.trace.instance.protocol);
     let go_on = || goes_on(session);
     let bounds = bounds(&go_on);
-    understood_within(taken.trace.clone(), &*taken.system, &taken.path, entry, states_max, &bounds)
+    analysed_within(taken.trace.clone(), &*taken.system, &taken.path, entry, states_max, &bounds)
 }
 
 fn goes_on(session: &Session<'_>) -> bool {

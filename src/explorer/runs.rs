@@ -9,7 +9,7 @@ use crate::cluster::{Entry, Instance, find_entry};
 use crate::engine::{Ending, Path};
 use crate::report::viewer::{Explanation, RunView};
 use crate::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
-use crate::trace::{Astray, Code, NoReturn, Trace, contrast, retake, settled, understood};
+use crate::trace::{Astray, Code, NoReturn, Trace, analysed, contrast, retake, settled};
 
 const RUNS_KEPT: usize = 64;
 /// Systems are cached because they memoise their handlers.
@@ -133,7 +133,7 @@ impl<'c> Runs<'c> {
     /// The trace with the step that makes its violation unavoidable. This takes a search.
     pub(super) fn analysed(&self, run: &Run) -> Option<Trace> {
         let (trace, entry) = (self.trace(run)?, self.entry(&run.instance.protocol).ok());
-        let search = || understood(trace.clone(), &*run.system, &run.path, entry, NO_RETURN_STATES_MAX).no_return;
+        let search = || analysed(trace.clone(), &*run.system, &run.path, entry, NO_RETURN_STATES_MAX).no_return;
         Some(Trace { no_return: *run.no_return.get_or_init(search), ..trace })
     }
 

@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 
 use super::numbers::counted;
 use super::style::{BAD, DOUBTFUL, FAINT, GOOD, NAME, paint};
-use super::visible::visible;
+use super::text::visible::visible;
 use crate::exit::Exit;
 
 /// The result of an audit of one protocol.

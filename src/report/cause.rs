@@ -7,7 +7,7 @@
 use serde::Serialize;
 
 use super::numbers::counted;
-use super::visible::{cut, visible};
+use super::text::visible::{cut, visible};
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::model::{Environment, WithinSteps};
 use crate::sort::Arrange;

@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 
 use super::numbers::counted;
 use super::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
-use super::visible::{cut, padded, visible, width as width_of};
+use super::text::visible::{cut, padded, visible, width as width_of};
 use crate::engine::Verdict;
 use crate::exit::Exit;
 use crate::spec::{Axis, Cell, Checked, Conclusion, Outcome};

@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 
 use super::logs::{painted, reason, shown};
 use super::numbers::{count, counted};
-use super::visible;
+use super::text::visible;
 use crate::logs::Verdict;
 use crate::logs::history::{Call, History, Outcome, Unexplained};
 

@@ -4,13 +4,13 @@
 use serde::Serialize;
 use serde_json::json;
 
-use super::detail::Detail;
 use super::numbers::counted;
 use super::run::Run;
 use super::style::{DOUBTFUL, FAINT, GOOD, NAME, STRONG, paint};
-use super::table::status;
-use super::visible::visible;
-use super::wrap::wrapped;
+use super::terminal::detail::Detail;
+use super::terminal::table::status;
+use super::text::visible::visible;
+use super::text::wrap::wrapped;
 use crate::engine::{Ended, Verdict};
 use crate::exit::Exit;
 use crate::spec::{Checked, Expected, Incident, Outcome};
@@ -42,7 +42,7 @@ pub(crate) fn list(summaries: &[Summary]) -> String {
 
 pub(crate) fn json(summaries: &[Summary]) -> String {
     let version = env!("CARGO_PKG_VERSION");
-    super::document::text(
+    super::text::document::text(
         &json!({ "format": "quorate-incidents", "version": 1, "quorate": version, "incidents": summaries }),
     )
 }

@@ -7,9 +7,9 @@
 use indexmap::IndexMap;
 use serde::Serialize;
 
-use super::document::text;
 use super::numbers::{count, counted};
 use super::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
+use super::text::document::text;
 use super::verdicts::kind_width;
 use crate::cluster::Instance;
 use crate::exit::Exit;

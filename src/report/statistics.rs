@@ -84,5 +84,5 @@ pub fn json(checks: &[Checked]) -> String {
         quorate: env!("CARGO_PKG_VERSION"),
         checks: rows.collect(),
     };
-    super::document::text(&document)
+    super::text::document::text(&document)
 }

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::numbers::counted;
 use super::style::{BAD, DOUBTFUL, FAINT, GOOD, NAME, paint};
-use super::wrap::wrapped;
+use super::text::wrap::wrapped;
 use crate::engine::Verdict;
 use crate::exit::Exit;
 use crate::model::DeviationCard;
@@ -183,7 +183,7 @@ struct Row<'a> {
 
 /// The report as JSON.
 pub fn json(variants: &[Variant<'_>]) -> String {
-    super::document::text(&Document {
+    super::text::document::text(&Document {
         format: "quorate-variants",
         version: 1,
         quorate: env!("CARGO_PKG_VERSION"),

@@ -1,7 +1,7 @@
 //! What the checks of a run have not tested. Checks of one protocol with the same warning share a line.
 
 use super::style::{DOUBTFUL, paint};
-use super::visible::visible;
+use super::text::visible::visible;
 use crate::spec::{Check, Checked, Warning};
 
 /// Checks that are named in a line; the others are counted.

@@ -15,7 +15,7 @@ use crate::cluster::{Entry, Instance};
 use crate::engine::{Effort, Ended, Exploration, Finding, FutureSearch, Limits, Statistics, StopReason};
 use crate::model::{NoOpDelivery, Reductions};
 use crate::system::{Fairness, FairnessOverride, PropertyCard, PropertyKind, PropertySet};
-use crate::trace::{Trace, retake, understood};
+use crate::trace::{Trace, analysed, retake};
 
 /// A check, for `#[serde(with)]`.
 #[derive(Serialize, Deserialize)]
@@ -169,7 +169,7 @@ fn replayed(trace: &Trace, entry: &dyn Entry) -> Option<Trace> {
     let path = retake(&*system, trace, property_ix).1?;
     let mut replayed = Trace::of(&*system, &path, &trace.instance, property_ix);
     if trace.contrast.is_some() {
-        replayed = understood(replayed, &*system, &path, Some(entry), 0);
+        replayed = analysed(replayed, &*system, &path, Some(entry), 0);
     }
     Some(Trace { no_return: trace.no_return, ..replayed })
 }

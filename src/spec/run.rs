@@ -15,7 +15,7 @@ use crate::exit::Exit;
 use crate::memory::{Meter, Resident};
 use crate::model::{Budget, Clocks, Environment, NoOpDelivery};
 use crate::system::{ActionKind, Evidence, Explain, Fairness, Observation, PropertyCard, PropertyKind, PropertySet};
-use crate::trace::{Bounds, NO_RETURN_STATES_MAX, Trace, in_whole, understood_within, until_stuck};
+use crate::trace::{Bounds, NO_RETURN_STATES_MAX, Trace, analysed_within, in_whole, until_stuck};
 
 /// Options for running a check. They do not affect verdicts or counts.
 #[derive(Clone, Copy, Debug)]
@@ -206,7 +206,7 @@ pub(crate) fn run_on(
     for (property_ix, (trace, path)) in traces.iter_mut().zip(&paths).enumerate() {
         if let (Some(path), true) = (path, is_read(property_ix)) {
             *trace = trace.take().map(|trace| {
-                understood_within(trace, system_for(property_ix).0, path, Some(entry), NO_RETURN_STATES_MAX, &bounds)
+                analysed_within(trace, system_for(property_ix).0, path, Some(entry), NO_RETURN_STATES_MAX, &bounds)
             });
         }
     }

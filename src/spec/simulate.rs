@@ -9,7 +9,7 @@ use crate::exit::Exit;
 use crate::simulate::{Meeting, Progress, Quantity, Settings, Simulation, Stopped, simulate_within};
 use crate::sort::Arrange;
 use crate::system::{ActionKind, Explain, PropertyCard, ShowsIn};
-use crate::trace::{Code, Trace, canonical, minimise, understood};
+use crate::trace::{Code, Trace, analysed, canonical, minimise};
 
 /// How violations are reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -136,7 +136,7 @@ const NO_RETURN_STATES_MAX: usize = 20_000;
 
 fn analyse(reported: Vec<(WalkFinding, Path)>, system: &dyn Explain, entry: &dyn Entry) -> Vec<WalkFinding> {
     let analyse = |(reported, shown): (WalkFinding, Path)| {
-        let trace = understood(reported.trace, system, &shown, Some(entry), NO_RETURN_STATES_MAX);
+        let trace = analysed(reported.trace, system, &shown, Some(entry), NO_RETURN_STATES_MAX);
         WalkFinding { trace, ..reported }
     };
     reported.into_iter().map(analyse).collect()

@@ -7,7 +7,7 @@
 use std::fmt;
 
 use super::Trace;
-use super::cache::shows;
+use super::analysis::cache::shows;
 use super::format::json;
 use super::replay::nearest;
 use super::written::Written;

@@ -15,63 +15,49 @@
 //! | `difference` | a structural diff of values |
 //! | `written` | values as they are read back from a file |
 //! | `read` | the parser for trace files |
-//! | `story`, `brief` | the numbered story, in full and in about ten lines |
-//! | `setting` | the instance of a trace, in one sentence |
-//! | `lines` | text in lines that fit a terminal |
 //! | `replay`, `lenient` | exact replay; replay with similar steps |
 //! | `code`, `confirm` | a short code to paste; a test that confirms it |
-//! | `cache` | a cache of transitions |
-//! | `shrink` | minimisation |
-//! | `causes`, `order` | dependencies between steps; the canonical order of concurrent steps |
-//! | `no_return` | after which step a violation is unavoidable |
-//! | `contrast` | where a run diverges from that of the protocol without its deviations |
-//! | `understood` | adding both analyses to a trace |
-//! | `bounds` | time and memory limits for the analyses |
+//! | `causes` | dependencies between steps |
 //! | `whole` | mapping a path of a reduced system to the full one |
+//! | `text/` | the numbered story, in full and in about ten lines; the instance in one sentence |
+//! | `analysis/` | minimisation, the canonical order, the point of no return and the contrast |
 
-mod bounds;
-mod brief;
-mod cache;
+mod analysis;
 mod causes;
 mod code;
 mod confirm;
-mod contrast;
 mod difference;
 mod endless;
 mod format;
 mod lenient;
-mod lines;
-mod no_return;
-mod order;
 mod read;
 mod record;
 mod replay;
 #[cfg(test)]
 mod script;
-mod setting;
-mod shrink;
-mod story;
-mod understood;
+mod text;
 mod whole;
 mod written;
 
-pub use bounds::Bounds;
-pub use brief::brief;
+pub use analysis::analyse::{NO_RETURN_STATES_MAX, analysed, analysed_within};
+#[allow(deprecated)]
+pub use analysis::analyse::{understood, understood_within};
+pub use analysis::bounds::Bounds;
+pub use analysis::contrast::{contrast, contrast_of, contrast_within};
+pub use analysis::no_return::{NoReturn, no_return, no_return_within};
+pub use analysis::order::canonical;
+pub use analysis::shrink::{minimise, minimise_within};
 pub use causes::{causes, causes_of};
 pub use code::{Astray, Code, CodeError, PREFIX as CODE_PREFIX};
 pub use confirm::{confirm, test_source};
-pub use contrast::{contrast, contrast_of, contrast_within};
 pub use endless::settled;
 pub use format::{Change, Contrast, Ending, FORMAT, How, Kept, Outcome, Part, Step, Trace, VERSION, as_written};
 pub use lenient::{Detour, Lenient, lenient};
-pub use no_return::{NoReturn, no_return, no_return_within};
-pub use order::canonical;
 pub use read::TraceError;
 pub use record::steps;
 pub use replay::{Replay, replay, retake};
-pub use setting::{setting, time};
-pub use shrink::{minimise, minimise_within};
-pub use story::{outcome, outline, story};
-pub use understood::{NO_RETURN_STATES_MAX, understood, understood_within};
+pub use text::brief::brief;
+pub use text::setting::{setting, time};
+pub use text::story::{outcome, outline, story};
 pub use whole::{in_whole, until_stuck};
 pub use written::Written;

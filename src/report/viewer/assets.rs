@@ -39,7 +39,7 @@ macro_rules! module {
 /// All files of the page.
 #[rustfmt::skip]
 pub static ASSETS: &[Asset] = &[
-    Asset { name: "style.css", specifier: "", mime: SHEET, text: include_str!("assets/style.css") },
+    Asset { name: "style.css", specifier: "", mime: SHEET, text: include_str!("style.css") },
     module!("app"),
     module!("arrows"),
     module!("changes"),
@@ -66,7 +66,7 @@ pub static ASSETS: &[Asset] = &[
 ];
 
 /// The template of the page, with `{{…}}` placeholders.
-const FRAME: &str = include_str!("assets/index.html");
+const FRAME: &str = include_str!("index.html");
 
 /// The import map of the page, with the address of each module.
 pub fn import_map(address: impl Fn(&Asset) -> String) -> String {

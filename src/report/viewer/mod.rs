@@ -4,7 +4,7 @@
 //!
 //! | file | contains |
 //! |---|---|
-//! | `telling` | the data of a run |
+//! | `run_view` | the data of a run |
 //! | `findings` | violations, witnesses and linearizations |
 //! | `diagram`, `svg` | the space-time diagram, on a grid and as a file |
 //! | `options` | enabled and disabled actions |
@@ -19,8 +19,8 @@ mod diagram;
 mod findings;
 mod html;
 mod options;
+mod run_view;
 mod svg;
-mod telling;
 mod words;
 
 pub use assets::{ASSETS, Asset, import_map, served, sha256_base64};
@@ -32,8 +32,8 @@ pub(crate) use html::PAGE_DATA_TAG;
 pub use html::{CheckLine, Export, Offline, OfflineRun, html};
 pub(crate) use html::{Explanation, Page, PageCheck, PageRun};
 pub use options::{Impossible, Options, Possible, options};
+pub use run_view::{ChangeView, ContrastView, Goal, RunView, StateView, StepView, TELLING_VERSION};
 pub use svg::svg;
-pub use telling::{ChangeView, ContrastView, Goal, RunView, StateView, StepView, TELLING_VERSION};
 
 /// The former name of [`RunView`].
 #[deprecated(note = "use `RunView`")]

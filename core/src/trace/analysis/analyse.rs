@@ -1,0 +1,94 @@
+//! Adds the point of no return and the contrast to a trace.
+
+use super::contrast::follow;
+use crate::cluster::{Entry, Instance};
+use crate::engine::Path;
+use crate::model::NoOpDelivery;
+use crate::system::{Explain, Word};
+use crate::trace::{Bounds, NoReturn, Trace, contrast_within, no_return_within};
+
+/// The default state limit of the search for a point of no return.
+pub const NO_RETURN_STATES_MAX: usize = 200_000;
+
+/// Analyses `trace`, the record of `path` through `system`. Adds the point of no return, searching at most `states_max`
+/// states. If the instance has deviations, also adds the contrast with the correct protocol of `entry`. Without
+/// an entry, the point of no return covers only the runs of `system`, in which an ignored message may stay in flight.
+pub fn analysed(
+    trace: Trace,
+    system: &dyn Explain,
+    path: &Path,
+    entry: Option<&dyn Entry>,
+    states_max: usize,
+) -> Trace {
+    analysed_within(trace, system, path, entry, states_max, &Bounds::NONE)
+}
+
+/// Like [`analysed`], within `bounds`.
+pub fn analysed_within(
+    trace: Trace,
+    system: &dyn Explain,
+    path: &Path,
+    entry: Option<&dyn Entry>,
+    states_max: usize,
+    bounds: &Bounds<'_>,
+) -> Trace {
+    let no_return = no_return_in_any_run(&trace, system, path, entry, states_max, bounds);
+    let correct = Instance { deviations: Vec::new(), ..trace.instance.clone() };
+    let deviates = correct != trace.instance && (bounds.go_on)();
+    let correct = entry.filter(|_| deviates).and_then(|entry| entry.build(&correct).ok());
+    let contrast = correct.and_then(|correct| contrast_within(&*correct, &trace, bounds));
+    Trace { no_return, contrast, ..trace }
+}
+
+/// The point of no return. A run may also avoid a violation because a message arrives while it is ignored, or does not
+/// arrive again. A system in which messages wait lacks those runs, so the search uses one that consumes them.
+fn no_return_in_any_run(
+    trace: &Trace,
+    system: &dyn Explain,
+    path: &Path,
+    entry: Option<&dyn Entry>,
+    states_max: usize,
+    bounds: &Bounds<'_>,
+) -> Option<NoReturn> {
+    let search = |system: &dyn Explain, path: &Path| {
+        let property_ix = system.properties().iter().position(|card| card.name == trace.property)?;
+        no_return_within(system, path, property_ix, states_max, bounds)
+    };
+    let Some(entry) = entry.filter(|_| !trace.instance.environment.consumes_no_ops()) else {
+        return search(system, path);
+    };
+    let mut instance = trace.instance.clone();
+    instance.environment.no_op = NoOpDelivery::Consume;
+    // A model that is not made of actors may refuse the setting, and has no ignored messages.
+    let Ok(consuming) = entry.build(&instance) else { return search(system, path) };
+    let is_same = |steps: usize, state: &[Word]| {
+        let (here, there) = (system.snapshot(&path.states[steps]), consuming.snapshot(state));
+        (here.nodes, here.history) == (there.nodes, there.history)
+    };
+    search(&*consuming, &Path { ending: path.ending, ..follow(&*consuming, trace, bounds, &is_same)? })
+}
+
+/// The former name of [`analysed`].
+#[deprecated(note = "use `analysed`")]
+pub fn understood(
+    trace: Trace,
+    system: &dyn Explain,
+    path: &Path,
+    entry: Option<&dyn Entry>,
+    states_max: usize,
+) -> Trace {
+    analysed(trace, system, path, entry, states_max)
+}
+
+/// The former name of [`analysed_within`].
+#[deprecated(note = "use `analysed_within`")]
+pub fn understood_within(
+    trace: Trace,
+    system: &dyn Explain,
+    path: &Path,
+    entry: Option<&dyn Entry>,
+    states_max: usize,
+    bounds: &Bounds<'_>,
+) -> Trace {
+    analysed_within(trace, system, path, entry, states_max, bounds)
+}

@@ -1,0 +1,140 @@
+//! The contrast: the same schedule on the protocol without its deviations, and where the two runs diverge.
+
+use std::fmt;
+
+use crate::engine::{self, Path};
+use crate::system::{Action, Explain, PropertyKind, Snapshot, Successors, Word};
+use crate::trace::format::json;
+use crate::trace::record::step_between;
+use crate::trace::replay::{Replay, nearest, replay};
+use crate::trace::text::story::outcome;
+use crate::trace::written::Written;
+use crate::trace::{Bounds, Contrast, Ending, Step, Trace};
+
+/// Replays `trace` in `system`, the same instance without its deviations, until the runs diverge.
+pub fn contrast(system: &dyn Explain, trace: &Trace) -> Contrast {
+    contrast_within(system, trace, &Bounds::NONE).expect("there are no limits")
+}
+
+/// Like [`contrast`]. Returns `None` if a limit is reached first.
+pub fn contrast_within(system: &dyn Explain, trace: &Trace, bounds: &Bounds<'_>) -> Option<Contrast> {
+    let ends = trace.kind == PropertyKind::NoDeadlock || matches!(trace.ending, Some(Ending::Stop { .. }));
+    if let Some(action) = ends.then(|| still_possible(system, trace, bounds)).flatten() {
+        return Some(Contrast::StillPossible { action });
+    }
+    part(system, &trace.start, &trace.steps, trace.instance.environment.keeps_delivered(), bounds)
+}
+
+/// A step that is enabled only in `system` after the actions of the trace, if the run does not end there.
+fn still_possible(system: &dyn Explain, trace: &Trace, bounds: &Bounds<'_>) -> Option<Action> {
+    let here = follow(system, trace, bounds, &|_, _| true)?.states.pop()?;
+    let property_ix = system.properties().iter().position(|card| card.name == trace.property);
+    if property_ix.is_some_and(|ix| matches!(replay(system, trace, ix), Replay::Confirmed { .. })) {
+        return None;
+    }
+    let is_new = |action: &Action| match &trace.ending {
+        Some(Ending::Stop { possible, .. }) => possible.iter().all(|other| json(other) != json(action)),
+        Some(Ending::Loop { .. } | Ending::Trap) | None => true,
+    };
+    let mut successors = Successors::default();
+    system.successors(&here, &mut successors);
+    let onward = successors.iter().enumerate().filter(|(_, step)| !step.kind.is_fault() && !step.optional);
+    onward.map(|(index, _)| system.action(&here, index).written()).filter(is_new).min()
+}
+
+/// The path on which another system takes exactly the actions of `trace`, whatever their effects. `fits` gets a number
+/// of steps, and accepts the states after that many.
+pub(in crate::trace) fn follow(
+    system: &dyn Explain,
+    trace: &Trace,
+    bounds: &Bounds<'_>,
+    fits: &dyn Fn(usize, &[Word]) -> bool,
+) -> Option<Path> {
+    let start = json(&trace.start);
+    let start = system.initial().into_iter().find(|state| json(&system.snapshot(state)) == start)?;
+    let mut path = Path { states: vec![start], steps: Vec::new(), ending: engine::Ending::Found };
+    for (ix, recorded) in trace.steps.iter().enumerate() {
+        if !bounds.allow(system, 0) {
+            return None;
+        }
+        let mut candidates = taking(system, &path.states[ix], &recorded.action).into_iter();
+        let (index, next) = candidates.find(|(_, next)| fits(ix + 1, next))?;
+        path.steps.push(index);
+        path.states.push(next);
+    }
+    Some(path)
+}
+
+/// The transitions out of `here` that are written as `action`, each with its index and its target.
+fn taking(system: &dyn Explain, here: &[Word], action: &Action) -> Vec<(usize, Box<[Word]>)> {
+    let (mut successors, wanted) = (Successors::default(), json(action));
+    system.successors(here, &mut successors);
+    let alike = successors.iter().enumerate().filter(|(index, _)| json(&system.action(here, *index)) == wanted);
+    let taken = alike.map(|(index, successor)| {
+        let mut next = Box::from(here);
+        successor.apply(&mut next);
+        (index, next)
+    });
+    taken.collect()
+}
+
+/// Like [`contrast`], for any sequence of steps. `keeps_delivered` is whether delivered messages stay in flight.
+pub fn contrast_of(system: &dyn Explain, start: &Snapshot, steps: &[Step], keeps_delivered: bool) -> Contrast {
+    part(system, start, steps, keeps_delivered, &Bounds::NONE).expect("there are no limits")
+}
+
+fn part(
+    system: &dyn Explain,
+    start: &Snapshot,
+    steps: &[Step],
+    keeps_delivered: bool,
+    bounds: &Bounds<'_>,
+) -> Option<Contrast> {
+    let start = json(start);
+    let Some(mut here) = system.initial().into_iter().find(|state| json(&system.snapshot(state)) == start) else {
+        return Some(Contrast::AtStart);
+    };
+    for (ix, recorded) in steps.iter().enumerate() {
+        if !bounds.allow(system, 0) {
+            return None;
+        }
+        let before = system.snapshot(&here);
+        let with_effects = |(index, next): (usize, Box<[Word]>)| {
+            let action = system.action(&here, index);
+            (step_between(action, &before, &system.snapshot(&next), keeps_delivered).written(), next)
+        };
+        let mut taken: Vec<_> = taking(system, &here, &recorded.action).into_iter().map(with_effects).collect();
+        match taken.iter().position(|(there, _)| json(there) == json(recorded)) {
+            Some(same) => here = taken.swap_remove(same).1,
+            None if taken.is_empty() => {
+                let mut successors = Successors::default();
+                system.successors(&here, &mut successors);
+                let possible: Vec<Action> = (0..successors.len()).map(|index| system.action(&here, index)).collect();
+                let nearest = nearest(&recorded.action, &possible.written()).cloned();
+                return Some(Contrast::NotPossible { step: ix + 1, action: recorded.action.clone(), nearest });
+            }
+            None => return Some(Contrast::Otherwise { step: ix + 1, there: taken.swap_remove(0).0 }),
+        }
+    }
+    Some(Contrast::Never)
+}
+
+impl fmt::Display for Contrast {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::AtStart => f.write_str("without the deviation, the run starts in another state"),
+            Self::Otherwise { step, there } => {
+                write!(f, "without the deviation, the run diverges at step {step}: {}", there.action)?;
+                outcome(there).iter().try_for_each(|line| write!(f, "\n  {line}"))
+            }
+            Self::NotPossible { step, action, nearest } => {
+                write!(f, "without the deviation, step {step} is not possible: {action}")?;
+                nearest.iter().try_for_each(|nearest| write!(f, "\n  possible instead: {nearest}"))
+            }
+            Self::StillPossible { action } => {
+                write!(f, "without the deviation, the run could continue: {action}")
+            }
+            Self::Never => f.write_str("without the deviation, every step has the same effect"),
+        }
+    }
+}

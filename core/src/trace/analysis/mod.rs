@@ -1,0 +1,9 @@
+//! Searches around a trace: for a shorter run, a canonical order, and the cause of the violation.
+
+pub(super) mod analyse;
+pub(super) mod bounds;
+pub(super) mod cache;
+pub(super) mod contrast;
+pub(super) mod no_return;
+pub(super) mod order;
+pub(super) mod shrink;

@@ -1,0 +1,124 @@
+//! The canonical order of concurrent steps, so that equal bugs look equal.
+//!
+//! Two steps are independent if different nodes take them and neither depends on the other through messages, even
+//! transitively (Mazurkiewicz 1977). Orders that only swap independent steps are equivalent. The canonical one is the
+//! lexicographically smallest by [`Action`]: the lexicographic normal form (Anisimov, Knuth 1979).
+//!
+//! Independent steps can still interact through the observer's history or a budget. So the new order is replayed, and
+//! kept only if it gives the same finding. The first fallback keeps steps that change the history in order. The second
+//! keeps the original order.
+//!
+//! A trace from the breadth-first search is already canonical: it is the smallest of the shortest paths.
+
+use super::cache::{State, TransitionCache, shows, shows_at_the_end, shows_in_step};
+use crate::cluster::Instance;
+use crate::engine::Path;
+use crate::model::{InFlightAtCrash, NetworkKind};
+use crate::system::{Action, ActionKind, Explain};
+use crate::trace::causes::causes;
+use crate::trace::{Part, Trace};
+
+/// Reorders the steps canonically. Liveness counterexamples, including lassos, are returned unchanged.
+///
+/// # Panics
+/// If `path` is not a path of `system`, or the property finds nothing at its end.
+pub fn canonical(system: &dyn Explain, path: &Path, instance: &Instance, property_ix: usize) -> Path {
+    if !shows_at_the_end(system, path, property_ix) {
+        return path.clone();
+    }
+    let trace = Trace::of(system, path, instance, property_ix);
+    let mut cache = TransitionCache::new(system, property_ix);
+    let schedule = cache.numbers(path);
+    let actions: Vec<Action> = schedule.iter().map(|number| cache.action(*number).clone()).collect();
+    for history_in_order in [false, true] {
+        let order = least_order(&actions, &dependences(&trace, history_in_order));
+        let reordered: Vec<u32> = order.iter().map(|ix| schedule[*ix]).collect();
+        let found = cache.path(&path.states[0], &reordered);
+        if let Some(found) = found.filter(|found| ends_there_first(system, found, property_ix)) {
+            return found;
+        }
+    }
+    path.clone()
+}
+
+/// Whether the property finds something in the last state and in none before.
+fn ends_there_first(system: &dyn Explain, path: &Path, property_ix: usize) -> bool {
+    let in_state = path.states.iter().position(|state| shows(system, state, property_ix));
+    let shows_step = |pair: &[State]| shows_in_step(system, &pair[0], &pair[1], property_ix);
+    let in_step = path.states.windows(2).position(shows_step).map(|step| step + 1);
+    in_state.into_iter().chain(in_step).min() == Some(path.states.len() - 1)
+}
+
+/// For each step, the earlier ones that must stay before it.
+fn dependences(trace: &Trace, history_in_order: bool) -> Vec<Vec<usize>> {
+    let environment = &trace.instance.environment;
+    let is_fifo = environment.network == NetworkKind::Fifo;
+    let loses_at_crash = environment.crashes.in_flight == InFlightAtCrash::Lost;
+    let changes_history = |ix: usize| trace.steps[ix].changes.iter().any(|change| change.part == Part::History);
+    let mut before = causes(trace);
+    for (later, depends_on) in before.iter_mut().enumerate() {
+        let action = &trace.steps[later].action;
+        for earlier in 0..later {
+            let other = &trace.steps[earlier].action;
+            let same_place = place(action, is_fifo).is_some_and(|node| place(other, is_fifo) == Some(node));
+            // The limit on simultaneous crashes orders all crashes and restarts. If a crash drops messages, it is
+            // ordered with every step.
+            let crashes = [action, other].map(is_crash_or_restart);
+            let bound = if loses_at_crash { crashes[0] || crashes[1] } else { crashes[0] && crashes[1] };
+            let history = history_in_order && changes_history(later) && changes_history(earlier);
+            // Global actions affect every delivery, so no step moves past them.
+            let everyone = is_global(action) || is_global(other);
+            if (same_place || bound || history || everyone) && !depends_on.contains(&earlier) {
+                depends_on.push(earlier);
+            }
+        }
+    }
+    before
+}
+
+/// The node at which a step happens. A drop has none, except on a FIFO network, where it unblocks later messages.
+fn place(action: &Action, is_fifo: bool) -> Option<&str> {
+    let stood_before_others = is_fifo && action.kind() == ActionKind::Drop;
+    action.place().or_else(|| action.message().filter(|_| stood_before_others).map(|(_, to, _)| to))
+}
+
+fn is_crash_or_restart(action: &Action) -> bool {
+    match action {
+        Action::Crash { .. }
+        | Action::LoseSave { .. }
+        | Action::LoseSaves { .. }
+        | Action::TearSave { .. }
+        | Action::CrashWithin { .. }
+        | Action::Restart { .. } => true,
+        Action::Deliver { .. }
+        | Action::Drop { .. }
+        | Action::Duplicate { .. }
+        | Action::Corrupt { .. }
+        | Action::Timeout { .. }
+        | Action::Choose { .. }
+        | Action::Pause { .. }
+        | Action::Resume { .. }
+        | Action::Partition { .. }
+        | Action::Heal
+        | Action::Tick
+        | Action::Drift { .. } => false,
+    }
+}
+
+/// Whether the action affects all nodes.
+fn is_global(action: &Action) -> bool {
+    matches!(action, Action::Partition { .. } | Action::Heal | Action::Tick)
+}
+
+/// The step indices in the lexicographically smallest order that respects the dependencies.
+fn least_order(actions: &[Action], before: &[Vec<usize>]) -> Vec<usize> {
+    let mut taken = vec![false; actions.len()];
+    let mut order = Vec::with_capacity(actions.len());
+    while order.len() < actions.len() {
+        let ready = (0..actions.len()).filter(|ix| !taken[*ix] && before[*ix].iter().all(|other| taken[*other]));
+        let least = ready.min_by_key(|ix| (&actions[*ix], *ix)).expect("the earliest remaining step is ready");
+        taken[least] = true;
+        order.push(least);
+    }
+    order
+}

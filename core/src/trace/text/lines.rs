@@ -1,0 +1,100 @@
+//! Text in lines that fit a terminal.
+
+/// The maximum line width, unless a single word is longer.
+pub(in crate::trace) const WIDTH: usize = 108;
+
+/// A builder for wrapped text.
+#[derive(Debug, Default)]
+pub(in crate::trace) struct Lines {
+    text: String,
+}
+
+impl Lines {
+    /// Adds a paragraph indented by `indent` columns, with `label` on its first line. Continuation lines are indented
+    /// by two more.
+    ///
+    /// Lines break only at spaces and are never truncated. Control characters are escaped, so that an untrusted trace
+    /// cannot control the terminal.
+    pub(in crate::trace) fn paragraph(&mut self, indent: usize, label: &str, text: &str) {
+        let mut line = format!("{:indent$}", visible(label));
+        let mut width = line.chars().count();
+        for (ix, word) in visible(text).split(' ').enumerate() {
+            let word_width = word.chars().count();
+            if ix > 0 && width + 1 + word_width > WIDTH {
+                self.push(&line);
+                line = " ".repeat(indent + 2);
+                width = indent + 2;
+            } else if ix > 0 {
+                line.push(' ');
+                width += 1;
+            }
+            line.push_str(word);
+            width += word_width;
+        }
+        self.push(&line);
+    }
+
+    /// Adds a line as it is.
+    pub(in crate::trace) fn line(&mut self, text: &str) {
+        self.push(&visible(text));
+    }
+
+    /// Adds an empty line.
+    pub(in crate::trace) fn gap(&mut self) {
+        self.text.push('\n');
+    }
+
+    fn push(&mut self, line: &str) {
+        self.text.push_str(line.trim_end());
+        self.text.push('\n');
+    }
+
+    /// The text so far.
+    pub(in crate::trace) fn finish(self) -> String {
+        self.text
+    }
+}
+
+/// The text on one line, with control characters in their escaped form.
+fn visible(text: &str) -> String {
+    let mut shown = String::with_capacity(text.len());
+    for character in text.chars() {
+        match character {
+            '\n' => shown.push(' '),
+            character if character.is_control() => shown.extend(character.escape_default()),
+            character => shown.push(character),
+        }
+    }
+    shown
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_text_is_broken_at_spaces_and_nothing_is_lost() {
+        let words: Vec<String> = (0..60).map(|ix| "x".repeat(ix % 9 + 1)).collect();
+        let mut lines = Lines::default();
+        lines.paragraph(4, "a:", &words.join(" "));
+        let text = lines.finish();
+        assert!(text.lines().count() > 2 && text.lines().all(|line| line.len() <= WIDTH));
+        assert!(text.starts_with("a:  x xx") && text.lines().skip(1).all(|line| line.starts_with("      x")));
+        assert_eq!(text.split_whitespace().skip(1).collect::<Vec<_>>(), words);
+    }
+
+    #[test]
+    fn a_word_that_is_too_long_stays_whole() {
+        let word = "y".repeat(200);
+        let mut lines = Lines::default();
+        lines.paragraph(0, "", &format!("a {word} b"));
+        assert_eq!(lines.finish(), format!("a\n  {word}\n  b\n"));
+    }
+
+    #[test]
+    fn control_characters_are_shown() {
+        let mut lines = Lines::default();
+        lines.paragraph(0, "", "two\nlines \u{1b}[2J");
+        assert_eq!(lines.finish(), "two lines \\u{1b}[2J\n");
+    }
+}

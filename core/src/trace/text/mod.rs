@@ -1,0 +1,6 @@
+//! A trace as text.
+
+pub(super) mod brief;
+pub(super) mod lines;
+pub(super) mod setting;
+pub(super) mod story;

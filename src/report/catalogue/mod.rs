@@ -1,0 +1,7 @@
+//! Descriptions of protocols.
+
+pub mod pages;
+pub mod protocols;
+#[cfg(feature = "cli")]
+pub(crate) mod site;
+pub(super) mod starter;

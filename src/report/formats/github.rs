@@ -1,0 +1,87 @@
+//! Annotations for GitHub Actions: one for each check that did not pass, at its place in the spec, then the warnings.
+//!
+//! The syntax follows GitHub's "Workflow commands". A message escapes `%` and line ends, a property also `:` and `,`.
+
+use crate::exit::Exit;
+use crate::report::numbers::counted;
+use crate::report::plain;
+use crate::report::problem::{explanation, failing_traces, failures_first, reasons};
+use crate::report::run::Run;
+use crate::report::text::visible::{cut, visible};
+use crate::report::warnings::{Shared, shared};
+use crate::spec::{Check, Checked, Conclusion};
+use crate::trace::brief;
+
+/// The runner keeps this many annotations of one level from each step.
+const ANNOTATIONS_MAX: usize = 10;
+/// The runner truncates a message at this many UTF-16 units. A text never has fewer bytes than units.
+const MESSAGE_BYTES_MAX: usize = 4096;
+const TRUNCATED: &str = "… (the log has the rest)";
+
+pub(in crate::report) fn annotations(run: &Run<'_>) -> String {
+    let mut checks = failures_first(run.checks);
+    checks.retain(|checked| checked.exit() != Exit::Expected && !matches!(checked.conclusion, Conclusion::Skipped));
+    let shown = if checks.len() > ANNOTATIONS_MAX { ANNOTATIONS_MAX - 1 } else { checks.len() };
+    let (shown, omitted) = checks.split_at(shown);
+    let mut text: String = shown.iter().map(|checked| annotation(run, checked)).collect();
+    if let Some(worst) = omitted.first() {
+        let count = format!("{} did not pass:", counted(omitted.len() as u64, "more check"));
+        let lines: Vec<String> = std::iter::once(count).chain(omitted.iter().map(|checked| title(checked))).collect();
+        text += &format!("::{} title=quorate::{}\n", level(worst), message(&truncated(&lines)));
+    }
+    let warnings = shared(run.checks);
+    let room = ANNOTATIONS_MAX.saturating_sub(checks.len());
+    for (ix, one) in warnings.iter().enumerate().take(room) {
+        // The last annotation has all that are left.
+        let group = &warnings[ix..if ix + 1 == room { warnings.len() } else { ix + 1 }];
+        let lines: Vec<String> = group.iter().map(Shared::sentence).collect();
+        let level = if one.warning.is_note() { "notice" } else { "warning" };
+        text += &format!("::{level} {}title=quorate::{}\n", place(one.checks[0]), message(&truncated(&lines)));
+    }
+    text
+}
+
+fn place(check: &Check) -> String {
+    check.place.as_ref().map(|(file, line)| format!("file={},line={line},", property(file))).unwrap_or_default()
+}
+
+fn annotation(run: &Run<'_>, checked: &Checked) -> String {
+    let traces = failing_traces(checked);
+    let mut lines: Vec<String> = reasons(checked).iter().map(|reason| cut(&reason.text, 500).into_owned()).collect();
+    lines.extend(traces.iter().flat_map(|trace| explanation(trace, run.catalogue)));
+    for trace in traces {
+        lines.push(String::new());
+        lines.extend(brief(trace).lines().map(str::to_owned));
+    }
+    let (place, title) = (place(&checked.check), property(&title(checked)));
+    format!("::{} {place}title={title}::{}\n", level(checked), message(&truncated(&lines)))
+}
+
+fn title(checked: &Checked) -> String {
+    format!("{}: {}", checked.check.instance.protocol, visible(&checked.check.name))
+}
+
+fn level(checked: &Checked) -> &'static str {
+    if matches!(checked.exit(), Exit::Undecided | Exit::Interrupted) { "warning" } else { "error" }
+}
+
+/// The whole lines that fit into a message. Half of a command would be useless.
+fn truncated(lines: &[String]) -> String {
+    let mut text = String::new();
+    for line in lines {
+        if text.len() + line.len() + TRUNCATED.len() >= MESSAGE_BYTES_MAX {
+            return text + TRUNCATED;
+        }
+        text += &plain(line);
+        text.push('\n');
+    }
+    text
+}
+
+fn message(text: &str) -> String {
+    text.trim_end().replace('%', "%25").replace('\r', "%0D").replace('\n', "%0A")
+}
+
+fn property(text: &str) -> String {
+    message(text).replace(':', "%3A").replace(',', "%2C")
+}

@@ -1,0 +1,77 @@
+//! A whole run as one offline page: a row for each check, failures first, with their counterexamples.
+//!
+//! The page needs every state of a trace and the enabled actions, so each trace is replayed.
+
+use std::time::Instant;
+
+use crate::exit::Exit;
+use crate::report::problem::{failing_traces, failures_first, open_command, reasons};
+use crate::report::traces::{Retold, page_run};
+use crate::report::viewer::{Page, PageCheck, PageRun};
+use crate::report::{Run, plain, status, verdicts};
+use crate::spec::Checked;
+use crate::trace::{Bounds, Code, NO_RETURN_STATES_MAX, Outcome, Trace, analysed_within, retake};
+
+/// Traces of failures on one page. Further rows show the command that opens their trace.
+const FAILURES_MAX: usize = 200;
+/// Expected violations are added while the page has fewer traces than this.
+const EXPECTED_MAX: usize = 40;
+
+pub(in crate::report) fn report(run: &Run<'_>) -> String {
+    let mut page = Page { title: "quorate check".to_owned(), runs: Vec::new(), checks: Vec::new() };
+    for checked in failures_first(run.checks) {
+        let mut row = row(checked);
+        let (mut traces, mut limit) = (failing_traces(checked), FAILURES_MAX);
+        if traces.is_empty() {
+            traces = checked.traces().filter(|trace| trace.verdict == Outcome::Violated).collect();
+            limit = EXPECTED_MAX;
+        }
+        for trace in traces {
+            match (page.runs.len() < limit).then(|| replayed(run, checked, trace)).flatten() {
+                Some(replayed) => {
+                    row.runs.push(page.runs.len());
+                    page.runs.push(replayed);
+                }
+                None => row.commands.extend(open_command(trace, run.catalogue)),
+            }
+        }
+        page.checks.push(row);
+    }
+    page.html()
+}
+
+/// The offline page of one trace of a check; `None` if the trace does not replay.
+#[cfg(feature = "cli")]
+pub(crate) fn trace_page(run: &Run<'_>, checked: &Checked, trace: &Trace) -> Option<String> {
+    Some(Page::of(replayed(run, checked, trace)?).html())
+}
+
+fn replayed(run: &Run<'_>, checked: &Checked, trace: &Trace) -> Option<PageRun> {
+    let entry = run.catalogue.iter().find(|entry| entry.card().name == trace.instance.protocol).copied()?;
+    let system = entry.build(&trace.instance).ok()?;
+    let property_ix = system.properties().iter().position(|card| card.name == trace.property)?;
+    let path = retake(&*system, trace, property_ix).1?;
+    let mut trace = trace.clone();
+    if trace.no_return.is_none() && trace.contrast.is_none() {
+        // The check has not analysed this trace. The analysis stays within its limits.
+        let (started, limits) = (Instant::now(), checked.check.limits);
+        let go_on = || run.exit != Exit::Interrupted && limits.time.is_none_or(|time| started.elapsed() < time);
+        let bounds = Bounds { go_on: &go_on, memory_bytes: limits.memory_bytes };
+        trace = analysed_within(trace, &*system, &path, Some(entry), NO_RETURN_STATES_MAX, &bounds);
+    }
+    let states: Vec<_> = path.states.iter().map(|state| system.snapshot(state)).collect();
+    let code = Code::of(&*system, &path, &trace.instance, &trace.property).text();
+    Some(page_run(Retold { trace: &trace, states: &states, code: &code, system: &*system, path: &path }, Some(entry)))
+}
+
+fn row(checked: &Checked) -> PageCheck {
+    let reasons: Vec<String> = reasons(checked).into_iter().map(|reason| reason.text).collect();
+    PageCheck {
+        title: format!("{}: {}", checked.check.instance.protocol, checked.check.name),
+        expected: checked.exit() == Exit::Expected,
+        status: plain(&status(checked)),
+        words: if reasons.is_empty() { verdicts::found(checked) } else { reasons.join("; ") },
+        runs: Vec::new(),
+        commands: Vec::new(),
+    }
+}

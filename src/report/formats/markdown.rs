@@ -1,0 +1,159 @@
+//! Markdown, for summaries and pull requests: each failure with its diagram, then all verdicts and the sweeps.
+
+use std::fmt::Write;
+
+use crate::cluster::Entry;
+use crate::exit::Exit;
+use crate::report::cause::Cause;
+use crate::report::grid::{Grid, grids, words};
+use crate::report::numbers::{count, elapsed};
+use crate::report::problem::{failing_traces, failures_first, open_command, reasons};
+use crate::report::run::Run;
+use crate::report::text::visible::visible;
+use crate::report::traces::mermaid;
+use crate::report::warnings::shared;
+use crate::report::{plain, status, verdicts};
+use crate::spec::Checked;
+use crate::trace::{Trace, story};
+
+/// The offline page of a failure among the artifacts of a CI job.
+#[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only the command line writes artifacts"))]
+pub(crate) struct Artifact<'a> {
+    pub(crate) trace: &'a Trace,
+    pub(crate) file: String,
+}
+
+pub(in crate::report) fn report(run: &Run<'_>) -> String {
+    report_with_artifacts(run, &[], None)
+}
+
+/// The report with the page of each failure. `url` is where the artifacts can be downloaded.
+pub(crate) fn report_with_artifacts(run: &Run<'_>, artifacts: &[Artifact<'_>], url: Option<&str>) -> String {
+    let links = |trace: &Trace| {
+        let page = artifacts.iter().find(|page| std::ptr::eq(page.trace, trace)).map(|page| match url {
+            Some(url) => format!("Offline page: [{}]({url})\n\n", cell(&page.file)),
+            None => format!("Offline page: {}\n\n", code(&page.file)),
+        });
+        let command = open_command(trace, run.catalogue).map(|command| format!("```sh\n{command}\n```\n\n"));
+        page.into_iter().chain(command).collect()
+    };
+    let mut text = format!("# quorate: {}\n", ending(run.exit));
+    text += &plain(&crate::report::total(run.checks, run.elapsed_us));
+    for checked in failures_first(run.checks).into_iter().filter(|checked| checked.exit() != Exit::Expected) {
+        text += &failure(checked, &links, run.catalogue);
+    }
+    let warnings = shared(run.checks);
+    if !warnings.is_empty() {
+        text += "\n## Warnings and notes\n\n";
+        text.extend(warnings.iter().map(|one| format!("- {}: {}\n", one.warning.level(), cell(&one.sentence()))));
+    }
+    text += "\n## All checks\n";
+    text += &matrix(run.checks);
+    text.extend(grids(run.checks).iter().map(sweep));
+    text
+}
+
+/// A counterexample on a page of its own.
+pub fn page(trace: &Trace, check: &str) -> String {
+    format!(
+        "# {}: {}\n\nCheck: {}\n\n{}",
+        code(&trace.property),
+        trace.verdict.word(),
+        cell(check),
+        counterexample(trace, "", &[])
+    )
+}
+
+fn ending(exit: Exit) -> &'static str {
+    match exit {
+        Exit::Expected => "every verdict is as expected",
+        Exit::Differs => "a verdict or a count differs",
+        Exit::Usage => "a check could not be run",
+        Exit::Undecided => "undecided",
+        Exit::NothingSelected => "nothing was selected",
+        Exit::Internal => "an internal error",
+        Exit::Interrupted => "interrupted",
+    }
+}
+
+/// A row for each check.
+fn matrix(checks: &[Checked]) -> String {
+    let mut text =
+        "\n| protocol | check | verdict | states | depth | time | |\n|---|---|---|--:|--:|--:|---|\n".to_owned();
+    for checked in failures_first(checks) {
+        let (protocol, name) = (&checked.check.instance.protocol, &checked.check.name);
+        let numbers = checked.outcome().map(|outcome| {
+            let statistics = &outcome.exploration.statistics;
+            let (states, time) = (count(statistics.distinct), elapsed(statistics.elapsed_us));
+            format!("{} | {states} | {} | {time}", cell(&verdicts::found(checked)), statistics.depth)
+        });
+        let numbers = numbers.unwrap_or_else(|| " | | | ".to_owned());
+        let _ = writeln!(text, "| {} | {} | {numbers} | {} |", cell(protocol), cell(name), plain(&status(checked)));
+    }
+    text
+}
+
+fn sweep(grid: &Grid<'_>) -> String {
+    let head: Vec<String> = grid.head.iter().map(|head| cell(head)).collect();
+    let mut text = format!("\n## {}\n\n| {} |\n|{}\n", cell(&grid.title), head.join(" | "), "---|".repeat(head.len()));
+    for (values, across) in &grid.rows {
+        let cells = values.iter().map(|value| cell(value)).chain(across.iter().map(|checked| cell(&words(*checked))));
+        let _ = writeln!(text, "| {} |", cells.collect::<Vec<_>>().join(" | "));
+    }
+    text
+}
+
+fn failure(checked: &Checked, links: &dyn Fn(&Trace) -> String, catalogue: &[&dyn Entry]) -> String {
+    let check = &checked.check;
+    let status = plain(&status(checked));
+    let mut text = format!("\n## {status} {}: {}\n\n", cell(&check.instance.protocol), cell(&check.name));
+    text.extend(check.place.iter().map(|(file, line)| format!("{}:{line}\n\n", code(file))));
+    text.extend(reasons(checked).iter().map(|reason| format!("- {}\n", cell(&reason.text))));
+    text.extend(
+        failing_traces(checked).iter().map(|trace| format!("\n{}", counterexample(trace, &links(trace), catalogue))),
+    );
+    text
+}
+
+/// The paragraph with the cause. What the sentence quotes in backticks stays code.
+fn cause(trace: &Trace, catalogue: &[&dyn Entry]) -> String {
+    let Some(cause) = Cause::of(trace, catalogue) else { return String::new() };
+    let parts =
+        cause.sentence.split('`').enumerate().map(|(ix, part)| if ix % 2 == 0 { cell(part) } else { code(part) });
+    format!("**Cause:** {}\n\n", parts.collect::<String>())
+}
+
+/// The evidence, the cause, `links`, a diagram, and the folded steps.
+fn counterexample(trace: &Trace, links: &str, catalogue: &[&dyn Entry]) -> String {
+    let story = plain(&story(trace));
+    let fence = "`".repeat(longest_run(&story, '`').max(2) + 1);
+    format!(
+        "{}\n\n{}{links}```mermaid\n{}```\n\n<details><summary>Step by step</summary>\n\n{fence}text\n{story}{fence}\n\n</details>\n",
+        cell(&trace.evidence),
+        cause(trace, catalogue),
+        mermaid(trace)
+    )
+}
+
+/// Escapes text for Markdown, including table cells.
+fn cell(text: &str) -> String {
+    let mut cell = String::with_capacity(text.len());
+    let text = text.replace(['\n', '\r'], " ");
+    for letter in visible(&text).chars() {
+        match letter {
+            '&' => cell += "&amp;",
+            '<' => cell += "&lt;",
+            '\\' | '|' | '*' | '_' | '`' | '[' | ']' | '#' | '~' => cell.extend(['\\', letter]),
+            letter => cell.push(letter),
+        }
+    }
+    cell
+}
+
+fn code(text: &str) -> String {
+    format!("`{}`", visible(text).replace('`', "'"))
+}
+
+fn longest_run(text: &str, letter: char) -> usize {
+    text.split(|other| other != letter).map(str::len).max().unwrap_or_default()
+}

@@ -1,0 +1,143 @@
+//! The text report of a check that did not pass: reasons and counterexamples.
+
+use super::detail::Detail;
+use super::table::status;
+use crate::cluster::Entry;
+use crate::exit::Exit;
+use crate::program;
+use crate::report::problem::{OUT_OF_TIME, failing_traces};
+use crate::report::style::{BAD, DOUBTFUL, FAINT, STRONG, paint};
+use crate::report::text::visible::visible;
+use crate::report::verdicts::clear;
+use crate::report::warnings::warnings;
+use crate::spec::{Checked, Conclusion, Failure, Outcome, Size};
+
+/// Explains why a check did not pass; empty if it passed.
+pub fn failures(checked: &Checked) -> String {
+    failures_in(checked, Detail::Full)
+}
+
+/// Like [`failures`], at the given level of detail.
+pub fn failures_in(checked: &Checked, detail: Detail) -> String {
+    failure_report(checked, detail, &[])
+}
+
+/// Like [`failures_in`], with the command that opens each trace.
+pub(crate) fn failure_report(checked: &Checked, detail: Detail, catalogue: &[&dyn Entry]) -> String {
+    match &checked.conclusion {
+        Conclusion::Skipped => String::new(),
+        Conclusion::OutOfTime => {
+            format!("\n{}  {OUT_OF_TIME}\n{}", heading(checked), again(checked))
+        }
+        Conclusion::Refused(sentence) => format!("\n{}  {sentence}\n", heading(checked)),
+        Conclusion::Searched(outcome) if outcome.failures.is_empty() => String::new(),
+        Conclusion::Searched(outcome) => {
+            let stories = detail.stories(&failing_traces(checked), catalogue);
+            let stories: String = stories.iter().map(|story| format!("\n{}", indented(story))).collect();
+            format!("\n{}{}{}{stories}{}", heading(checked), reasons(outcome), origin(checked, outcome), again(checked))
+        }
+    }
+}
+
+fn heading(checked: &Checked) -> String {
+    let check = &checked.check;
+    let place = check
+        .place
+        .as_ref()
+        .map(|(file, line)| paint(FAINT, format!("  {}:{line}", visible(file))))
+        .unwrap_or_default();
+    let name = paint(STRONG, format!("{}: {}", check.instance.protocol, visible(&check.name)));
+    format!("{}  {name}{place}\n", status(checked))
+}
+
+/// A line for each failure. Properties with the same failure share a line.
+fn reasons(outcome: &Outcome) -> String {
+    let mut lines: Vec<(String, Vec<&str>, Exit)> = Vec::new();
+    for failure in &outcome.failures {
+        let name = failure.property_ix().map(|ix| outcome.properties[ix].name.as_str());
+        let known =
+            |ix: usize| if matches!(failure, Failure::Undecided { .. }) { clear(outcome, ix) } else { String::new() };
+        let sentence = failure.to_string() + &failure.property_ix().map(known).unwrap_or_default();
+        match lines.iter_mut().find(|(other, _, _)| *other == sentence) {
+            Some((_, names, _)) => names.extend(name),
+            None => lines.push((sentence, name.into_iter().collect(), failure.exit())),
+        }
+    }
+    let line = |(sentence, names, exit): &(String, Vec<&str>, Exit)| {
+        let style = if *exit == Exit::Differs { BAD } else { DOUBTFUL };
+        let names = if names.is_empty() { String::new() } else { format!("{}: ", names.join(", ")) };
+        format!("  {}{}\n", paint(STRONG, names), paint(style, sentence))
+    };
+    lines.iter().map(line).collect()
+}
+
+/// The source of the locked counts, if they have changed.
+fn origin(checked: &Checked, outcome: &Outcome) -> String {
+    let moved = outcome.failures.iter().any(|failure| matches!(failure, Failure::CountMoved { .. }));
+    let source = checked.check.source.as_ref().filter(|_| moved);
+    source.map(|source| format!("  {} {}\n", paint(FAINT, "source:"), visible(source))).unwrap_or_default()
+}
+
+fn again(checked: &Checked) -> String {
+    let Some((file, _)) = &checked.check.place else { return String::new() };
+    // A word that starts with a dash would be read as an option.
+    let file = shell_word(&if file.starts_with('-') { format!("./{file}") } else { file.clone() });
+    let gap = if checked.check.name.starts_with('-') { '=' } else { ' ' };
+    let name = shell_word(&checked.check.name);
+    let size = match checked.check.size {
+        Size::Small => String::new(),
+        Size::Standard | Size::Stress => format!(" --size {}", checked.check.size.word()),
+    };
+    format!("\n  {} {} check {file}{size} --name{gap}{name}\n", paint(FAINT, "again:"), program::name())
+}
+
+/// Joins words into a command line, with shell quoting.
+pub fn command_line<'a>(words: impl Iterator<Item = &'a str>) -> String {
+    words.map(shell_word).collect::<Vec<_>>().join(" ")
+}
+
+/// Quotes a word for a shell.
+fn shell_word(word: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=,+@".contains(c);
+    if !word.is_empty() && word.chars().all(plain) {
+        word.to_owned()
+    } else if visible(word) != word {
+        // `$'…'` allows escapes for invisible characters.
+        let code = |letter: char| letter.to_string().bytes().map(|byte| format!("\\x{byte:02x}")).collect();
+        let plain = |letter: char| {
+            !letter.is_control() && !"\\'[".contains(letter) && visible(&letter.to_string()).len() == letter.len_utf8()
+        };
+        let seen = |letter: char| if plain(letter) { letter.to_string() } else { code(letter) };
+        format!("$'{}'", word.chars().map(seen).collect::<String>())
+    } else {
+        format!("'{}'", word.replace('\'', r"'\''"))
+    }
+}
+
+fn indented(text: &str) -> String {
+    text.lines().map(|line| if line.is_empty() { "\n".to_owned() } else { format!("  {line}\n") }).collect()
+}
+
+/// The warnings and notes of some checks.
+pub(crate) fn notes(checks: &[Checked]) -> String {
+    warnings(checks) + &unused_faults(checks)
+}
+
+/// A note for each kind of fault that checks allowed but that never happened.
+pub fn unused_faults(checks: &[Checked]) -> String {
+    let mut lines: Vec<(String, Vec<String>)> = Vec::new();
+    for checked in checks {
+        for kind in checked.unused_faults() {
+            let check = format!("{}: {}", checked.check.instance.protocol, visible(&checked.check.name));
+            match lines.iter_mut().find(|(word, _)| word == kind.word()) {
+                Some((_, names)) => names.push(check),
+                None => lines.push((kind.word().to_owned(), vec![check])),
+            }
+        }
+    }
+    let line = |(word, names): &(String, Vec<String>)| {
+        let note = paint(DOUBTFUL, "note");
+        format!("{note}: allowed, but never happened: {word} ({})\n", names.join("; "))
+    };
+    lines.iter().map(line).collect()
+}

@@ -1,0 +1,8 @@
+//! The results of checks on a terminal.
+
+pub(super) mod detail;
+pub(super) mod failures;
+pub(super) mod single;
+#[cfg(feature = "cli")]
+pub(super) mod summary;
+pub(super) mod table;

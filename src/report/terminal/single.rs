@@ -1,0 +1,112 @@
+//! The text report of a single check: a line for each property, then the counterexamples.
+
+use super::detail::Detail;
+use crate::cluster::Entry;
+use crate::engine::{Ended, Statistics, StopReason, Verdict};
+use crate::report::assurance::Assurance;
+use crate::report::numbers::{bytes, count, counted, elapsed};
+use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
+use crate::report::text::visible::visible;
+use crate::report::text::wrap::wrapped;
+use crate::report::verdicts::{clear, kind_width};
+use crate::spec::{Checked, Conclusion, Failure, Outcome, Warning};
+
+/// The report of a check that was given on the command line.
+pub fn single(checked: &Checked) -> String {
+    single_in(checked, Detail::Full)
+}
+
+/// Like [`single`], at the given level of detail.
+pub fn single_in(checked: &Checked, detail: Detail) -> String {
+    single_report(checked, detail, &[])
+}
+
+/// Like [`single_in`], with the command that opens each counterexample.
+pub(crate) fn single_report(checked: &Checked, detail: Detail, catalogue: &[&dyn Entry]) -> String {
+    let title = paint(STRONG, &checked.check.instance.protocol);
+    let title = format!("{title}  {}", visible(&checked.check.name));
+    match &checked.conclusion {
+        Conclusion::Refused(sentence) => format!("{}: {sentence}\n", paint(BAD, "error")),
+        Conclusion::Skipped | Conclusion::OutOfTime => format!("{}: {title}\n", paint(DOUBTFUL, "not run")),
+        Conclusion::Searched(outcome) => {
+            let (properties, stories) = (properties(checked, outcome), stories(outcome, detail, catalogue));
+            let rests_on = wrapped("  ", 2, 2, &Assurance::of(checked, outcome).sentence());
+            let audit = audit(outcome) + &unused(checked);
+            format!("{}\n\n{properties}\n{}{rests_on}{audit}{stories}", title.trim_end(), numbers(outcome))
+        }
+    }
+}
+
+fn properties(checked: &Checked, outcome: &Outcome) -> String {
+    let width = outcome.properties.iter().map(|card| card.name.chars().count()).max().unwrap_or_default();
+    let kind_width = kind_width(&outcome.properties);
+    let line = |(ix, card): (usize, &crate::system::PropertyCard)| {
+        let verdict = outcome.verdict(ix);
+        let not_tested = checked.not_tested(ix);
+        let is_untested = not_tested.is_some();
+        let style = match verdict {
+            _ if is_untested => DOUBTFUL,
+            Verdict::Holds | Verdict::Reachable => GOOD,
+            Verdict::Violated => BAD,
+            Verdict::Unreachable | Verdict::Undecided(_) => DOUBTFUL,
+        };
+        let more = match (verdict, outcome.steps(ix)) {
+            (Verdict::Undecided(cut), _) => format!(": {cut}{}", clear(outcome, ix)),
+            (_, Some(steps)) => format!(" in {}", counted(u64::from(steps), "step")),
+            (Verdict::Unreachable, None) => ": other properties may hold vacuously".to_owned(),
+            (Verdict::Holds, None) => not_tested.map(|reason| format!(": {reason}")).unwrap_or_default(),
+            (Verdict::Violated | Verdict::Reachable, None) => String::new(),
+        };
+        let kind = card.kind.word();
+        let assumed = checked.warnings().into_iter().find_map(|warning| match warning {
+            Warning::Retransmission { property, assumption } if property == card.name && !is_untested => {
+                Some(format!(", assuming that {}", visible(&assumption)))
+            }
+            _ => None,
+        });
+        let more = more + &assumed.unwrap_or_default();
+        format!(
+            "  {:width$}  {}  {}{more}{}\n",
+            card.name,
+            paint(FAINT, format!("{kind:kind_width$}")),
+            paint(style, if is_untested { "not tested" } else { verdict.word() }),
+            checked.fairness(ix).map(|fairness| paint(FAINT, format!("  ({fairness})"))).unwrap_or_default(),
+        )
+    };
+    outcome.properties.iter().enumerate().map(line).collect()
+}
+
+fn numbers(outcome: &Outcome) -> String {
+    let Statistics { distinct, generated, depth, peak_bytes, elapsed_us, .. } = &outcome.exploration.statistics;
+    let ended = match outcome.exploration.ended {
+        Ended::Complete => "every reachable state was seen".to_owned(),
+        Ended::Stopped => StopReason::Stopped.to_string(),
+        Ended::Cut(cut) => cut.to_string(),
+    };
+    format!(
+        "  {}, {} generated, depth {depth}, {}, {}; {ended}\n",
+        counted(*distinct, "distinct state"),
+        count(*generated),
+        elapsed(*elapsed_us),
+        bytes(*peak_bytes),
+    )
+}
+
+/// The deviations and assumptions without effect.
+fn unused(checked: &Checked) -> String {
+    let unused = checked.warnings().into_iter().filter(|warning| warning.property().is_none());
+    unused.map(|warning| format!("  {}: {warning}\n", paint(DOUBTFUL, warning.level()))).collect()
+}
+
+/// Failures that invalidate all verdicts: audit findings, and a handler that hangs.
+fn audit(outcome: &Outcome) -> String {
+    let is_of_all = |failure: &&Failure| matches!(failure, Failure::Unsound { .. } | Failure::NoReturn { .. });
+    let unsound = outcome.failures.iter().filter(is_of_all);
+    unsound.map(|failure| format!("  {}\n", paint(BAD, failure))).collect()
+}
+
+fn stories(outcome: &Outcome, detail: Detail, catalogue: &[&dyn Entry]) -> String {
+    let violated = (0..outcome.properties.len()).filter(|ix| outcome.verdict(*ix) == Verdict::Violated);
+    let traces = violated.filter_map(|ix| outcome.traces[ix].as_ref());
+    detail.stories(&traces.collect::<Vec<_>>(), catalogue).iter().map(|story| format!("\n{story}")).collect()
+}

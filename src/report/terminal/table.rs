@@ -1,0 +1,150 @@
+//! The verdict table: one row for each check, by protocol, then one line in total.
+
+use crate::exit::Exit;
+use crate::report::assurance::observation_notes;
+use crate::report::numbers::{count, counted, elapsed};
+use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
+use crate::report::text::visible::{cut, padded, visible, width as width_of};
+use crate::report::verdicts;
+use crate::spec::{Check, Checked, Conclusion};
+use crate::system::PropertyCard;
+
+/// Longer verdicts are cut. The text of a failure and the JSON report have them in full.
+const VERDICT_WIDTH_MAX: usize = 36;
+const NAME_WIDTH_MIN: usize = 24;
+/// The width of the number of states, the longest status and the gaps.
+const FIXED_WIDTH: usize = 28;
+/// The width of depth and time, which narrow tables omit.
+const OPTIONAL_WIDTH: usize = 16;
+const NARROW_BELOW: usize = 104;
+
+/// The layout of the table. It is fixed before the first check ends, so that rows can be printed as they come.
+#[derive(Clone, Debug)]
+pub struct Table {
+    name: usize,
+    verdict: usize,
+    /// The width up to which an unexpected verdict may overflow its column.
+    verdict_max: usize,
+    is_narrow: bool,
+    /// The protocol of the previous row.
+    protocol: String,
+}
+
+impl Table {
+    /// A table of at most `width` columns for these checks, each with the properties of its protocol.
+    pub fn of<'a>(width: usize, checks: impl Iterator<Item = (&'a Check, &'a [PropertyCard])>) -> Self {
+        Self::fit(width, &checks.map(|(check, cards)| (check, verdicts::expected(check, cards))).collect::<Vec<_>>())
+    }
+
+    /// The complete table of finished checks.
+    #[cfg(feature = "cli")]
+    pub(in crate::report) fn whole(width: usize, checks: &[&Checked]) -> String {
+        let rows = checks.iter().map(|one| (&one.check, verdicts::found(one)));
+        let mut table = Self::fit(width, &rows.collect::<Vec<_>>());
+        checks.iter().map(|checked| table.row(checked)).collect()
+    }
+
+    fn fit(width: usize, rows: &[(&Check, String)]) -> Self {
+        let is_narrow = width < NARROW_BELOW;
+        let room = width.saturating_sub(FIXED_WIDTH + if is_narrow { 0 } else { OPTIONAL_WIDTH }).max(NAME_WIDTH_MIN);
+        let name = rows.iter().map(|(check, _)| width_of(&visible(&check.name))).fold(NAME_WIDTH_MIN, usize::max);
+        let verdict = rows.iter().map(|(_, verdict)| width_of(verdict)).max().unwrap_or_default();
+        let verdict = verdict.min(VERDICT_WIDTH_MAX).min(room - name.min(room / 2));
+        let name = name.min(room - verdict);
+        Self { name, verdict, verdict_max: (room - name).min(VERDICT_WIDTH_MAX), is_narrow, protocol: String::new() }
+    }
+
+    /// The name of a check. The cells of a sweep differ only in their values, so those are cut last.
+    fn label(&self, check: &Check) -> String {
+        let name = visible(&check.name);
+        let Some(cell) = check.cell.as_ref().filter(|_| width_of(&name) > self.name) else { return name.into_owned() };
+        let named: Vec<_> = cell.axes.iter().map(|axis| format!("{}={}", axis.axis, axis.value)).collect();
+        let mut values = visible(&named.join(", ")).into_owned();
+        if width_of(&values) > self.name {
+            values = cell.axes.iter().map(|axis| visible(&axis.value)).collect::<Vec<_>>().join(", ");
+        }
+        match self.name.saturating_sub(width_of(&values) + 2) {
+            0..4 => values,
+            room => format!("{}: {values}", cut(&visible(&cell.sweep), room)),
+        }
+    }
+
+    /// The row of a check, below a heading if it is the first of its protocol.
+    pub fn row(&mut self, checked: &Checked) -> String {
+        let protocol = &checked.check.instance.protocol;
+        let heading = if self.protocol == *protocol { String::new() } else { self.heading(protocol) };
+        let line = match checked.outcome() {
+            Some(outcome) => {
+                let statistics = &outcome.exploration.statistics;
+                let (states, depth) = (count(statistics.distinct), statistics.depth.to_string());
+                let numbers = [&states[..], &depth, &elapsed(statistics.elapsed_us)];
+                self.line(&self.label(&checked.check), &verdicts::found(checked), numbers)
+            }
+            None => self.line(&self.label(&checked.check), "", ["", "", ""]),
+        };
+        format!("{heading}  {line}  {}\n", status(checked))
+    }
+
+    fn heading(&mut self, protocol: &str) -> String {
+        let gap = if self.protocol.is_empty() { "" } else { "\n" };
+        protocol.clone_into(&mut self.protocol);
+        let width = protocol.chars().count();
+        // The checks are indented by two columns below their protocol.
+        let columns = self.line("", "", ["states", "depth", "time"]);
+        let columns: String = columns.chars().skip(width.saturating_sub(2)).collect();
+        let columns = if width < 2 { format!("{}{columns}", " ".repeat(2 - width)) } else { columns };
+        format!("{gap}{}{}\n", paint(STRONG, protocol), paint(FAINT, columns))
+    }
+
+    fn line(&self, name: &str, verdict: &str, [states, depth, time]: [&str; 3]) -> String {
+        let (a, b) = (self.name, self.verdict);
+        let (name, verdict) = (cut(name, a), cut(verdict, self.verdict_max));
+        let optional = if self.is_narrow { String::new() } else { format!("  {depth:>5}  {time:>7}") };
+        format!("{}  {}  {states:>9}{optional}", padded(&name, a), padded(&verdict, b))
+    }
+}
+
+/// One word for how a check ended.
+pub fn status(checked: &Checked) -> String {
+    let (style, word) = match (&checked.conclusion, checked.exit()) {
+        (Conclusion::Skipped, _) => (FAINT, "not run"),
+        (Conclusion::OutOfTime, _) => (DOUBTFUL, "NO TIME"),
+        (Conclusion::Refused(_), Exit::Internal) => (BAD, "PANICKED"),
+        (Conclusion::Refused(_), _) => (BAD, "REFUSED"),
+        (Conclusion::Searched(_), Exit::Expected) => (GOOD, "ok"),
+        (Conclusion::Searched(_), Exit::Undecided) => (DOUBTFUL, "UNDECIDED"),
+        (Conclusion::Searched(_), Exit::Interrupted) => (DOUBTFUL, "INTERRUPTED"),
+        (Conclusion::Searched(_), Exit::Differs | Exit::Usage | Exit::NothingSelected | Exit::Internal) => {
+            (BAD, "FAILED")
+        }
+    };
+    paint(style, word)
+}
+
+/// The line below the table. `elapsed_us` is what the whole run took.
+pub fn total(checks: &[Checked], elapsed_us: u64) -> String {
+    if checks.is_empty() {
+        return "\n0 checks\n".to_owned();
+    }
+    let ending = |exit| checks.iter().filter(|checked| checked.exit() == exit).count();
+    let skipped = checks.iter().filter(|checked| matches!(checked.conclusion, Conclusion::Skipped)).count();
+    let late = checks.iter().filter(|checked| matches!(checked.conclusion, Conclusion::OutOfTime)).count();
+    let groups = [
+        (ending(Exit::Expected), GOOD, "as expected"),
+        (ending(Exit::Differs), BAD, "FAILED"),
+        (ending(Exit::Usage), BAD, "REFUSED"),
+        (ending(Exit::Internal), BAD, "PANICKED"),
+        (ending(Exit::Undecided) - late, DOUBTFUL, "undecided"),
+        (ending(Exit::Interrupted) - skipped, DOUBTFUL, "interrupted"),
+        (skipped, DOUBTFUL, "not run"),
+        (late, DOUBTFUL, "not run (out of time)"),
+    ];
+    let groups = groups.into_iter().filter(|(number, _, _)| *number > 0);
+    let groups: Vec<String> = groups.map(|(number, style, word)| paint(style, format!("{number} {word}"))).collect();
+    let states =
+        checks.iter().filter_map(Checked::outcome).map(|outcome| outcome.exploration.statistics.distinct).sum();
+    let states = counted(states, "state");
+    let (count, notes) = (counted(checks.len() as u64, "check"), observation_notes(checks));
+    let notes: String = notes.iter().map(|note| format!("\n{note}\n")).collect();
+    format!("\n{count}: {}; {states} in {}\n{notes}", groups.join(", "), elapsed(elapsed_us))
+}

@@ -1,0 +1,23 @@
+//! Escaping for XML and HTML.
+
+/// Escapes text content. Characters that XML 1.0 forbids become the replacement character.
+pub(in crate::report) fn escaped(text: &str) -> String {
+    let mut escaped = String::with_capacity(text.len());
+    for letter in text.chars() {
+        match letter {
+            '&' => escaped += "&amp;",
+            '<' => escaped += "&lt;",
+            '>' => escaped += "&gt;",
+            '\n' | '\t' => escaped.push(letter),
+            '\u{fffe}' | '\u{ffff}' => escaped.push('\u{fffd}'),
+            letter if letter.is_control() => escaped.push('\u{fffd}'),
+            letter => escaped.push(letter),
+        }
+    }
+    escaped
+}
+
+/// The value of an attribute, with its quotation marks.
+pub(in crate::report) fn quoted(text: &str) -> String {
+    format!("\"{}\"", escaped(text).replace('"', "&quot;").replace('\n', "&#10;"))
+}
