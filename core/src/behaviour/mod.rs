@@ -8,6 +8,7 @@
 //! to compile as this code does, so keep out anything that can work on numbers.
 
 mod data;
+mod labeller;
 mod outline;
 mod typed;
 
@@ -142,6 +143,10 @@ pub(crate) trait Behaviour: Send + Sync {
     fn copy_part(&self, part: usize, from: Option<u32>, to: u32) -> u32;
     /// How likely a step is in relation to others of its kind.
     fn weight(&self, node: usize, reason: Reason) -> f64;
+    /// The protocol's label for a message, a timer or an option.
+    fn label(&self, input: Input) -> Option<String>;
+    /// The protocol's note on a step.
+    fn note(&self, step: &StepView<'_>) -> Option<String>;
     /// Sender and receiver of a message.
     fn ends(&self, message: u32) -> (usize, usize);
 

@@ -359,6 +359,20 @@ impl<P: Protocol> Behaviour for Typed<P> {
         self.0.weight(Id::from(node), &self.cause(reason))
     }
 
+    fn label(&self, input: Input) -> Option<String> {
+        match input {
+            Input::Message(message) => self.0.message_label(&self.message(message).msg),
+            Input::Timer(timer) => self.0.timer_label(self.timer(timer)),
+            Input::Option { options, place } => self.0.choice_label(&self.options(options)[place as usize]),
+        }
+    }
+
+    fn note(&self, step: &StepView<'_>) -> Option<String> {
+        let mut note = None;
+        self.with_step(step, &mut |step| note = self.0.step_note(step));
+        note
+    }
+
     fn ends(&self, message: u32) -> (usize, usize) {
         let Envelope { src, dst, .. } = self.message(message);
         (usize::from(*src), usize::from(*dst))

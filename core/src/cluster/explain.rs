@@ -75,6 +75,10 @@ impl Explain for AnyCluster {
         self.behaviour.linearization(self.history_of(state))
     }
 
+    fn labeller(&self) -> Option<Box<dyn crate::system::Labeller + '_>> {
+        Some(self.behaviour.labeller())
+    }
+
     fn observables(&self) -> &[ObservableCard] {
         &self.measures.cards
     }

@@ -95,6 +95,7 @@ impl<P: Protocol> Explain for Cluster<P> {
         fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence>;
         fn future(&self) -> Option<Box<dyn Future + '_>>;
         fn linearization(&self, state: &[Word]) -> Option<Linearization>;
+        fn labeller(&self) -> Option<Box<dyn crate::system::Labeller + '_>>;
         fn observables(&self) -> &[ObservableCard];
         fn measured(&self, state: &[Word], index: usize, observable: usize) -> f64;
         fn measured_at_end(&self, state: &[Word], observable: usize) -> f64;

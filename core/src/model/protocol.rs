@@ -166,6 +166,34 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         let _ = (node, cause);
         1.0
     }
+
+    /// A message in the words of the system, such as `DEL lock`: about 40 characters at most. Write ids with `{:?}`,
+    /// and reports put the names of the nodes in their place. Without a label, reports abbreviate the value.
+    ///
+    /// Labels and notes are computed when a run is shown. They are no part of states or trace files.
+    fn message_label(&self, message: &<Self::Actor as Actor>::Msg) -> Option<String> {
+        let _ = message;
+        None
+    }
+
+    /// Like [`message_label`](Self::message_label), for a timer that fires: `lease of client0 expires`.
+    fn timer_label(&self, timer: &<Self::Actor as Actor>::Timer) -> Option<String> {
+        let _ = timer;
+        None
+    }
+
+    /// Like [`message_label`](Self::message_label), for a chosen option. It replaces the key of the choice too.
+    fn choice_label(&self, choice: &<Self::Actor as Actor>::Random) -> Option<String> {
+        let _ = choice;
+        None
+    }
+
+    /// The effect of a step in a few words, such as `created at revision 3`. Without a note, reports pick one of the
+    /// step's changes. An empty note shows nothing.
+    fn step_note(&self, step: &Step<'_, Self::Actor>) -> Option<String> {
+        let _ = step;
+        None
+    }
 }
 
 /// The complete global state, for properties that need more than the history or the nodes.

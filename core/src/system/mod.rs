@@ -14,6 +14,7 @@ mod deadlock;
 mod evidence;
 mod fairness;
 mod label;
+mod labeller;
 mod linearization;
 mod observable;
 mod observation;
@@ -34,6 +35,7 @@ pub use deadlock::is_deadlock;
 pub use evidence::Evidence;
 pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level};
 pub use label::Label;
+pub use labeller::{Labelled, Labeller};
 pub use linearization::Linearization;
 pub use observable::{ObservableCard, ObservableKind};
 pub use observation::Observation;
@@ -362,6 +364,13 @@ pub trait Explain: TransitionSystem {
     /// A linearization of the client calls up to `state`. `None` if the model has no client calls.
     fn linearization(&self, state: &[Word]) -> Option<Linearization> {
         let _ = state;
+        None
+    }
+
+    /// The model's own words for what this system has produced so far, if it has any. Not for a system that was searched:
+    /// the cost grows with the number of its values.
+    #[doc(hidden)]
+    fn labeller(&self) -> Option<Box<dyn Labeller + '_>> {
         None
     }
 

@@ -1,0 +1,115 @@
+//! Asks a protocol for its labels and notes.
+//!
+//! Reports have plain values, and the protocol needs its own types. The tables of a behaviour have every value that its
+//! handlers have produced, so a plain value is looked up there. A search never calls this code.
+
+use rustc_hash::FxHashMap;
+
+use super::{Behaviour, Command, Input, Kind, NodeView, Reads, Reason, StepView};
+use crate::running::caught;
+use crate::system::{Action, Evidence, Labelled, Labeller, NodeSnapshot, Value};
+
+struct Lookup<'a> {
+    behaviour: &'a dyn Behaviour,
+    /// The numbers of states and storages.
+    numbers: FxHashMap<(Kind, Value), u32>,
+    /// Messages, timers and options. Several inputs have one value if they differ in sender, receiver or choice.
+    inputs: FxHashMap<(Labelled, Value), Vec<Input>>,
+}
+
+impl dyn Behaviour + '_ {
+    /// The labeller for the values so far. Its cost grows with their number.
+    pub(crate) fn labeller(&self) -> Box<dyn Labeller + '_> {
+        let mut lookup = Lookup { behaviour: self, numbers: FxHashMap::default(), inputs: FxHashMap::default() };
+        for kind in [Kind::State, Kind::Storage, Kind::Message, Kind::Timer, Kind::Options] {
+            for number in 0..self.data().count(kind) as u32 {
+                let value = self.value(kind, number).with_names(&|id| lookup.name(id));
+                let mut add = |what, value, input| lookup.inputs.entry((what, value)).or_default().push(input);
+                match (kind, value) {
+                    (Kind::Message, value) => add(Labelled::Message, value, Input::Message(number)),
+                    (Kind::Timer, value) => add(Labelled::Timer, value, Input::Timer(number)),
+                    (Kind::Options, Value::Seq(options)) => {
+                        for (value, place) in options.into_iter().zip(0..) {
+                            add(Labelled::Choice, value, Input::Option { options: number, place });
+                        }
+                    }
+                    (_, value) => drop(lookup.numbers.entry((kind, value)).or_insert(number)),
+                }
+            }
+        }
+        Box::new(lookup)
+    }
+}
+
+impl Lookup<'_> {
+    fn name(&self, id: usize) -> Option<String> {
+        self.behaviour.outline().members.get(id).map(|member| member.name.clone())
+    }
+
+    fn node(&self, name: &str) -> Option<usize> {
+        self.behaviour.outline().members.iter().position(|member| member.name == name)
+    }
+
+    /// The protocol's text, with names for ids. A panic counts as no text: it must not cost the counterexample.
+    fn text(&self, write: impl FnOnce() -> Option<String>) -> Option<String> {
+        Some(Evidence::new(caught(write).ok()??).with_names(|id| self.name(id)).sentence)
+    }
+
+    fn view(&self, node: &NodeSnapshot) -> Option<NodeView> {
+        let number = |kind, value: &Option<Value>| match value {
+            Some(value) => self.numbers.get(&(kind, value.clone())).copied().map(Some),
+            None => Some(None),
+        };
+        Some(NodeView { state: number(Kind::State, &node.state)?, storage: number(Kind::Storage, &node.storage)? })
+    }
+
+    fn reason(&self, action: &Action) -> Option<Reason> {
+        let (what, value) = match action {
+            Action::Deliver { message, .. }
+            | Action::Duplicate { message, .. }
+            | Action::Corrupt { arrives: message, .. } => (Labelled::Message, message),
+            Action::Timeout { timer, .. } => (Labelled::Timer, timer),
+            Action::Choose { choice, .. } => (Labelled::Choice, choice),
+            Action::Restart { .. } => return Some(Reason::Restart),
+            Action::Crash { .. } | Action::LoseSave { .. } | Action::LoseSaves { .. } | Action::TearSave { .. } => {
+                return Some(Reason::Crash);
+            }
+            _ => return None,
+        };
+        let ends = action.message().and_then(|(from, to, _)| self.node(from).zip(self.node(to)));
+        let fits = |input: &&Input| !matches!(input, Input::Message(sent) if Some(self.behaviour.ends(*sent)) != ends);
+        self.inputs.get(&(what, value.clone()))?.iter().find(fits).copied().map(Reason::Input)
+    }
+}
+
+impl Labeller for Lookup<'_> {
+    fn labels(&self) -> Vec<(Labelled, Value, String)> {
+        let label = |((what, value), inputs): (&(Labelled, Value), &Vec<Input>)| {
+            Some((*what, value.clone(), self.text(|| self.behaviour.label(inputs[0]))?))
+        };
+        self.inputs.iter().filter_map(label).collect()
+    }
+
+    fn note(&self, action: &Action, before: &NodeSnapshot, after: &NodeSnapshot) -> Option<String> {
+        let (node, reason) = (self.node(&before.name)?, self.reason(action)?);
+        let (before, after) = (self.view(before)?, self.view(after)?);
+        self.text(|| {
+            let commands = match reason {
+                Reason::Input(input) => self.behaviour.react(node, before.state?, input).commands,
+                Reason::Start | Reason::Restart => self.behaviour.start(node, before.storage).commands,
+                Reason::Crash => Vec::new(),
+            };
+            let message = |command| if let Command::Send { message, .. } = command { Some(message) } else { None };
+            let sent: Vec<u32> = commands.into_iter().filter_map(message).collect();
+            self.behaviour.note(&StepView { node, reason, before, after, sent: &sent })
+        })
+    }
+
+    fn reading(&self, property: &str, node: &NodeSnapshot) -> Option<u32> {
+        let outline = self.behaviour.outline();
+        let condition = outline.properties.iter().position(|card| card.name == property)?;
+        let (id, view) = (self.node(&node.name)?, self.view(node)?);
+        let reads_nodes = outline.conditions.get(condition)?.reads == Reads::Nodes;
+        reads_nodes.then(|| caught(|| self.behaviour.read(condition, id, view)).ok())?
+    }
+}

@@ -1,0 +1,26 @@
+//! A model's own words for its values and steps.
+
+use super::{Action, NodeSnapshot, Value};
+
+/// What a label names.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Labelled {
+    Message,
+    Timer,
+    Choice,
+}
+
+/// A model's own words for the values and steps that its system has produced so far.
+#[doc(hidden)]
+pub trait Labeller {
+    /// The messages, timers and options that have a label.
+    fn labels(&self) -> Vec<(Labelled, Value, String)>;
+
+    /// The note on a step of a node.
+    fn note(&self, action: &Action, before: &NodeSnapshot, after: &NodeSnapshot) -> Option<String>;
+
+    /// A number for what a property reads of a node; `None` if the property does not read the nodes one by one.
+    fn reading(&self, property: &str, node: &NodeSnapshot) -> Option<u32>;
+}
