@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 
 use super::logs::{painted, reason, shown};
 use super::numbers::{count, counted};
-use super::text::visible;
+use super::visible;
 use crate::logs::Verdict;
 use crate::logs::history::{Call, History, Outcome, Unexplained};
 

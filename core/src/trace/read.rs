@@ -135,7 +135,7 @@ mod tests {
     use serde_json::json;
 
     use super::super::script::{deadlock, instance, lease};
-    use super::super::text::story;
+    use super::super::story;
     use super::*;
     use quorate_test_support::damage::{config, damaged};
 
