@@ -376,6 +376,42 @@ impl Frontier {
     }
 }
 
+/// What a check is doing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
+pub enum Phase {
+    /// Visiting states, breadth first.
+    #[default]
+    Search,
+    /// Verifying the reductions.
+    Confirming,
+    /// Testing the observation of real nodes.
+    Twins,
+    /// Looking for deadlocks in which idle steps are still possible, or messages were missed.
+    Deadlocks,
+    /// Looking for fair runs and traps.
+    Liveness,
+    /// The second search, in which ignored messages are gone.
+    MissedMessages,
+    /// Computing counterexamples and their causes.
+    Explaining,
+}
+
+impl Phase {
+    /// The words for a progress line.
+    pub const fn words(self) -> &'static str {
+        match self {
+            Self::Search => "searching",
+            Self::Confirming => "confirming reductions",
+            Self::Twins => "comparing twins",
+            Self::Deadlocks => "checking deadlocks",
+            Self::Liveness => "checking liveness",
+            Self::MissedMessages => "checking missed messages",
+            Self::Explaining => "explaining",
+        }
+    }
+}
+
 /// Observes a running search, and can interrupt it.
 pub trait Progress: Sync {
     /// Called many times a second. `queued` states are still to be expanded at depth `depth`.
@@ -384,6 +420,11 @@ pub trait Progress: Sync {
     /// Called before [`tick`](Self::tick) while a level is expanded.
     fn frontier(&self, frontier: Frontier) {
         let _ = frontier;
+    }
+
+    /// Called when a phase begins. A check begins with [`Phase::Search`], without a call.
+    fn phase(&self, phase: Phase) {
+        let _ = phase;
     }
 
     /// Reports a message for the user.

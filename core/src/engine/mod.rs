@@ -52,8 +52,8 @@ pub use checkpoint::{CheckpointError, Checkpoints};
 pub use distributed::Link;
 pub use distributed::{Allowance, Channel, PROCESSES_MAX, serve};
 pub use exploration::{
-    Effort, Ended, Ending, Exploration, Finding, Frontier, FutureSearch, Limits, Path, Paths, Progress, Settings,
-    Silent, Statistics, StopReason, StopWhen, Verdict,
+    Effort, Ended, Ending, Exploration, Finding, Frontier, FutureSearch, Limits, Path, Paths, Phase, Progress,
+    Settings, Silent, Statistics, StopReason, StopWhen, Verdict,
 };
 pub use search::{Resources, Workers, explore_with};
 pub use search::{explore, explore_keeping};

@@ -317,6 +317,13 @@ pub trait Future: Sync {
         false
     }
 
+    /// Those of these deadlock properties that may be violated, by a test that is cheaper than a search of
+    /// [`systems`](Self::systems). It must end soon after `has_room`, given its bytes, returns `false`.
+    fn may_deadlock(&self, properties: PropertySet, has_room: &dyn Fn(usize) -> bool) -> PropertySet {
+        let _ = has_room;
+        properties
+    }
+
     /// A system with some of the runs of [`systems`](Self::systems) and far fewer states, if there is one.
     fn sample(&self) -> Option<Arc<dyn Explain>> {
         None

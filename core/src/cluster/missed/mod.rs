@@ -12,9 +12,11 @@
 //!    arrival matters where a cautious violation ends.
 //!
 //! The second search is exact, because a real violation ends in states where a cautious one does. Tracking fewer
-//! messages can only hide violations, and is much cheaper. So a search with a sample of them comes first.
+//! messages can only hide violations, and is much cheaper. So a search with a sample of them comes first. On a
+//! duplicating network, [`covering`] rules out deadlocks before either.
 
 mod cautious;
+mod covering;
 mod doubts;
 mod gone;
 mod tracked;
@@ -55,18 +57,13 @@ impl<'a> Missed<'a> {
     }
 
     /// The cluster that tracks these messages.
-    fn tracking(&self, messages: Messages) -> Arc<dyn Explain> {
+    fn tracking(&self, messages: Messages) -> Arc<AnyCluster> {
         let any = self.doubts.cluster();
         let reductions = Reductions { symmetry: any.quotient.is_some(), stale_messages: any.stale.is_some() };
         self.variant(&any.environment, reductions, Some(messages))
     }
 
-    fn variant(
-        &self,
-        environment: &Environment,
-        reductions: Reductions,
-        tracked: Option<Messages>,
-    ) -> Arc<dyn Explain> {
+    fn variant(&self, environment: &Environment, reductions: Reductions, tracked: Option<Messages>) -> Arc<AnyCluster> {
         let cluster = AnyCluster::new(Arc::clone(&self.doubts.cluster().behaviour), environment, reductions, tracked);
         Arc::new(cluster.expect("the same was possible before"))
     }
@@ -87,6 +84,15 @@ impl Future for Missed<'_> {
 
     fn suspect(&self, state: &[Word]) -> bool {
         self.tracked().add(&self.doubts, state, self.fairness) || !self.doubts.reading_network().is_empty()
+    }
+
+    fn may_deadlock(&self, properties: PropertySet, has_room: &dyn Fn(usize) -> bool) -> PropertySet {
+        let any = self.doubts.cluster();
+        if !any.rules.keeps_delivered {
+            return properties;
+        }
+        let tracking = self.tracking(self.tracked().messages(any));
+        covering::deadlocks(&tracking, properties, has_room)
     }
 
     fn sample(&self) -> Option<Arc<dyn Explain>> {

@@ -18,7 +18,7 @@ pub(in super::super) struct Watch<'a> {
 
 impl Watch<'_> {
     /// Checks that `bytes` more fit within the memory limit.
-    pub(super) fn room_for(&self, bytes: usize) -> Result<(), StopReason> {
+    pub(in super::super) fn room_for(&self, bytes: usize) -> Result<(), StopReason> {
         let fits = self.limits.memory_bytes.is_none_or(|limit| self.bytes + bytes as u64 <= limit);
         if fits { Ok(()) } else { Err(StopReason::Memory) }
     }

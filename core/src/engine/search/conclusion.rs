@@ -4,7 +4,9 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use super::super::confirm::{Doubt, Unconfirmed, confirm, evaluate_everywhere, keep_confirmed};
-use super::super::exploration::{Effort, Ended, Exploration, Finding, FutureSearch, Path, Paths, StopReason};
+use super::super::exploration::{
+    Effort, Ended, Exploration, Finding, FutureSearch, Limits, Path, Paths, Phase, StopReason,
+};
 use super::super::level::Level;
 use super::super::liveness::{self, Graph, Watch};
 use super::super::retrace::{Target, retrace, with_step};
@@ -34,6 +36,9 @@ impl<'a> Search<'a> {
         }
         self.leader = None;
         self.space.drop_set();
+        if let Ended::Cut(reason) = ended {
+            self.look_at_limit(reason);
+        }
         self.finish(ended)
     }
 
@@ -42,6 +47,7 @@ impl<'a> Search<'a> {
         let unpreserved = PropertySet::of(cards.len(), |ix| !self.system.preserves(ix));
         let refused =
             (self.statistics.distinct == 0).then(|| "there is no initial state, so nothing was checked".to_owned());
+        self.progress.phase(if self.system.observation().is_some() { Phase::Twins } else { Phase::Confirming });
         if ended == Ended::Complete && self.system.is_quotient() {
             evaluate_everywhere(self.system, &self.space.levels, self.asked_of_graph());
         }
@@ -64,6 +70,7 @@ impl<'a> Search<'a> {
                 statistics: self.statistics,
             };
         }
+        self.progress.phase(Phase::Explaining);
         let mut findings = self.findings(self.settings.paths);
         let mut analysis = Analysis::default();
         let graph_cut = match ended {
@@ -142,7 +149,7 @@ impl<'a> Search<'a> {
         })
     }
 
-    fn asked_of_graph(&self) -> PropertySet {
+    pub(super) fn asked_of_graph(&self) -> PropertySet {
         let in_graph = self.that_show_in(ShowsIn::Graph);
         PropertySet::of(self.found.len(), |ix| in_graph.contains(ix) && self.system.preserves(ix))
     }
@@ -159,10 +166,13 @@ impl<'a> Search<'a> {
         let deadlocks = self.that_show_in(ShowsIn::Deadlock).intersection(unfound(findings));
         let (deadlocks, live) = (deadlocks.filter(|ix| system.preserves(ix)), self.asked_of_graph());
         analysis.pending = if system.can_stall() { unfound(findings) } else { deadlocks.union(live) };
+        self.progress.phase(Phase::Deadlocks);
         let future = (!deadlocks.union(live).is_empty()).then(|| system.future()).flatten();
-        let mut suspected = self.decide_deadlocks(future.as_deref(), deadlocks, findings)?;
+        let suspected = self.decide_deadlocks(&self.space.levels, future.as_deref(), deadlocks, findings)?;
+        let mut suspected = future.as_deref().map_or(suspected, |future| self.still_suspected(future, suspected));
         analysis.pending = if system.can_stall() { unfound(findings) } else { suspected.union(live) };
         if !live.is_empty() || system.can_stall() {
+            self.progress.phase(Phase::Liveness);
             let started = Instant::now();
             let levels = std::mem::take(&mut self.space.levels);
             let (graph, bytes) = self.build_graph(levels)?;
@@ -208,7 +218,7 @@ impl<'a> Search<'a> {
         Watch {
             progress: self.progress,
             statistics: &self.statistics,
-            limits: self.settings.limits,
+            limits: Limits { time: self.time_limit, ..self.settings.limits },
             memory: self.space.room.memory,
             started: self.started,
             bytes,

@@ -1,6 +1,8 @@
 //! The deadlocks that expanding a state does not reveal: those in which idle steps are still possible, and those
 //! behind a missed message.
 
+use std::sync::Arc;
+
 use super::super::exploration::{Finding, Paths, StopReason};
 use super::super::level::{Chunk, Level};
 use super::super::retrace::{Target, retrace};
@@ -16,12 +18,13 @@ impl Search<'_> {
     /// messages are missed.
     pub(super) fn decide_deadlocks(
         &self,
+        levels: &[Arc<Level>],
         future: Option<&dyn Future>,
         mut open: PropertySet,
         findings: &mut [Option<Finding>],
     ) -> Result<PropertySet, StopReason> {
         let (watch, mut suspected) = (self.watch(0), PropertySet::EMPTY);
-        for (depth, level) in self.space.levels.iter().enumerate() {
+        for (depth, level) in levels.iter().enumerate() {
             if open.is_empty() {
                 break;
             }

@@ -1,42 +1,26 @@
 //! Deadlocks and liveness that the system [delegates](crate::system::Explain::future) to another one.
 
 use super::super::exploration::{
-    Ended, Exploration, Finding, FutureSearch, Limits, Paths, Settings, StopReason, StopWhen,
+    Ended, Exploration, Finding, FutureSearch, Limits, Paths, Phase, Settings, StopReason, StopWhen,
 };
 use super::super::liveness::{self, Graph, Watch};
 use super::super::shown::shown_path;
 use super::Search;
-use crate::system::{Explain, Future, FutureSystems, PropertySet, ShowsIn, Word};
+use super::early::Looks;
+use crate::system::{Explain, Future, FutureSystems, PropertySet, Word};
 
 /// After a smaller search, a [sample](Future::sample) would save little, and could make the counterexample longer.
 const SAMPLED_STATES: u64 = 1 << 11;
-/// A second search first looks for violations when it has this many states.
-const FIRST_LOOK_STATES: u64 = 16;
-/// The states grow by this factor between two looks, so all looks together cost little more than the last.
-const LOOK_FACTOR: u64 = 8;
 
 impl<'a> Search<'a> {
-    /// Looks for violations among the states so far, if that is due. Where messages are missed there is often a short
-    /// one, and a huge graph.
-    pub(super) fn look_early(&mut self) -> Result<(), StopReason> {
-        if self.looks_at.is_none_or(|states| self.statistics.distinct < states) {
-            return Ok(());
+    /// The deadlock properties in `suspected` that a cheaper test than a second search does not clear.
+    pub(super) fn still_suspected(&self, future: &dyn Future, suspected: PropertySet) -> PropertySet {
+        if suspected.is_empty() {
+            return suspected;
         }
-        self.looks_at = Some(self.statistics.distinct * LOOK_FACTOR);
-        let mut early = self.early.clone();
-        let open = self.wanted.filter(|ix| early[ix].is_none() && self.found[ix].is_none());
-        self.decide_deadlocks(None, open.intersection(self.that_show_in(ShowsIn::Deadlock)), &mut early)?;
-        let live = open.intersection(self.that_show_in(ShowsIn::Graph));
-        if !live.is_empty() {
-            let (graph, bytes) = self.build_graph(self.space.levels.clone())?;
-            let graph = graph.with_open_end();
-            for property_ix in live.iter() {
-                early[property_ix] =
-                    liveness::decide(&graph, property_ix, self.fairness(property_ix), &self.watch(bytes))?;
-            }
-        }
-        self.early = early;
-        Ok(())
+        let watch = self.watch(self.space.levels.iter().map(|level| level.bytes() as u64).sum());
+        future.suspect_all();
+        future.may_deadlock(suspected, &|bytes| watch.check().and(watch.room_for(bytes)).is_ok())
     }
 
     /// The liveness properties in `open` that may be violated if messages are missed.
@@ -72,6 +56,7 @@ impl<'a> Search<'a> {
         findings: &mut [Option<Finding>],
     ) -> FutureSearch {
         future.suspect_all();
+        self.progress.phase(Phase::MissedMessages);
         let FutureSystems { searched, shown } = future.systems(suspected);
         let mut search = |system: &dyn Explain| {
             let left = suspected.filter(|ix| findings[ix].is_none());
@@ -109,7 +94,7 @@ impl<'a> Search<'a> {
         search.begin();
         // All searches share the time limit.
         search.started = self.started;
-        (search.wanted, search.looks_at) = (wanted, Some(FIRST_LOOK_STATES));
+        (search.wanted, search.looks) = (wanted, Some(Looks::of_second_search()));
         search.open = search.open.intersection(wanted);
         search.conclude()
     }

@@ -1,7 +1,8 @@
 //! Breadth-first search, level by level.
 //!
 //! This file has the state of a search and its loop over levels. `expansion` computes the next level, `resume` continues
-//! from a checkpoint, and `conclusion` builds the result with the help of `deadlocks` and `missed`.
+//! from a checkpoint, and `conclusion` builds the result with the help of `deadlocks` and `missed`. `early` finds
+//! deadlocks and fair runs before the search is complete.
 //!
 //! A level is expanded in rounds. In a round, threads first turn states into keys of successors, sorted by shard; then
 //! every shard inserts its keys. The two phases never touch the same data, and the second one alone decides what is
@@ -10,14 +11,16 @@
 
 mod conclusion;
 mod deadlocks;
+mod early;
 mod expansion;
 mod missed;
 mod resume;
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
+use self::early::Looks;
 use super::block::Block;
 use super::checkpoint::{CheckpointError, Checkpoints, Keeper, Kernel};
 use super::disk::{ScratchFile, reading};
@@ -131,6 +134,7 @@ fn search(
     parallel::with_threads(settings.threads, || {
         let mut search = Search::new(system, settings, progress, Room { memory: &memory, disk, poll: &poll });
         (search.keeper, search.workers) = (keeper, workers);
+        search.looks = (settings.stop_when == StopWhen::Violated).then(Looks::of_first_search);
         match kernel.zip(checkpoints.and_then(|checkpoints| checkpoints.resume.as_deref())) {
             Some((kernel, path)) => search.resume(kernel).map_err(|reason| CheckpointError::changed(path, &reason))?,
             None => search.begin(),
@@ -144,6 +148,8 @@ struct Search<'a> {
     settings: &'a Settings,
     progress: &'a dyn Progress,
     started: Instant,
+    /// The limit on time for what follows the search.
+    time_limit: Option<Duration>,
     space: Space<'a>,
     /// Whether the visited set must be built from the levels.
     needs_set: bool,
@@ -168,8 +174,8 @@ struct Search<'a> {
     is_replaying: bool,
     /// Why it ended during that replay, if it did.
     ended: Option<Ended>,
-    /// With this many states, it looks for deadlocks and fair runs among those that it has.
-    looks_at: Option<u64>,
+    /// When it looks for deadlocks and fair runs among the states that it has.
+    looks: Option<Looks>,
     /// By property: the violation that such a look has found.
     early: Vec<Option<Finding>>,
 }
@@ -184,6 +190,7 @@ impl<'a> Search<'a> {
             settings,
             progress,
             started: Instant::now(),
+            time_limit: settings.limits.time,
             space: Space::new(system, room, Share::ALL, packing),
             needs_set: false,
             is_compacted: false,
@@ -201,7 +208,7 @@ impl<'a> Search<'a> {
             to_keep: None,
             is_replaying: false,
             ended: None,
-            looks_at: None,
+            looks: None,
             early: vec![None; cards.len()],
         }
     }
@@ -270,6 +277,9 @@ impl<'a> Search<'a> {
     fn advance(&mut self) -> Option<Ended> {
         let depth = self.space.levels.len() - 1;
         self.judge(depth);
+        if let Err(reason) = self.look_if_due() {
+            return Some(Ended::Cut(reason));
+        }
         if self.found_enough() {
             return Some(Ended::Stopped);
         }
@@ -289,9 +299,6 @@ impl<'a> Search<'a> {
             return Some(if self.found_enough() { Ended::Stopped } else { Ended::Complete });
         }
         self.reach(next);
-        if let Err(reason) = self.look_early() {
-            return Some(Ended::Cut(reason));
-        }
         // The leader must repeat every call that a worker makes, so each should be made once.
         if !self.settings.remember_all && self.workers.is_none() && self.leader.is_none() {
             self.system.take_stock(self.statistics.distinct);

@@ -1,0 +1,127 @@
+//! Deadlocks and fair runs among the states of an unfinished search.
+//!
+//! A step out of the last level may lead anywhere. So every violation that ends before it is one of the whole graph.
+
+use super::super::exploration::{Finding, Paths, Phase, StopReason};
+use super::super::liveness;
+use super::Search;
+use crate::system::{PropertySet, ShowsIn};
+
+/// The states grow by this factor between two looks, so all looks together cost little more than the last.
+const FACTOR: u64 = 8;
+/// After the limit on time, the last looks may take this fraction of it.
+const OVERTIME_DIVISOR: u32 = 4;
+
+/// After which levels a search looks. It depends only on their widths, so a resumed search looks after the same ones.
+pub(super) struct Looks {
+    /// The number of states at which the next look is due.
+    due: u64,
+    /// Whether to wait while the levels shrink, because the search is then near its end.
+    awaits_end: bool,
+    level_count: usize,
+    state_count: u64,
+}
+
+impl Looks {
+    /// A small search completes instead, and has the shortest counterexamples.
+    pub(super) fn of_first_search() -> Self {
+        Self { due: 1 << 15, awaits_end: true, level_count: 0, state_count: 0 }
+    }
+
+    /// Where messages are missed there is often a short violation, and a huge graph.
+    pub(super) fn of_second_search() -> Self {
+        Self { due: 16, awaits_end: false, ..Self::of_first_search() }
+    }
+
+    /// Whether a look is due after the last of these levels.
+    fn is_due(&mut self, widths: &[u64]) -> bool {
+        let mut is_due = false;
+        for level in self.level_count..widths.len() {
+            self.state_count += widths[level];
+            let waits = self.awaits_end && level > 0 && widths[level] < widths[level - 1];
+            is_due = self.state_count >= if waits { self.due.saturating_mul(FACTOR) } else { self.due };
+            if is_due {
+                self.due = self.state_count.saturating_mul(FACTOR);
+            }
+        }
+        self.level_count = widths.len();
+        is_due
+    }
+}
+
+impl Search<'_> {
+    /// Looks among the states so far, if that is due.
+    pub(super) fn look_if_due(&mut self) -> Result<(), StopReason> {
+        if self.found_enough() || !self.looks.as_mut().is_some_and(|looks| looks.is_due(&self.statistics.widths)) {
+            return Ok(());
+        }
+        let looked = self.look(self.space.levels.len(), self.unfound());
+        self.progress.phase(Phase::Search);
+        // The search itself may still fit.
+        looked.or_else(|reason| if reason == StopReason::Memory { Ok(()) } else { Err(reason) })
+    }
+
+    /// Looks among the states of a search that a limit has ended. It takes growing parts, because the whole may not
+    /// fit into the memory or the time that is left.
+    pub(super) fn look_at_limit(&mut self, reason: StopReason) {
+        let open = self.unfound();
+        if reason == StopReason::Interrupted || open.is_empty() {
+            return;
+        }
+        self.time_limit = self.time_limit.map(|limit| limit + limit / OVERTIME_DIVISOR);
+        let (mut looks, widths) = (Looks::of_first_search(), self.statistics.widths.clone());
+        for level_count in 1..=widths.len() {
+            let is_due = looks.is_due(&widths[..level_count]) || level_count == widths.len();
+            if is_due && self.look(level_count, open.intersection(self.unfound())).is_err() {
+                return;
+            }
+        }
+    }
+
+    /// The deadlock and liveness properties without a finding.
+    fn unfound(&self) -> PropertySet {
+        let deadlocks = self.that_show_in(ShowsIn::Deadlock).filter(|ix| self.system.preserves(ix));
+        deadlocks.union(self.asked_of_graph()).filter(|ix| self.early[ix].is_none() && self.found[ix].is_none())
+    }
+
+    /// Looks for violations of the properties in `open` among the first levels.
+    fn look(&mut self, level_count: usize, open: PropertySet) -> Result<(), StopReason> {
+        let (mut early, live) = (self.early.clone(), open.intersection(self.asked_of_graph()));
+        if open.is_empty() {
+            return Ok(());
+        }
+        self.progress.phase(if live.is_empty() { Phase::Deadlocks } else { Phase::Liveness });
+        let levels = self.space.levels[..level_count].to_vec();
+        self.decide_deadlocks(&levels, None, open.without(live), &mut early)?;
+        if !live.is_empty() {
+            let (graph, bytes) = self.build_graph(levels)?;
+            let (graph, watch) = (graph.with_open_end(), self.watch(bytes));
+            for property_ix in live.iter() {
+                let found = liveness::decide(&graph, property_ix, self.fairness(property_ix), &watch)?;
+                let is_wanted = self.settings.paths != Paths::None;
+                early[property_ix] = found.map(|found| Finding { path: found.path.filter(|_| is_wanted), ..found });
+            }
+            // A run on which time stands still is no counterexample. The complete search reports that.
+            if early != self.early && liveness::standstill(&graph, &watch)?.is_some() {
+                return Ok(());
+            }
+        }
+        self.early = early;
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_resumed_search_looks_after_the_same_levels() {
+        let widths: Vec<u64> = (0..30).map(|level| 1 << level.min(40 - level)).collect();
+        let mut looks = Looks::of_first_search();
+        let due: Vec<usize> = (1..=30).filter(|count| looks.is_due(&widths[..*count])).collect();
+        assert_eq!(due, [16, 20]);
+        let resumed = (1..=30).filter(|count| Looks::of_first_search().is_due(&widths[..*count]));
+        assert_eq!(resumed.collect::<Vec<_>>(), due);
+    }
+}
