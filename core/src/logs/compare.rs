@@ -17,14 +17,14 @@ use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::coverage::Coverage;
-use super::fields::Form;
 use super::line::{Event, Line, LogError};
+use super::mapping::translate::Translator;
 use super::mismatch::Mismatch;
 use super::model::{Debts, Model, State, Successor};
-use super::parsed::Parsed;
 use super::pattern::{Extent, fields};
 use super::search::{Limits, Verdict};
-use super::translate::Translator;
+use super::text::fields::Form;
+use super::text::parsed::Parsed;
 use crate::behaviour::Input;
 use crate::cluster::{Transition, Trigger};
 use crate::system::{Payload, TransitionSystem, Value, Word};

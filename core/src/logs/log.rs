@@ -10,7 +10,7 @@ use super::line::{Line, LogError};
 use super::model::Model;
 use super::place::Place;
 use super::reader::{Reader, Skipped, Summary};
-use super::time::{DAY_NS, Omission};
+use super::text::time::{DAY_NS, Omission};
 use crate::sort::Arrange;
 
 /// A time in seconds beyond this, in the year 4707, is probably in another unit.

@@ -20,7 +20,7 @@
 //!
 //! | file | contains |
 //! |---|---|
-//! | `search`, `run`, `sweep` | the search for a run that explains a log; that run; the removal of lost messages |
+//! | `search` | the search for a run that explains a log |
 //! | `breach` | logged states that violate a property by themselves |
 //! | `mismatch`, `misspelling`, `advice` | why a line is not explained; its unknown names; parameters that explain it |
 //! | `compare`, `coverage` | the search for a run of an implementation that a model cannot follow; what it leaves out |
@@ -28,16 +28,15 @@
 //! | `history` | the linearizability of recorded calls |
 //! | `log`, `reader`, `place` | a log and its order; reading it; where its lines are |
 //! | `model` | the steps that explain a line, and those that need no line |
-//! | `mapping`, `translate`, `line`, `sentence` | from the fields of a line to what it says |
-//! | `usage`, `spelling` | the rules of a mapping that are unused or misspelt |
+//! | `mapping`, `line` | from the fields of a line to what it says; the rules that are unused or misspelt |
+//! | `spelling` | whether one name is a misspelling of another |
 //! | `pattern` | partial descriptions of values |
-//! | `records`, `fields`, `parsed`, `time` | from bytes to fields |
+//! | `text` | from bytes to fields |
 
 mod advice;
 mod breach;
 mod compare;
 mod coverage;
-mod fields;
 pub mod history;
 mod line;
 mod log;
@@ -46,20 +45,13 @@ pub mod mapping;
 mod mismatch;
 mod misspelling;
 mod model;
-mod parsed;
 mod pattern;
 mod place;
 mod reader;
-mod records;
-mod run;
 mod search;
-mod sentence;
 mod spelling;
-mod sweep;
 mod template;
-mod time;
-mod translate;
-mod usage;
+mod text;
 mod vocabulary;
 
 pub use advice::advice;

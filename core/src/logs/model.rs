@@ -8,8 +8,8 @@ use rustc_hash::FxHashMap;
 
 use super::line::{Event, Line, LogError};
 use super::mapping::Mapping;
+use super::mapping::translate::Translator;
 use super::pattern::{Extent, Names, Pattern, name_of};
-use super::translate::Translator;
 use crate::behaviour::{Input, Kind};
 use crate::cluster::{AnyCluster, Entry, Instance, Surroundings, Transition, Trigger};
 use crate::engine::{Ending, Path};

@@ -8,9 +8,9 @@ use rustc_hash::FxHashMap;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
-use super::fields::{DEPTH_MAX, too_deep};
-use super::parsed::{Interner, Parsed, distinct, flag, whole};
 use super::spelling::is_same;
+use super::text::fields::{DEPTH_MAX, too_deep};
+use super::text::parsed::{Interner, Parsed, distinct, flag, whole};
 use crate::nearest::nearest;
 use crate::system::{Payload, Value};
 

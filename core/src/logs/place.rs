@@ -3,7 +3,7 @@
 use std::io::BufRead;
 
 use super::line::LogError;
-use super::records::Records;
+use super::text::records::Records;
 
 /// Where a record of a log is.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -6,15 +6,15 @@ use std::ops::Range;
 
 use serde_json::Value as Json;
 
-use super::fields::{Fields, Form, unwrapped};
 use super::line::{Line, LogError};
+use super::mapping::translate::{ADDED_FIELDS, Translator};
 use super::model::Model;
-use super::parsed::Parsed;
 use super::pattern::Extent;
 use super::place::{Place, Places};
-use super::records::Records;
-use super::time::{SECOND_NS, nanoseconds};
-use super::translate::{ADDED_FIELDS, Translator};
+use super::text::fields::{Fields, Form, unwrapped};
+use super::text::parsed::Parsed;
+use super::text::records::Records;
+use super::text::time::{SECOND_NS, nanoseconds};
 
 /// What is known about a log besides its lines.
 #[derive(Clone, Debug, Default)]

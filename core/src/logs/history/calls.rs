@@ -9,10 +9,10 @@ use serde_json::Value as Json;
 
 use super::events::{Event, Phase, Problem};
 use super::object::{Effect, Function, Object, Value, Values, text};
-use crate::logs::fields::unwrapped;
 use crate::logs::line::LogError;
-use crate::logs::records::Records;
-use crate::logs::translate::word;
+use crate::logs::mapping::translate::word;
+use crate::logs::text::fields::unwrapped;
+use crate::logs::text::records::Records;
 
 /// The calls that clients made to an [`Object`].
 #[derive(Clone, Debug)]

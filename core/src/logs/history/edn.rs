@@ -5,7 +5,7 @@
 
 use serde_json::Value as Json;
 
-use crate::logs::fields::{DEPTH_MAX, too_deep};
+use crate::logs::text::fields::{DEPTH_MAX, too_deep};
 
 /// The value at the start of `text`, and what follows it.
 pub(super) fn value(text: &str) -> Result<(Json, &str), String> {

@@ -4,9 +4,9 @@ use serde_json::{Value as Json, json};
 
 use super::edn;
 use super::object::text;
-use crate::logs::fields::{Fields, Form};
-use crate::logs::parsed::Parsed;
-use crate::logs::translate::word;
+use crate::logs::mapping::translate::word;
+use crate::logs::text::fields::{Fields, Form};
+use crate::logs::text::parsed::Parsed;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Phase {

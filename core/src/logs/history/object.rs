@@ -4,7 +4,7 @@ use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
 use serde_json::Value as Json;
 
-use crate::logs::parsed::whole;
+use crate::logs::text::parsed::whole;
 
 /// What the calls of a history are made to. Each key has its own object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

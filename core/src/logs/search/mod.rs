@@ -12,6 +12,9 @@
 //! A long gap needs too many detours for that. So each larger round also expands the points whose nodes are nearest to
 //! the state in the line: a log of 11 entries is nearer to one of 10 than to one of 3.
 
+mod run;
+mod sweep;
+
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 use std::ops::ControlFlow::{self, Break, Continue};
@@ -20,14 +23,14 @@ use indexmap::IndexMap;
 use indexmap::map::Entry;
 use rustc_hash::FxBuildHasher;
 
+use self::run::Run;
+use self::sweep::Sweeper;
 use super::breach::Breach;
 use super::line::{Event, Line};
 use super::log::{Cursor, Log};
 use super::mismatch::Mismatch;
 use super::misspelling::Misspelling;
 use super::model::{Model, State};
-use super::run::Run;
-use super::sweep::Sweeper;
 use crate::cluster::Trigger;
 use crate::exit::Exit;
 use crate::sort::Arrange;
@@ -73,7 +76,7 @@ impl Verdict {
     }
 
     /// The verdict of a search that has nothing left to try.
-    pub(super) fn exhausted(model: &Model) -> Self {
+    pub(in crate::logs) fn exhausted(model: &Model) -> Self {
         model.failure.take().map_or(Self::Rejected, Self::Undecided)
     }
 }
@@ -98,7 +101,7 @@ pub struct Outcome {
     /// The number of states that were visited.
     pub states: usize,
     /// The index of the line that other parameters might explain.
-    pub(super) unexplained: Option<usize>,
+    pub(in crate::logs) unexplained: Option<usize>,
     run: Run,
 }
 
@@ -133,21 +136,27 @@ pub fn check(model: &Model, log: &Log, states_max: usize, bounds: &Bounds<'_>) -
 }
 
 /// Whether a search with this limit explains the first `line_count` lines.
-pub(super) fn reach(model: &Model, log: &Log, line_count: usize, states_max: usize, bounds: &Bounds<'_>) -> bool {
+pub(in crate::logs) fn reach(
+    model: &Model,
+    log: &Log,
+    line_count: usize,
+    states_max: usize,
+    bounds: &Bounds<'_>,
+) -> bool {
     Search::new(model, log, line_count, states_max, bounds, HORIZONS[0]).run() == Break(Verdict::Accepted)
 }
 
 /// Counts the states of a search, and ends it at a limit.
-pub(super) struct Limits<'a> {
-    pub(super) states_max: usize,
-    pub(super) bounds: &'a Bounds<'a>,
-    pub(super) states: usize,
-    pub(super) bytes: usize,
+pub(in crate::logs) struct Limits<'a> {
+    pub(in crate::logs) states_max: usize,
+    pub(in crate::logs) bounds: &'a Bounds<'a>,
+    pub(in crate::logs) states: usize,
+    pub(in crate::logs) bytes: usize,
 }
 
 impl Limits<'_> {
     /// Counts a state of this size.
-    pub(super) fn count(&mut self, bytes: usize, models: &[&Model]) -> ControlFlow<Verdict> {
+    pub(in crate::logs) fn count(&mut self, bytes: usize, models: &[&Model]) -> ControlFlow<Verdict> {
         self.states += 1;
         self.bytes += bytes;
         if self.states > self.states_max {

@@ -5,21 +5,21 @@ use std::borrow::Cow;
 use indexmap::{IndexMap, IndexSet};
 use serde_json::Value as Json;
 
-use super::fields::Form;
-use super::line::{Event, Line};
-use super::mapping::{Assignment, Expression, Key, Mapping, Rule};
-use super::parsed::{Interner, Parsed, distinct};
-use super::pattern::{Extent, FieldPath, Names, Pattern};
-use super::spelling::is_same;
-use super::time::{SECOND_NS, nanoseconds};
 use super::usage::{Fate, Usage};
+use super::{Assignment, Expression, Key, Mapping, Rule};
+use crate::logs::line::{Event, Line};
+use crate::logs::pattern::{Extent, FieldPath, Names, Pattern};
+use crate::logs::spelling::is_same;
+use crate::logs::text::fields::Form;
+use crate::logs::text::parsed::{Interner, Parsed, distinct};
+use crate::logs::text::time::{SECOND_NS, nanoseconds};
 use crate::nearest::nearest;
 
 /// The fields that a line gets from its reader, if it lacks them.
-pub(super) const ADDED_FIELDS: [&str; 4] = ["_line", "_source", "_time", "msg"];
+pub(in crate::logs) const ADDED_FIELDS: [&str; 4] = ["_line", "_source", "_time", "msg"];
 
 /// Translates the lines of one log, in order.
-pub(super) struct Translator<'m> {
+pub(in crate::logs) struct Translator<'m> {
     mapping: &'m Mapping,
     names: &'m Names,
     /// Indexed by node and rule: whether the node's latest line meets the rule's `previous` conditions.
@@ -44,7 +44,7 @@ struct Draft {
 }
 
 impl<'m> Translator<'m> {
-    pub(super) fn new(mapping: &'m Mapping, names: &'m Names, extent: Extent) -> Self {
+    pub(in crate::logs) fn new(mapping: &'m Mapping, names: &'m Names, extent: Extent) -> Self {
         let previous = vec![vec![false; mapping.rules.len()]; names.nodes.len()];
         let mut tested = IndexSet::new();
         let ixs = |rule: &'m Rule| rule.when.iter().map(|one| tested.insert_full(&one.field).0).collect();
@@ -63,7 +63,12 @@ impl<'m> Translator<'m> {
     }
 
     /// `None` if the line is skipped, or says nothing that can be checked.
-    pub(super) fn translate(&mut self, number: usize, json: &Parsed<'_>, form: &Form) -> Result<Option<Line>, String> {
+    pub(in crate::logs) fn translate(
+        &mut self,
+        number: usize,
+        json: &Parsed<'_>,
+        form: &Form,
+    ) -> Result<Option<Line>, String> {
         let Parsed::Object(members) = json else { return Err("expected a JSON object".to_owned()) };
         if *form != Form::Json && !self.is_meant(json, members, form) {
             self.usage.observe(number, json, Fate::Silent);
@@ -127,11 +132,11 @@ impl<'m> Translator<'m> {
     }
 
     /// The nodes that the mapping does not name: the log's name, and the model's.
-    pub(super) fn new_nodes(&self) -> Vec<(String, String)> {
+    pub(in crate::logs) fn new_nodes(&self) -> Vec<(String, String)> {
         self.new_nodes.iter().map(|(name, node)| (name.clone(), self.names.nodes[*node].clone())).collect()
     }
 
-    pub(super) fn usage(&self) -> &Usage<'m> {
+    pub(in crate::logs) fn usage(&self) -> &Usage<'m> {
         &self.usage
     }
 
@@ -239,7 +244,7 @@ fn text(value: &Json) -> Cow<'_, str> {
     value.as_str().map_or_else(|| Cow::Owned(value.to_string()), Cow::Borrowed)
 }
 
-pub(super) fn word<T: Copy>(noun: &str, name: &str, words: &[(&str, T)]) -> Result<T, String> {
+pub(in crate::logs) fn word<T: Copy>(noun: &str, name: &str, words: &[(&str, T)]) -> Result<T, String> {
     let found = words.iter().find(|(word, _)| is_same(word, name)).map(|(_, meaning)| *meaning);
     found.ok_or_else(|| unknown(noun, name, &words.iter().map(|(word, _)| *word).collect::<Vec<_>>()))
 }

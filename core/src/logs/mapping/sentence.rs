@@ -24,7 +24,7 @@ enum Part {
 }
 
 /// Names and what they matched.
-pub(super) type Captures<'p, 't> = Vec<(&'p str, &'t str)>;
+pub(in crate::logs) type Captures<'p, 't> = Vec<(&'p str, &'t str)>;
 
 impl Sentence {
     /// `None` if the text has no wildcard and no capture. A single `*` is only itself.
@@ -50,20 +50,20 @@ impl Sentence {
         (is_pattern && parts.len() <= PARTS_MAX).then(|| Self { text: text.to_owned(), parts })
     }
 
-    pub(super) fn text(&self) -> &str {
+    pub(in crate::logs) fn text(&self) -> &str {
         &self.text
     }
 
-    pub(super) fn names(&self) -> impl Iterator<Item = &str> {
+    pub(in crate::logs) fn names(&self) -> impl Iterator<Item = &str> {
         self.parts.iter().filter_map(|part| if let Part::Capture { name, .. } = part { Some(&**name) } else { None })
     }
 
-    pub(super) fn literals(&self) -> impl Iterator<Item = &str> {
+    pub(in crate::logs) fn literals(&self) -> impl Iterator<Item = &str> {
         self.parts.iter().filter_map(|part| if let Part::Literal(literal) = part { Some(&**literal) } else { None })
     }
 
     /// The captures if the pattern matches all of `text`. Each wildcard and capture is as short as possible.
-    pub(super) fn matches<'t>(&self, text: &'t str) -> Option<Captures<'_, 't>> {
+    pub(in crate::logs) fn matches<'t>(&self, text: &'t str) -> Option<Captures<'_, 't>> {
         if !self.literals().all(|literal| text.contains(literal)) {
             return None;
         }

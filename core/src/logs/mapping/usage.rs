@@ -9,15 +9,15 @@ use std::collections::BTreeSet;
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use super::mapping::{Condition, Expression, Key, Mapping, Rule, Sentence};
-use super::parsed::Parsed;
-use super::pattern::FieldPath;
-use super::spelling::{is_near, is_slip};
+use super::{Condition, Expression, Key, Mapping, Rule, Sentence};
+use crate::logs::pattern::FieldPath;
+use crate::logs::spelling::{is_near, is_slip};
+use crate::logs::text::parsed::Parsed;
 use crate::model::Gather;
 
 /// What became of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Fate {
+pub(in crate::logs) enum Fate {
     Checked,
     /// A rule skips it.
     Skipped,
@@ -34,7 +34,7 @@ struct Suspicion {
     found: String,
 }
 
-pub(super) struct Usage<'m> {
+pub(in crate::logs) struct Usage<'m> {
     mapping: &'m Mapping,
     /// Whether some line had the name.
     seen: IndexMap<Name<'m>, bool, FxBuildHasher>,
@@ -48,7 +48,7 @@ pub(super) struct Usage<'m> {
 }
 
 impl<'m> Usage<'m> {
-    pub(super) fn new(mapping: &'m Mapping) -> Self {
+    pub(in crate::logs) fn new(mapping: &'m Mapping) -> Self {
         let mut seen = IndexMap::default();
         let unseen = |rule| names(rule).map(|name| seen.insert_full(name, false).0).collect();
         let unseen = mapping.rules.iter().map(unseen).collect();
@@ -65,11 +65,11 @@ impl<'m> Usage<'m> {
     }
 
     /// Records that a rule applies. The result says for each assignment whether its field was found.
-    pub(super) fn apply(&mut self, rule_ix: usize) -> &mut [bool] {
+    pub(in crate::logs) fn apply(&mut self, rule_ix: usize) -> &mut [bool] {
         self.found[rule_ix].get_or_insert_with(|| vec![false; self.mapping.rules[rule_ix].assignments.len()])
     }
 
-    pub(super) fn observe(&mut self, number: usize, line: &Parsed<'_>, fate: Fate) {
+    pub(in crate::logs) fn observe(&mut self, number: usize, line: &Parsed<'_>, fate: Fate) {
         for ((field, value), seen) in self.seen.iter_mut().filter(|(_, seen)| !**seen) {
             let is_it = |value: &str, found: &str| {
                 found == value || self.sentences.get(value).is_some_and(|one| one.matches(found).is_some())
@@ -136,7 +136,7 @@ impl<'m> Usage<'m> {
     }
 
     /// The first misspelt name: the number of a line that shows it, and what is wrong.
-    pub(super) fn typo(&self) -> Option<(usize, String)> {
+    pub(in crate::logs) fn typo(&self) -> Option<(usize, String)> {
         let ((rule_ix, (field, value)), Suspicion { number, found }) =
             self.suspicions.iter().find(|((_, name), _)| !self.seen[name])?;
         let expected = value.map_or(format!("the field `{field}`"), |value| format!("`{value}` in `{field}`"));
@@ -149,14 +149,14 @@ impl<'m> Usage<'m> {
     }
 
     /// The rules that matched no line, except those that skip lines or are optional.
-    pub(super) fn unused_rules(&self) -> Vec<String> {
+    pub(in crate::logs) fn unused_rules(&self) -> Vec<String> {
         let rules = self.mapping.rules.iter().zip(&self.found).enumerate();
         let unused = rules.filter(|(_, (rule, found))| found.is_none() && !rule.skip && !rule.is_optional);
         unused.map(|(rule_ix, _)| self.title(rule_ix)).collect()
     }
 
     /// The fields that a rule asks for, and that none of its lines had.
-    pub(super) fn missing_fields(&self) -> Vec<String> {
+    pub(in crate::logs) fn missing_fields(&self) -> Vec<String> {
         let rules = self.mapping.rules.iter().zip(&self.found).filter(|(rule, _)| !rule.is_optional);
         let assignments = rules.flat_map(|(rule, found)| rule.assignments.iter().zip(found.iter().flatten()));
         let missing = assignments.filter_map(|(one, found)| match &one.value {

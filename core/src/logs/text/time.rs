@@ -3,8 +3,8 @@
 //! Libraries parse a time whose format and extent are known. Here both must be found, at the start of any text.
 
 const SECOND: i128 = 1_000_000_000;
-pub(super) const SECOND_NS: u32 = SECOND as u32;
-pub(super) const DAY_NS: i128 = 86_400 * SECOND;
+pub(in crate::logs) const SECOND_NS: u32 = SECOND as u32;
+pub(in crate::logs) const DAY_NS: i128 = 86_400 * SECOND;
 const MONTHS: [&str; 12] = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 const WEEKDAYS: [&str; 7] = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
 /// The year of a date that has none. It is a leap year.
@@ -14,14 +14,14 @@ const NO_DATE: [i128; 3] = [1, 1, 1];
 
 /// What a time leaves out. Only times that leave out the same can be compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Omission {
+pub(in crate::logs) enum Omission {
     Nothing,
     Year,
     Date,
 }
 
 impl Omission {
-    pub(super) fn of(time_ns: i128) -> Self {
+    pub(in crate::logs) fn of(time_ns: i128) -> Self {
         match time_ns / (365 * DAY_NS) + 1970 {
             ..2 => Self::Date,
             2..10 => Self::Year,
@@ -34,7 +34,7 @@ impl Omission {
 ///
 /// # Errors
 /// What is wrong with the text.
-pub(super) fn nanoseconds(text: &str, unit_ns: u32) -> Result<i128, String> {
+pub(in crate::logs) fn nanoseconds(text: &str, unit_ns: u32) -> Result<i128, String> {
     let (text, mut scanner) = (text.trim(), Scanner(text.trim()));
     if let Some(time) = of_number(text, unit_ns).or_else(|| scanner.stamp().filter(|_| scanner.0.is_empty())) {
         return Ok(time);
@@ -47,7 +47,7 @@ pub(super) fn nanoseconds(text: &str, unit_ns: u32) -> Result<i128, String> {
 }
 
 /// The length of the date or time at the start of `text`.
-pub(super) fn length(text: &str) -> Option<usize> {
+pub(in crate::logs) fn length(text: &str) -> Option<usize> {
     let mut scanner = Scanner(text);
     scanner.stamp().map(|_| text.len() - scanner.0.len())
 }

@@ -1,13 +1,17 @@
 //! The rules that translate a log into the model's terms.
 
+mod sentence;
+pub(super) mod translate;
+mod usage;
+
 use rustc_hash::FxHashMap;
 use serde_json::Value as Json;
 
+use self::sentence::Captures;
+pub use self::sentence::Sentence;
 use super::line::Event;
-use super::parsed::Parsed;
 use super::pattern::FieldPath;
-use super::sentence::Captures;
-pub use super::sentence::Sentence;
+use super::text::parsed::Parsed;
 
 /// How to read a log: where its lines have what, its names, and which events it always records.
 ///
@@ -95,7 +99,7 @@ pub struct Rule {
 }
 
 impl Rule {
-    pub(super) fn capture_names(&self) -> impl Iterator<Item = &str> {
+    pub(in crate::logs) fn capture_names(&self) -> impl Iterator<Item = &str> {
         self.when.iter().flat_map(|condition| &condition.sentences).flat_map(Sentence::names)
     }
 }
@@ -110,18 +114,18 @@ pub struct Condition {
 }
 
 impl Condition {
-    pub(super) fn holds(&self, line: &Parsed<'_>) -> bool {
+    pub(in crate::logs) fn holds(&self, line: &Parsed<'_>) -> bool {
         self.accepts(self.field.find(line).as_deref())
     }
 
-    pub(super) fn accepts(&self, value: Option<&Parsed<'_>>) -> bool {
+    pub(in crate::logs) fn accepts(&self, value: Option<&Parsed<'_>>) -> bool {
         value.is_some_and(|value| {
             self.values.iter().any(|other| value.resembles(other)) || self.captures(value).is_some()
         })
     }
 
     /// Those of the first pattern that matches. A text that equals its pattern is a template, and has none.
-    pub(super) fn captures<'t>(&self, value: &'t Parsed<'_>) -> Option<Captures<'_, 't>> {
+    pub(in crate::logs) fn captures<'t>(&self, value: &'t Parsed<'_>) -> Option<Captures<'_, 't>> {
         let text = value.as_str()?;
         self.sentences.iter().filter(|sentence| sentence.text() != text).find_map(|sentence| sentence.matches(text))
     }
@@ -143,7 +147,7 @@ pub enum Expression {
 }
 
 impl Expression {
-    pub(super) fn field(&self) -> Option<&FieldPath> {
+    pub(in crate::logs) fn field(&self) -> Option<&FieldPath> {
         if let Self::Field(field) = self { Some(field) } else { None }
     }
 }

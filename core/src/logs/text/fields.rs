@@ -8,7 +8,7 @@ use super::parsed::Parsed;
 use super::time;
 
 /// The deepest nesting of a value, and the most parts of a dotted key. It is the limit of `serde_json`.
-pub(super) const DEPTH_MAX: usize = 128;
+pub(in crate::logs) const DEPTH_MAX: usize = 128;
 /// How many opening braces of a line are tried as the start of its JSON.
 const BRACES_MAX: usize = 4;
 /// How far into plain text a time is looked for.
@@ -16,7 +16,7 @@ const TIME_OFFSET_MAX: usize = 40;
 
 /// How a record is written.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Form {
+pub(in crate::logs) enum Form {
     /// One JSON object.
     Json,
     /// Only `key=value` pairs, or an object after unknown text. It may be a line of another program.
@@ -28,24 +28,24 @@ pub(super) enum Form {
 }
 
 #[derive(Debug)]
-pub(super) struct Fields<'t> {
-    pub(super) members: Vec<(Cow<'t, str>, Parsed<'t>)>,
-    pub(super) form: Form,
-    pub(super) prefix: Prefix<'t>,
+pub(in crate::logs) struct Fields<'t> {
+    pub(in crate::logs) members: Vec<(Cow<'t, str>, Parsed<'t>)>,
+    pub(in crate::logs) form: Form,
+    pub(in crate::logs) prefix: Prefix<'t>,
 }
 
 /// What a collector or a logger wrote before the message.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Prefix<'t> {
+pub(in crate::logs) struct Prefix<'t> {
     /// The host, container or pod.
-    pub(super) source: Option<&'t str>,
-    pub(super) time: Option<&'t str>,
+    pub(in crate::logs) source: Option<&'t str>,
+    pub(in crate::logs) time: Option<&'t str>,
     /// What follows the prefix.
-    pub(super) message: &'t str,
+    pub(in crate::logs) message: &'t str,
 }
 
 /// A record without colours, and without the envelope of Docker's `json-file` driver, whose time becomes a prefix.
-pub(super) fn unwrapped(text: &str) -> Cow<'_, str> {
+pub(in crate::logs) fn unwrapped(text: &str) -> Cow<'_, str> {
     #[derive(Deserialize)]
     struct Envelope {
         log: String,
@@ -64,7 +64,7 @@ pub(super) fn unwrapped(text: &str) -> Cow<'_, str> {
 impl<'t> Fields<'t> {
     /// # Errors
     /// If the record is nested too deeply.
-    pub(super) fn parse(text: &'t str) -> Result<Self, String> {
+    pub(in crate::logs) fn parse(text: &'t str) -> Result<Self, String> {
         let mut prefix = Prefix::of(text);
         let message = prefix.message;
         for (start, _) in message.match_indices('{').take(BRACES_MAX) {
@@ -99,7 +99,7 @@ impl<'t> Fields<'t> {
     }
 }
 
-pub(super) fn too_deep() -> String {
+pub(in crate::logs) fn too_deep() -> String {
     format!("a value or a dotted key is nested deeper than the limit of {DEPTH_MAX} levels")
 }
 

@@ -18,7 +18,7 @@ const USUAL_MEMBERS: usize = 12;
 
 /// A JSON value.
 #[derive(Clone, Debug, Hash)]
-pub(super) enum Parsed<'t> {
+pub(in crate::logs) enum Parsed<'t> {
     Null,
     Bool(bool),
     Number(Number),
@@ -29,7 +29,7 @@ pub(super) enum Parsed<'t> {
 }
 
 impl<'t> Parsed<'t> {
-    pub(super) fn of(json: &'t Json) -> Self {
+    pub(in crate::logs) fn of(json: &'t Json) -> Self {
         match json {
             Json::Null => Self::Null,
             Json::Bool(flag) => Self::Bool(*flag),
@@ -42,7 +42,7 @@ impl<'t> Parsed<'t> {
         }
     }
 
-    pub(super) fn to_json(&self) -> Json {
+    pub(in crate::logs) fn to_json(&self) -> Json {
         match self {
             Self::Null => Json::Null,
             Self::Bool(flag) => Json::Bool(*flag),
@@ -53,12 +53,12 @@ impl<'t> Parsed<'t> {
         }
     }
 
-    pub(super) fn as_str(&self) -> Option<&str> {
+    pub(in crate::logs) fn as_str(&self) -> Option<&str> {
         if let Self::String(text) = self { Some(text) } else { None }
     }
 
     /// Like [`equals`](Self::equals), but `1`, `1.0` and `"1"` are the same, and so are `true` and `"true"`.
-    pub(super) fn resembles(&self, json: &Json) -> bool {
+    pub(in crate::logs) fn resembles(&self, json: &Json) -> bool {
         match (self, json) {
             (Self::String(text), Json::Bool(_)) => flag(text) == json.as_bool(),
             (Self::String(_), Json::Number(_)) | (Self::Number(_), Json::Number(_) | Json::String(_)) => {
@@ -68,7 +68,7 @@ impl<'t> Parsed<'t> {
         }
     }
 
-    pub(super) fn equals(&self, json: &Json) -> bool {
+    pub(in crate::logs) fn equals(&self, json: &Json) -> bool {
         match (self, json) {
             (Self::Null, Json::Null) => true,
             (Self::Bool(one), Json::Bool(other)) => one == other,
@@ -84,7 +84,7 @@ impl<'t> Parsed<'t> {
 }
 
 /// A whole number, which loggers also write as `1.0` or `"1"`.
-pub(super) fn whole(json: &Json) -> Option<i128> {
+pub(in crate::logs) fn whole(json: &Json) -> Option<i128> {
     /// Larger floats stand for several numbers.
     const EXACT_MAX: f64 = (1_u64 << 53) as f64;
     match json {
@@ -100,12 +100,12 @@ pub(super) fn whole(json: &Json) -> Option<i128> {
     }
 }
 
-pub(super) fn flag(text: &str) -> Option<bool> {
+pub(in crate::logs) fn flag(text: &str) -> Option<bool> {
     [true, false].into_iter().find(|flag| text.eq_ignore_ascii_case(if *flag { "true" } else { "false" }))
 }
 
 /// The members of an object, each key once.
-pub(super) fn distinct<'m, 't>(
+pub(in crate::logs) fn distinct<'m, 't>(
     members: &'m [(Cow<'t, str>, Parsed<'t>)],
 ) -> IndexMap<&'m str, &'m Parsed<'t>, FxBuildHasher> {
     members.iter().map(|(key, member)| (&**key, member)).collect()
@@ -113,10 +113,10 @@ pub(super) fn distinct<'m, 't>(
 
 /// Stores each value once: the lines of a log repeat a few names, terms and configurations.
 #[derive(Default)]
-pub(super) struct Interner(HashTable<(u64, Arc<Json>)>);
+pub(in crate::logs) struct Interner(HashTable<(u64, Arc<Json>)>);
 
 impl Interner {
-    pub(super) fn intern(&mut self, value: &Parsed<'_>) -> &Arc<Json> {
+    pub(in crate::logs) fn intern(&mut self, value: &Parsed<'_>) -> &Arc<Json> {
         let hash = FxBuildHasher.hash_one(value);
         let entry = self.0.entry(hash, |(_, json)| value.equals(json), |(hash, _)| *hash);
         &entry.or_insert_with(|| (hash, Arc::new(value.to_json()))).into_mut().1

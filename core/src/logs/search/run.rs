@@ -1,7 +1,7 @@
 //! The run that explains a log.
 
-use super::model::Model;
 use crate::cluster::Trigger;
+use crate::logs::model::Model;
 use crate::system::Word;
 
 /// Steps, and the states after them. These may lack messages that were [swept](super::sweep).

@@ -3,15 +3,15 @@
 use std::borrow::Cow;
 use std::io::{self, BufRead, Chain, Cursor, Read};
 
-use super::line::LogError;
+use crate::logs::line::LogError;
 
 /// The longest record. A longer one is probably no log, and would have to be held in memory.
-pub(super) const RECORD_BYTES_MAX: usize = 16 << 20;
+pub(in crate::logs) const RECORD_BYTES_MAX: usize = 16 << 20;
 /// How much of the start decides the layout.
 const HEAD_BYTES: u64 = 4096;
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
 
-pub(super) struct Records<'r> {
+pub(in crate::logs) struct Records<'r> {
     input: Chain<Cursor<Vec<u8>>, &'r mut dyn BufRead>,
     /// Whether records are delimited by their braces, and not by lines.
     has_objects: bool,
@@ -23,7 +23,7 @@ pub(super) struct Records<'r> {
 }
 
 impl<'r> Records<'r> {
-    pub(super) fn new(input: &'r mut dyn BufRead) -> Result<Self, LogError> {
+    pub(in crate::logs) fn new(input: &'r mut dyn BufRead) -> Result<Self, LogError> {
         let mut head = Vec::new();
         (&mut *input).take(HEAD_BYTES).read_to_end(&mut head).map_err(|error| unreadable(1, &error))?;
         if head.starts_with(BYTE_ORDER_MARK) {
@@ -40,7 +40,7 @@ impl<'r> Records<'r> {
     }
 
     /// The next record that is not blank, and the line in which it begins. Bytes that are not UTF-8 are replaced.
-    pub(super) fn next(&mut self) -> Result<Option<(usize, Cow<'_, str>)>, LogError> {
+    pub(in crate::logs) fn next(&mut self) -> Result<Option<(usize, Cow<'_, str>)>, LogError> {
         loop {
             self.record.clear();
             let first_line = self.line;

@@ -5,7 +5,7 @@
 
 use rustc_hash::FxHashMap;
 
-use super::model::{Model, State};
+use crate::logs::model::{Model, State};
 use crate::model::NetworkKind;
 
 /// The most copies of a recent message that stay. An idle node sends the same heartbeat again and again.
