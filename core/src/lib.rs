@@ -28,6 +28,8 @@ pub mod sort;
 mod store;
 pub mod system;
 pub mod trace;
+#[doc(hidden)]
+pub mod wrap;
 
 // The macros refer to these names.
 #[doc(hidden)]

@@ -17,7 +17,7 @@
 //! | `property` | properties |
 //! | `condition` | conditions, by what they read; assumptions |
 //! | `observable` | quantities of a run, for estimates |
-//! | `environment`, `fault_options` | network and fault budgets |
+//! | `environment` | network, time and fault budgets; the table of all faults |
 //! | `disk` | saves that can fail; parts of the storage that are synced separately |
 //! | `symmetry` | members that are interchangeable |
 //! | `values` | for states and messages: a small set of members, and how values are renamed |
@@ -28,7 +28,6 @@ mod condition;
 mod deviation;
 mod disk;
 mod environment;
-mod fault_options;
 mod history;
 mod log_invariant;
 mod observable;
@@ -47,10 +46,11 @@ pub use deviation::{Deviation, DeviationCard, Deviations, NoDeviation};
 pub use disk::{Disk, SaveCompletion, SaveOutcome, StoragePart, WriteAhead};
 pub use disk::{SAVE_KEY, SYNC_PREFIX};
 pub use environment::{
-    Budget, Choosing, Clocks, Crashes, Delay, Environment, InFlightAcrossSides, InFlightAtCrash, Losses, NetworkKind,
-    NoOpDelivery, Partitions, Pauses, Time, Timing, WithinSteps,
+    Budget, Choosing, Clocks, Crashes, Delay, Environment, FaultOptions, InFlightAcrossSides, InFlightAtCrash, Losses,
+    NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, WithinSteps,
 };
-pub use fault_options::FaultOptions;
+#[doc(hidden)]
+pub use environment::{FAULTS, Fault, FaultSetting};
 pub use history::{Cause, Facts, History, Step};
 pub use log_invariant::LogInvariant;
 pub use observable::Measure;

@@ -1,5 +1,7 @@
 //! Text in lines that fit a terminal.
 
+use crate::wrap::wrap;
+
 /// The maximum line width, unless a single word is longer.
 pub(in crate::trace) const WIDTH: usize = 108;
 
@@ -16,22 +18,11 @@ impl Lines {
     /// Lines break only at spaces and are never truncated. Control characters are escaped, so that an untrusted trace
     /// cannot control the terminal.
     pub(in crate::trace) fn paragraph(&mut self, indent: usize, label: &str, text: &str) {
-        let mut line = format!("{:indent$}", visible(label));
-        let mut width = line.chars().count();
-        for (ix, word) in visible(text).split(' ').enumerate() {
-            let word_width = word.chars().count();
-            if ix > 0 && width + 1 + word_width > WIDTH {
-                self.push(&line);
-                line = " ".repeat(indent + 2);
-                width = indent + 2;
-            } else if ix > 0 {
-                line.push(' ');
-                width += 1;
-            }
-            line.push_str(word);
-            width += word_width;
+        let mut margin = format!("{:indent$}", visible(label));
+        let rooms = [margin.chars().count(), indent + 2].map(|taken| WIDTH.saturating_sub(taken));
+        for line in wrap(visible(text).split(' '), rooms) {
+            self.push(&(std::mem::replace(&mut margin, " ".repeat(indent + 2)) + &line));
         }
-        self.push(&line);
     }
 
     /// Adds a line as it is.

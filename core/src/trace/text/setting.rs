@@ -2,8 +2,8 @@
 
 use crate::cluster::Instance;
 use crate::model::{
-    Budget, Choosing, Clocks, Crashes, Delay, Environment, FaultOptions, InFlightAcrossSides, InFlightAtCrash,
-    NetworkKind, NoOpDelivery, Partitions, Pauses, Timing, WithinSteps,
+    Budget, Choosing, Clocks, Crashes, Delay, Environment, FAULTS, Fault, FaultOptions, FaultSetting,
+    InFlightAcrossSides, InFlightAtCrash, NetworkKind, NoOpDelivery, Partitions, Pauses, Timing, WithinSteps,
 };
 
 /// Protocol, parameters, deviations, network and faults, in words.
@@ -66,39 +66,15 @@ pub(crate) fn timing(environment: &Environment) -> Option<String> {
 }
 
 fn faults(environment: &Environment) -> Vec<String> {
-    let Environment {
-        network: _,
-        no_op: _,
-        loss,
-        duplicates,
-        corruptions,
-        crashes,
-        lost_saves,
-        torn_saves,
-        pauses,
-        partitions,
-        assume: _,
-        time: _,
-    } = environment;
-    let options = environment.fault_options();
-    let FaultOptions { failed_saves, power_failures, .. } = &options;
-    let faults = [
-        budget(loss.total, "lost message", "lost messages").map(|text| text + &to(&loss.of_roles)),
-        budget(duplicates.total, "duplicated message", "duplicated messages")
-            .map(|text| text + &to(&duplicates.of_roles)),
-        budget(corruptions.total, "corrupted message", "corrupted messages")
-            .map(|text| text + &to(&corruptions.of_roles)),
-        budget(crashes.total, "crash", "crashes")
-            .map(|text| text + &crash_details(crashes, environment.within_steps())),
-        budget(lost_saves.total, "lost save", "lost saves").map(|text| text + &of(&lost_saves.of_roles)),
-        budget(torn_saves.total, "torn save", "torn saves").map(|text| text + &of(&torn_saves.of_roles)),
-        budget(failed_saves.total, "failed save", "failed saves").map(|text| text + &of(&failed_saves.of_roles)),
-        budget(power_failures.total, "power failure", "power failures")
-            .map(|text| text + &of(&power_failures.of_roles)),
-        budget(pauses.total, "pause", "pauses").map(|text| text + &pause_details(pauses)),
-        budget(partitions.total, "partition", "partitions").map(|text| text + &partition_details(partitions, &options)),
-    ];
-    let mut faults: Vec<String> = faults.into_iter().flatten().collect();
+    let details = |setting: FaultSetting<'_>| match setting {
+        FaultSetting::Messages(losses) => to(&losses.of_roles),
+        FaultSetting::Saves(losses) => of(&losses.of_roles),
+        FaultSetting::Crashes(crashes) => crash_details(crashes, environment.within_steps()),
+        FaultSetting::Pauses(pauses) => pause_details(pauses),
+        FaultSetting::Partitions(partitions) => partition_details(partitions, &environment.fault_options()),
+    };
+    let text = |fault: &Fault| Some(budget(fault.total(environment), fault.nouns)? + &fault.read(environment, details));
+    let mut faults: Vec<String> = FAULTS.iter().filter_map(text).collect();
     if faults.is_empty() {
         faults.push("no faults".to_owned());
     }
@@ -106,7 +82,7 @@ fn faults(environment: &Environment) -> Vec<String> {
 }
 
 /// `None` for a budget of 0.
-fn budget(budget: Budget, one: &str, several: &str) -> Option<String> {
+fn budget(budget: Budget, [one, several]: [&str; 2]) -> Option<String> {
     match budget {
         Budget::AtMost(0) => None,
         Budget::AtMost(1) => Some(format!("at most 1 {one}")),
@@ -137,13 +113,13 @@ fn partition_details(partitions: &Partitions, options: &FaultOptions) -> String 
     if partitions.sides > 2 {
         text += &format!(" into {} sides", partitions.sides);
     }
-    if let Some(links) = options.links.and_then(|most| budget(Budget::AtMost(most), "link", "links")) {
+    if let Some(links) = options.links.and_then(|most| budget(Budget::AtMost(most), ["link", "links"])) {
         text += &format!(", cutting {links}");
     }
     if options.one_way {
         text += ", one way";
     }
-    if let Some(ticks) = options.longest_partition.and_then(|most| budget(Budget::AtMost(most), "tick", "ticks")) {
+    if let Some(ticks) = options.longest_partition.and_then(|most| budget(Budget::AtMost(most), ["tick", "ticks"])) {
         text += &format!(", for {ticks}");
     }
     if !partitions.heal {

@@ -1,6 +1,12 @@
 //! The environment of a protocol: network, faults and time.
 
+mod faults;
+mod options;
+
 use serde::{Deserialize, Serialize};
+
+pub use self::faults::{FAULTS, Fault, FaultSetting};
+pub use self::options::FaultOptions;
 
 /// The environment of a protocol: the network, the faults with their budgets, and the model of time.
 ///
@@ -69,7 +75,7 @@ impl Environment {
 }
 
 /// Defaults are not serialised, so that adding a setting does not change existing files.
-pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 

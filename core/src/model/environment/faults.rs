@@ -1,0 +1,178 @@
+//! The table of all faults. Flags, specs, the explorer, the audit and reports are derived from it.
+
+use serde::Serialize;
+
+use super::{Budget, Crashes, Environment, FaultOptions, Losses, Partitions, Pauses};
+use crate::system::ActionKind::{self, Corrupt, Crash, Drop, Duplicate, LoseSave, Partition, Pause, TearSave};
+
+/// A kind of fault that has a budget.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Fault {
+    /// Its key in the table `faults` of a check. With `-` for `_`, it is also its flag.
+    pub key: &'static str,
+    /// The help of its flag, and its description in the schema.
+    pub about: &'static str,
+    /// Its name in a sentence: singular and plural.
+    pub nouns: [&'static str; 2],
+    /// The kind of step that shows that it happened. `None` if it may rightly have no effect.
+    pub action: Option<ActionKind>,
+    /// Set if it happens only in a crash: the keys of the faults that cannot be combined with it.
+    in_crash_without: Option<&'static [&'static str]>,
+    select: for<'a> fn(&'a mut Environment, &'a mut FaultOptions) -> FaultSetting<'a>,
+}
+
+/// The budget of a fault, with its details.
+#[derive(Debug, Serialize)]
+#[serde(untagged)]
+pub enum FaultSetting<'a> {
+    /// A fault of messages to some roles.
+    Messages(&'a mut Losses),
+    /// A fault of the saves of some roles.
+    Saves(&'a mut Losses),
+    /// Crashes of nodes.
+    Crashes(&'a mut Crashes),
+    /// Pauses of nodes.
+    Pauses(&'a mut Pauses),
+    /// Partitions of the network.
+    Partitions(&'a mut Partitions),
+}
+
+/// All faults. The order is part of the names of checks without a spec, and so of their checkpoint folders.
+pub const FAULTS: [Fault; 10] = [
+    Fault {
+        key: "loss",
+        about: "Lose at most this many messages: a number, `unlimited`, or a table as in a spec",
+        nouns: ["lost message", "lost messages"],
+        action: Some(Drop),
+        in_crash_without: None,
+        select: |environment, _| FaultSetting::Messages(&mut environment.loss),
+    },
+    Fault {
+        key: "duplicates",
+        about: "Deliver at most this many messages twice",
+        nouns: ["duplicated message", "duplicated messages"],
+        action: Some(Duplicate),
+        in_crash_without: None,
+        select: |environment, _| FaultSetting::Messages(&mut environment.duplicates),
+    },
+    Fault {
+        key: "corruptions",
+        about: "Corrupt at most this many messages",
+        nouns: ["corrupted message", "corrupted messages"],
+        action: Some(Corrupt),
+        in_crash_without: None,
+        select: |environment, _| FaultSetting::Messages(&mut environment.corruptions),
+    },
+    Fault {
+        key: "crashes",
+        about: "Crash nodes at most this many times: `1`, or `{ total = 2, at_once = 1, of = [\"acceptor\"] }`",
+        nouns: ["crash", "crashes"],
+        action: Some(Crash),
+        in_crash_without: None,
+        select: |environment, _| FaultSetting::Crashes(&mut environment.crashes),
+    },
+    Fault {
+        key: "lost_saves",
+        about: "Lose the last save in at most this many crashes",
+        nouns: ["lost save", "lost saves"],
+        action: Some(LoseSave),
+        in_crash_without: Some(&["power_failures"]),
+        select: |environment, _| FaultSetting::Saves(&mut environment.lost_saves),
+    },
+    Fault {
+        key: "torn_saves",
+        about: "Leave the last save incomplete in at most this many crashes",
+        nouns: ["torn save", "torn saves"],
+        action: Some(TearSave),
+        in_crash_without: Some(&["power_failures"]),
+        select: |environment, _| FaultSetting::Saves(&mut environment.torn_saves),
+    },
+    Fault {
+        key: "failed_saves",
+        about: "Let at most this many saves fail or end in doubt, where the protocol uses `try_save`",
+        nouns: ["failed save", "failed saves"],
+        action: Some(LoseSave),
+        in_crash_without: None,
+        select: |_, options| FaultSetting::Saves(&mut options.failed_saves),
+    },
+    // It loses nothing if every write is synced.
+    Fault {
+        key: "power_failures",
+        about: "Lose writes that are not synced in at most this many crashes",
+        nouns: ["power failure", "power failures"],
+        action: None,
+        in_crash_without: Some(&["lost_saves", "torn_saves"]),
+        select: |_, options| FaultSetting::Saves(&mut options.power_failures),
+    },
+    Fault {
+        key: "pauses",
+        about: "Pause nodes at most this many times: `1`, or `{ total = 1, resume = false }`",
+        nouns: ["pause", "pauses"],
+        action: Some(Pause),
+        in_crash_without: None,
+        select: |environment, _| FaultSetting::Pauses(&mut environment.pauses),
+    },
+    Fault {
+        key: "partitions",
+        about: "Partition the network at most this many times: `1`, `{ total = 1, of = [\"acceptor\"], in_flight = \
+             \"lost\" }`, or `{ total = 1, links = 2, one_way = true, longest = 5 }`",
+        nouns: ["partition", "partitions"],
+        action: Some(Partition),
+        in_crash_without: None,
+        select: |environment, _| FaultSetting::Partitions(&mut environment.partitions),
+    },
+];
+
+impl Fault {
+    /// Whether it happens only in a crash.
+    pub fn needs_crash(self) -> bool {
+        self.in_crash_without.is_some()
+    }
+
+    /// Calls `change` with the setting of this fault in `environment`.
+    pub fn change<T>(self, environment: &mut Environment, change: impl FnOnce(FaultSetting<'_>) -> T) -> T {
+        let mut options = environment.fault_options();
+        let result = change((self.select)(environment, &mut options));
+        *environment = std::mem::take(environment).with_fault_options(|old| *old = options);
+        result
+    }
+
+    /// Calls `look` with a copy of the setting of this fault.
+    pub fn read<T>(self, environment: &Environment, look: impl FnOnce(FaultSetting<'_>) -> T) -> T {
+        look((self.select)(&mut environment.clone(), &mut environment.fault_options()))
+    }
+
+    /// Its budget in `environment`.
+    pub fn total(self, environment: &Environment) -> Budget {
+        self.read(environment, |setting| *setting.total())
+    }
+
+    /// Sets its budget.
+    pub fn set_total(self, environment: &mut Environment, total: Budget) {
+        self.change(environment, |setting| *setting.total() = total);
+    }
+
+    /// Lets this fault happen once: with a crash if it needs one, and without what it excludes.
+    pub fn allow_once(self, environment: &mut Environment) {
+        for excluded in FAULTS.iter().filter(|other| self.in_crash_without.unwrap_or_default().contains(&other.key)) {
+            excluded.set_total(environment, Budget::NEVER);
+        }
+        self.set_total(environment, Budget::AtMost(1));
+        if self.needs_crash() && !environment.crashes.total.allows_any() {
+            environment.crashes.total = Budget::AtMost(1);
+        }
+    }
+}
+
+impl<'a> FaultSetting<'a> {
+    fn total(self) -> &'a mut Budget {
+        match self {
+            Self::Messages(Losses { total, .. })
+            | Self::Saves(Losses { total, .. })
+            | Self::Crashes(Crashes { total, .. })
+            | Self::Pauses(Pauses { total, .. })
+            | Self::Partitions(Partitions { total, .. }) => total,
+        }
+    }
+}

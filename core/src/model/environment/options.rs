@@ -1,0 +1,119 @@
+//! The settings of faults that are not fields of [`Environment`].
+//!
+//! A new field would break programs that list all fields of that struct. So these settings are entries of
+//! [`Environment::assume`], and only this file reads and writes them.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Environment, Losses, WithinSteps, is_default};
+
+/// Starts the entry that holds the options, as JSON.
+const PREFIX: &str = "faults ";
+/// The entries that allow crashes within a step.
+const CRASH_POINTS: [(WithinSteps, &str); 2] =
+    [(WithinSteps::Saves, "crashes between saves"), (WithinSteps::Messages, "crashes between saves and messages")];
+
+/// More faults of the network and the disk.
+///
+/// ```
+/// use quorate::model::{Budget, Environment};
+///
+/// let mut environment = Environment::default().with_fault_options(|options| options.one_way = true);
+/// environment.partitions.total = Budget::AtMost(1);
+/// assert!(environment.fault_options().one_way);
+/// ```
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct FaultOptions {
+    /// Whether a partition cuts one direction only: from one side to the other, or of each link.
+    #[serde(skip_serializing_if = "is_default")]
+    pub one_way: bool,
+    /// If set, a partition cuts up to this many links between pairs of nodes, and has no sides. At least 1.
+    #[serde(skip_serializing_if = "is_default")]
+    pub links: Option<u32>,
+    /// In timed mode, the longest partition in ticks of true time. At least 1; `None` means without bound.
+    #[serde(skip_serializing_if = "is_default")]
+    pub longest_partition: Option<u32>,
+    /// How many calls of [`try_save`](crate::model::Disk::try_save) may fail or end in doubt, and of which roles.
+    #[serde(skip_serializing_if = "is_default")]
+    pub failed_saves: Losses,
+    /// How many crashes may lose writes that are not [synced](crate::model::Disk::sync), and of which roles.
+    #[serde(skip_serializing_if = "is_default")]
+    pub power_failures: Losses,
+}
+
+/// The entries of [`Environment::assume`], decoded.
+#[derive(Default)]
+struct Entries {
+    assumptions: Vec<String>,
+    within_steps: WithinSteps,
+    options: FaultOptions,
+}
+
+impl Entries {
+    /// A malformed entry counts as the name of an assumption, which is then refused as unknown.
+    fn decode(entries: &[String]) -> Self {
+        let mut decoded = Self::default();
+        for entry in entries {
+            let options = entry.strip_prefix(PREFIX).and_then(|json| serde_json::from_str(json).ok());
+            match (options, crash_points(entry)) {
+                (Some(options), _) => decoded.options = options,
+                (None, Some(points)) => decoded.within_steps = points,
+                (None, None) => decoded.assumptions.push(entry.clone()),
+            }
+        }
+        decoded
+    }
+
+    /// The order is fixed, so that equal settings give equal environments.
+    fn encode(self) -> Vec<String> {
+        let Self { assumptions: mut entries, within_steps, options } = self;
+        entries.extend(CRASH_POINTS.iter().filter(|(points, _)| *points == within_steps).map(|one| one.1.to_owned()));
+        if !is_default(&options) {
+            entries.push(PREFIX.to_owned() + &serde_json::to_string(&options).expect("the options are plain data"));
+        }
+        entries
+    }
+}
+
+impl Environment {
+    /// The settings of faults that are not fields of this struct.
+    pub fn fault_options(&self) -> FaultOptions {
+        Entries::decode(&self.assume).options
+    }
+
+    /// Changes the [`fault_options`](Self::fault_options).
+    #[must_use]
+    pub fn with_fault_options(self, change: impl FnOnce(&mut FaultOptions)) -> Self {
+        let mut entries = Entries::decode(&self.assume);
+        change(&mut entries.options);
+        Self { assume: entries.encode(), ..self }
+    }
+
+    /// Where a node may crash within a step.
+    pub fn within_steps(&self) -> WithinSteps {
+        self.assume.iter().find_map(|entry| crash_points(entry)).unwrap_or_default()
+    }
+
+    /// Allows crashes within a step.
+    #[must_use]
+    pub fn with_crashes_within(self, within_steps: WithinSteps) -> Self {
+        Self { assume: Entries { within_steps, ..Entries::decode(&self.assume) }.encode(), ..self }
+    }
+
+    /// The entries of [`assume`](Self::assume) that name an [`Assumption`](crate::model::Assumption) of the protocol.
+    pub fn protocol_assumptions(&self) -> Vec<String> {
+        Entries::decode(&self.assume).assumptions
+    }
+
+    /// What reports list beside a verdict: the protocol's assumptions and the crash points.
+    #[doc(hidden)]
+    pub fn reported_assumptions(&self) -> Vec<String> {
+        Entries { options: FaultOptions::default(), ..Entries::decode(&self.assume) }.encode()
+    }
+}
+
+fn crash_points(entry: &str) -> Option<WithinSteps> {
+    CRASH_POINTS.into_iter().find_map(|(points, text)| (text == entry).then_some(points))
+}
