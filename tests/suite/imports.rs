@@ -1,4 +1,4 @@
-//! Checks that there are no import cycles between files.
+//! Checks that there are no import cycles between files, and that the layers of the cluster keep their order.
 //!
 //! An import counts against the file that defines the name, even through a `pub use`.
 
@@ -120,5 +120,21 @@ fn files_have_no_import_cycles() {
             let circle: Vec<&str> = needed(&graph, file).into_iter().filter(needed_by).collect();
             assert!(circle.is_empty(), "these files of {folder} import each other in a cycle: {}", circle.join(", "));
         }
+    }
+}
+
+#[test]
+fn layers_of_the_cluster_import_only_lower_ones() {
+    let layers = ["rules", "nodes", "words", "orbits", "judge", "steps"];
+    // The rest of the cluster is above all layers.
+    let height = |file: &str| {
+        let folder = file.strip_prefix("cluster/")?.split('/').next()?;
+        Some(layers.iter().position(|layer| *layer == folder).unwrap_or(layers.len()))
+    };
+    let graph = graph("core/src");
+    assert!(layers.iter().all(|layer| graph.contains_key(&format!("cluster/{layer}"))));
+    for (file, imported) in graph.iter().filter(|(file, _)| height(file).is_some()) {
+        let higher = imported.iter().find(|from| height(from) > height(file));
+        assert_eq!(higher, None, "{file} imports from a higher layer");
     }
 }

@@ -11,6 +11,7 @@
 //! | `imports` | import cycles |
 //! | `manifests` | spec parsing and its error messages |
 //! | `schema` | validators for JSON Schema and XML Schema |
+//! | `structure` | the size of folders, and where types have their methods |
 //! | `turnstile` | a protocol of one page, for tests that need one |
 
 #![allow(clippy::unwrap_used, reason = "in a test a panic is the message")]
@@ -25,4 +26,5 @@ mod imports;
 mod manifests;
 mod released;
 mod schema;
+mod structure;
 mod turnstile;

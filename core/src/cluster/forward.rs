@@ -1,12 +1,14 @@
-//! A macro for delegating methods to the wrapped cluster.
+//! A macro for delegating methods.
 
-/// Methods that call the same method of `self.any`.
+/// Methods that call the same method of `$to`, or of `self.any`. In `$to`, `$this` stands for `self`.
 macro_rules! forward {
-    ($(fn $name:ident(&self $(, $arg:ident: $type:ty)*) $(-> $result:ty)?;)*) => {
+    (|$this:ident| $to:expr; $(fn $name:ident(&self $(, $arg:ident: $type:ty)*) $(-> $result:ty)?;)*) => {
         $(fn $name(&self $(, $arg: $type)*) $(-> $result)? {
-            self.any.$name($($arg),*)
+            let $this = self;
+            $to.$name($($arg),*)
         })*
     };
+    ($($methods:tt)*) => { forward! { |this| this.any; $($methods)* } };
 }
 
 pub(super) use forward;

@@ -1,14 +1,15 @@
 //! Observables and their cached values.
 
+use super::steps::{Step, Steps};
 use crate::store::Interner;
 use crate::store::memo::PairMemo;
-use crate::system::ObservableCard;
+use crate::system::{ObservableCard, Word};
 
 /// The observables of a protocol, with their cached values for each step.
 pub(super) struct Measures {
     pub(super) cards: Vec<ObservableCard>,
     /// By observable: whether it counts steps, and is not read at the end.
-    pub(super) of_steps: Vec<bool>,
+    of_steps: Vec<bool>,
     /// By observable and node: (state, event) -> number of the reading.
     readings: Vec<Vec<PairMemo>>,
     /// The bits of the readings.
@@ -22,17 +23,21 @@ impl Measures {
         Self { cards, of_steps, readings: observables.iter().map(of_nodes).collect(), values: Interner::default() }
     }
 
-    /// What an observable counts of an event at a node in a state; `measure` runs at the first call.
-    pub(super) fn of_step(
-        &self,
-        observable_ix: usize,
-        node: usize,
-        state: u32,
-        event: u32,
-        measure: impl FnOnce() -> f64,
-    ) -> f64 {
-        let of_node = &self.readings[observable_ix][node];
-        let number = of_node.get_or_compute(state, event, || self.values.intern(measure().to_bits()));
+    /// See [`Explain::measured`](crate::system::Explain::measured).
+    pub(super) fn of_step(&self, steps: &Steps, state: &[Word], index: usize, observable: usize) -> f64 {
+        if !self.of_steps[observable] {
+            return 0.0;
+        }
+        let Step::OfNode(node, step) = steps.nth_step(state, index) else { return 0.0 };
+        let Some(event) = steps.event(node, &step, state[node]) else { return 0.0 };
+        let node_state = steps.words().state_number(node, state[node]);
+        let number = self.readings[observable][node].get_or_compute(node_state, event.code(), || {
+            let call = steps.graphs().call(node, steps.graphs().state(node, node_state), event);
+            let outcome = steps.graphs().run(&call);
+            let views = steps.graphs().step_views(&call, &outcome);
+            let sum: f64 = views.iter().map(|step| steps.graphs().behaviour().measure_step(observable, step)).sum();
+            self.values.intern(sum.to_bits())
+        });
         f64::from_bits(*self.values.get(number))
     }
 }

@@ -15,8 +15,8 @@
 //! # Steps
 //!
 //! A handler runs atomically: its new state, saves, timers and sends take effect together, or not at all if the node
-//! crashes first. [`WithinSteps`](crate::model::WithinSteps) allows [crashes within a step](interrupted). **A
-//! transition that leaves the whole state unchanged is not a step.**
+//! crashes first. [`WithinSteps`](crate::model::WithinSteps) allows [crashes within a step](#crashes-within-a-step).
+//! **A transition that leaves the whole state unchanged is not a step.**
 //!
 //! | step | enabled when | effect |
 //! |---|---|---|
@@ -154,8 +154,8 @@
 //!
 //! # Reductions
 //!
-//! There are two optional [reductions](crate::model::Reductions). Their declarations are [verified](confirm) after the
-//! search, on everything that it visited. If one is wrong, the search gives no verdicts.
+//! There are two optional [reductions](crate::model::Reductions). Their declarations are verified after the search,
+//! on everything that it visited. If one is wrong, the search gives no verdicts.
 //!
 //! - **Symmetry.** States that differ only in the names of [interchangeable members](crate::model::Protocol::symmetry)
 //!   are explored once, so the number of states is exactly the number of orbits. Counterexamples are runs of the
@@ -167,92 +167,44 @@
 //!
 //! # Implementation
 //!
-//! A node's word stands for its state and its inbox; the list of moves from each word is computed once, by the
-//! protocol's code, and is then a row of numbers. A global successor is a few table look-ups. The protocol's own values
-//! are numbers too, so all of this is compiled once, and not for each protocol: see [`behaviour`](crate::behaviour).
+//! A node's word stands for its state and its inbox. The protocol's own values are numbers too, so all of this is
+//! compiled once, and not for each protocol: see [`behaviour`](crate::behaviour). Each folder has one layer, a type with
+//! private fields that holds the next lower one. Imports go down in this table.
 //!
-//! Imports go down in this table.
-//!
-//! | file | contains |
+//! | module | contains |
 //! |---|---|
-//! | `of_protocol`, `entry` | the cluster of a protocol type; a protocol's catalogue entry |
-//! | `system`, `explain` | the interface for searches; decoding words into plain data |
-//! | `saved`, `audit`, `confirm`, `naming` | checkpoints; checks of the code and the reductions after a search |
-//! | `vacuity` | whether a property had anything to judge |
-//! | `twins`, `tours` | comparing real nodes that look equal; replaying counterexamples on live nodes |
-//! | `solo` | exploring each real node alone, by its fingerprint |
-//! | `stepping` | selected steps of one node, for following a log |
-//! | `lookup` | finding a protocol by its name or alias |
-//! | `fingerprint` | a hash of all values that the protocol produced |
-//! | `labels`, `instances` | step labels for random walks; fairness instances |
-//! | `batch`, `transitions`, `rows` | the steps of many states; those of one state; those of one node |
-//! | `symmetry`, `alike` | representatives of states; checks that conditions are symmetric |
-//! | `missed`, `idle` | deadlocks and liveness when messages can be missed; steps that change nothing |
-//! | `findings`, `assumptions`, `readings`, `panics` | evaluating properties and assumptions |
-//! | `effects`, `time` | what events do to a node; the passing of time |
-//! | `interrupted`, `calls`, `disk` | crashes within a step; running a handler; failed saves and syncs |
-//! | `any` | the cluster's tables and its constructor |
-//! | `conditions`, `measures`, `stale`, `quotient`, `log` | caches, and the log of calls |
-//! | `tables`, `words`, `moves` | the interning tables of one node; its cached steps; their encoding |
-//! | `node`, `inbox`, `event` | a node's state, incoming messages and events |
-//! | `clock`, `split`, `links`, `faults`, `group` | clocks; partitions; cut links; budgets; permutations of members |
+//! | `of_protocol`, `entry`, `lookup` | the cluster of a protocol type; a protocol's catalogue entry, and finding it |
+//! | `any`, `system`, `missed` | the facade, which searches use; deadlocks and liveness when messages can be missed |
+//! | `explain`, `measures`, `stepping`, `checkpoint`, `verify` | plain data; observables; single steps for logs; saved tables; checks after a search |
+//! | `steps` | `Steps`: rows of moves, the transitions of states and batches, global steps, labels, fairness |
+//! | `judge` | `Judge`: conditions, their readings of nodes, and their caches |
+//! | `orbits` | `Orbits`: images and representatives under symmetry |
+//! | `words` | `Words`: inboxes, and pairs of a node's state and inbox |
+//! | `nodes` | `NodeGraphs`: node states, messages, effects, histories and the journal. It runs the handlers |
+//! | `rules` | `Rules`: the environment, decoded once |
 
-mod alike;
 mod any;
-mod assumptions;
-mod audit;
-mod batch;
-mod calls;
-mod clock;
-mod conditions;
-mod confirm;
-mod disk;
-mod effects;
+mod checkpoint;
 mod entry;
-mod event;
 mod explain;
-mod faults;
-mod findings;
-mod fingerprint;
 mod forward;
-mod group;
-mod idle;
-mod inbox;
-mod instances;
-mod interrupted;
-mod labels;
-mod links;
-mod log;
+mod judge;
 mod lookup;
 mod measures;
 mod missed;
-mod moves;
-mod naming;
-mod node;
+mod nodes;
 mod of_protocol;
-mod panics;
-mod quotient;
-mod rank;
-mod readings;
-mod rows;
-mod saved;
-mod solo;
-mod split;
-mod stale;
+mod orbits;
+mod rules;
 mod stepping;
-mod symmetry;
+mod steps;
 mod system;
-mod tables;
-mod time;
-mod tours;
-mod transitions;
-mod twins;
-mod vacuity;
+mod verify;
 mod words;
 
 pub use any::AnyCluster;
-pub use conditions::{HANDLERS_BEHAVE, handlers_behave};
 pub use entry::{AssumptionCard, Entry, Instance, Roles, entry};
+pub use judge::{HANDLERS_BEHAVE, handlers_behave};
 pub use lookup::find_entry;
 pub use lookup::{accepted_names, original_name};
 pub use of_protocol::Cluster;

@@ -8,8 +8,8 @@ use super::forward::forward;
 use crate::behaviour::Erase;
 use crate::model::{Environment, Protocol, Reductions};
 use crate::system::{
-    Action, Batch, Evidence, Explain, FairInstances, Future, Label, Linearization, ObservableCard, Observation,
-    PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity, Word,
+    Action, Batch, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, ObservableCard,
+    Observation, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity, Word,
 };
 
 /// The transition system of a protocol in an environment. [The module documentation](super) defines the rules.
@@ -95,7 +95,7 @@ impl<P: Protocol> Explain for Cluster<P> {
         fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence>;
         fn future(&self) -> Option<Box<dyn Future + '_>>;
         fn linearization(&self, state: &[Word]) -> Option<Linearization>;
-        fn labeller(&self) -> Option<Box<dyn crate::system::Labeller + '_>>;
+        fn labeller(&self) -> Option<Box<dyn Labeller + '_>>;
         fn observables(&self) -> &[ObservableCard];
         fn measured(&self, state: &[Word], index: usize, observable: usize) -> f64;
         fn measured_at_end(&self, state: &[Word], observable: usize) -> f64;

@@ -3,14 +3,11 @@
 //! A search takes every step of a state. A line of a log names one of them, so the handlers of the others need not run.
 //! A log also records events that change nothing, so these are steps here.
 
-use super::any::AnyCluster;
-use super::event::Event;
-use super::faults::{Cost, FAILED_SAVE};
-use super::inbox::message_of;
-use super::moves;
-use super::node::{Life, NodeState};
-use super::split::WHOLE;
-use crate::behaviour::{Behaviour, Input};
+use super::nodes::{Life, NodeEvent, NodeGraphs};
+use super::rules::{Cost, FAILED_SAVE, Rules, WHOLE, message_of};
+use super::steps::{Steps, read_moves};
+use super::words::Words;
+use crate::behaviour::Input;
 use crate::system::{ActionKind, Successors, Word};
 
 /// What a node has besides the state of its actor.
@@ -44,22 +41,30 @@ pub(crate) struct Transition {
     pub(crate) unpaid: Option<usize>,
 }
 
-impl AnyCluster {
-    pub(crate) fn behaviour(&self) -> &dyn Behaviour {
-        &*self.behaviour
+/// The steps of a cluster, one at a time.
+pub(crate) struct Stepper<'a> {
+    steps: &'a Steps,
+    words: &'a Words,
+    graphs: &'a NodeGraphs,
+    rules: &'a Rules,
+}
+
+impl<'a> Stepper<'a> {
+    pub(super) fn new(steps: &'a Steps) -> Self {
+        Self { steps, words: steps.words(), graphs: steps.graphs(), rules: steps.rules() }
     }
 
     /// The number of the state of a node's actor; `None` while the node is down.
     pub(crate) fn state_of_actor(&self, state: &[Word], node: usize) -> Option<u32> {
-        self.nodes[node].state(state[node]).actor_state()
+        self.words.state(node, state[node]).actor_state()
     }
 
     pub(crate) fn surroundings(&self, state: &[Word], node: usize) -> Surroundings {
-        let node = self.nodes[node].state(state[node]);
-        let options = (0..).map_while(|option| self.lists.option(node, option));
+        let node = self.words.state(node, state[node]);
+        let options = (0..).map_while(|option| self.graphs.lists().option(node, option));
         Surroundings {
             storage: node.storage,
-            timers: self.lists.timers(node).iter().map(|set| Input::Timer(set.timer)).collect(),
+            timers: self.graphs.lists().timers(node).iter().map(|set| Input::Timer(set.timer)).collect(),
             choices: options.map(|(choice, place)| Input::Option { options: choice.options, place }).collect(),
         }
     }
@@ -67,66 +72,62 @@ impl AnyCluster {
     /// The state with at most so many copies of each message in flight.
     pub(crate) fn with_fewer_messages(&self, state: &[Word], copies: &dyn Fn(u32) -> usize) -> Box<[Word]> {
         let mut fewer = Box::<[Word]>::from(state);
-        for (tables, word) in self.nodes.iter().zip(&mut fewer) {
-            let kept = |same: &[u32]| same.len().min(copies(tables.messages.get(message_of(same[0])).message));
-            let inbox = tables.inbox(*word).chunk_by(u32::eq).flat_map(|same| &same[..kept(same)]);
-            *word = tables.word(tables.state_number(*word), inbox.copied().collect());
+        for (node, word) in fewer[..self.rules.node_count()].iter_mut().enumerate() {
+            let kept = |same: &[u32]| same.len().min(copies(self.graphs.message(node, message_of(same[0])).message));
+            let inbox = self.words.inbox(node, *word).chunk_by(u32::eq).flat_map(|same| &same[..kept(same)]);
+            *word = self.words.intern(node, self.words.state_number(node, *word), inbox.copied().collect());
         }
         fewer
     }
 
     /// The size of the lists of messages in flight, which `table_bytes` leaves out.
     pub(crate) fn inbox_bytes(&self, state: &[Word]) -> usize {
-        self.nodes.iter().zip(state).map(|(tables, word)| size_of_val(tables.inbox(*word))).sum()
+        (0..self.rules.node_count()).map(|node| size_of_val(self.words.inbox(node, state[node]))).sum()
     }
 
     pub(crate) fn are_equal_but_inboxes(&self, one: &[Word], other: &[Word]) -> bool {
-        let mut nodes = self.nodes.iter().zip(one.iter().zip(other));
-        nodes.all(|(tables, (one, other))| tables.state_number(*one) == tables.state_number(*other))
-            && one[self.nodes.len()..] == other[self.nodes.len()..]
+        let count = self.rules.node_count();
+        (0..count).all(|node| self.words.state_number(node, one[node]) == self.words.state_number(node, other[node]))
+            && one[count..] == other[count..]
     }
 
     /// How a handler of the node failed, if one did.
-    pub(crate) fn handler_failure(&self, state: &[Word], node: usize) -> Option<&str> {
-        match self.nodes[node].state(state[node]).life {
-            Life::Failed(how) => Some(self.lists.failure(how)),
+    pub(crate) fn handler_failure(&self, state: &[Word], node: usize) -> Option<&'a str> {
+        match self.words.state(node, state[node]).life {
+            Life::Failed(how) => Some(self.graphs.lists().failure(how)),
             Life::Up(_) | Life::Down => None,
         }
     }
 
     /// The messages that a node sends when the cluster starts.
     pub(crate) fn sent_at_start(&self, node: usize) -> Vec<u32> {
-        let effect = self.effect(node, self.nodes[node].states.intern(NodeState::down(None)), Event::Start);
+        let effect = self.graphs.start(node);
         effect.sends.iter().flat_map(|&(to, bundle)| self.unbundled(to as usize, bundle)).collect()
     }
 
     /// The steps of `node` that `wanted` selects, including losses of messages to it. `wanted` must treat a duplicate
     /// like a delivery.
     pub(crate) fn node_steps(&self, state: &[Word], node: usize, wanted: &dyn Fn(Trigger) -> bool) -> Vec<Transition> {
-        let before = self.nodes[node].state(state[node]);
-        let trigger = |kind, event: Option<Event>| Trigger {
+        let before = self.words.state(node, state[node]);
+        let trigger = |kind, event: Option<NodeEvent>| Trigger {
             // A log shows a failed save as the choice that ends it.
-            kind: if matches!(event, Some(Event::Choose(_))) { ActionKind::Choose } else { kind },
+            kind: if matches!(event, Some(NodeEvent::Choose(_))) { ActionKind::Choose } else { kind },
             node: event.map(|_| node),
-            input: event.and_then(|event| self.input(&self.call(node, before, event))),
+            input: event.and_then(|event| self.graphs.input(&self.graphs.call(node, before, event))),
         };
-        let split = self.layout.split_of(state);
+        let split = self.rules.layout().split_of(state);
         let is_selected = |kind, event| match event {
-            Some(Event::Deliver(message))
-                if split != WHOLE && !self.splits.connects(split, self.nodes[node].sender(message), node) =>
-            {
-                false
-            }
+            Some(NodeEvent::Deliver(message)) if split != WHOLE && !self.words.passes(node, message, split) => false,
             _ => wanted(trigger(kind, event)),
         };
         let (mut steps, mut out) = (Vec::new(), Successors::default());
-        for (kind, event, moves) in self.selected_moves(node, state[node], &is_selected) {
+        for (kind, event, moves) in self.steps.selected_moves(node, state[node], &is_selected) {
             let (mut after, mut sent, mut unpaid) = (Box::<[Word]>::from(state), Vec::new(), None);
-            if let Some(step) = moves::read(moves.row()).next() {
+            if let Some(step) = read_moves(moves.row()).next() {
                 out.clear();
-                self.apply(node, &step, state, &mut out);
+                self.steps.apply(node, &step, state, &mut out);
                 let cost = Cost { kind, number: step.number, within: step.within.as_ref() };
-                if out.all_ruled_out().is_some() || self.layout.spend(cost, state, |_, _| {}).is_none() {
+                if out.all_ruled_out().is_some() || self.rules.layout().spend(cost, state, |_, _| {}).is_none() {
                     continue;
                 }
                 out.iter().for_each(|successor| successor.apply(&mut after));
@@ -134,7 +135,7 @@ impl AnyCluster {
             } else {
                 // A crash always changes the node, so `LoseSave` is a failed save here.
                 let cost = Cost { kind, number: FAILED_SAVE, within: None };
-                if self.layout.spend(cost, state, |position, _| unpaid = Some(position)).is_none() {
+                if self.rules.layout().spend(cost, state, |position, _| unpaid = Some(position)).is_none() {
                     continue;
                 }
             }
@@ -146,9 +147,7 @@ impl AnyCluster {
     /// The steps that belong to no node: partitions and time.
     pub(crate) fn world_steps(&self, state: &[Word]) -> Vec<Transition> {
         let mut out = Successors::default();
-        for turn in self.turns(state) {
-            self.turn(turn, state, &mut out);
-        }
+        self.steps.apply_all_global(state, &mut out);
         let steps = out.iter().map(|successor| {
             let mut after = Box::<[Word]>::from(state);
             successor.apply(&mut after);
@@ -159,7 +158,6 @@ impl AnyCluster {
     }
 
     fn unbundled(&self, to: usize, bundle: u32) -> impl Iterator<Item = u32> {
-        let tables = &self.nodes[to];
-        tables.bundles.get(bundle).iter().map(|message| tables.messages.get(*message).message)
+        self.graphs.bundle(to, bundle).iter().map(move |message| self.graphs.message(to, *message).message)
     }
 }

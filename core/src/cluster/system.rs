@@ -1,185 +1,171 @@
 //! A cluster as searches see it.
 
-use std::sync::atomic::Ordering;
-
 use super::any::AnyCluster;
-use super::event::Event;
-use super::inbox::Inbox;
-use super::node::NodeState;
-use super::quotient::Quotient;
-use super::stale::Stale;
-use super::tables::NodeTables;
-use super::vacuity::vacuity;
+use super::checkpoint::{follows_rules_of, restore, save};
+use super::explain::{action, snapshot};
+use super::forward::forward;
+use super::judge::vacuity;
+use super::missed::Missed;
+use super::verify::{audit, confirm_on_live_nodes, confirm_reductions, confirm_twins};
 use crate::system::{
-    Batch, FairInstances, Label, Observation, PropertyCard, PropertySet, Successors, TransitionSystem, Vacuity, Word,
+    Action, Batch, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, ObservableCard,
+    Observation, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity, Word,
 };
 
 impl TransitionSystem for AnyCluster {
+    forward! { |cluster| cluster.steps;
+        fn successors(&self, state: &[Word], out: &mut Successors);
+        fn expand_batch(&self, batch: &mut Batch) -> bool;
+        fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>);
+        fn fair_instances(&self, state: &[Word], out: &mut FairInstances);
+        fn table_bytes(&self) -> usize;
+    }
+    forward! { |cluster| cluster.steps.judge();
+        fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet;
+        fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet;
+        fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet;
+        fn preserves(&self, property_ix: usize) -> bool;
+    }
+    forward! { |cluster| cluster.steps.words();
+        fn is_idle(&self, before: &[Word], after: &[Word]) -> bool;
+    }
+    forward! { |cluster| cluster.steps.graphs();
+        fn calls(&self) -> u64;
+        fn hashed_calls(&self) -> Vec<(u64, u64)>;
+    }
+
     fn word_count(&self) -> usize {
-        self.layout.word_count()
+        self.steps.rules().layout().word_count()
     }
 
-    /// One state: every node has started, in the order of the roster.
     fn initial(&self) -> Vec<Box<[Word]>> {
-        let unstarted =
-            |tables: &NodeTables| tables.word(tables.states.intern(NodeState::down(None)), Inbox::default());
-        let mut state: Vec<Word> = self.nodes.iter().map(unstarted).collect();
-        state.push(self.histories.intern(self.behaviour.first_history()));
-        state.extend(self.layout.first_words());
-        for node in 0..self.layout.node_count {
-            let tables = &self.nodes[node];
-            let effect = self.effect(node, tables.state_number(state[node]), Event::Start);
-            state[node] = self.word(node, effect.state, tables.inbox_number(state[node]));
-            for &(receiver, bundle) in &effect.sends {
-                let receiver = receiver as usize;
-                // A node that has not started yet is not down: what is sent to it waits.
-                state[receiver] = self.put(receiver, state[receiver], bundle);
-            }
-            if let Some(facts) = effect.facts {
-                let at = self.layout.history();
-                state[at] = self.record(state[at], facts);
-            }
-        }
-        vec![state.into_boxed_slice()]
-    }
-
-    fn successors(&self, state: &[Word], out: &mut Successors) {
-        out.clear();
-        self.apply_all(state, out);
-        if self.world_turns() {
-            self.apply_turns(state, out);
-        }
-    }
-
-    fn expand_batch(&self, batch: &mut Batch) -> bool {
-        self.apply_batch(batch)
-    }
-
-    fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {
-        self.label_all(state, out, labels);
+        vec![self.steps.words().initial()]
     }
 
     fn properties(&self) -> &[PropertyCard] {
-        self.conditions.cards()
-    }
-
-    fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
-        self.find(state, open)
-    }
-
-    fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
-        self.find_in_step(before, after, open)
+        self.steps.judge().conditions().cards()
     }
 
     fn panics(&self, state: &[Word], property_ix: usize) -> bool {
-        self.panic_of_property(state, property_ix).is_some()
-    }
-
-    fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet {
-        self.find_triggered(state, open)
-    }
-
-    fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
-        self.list_instances(state, out);
-    }
-
-    fn is_idle(&self, before: &[Word], after: &[Word]) -> bool {
-        self.changes_nothing(before, after)
+        self.steps.judge().panic_of_property(state, property_ix).is_some()
     }
 
     fn may_idle(&self, state: &[Word]) -> bool {
-        !self.surely_changes(state)
-    }
-
-    fn preserves(&self, property_ix: usize) -> bool {
-        self.is_preserved(property_ix)
+        !self.steps.surely_changes(state)
     }
 
     fn can_stall(&self) -> bool {
-        self.has_urgent_steps()
+        self.steps.rules().has_urgent_steps()
     }
 
     fn is_urgent(&self, state: &[Word]) -> bool {
-        self.tick(state, |_, _| {}).is_none()
+        self.steps.tick(state, |_, _| {}).is_none()
     }
 
     fn is_quotient(&self) -> bool {
-        self.quotient.is_some()
+        self.steps.rules().group().is_some()
     }
 
     fn represent(&self, state: &mut [Word]) {
-        if let Some(quotient) = &self.quotient {
-            self.represent_orbit(quotient, state);
+        if let Some(orbits) = self.steps.judge().orbits() {
+            orbits.represent(state, &|image| format!("{:?}", snapshot(self.steps.words(), image)));
         }
     }
 
     fn take_stock(&self, distinct: u64) {
-        self.update_caching(distinct);
+        self.steps.words().update_caching(distinct);
     }
 
     fn confirm(&self, go_on: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
-        Ok(self.confirm_twins(go_on)? && self.confirm_reductions(go_on)?)
+        let observation = confirm_twins(self.steps.graphs(), go_on)?.map(|it| self.observation.get_or_init(|| it));
+        Ok((observation.is_none() || go_on()) && confirm_reductions(self.steps.judge(), go_on)?)
     }
 
     fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String> {
-        self.confirm_on_live_nodes(states, steps)
+        confirm_on_live_nodes(&self.steps, states, steps)
     }
 
     fn has_sound_paths(&self, go_on: &(dyn Fn() -> bool + Sync)) -> bool {
-        self.has_real_nodes() && self.confirm_reductions(go_on) == Ok(true)
+        self.steps.graphs().has_real_nodes() && confirm_reductions(self.steps.judge(), go_on) == Ok(true)
     }
 
     fn observation(&self) -> Option<Observation> {
-        self.has_real_nodes().then(|| self.observation.get().copied().unwrap_or(Observation::Tested))
-    }
-
-    fn calls(&self) -> u64 {
-        self.calls.load(Ordering::Relaxed)
+        self.steps.graphs().has_real_nodes().then(|| self.observation.get().copied().unwrap_or(Observation::Tested))
     }
 
     fn learned(&self) -> u64 {
-        self.log.added() + u64::from(self.is_asymmetric())
+        self.steps.graphs().journal().added() + u64::from(self.steps.graphs().asymmetry().is_some())
     }
 
     fn represents_by_content(&self) -> bool {
-        !self.quotient.as_ref().is_some_and(Quotient::orders_by_number)
+        !self.steps.judge().orbits().is_some_and(|orbits| orbits.orders_by_number())
     }
 
     fn fingerprint(&self) -> Option<u64> {
-        Some(self.sum_of_values())
-    }
-
-    fn hashed_calls(&self) -> Vec<(u64, u64)> {
-        self.hash_calls()
+        Some(self.steps.graphs().sum_of_values())
     }
 
     fn vacuity(&self, property_ix: usize) -> Option<Vacuity> {
-        vacuity(self, property_ix)
+        vacuity(self.steps.judge(), property_ix)
     }
 
     fn complaints(&self) -> Vec<String> {
-        self.audit()
+        audit(self.steps.graphs())
     }
 
     fn put_away(&self) -> Option<Vec<u32>> {
         // A checkpoint would lose the recorded asymmetry.
-        (!self.is_asymmetric()).then(|| self.save())
+        self.steps.graphs().asymmetry().is_none().then(|| save(self.steps.words(), self.steps.judge().orbits()))
     }
 
     fn take_back(&self, saved: &[u32]) -> Result<(), String> {
-        self.restore(saved)
+        restore(self.steps.words(), self.steps.judge().orbits(), saved)
     }
 
     fn can_take_back(&self, saved: &[u32]) -> bool {
-        self.follows_rules_of(saved)
+        follows_rules_of(self.steps.rules(), saved)
+    }
+}
+
+impl Explain for AnyCluster {
+    fn action(&self, state: &[Word], index: usize) -> Action {
+        action(&self.steps, state, index)
     }
 
-    fn table_bytes(&self) -> usize {
-        let nodes: usize = self.nodes.iter().map(NodeTables::bytes).sum();
-        let reductions =
-            self.stale.as_ref().map_or(0, Stale::bytes) + self.quotient.as_ref().map_or(0, Quotient::bytes);
-        let histories = self.histories.bytes() + self.facts.bytes() + self.recorded.bytes();
-        let values = self.behaviour.data().bytes() + self.lists.bytes() + self.log.bytes();
-        nodes + reductions + histories + values + self.conditions.bytes() + self.real_reaction_bytes()
+    fn snapshot(&self, state: &[Word]) -> Snapshot {
+        snapshot(self.steps.words(), state)
+    }
+
+    fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence> {
+        Some(self.steps.judge().evidence(state, property)?.with_names(|id| self.steps.graphs().name_of(id)))
+    }
+
+    fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence> {
+        let found = self.steps.judge().evidence_of_step(before, after, property)?;
+        Some(found.with_names(|id| self.steps.graphs().name_of(id)))
+    }
+
+    fn future(&self) -> Option<Box<dyn Future + '_>> {
+        Some(Box::new(Missed::of(self)?))
+    }
+
+    fn linearization(&self, state: &[Word]) -> Option<Linearization> {
+        self.steps.graphs().behaviour().linearization(self.steps.words().history_of(state))
+    }
+
+    fn labeller(&self) -> Option<Box<dyn Labeller + '_>> {
+        Some(self.steps.graphs().behaviour().labeller())
+    }
+
+    fn observables(&self) -> &[ObservableCard] {
+        &self.measures.cards
+    }
+
+    fn measured(&self, state: &[Word], index: usize, observable: usize) -> f64 {
+        self.measures.of_step(&self.steps, state, index, observable)
+    }
+
+    fn measured_at_end(&self, state: &[Word], observable: usize) -> f64 {
+        self.steps.graphs().behaviour().measure_end(observable, &self.steps.words().world(state))
     }
 }

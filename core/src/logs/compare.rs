@@ -189,7 +189,10 @@ impl Search<'_> {
                     return Break(Stop::Undecided(Verdict::Undecided(failure)));
                 }
                 let state = step.trigger.node.map(|node| {
-                    (side.cluster.state_of_actor(&step.after, node), side.cluster.surroundings(&step.after, node))
+                    (
+                        side.cluster.stepper().state_of_actor(&step.after, node),
+                        side.cluster.stepper().surroundings(&step.after, node),
+                    )
                 });
                 let lines = match translated.entry((step.trigger, state, step.sent.clone())) {
                     Entry::Occupied(known) => known.into_mut(),

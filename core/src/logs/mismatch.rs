@@ -119,7 +119,7 @@ fn candidates(model: &Model, state: &State, node: usize, line: &Line) -> Vec<Can
             found.push(candidate(step, Event::Send, Some(Input::Message(message)), &state.words));
         }
     }
-    for step in model.cluster.node_steps(&state.words, node, &|_| !must_send) {
+    for step in model.cluster.stepper().node_steps(&state.words, node, &|_| !must_send) {
         if let Some(event) = Event::of(step.trigger.kind) {
             found.push(candidate(model.describe(step.trigger), event, step.trigger.input, &step.after));
         }

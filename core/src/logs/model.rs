@@ -97,7 +97,8 @@ impl Model {
 
     pub(super) fn start(&self) -> State {
         let words = self.cluster.initial().swap_remove(0);
-        let mut unmatched: Vec<u32> = self.nodes(None).flat_map(|node| self.cluster.sent_at_start(node)).collect();
+        let mut unmatched: Vec<u32> =
+            self.nodes(None).flat_map(|node| self.cluster.stepper().sent_at_start(node)).collect();
         unmatched.sort_unstable();
         State { words, unmatched, debts: Debts::default() }
     }
@@ -129,7 +130,7 @@ impl Model {
                     Event::of(trigger.kind).is_some_and(|event| line.event.covers(event))
                         && self.has_input(line, trigger.input)
                 };
-                let steps = self.cluster.node_steps(&state.words, node, &wanted).into_iter();
+                let steps = self.cluster.stepper().node_steps(&state.words, node, &wanted).into_iter();
                 let taken = steps.filter_map(|step| self.take(state, step));
                 found.extend(taken.filter(|(_, after)| self.has_result(&after.words, node, line)));
             }
@@ -149,7 +150,7 @@ impl Model {
         let is_own = |message: &u32| self.ends(*message).0 == node;
         let mut sent = state.clone();
         sent.unmatched.retain(|message| !is_own(message));
-        let steps = self.cluster.node_steps(&state.words, node, &|_| true);
+        let steps = self.cluster.stepper().node_steps(&state.words, node, &|_| true);
         let mut successors: Vec<_> = steps.into_iter().filter_map(|step| self.take(&sent, step)).collect();
         for place in (0..state.unmatched.len()).filter(|place| is_own(&state.unmatched[*place])) {
             let mut after = state.clone();
@@ -166,8 +167,8 @@ impl Model {
         node: Option<usize>,
         wanted: &dyn Fn(Trigger) -> bool,
     ) -> Vec<Transition> {
-        let of_nodes = self.nodes(node).flat_map(|node| self.cluster.node_steps(words, node, wanted));
-        of_nodes.chain(self.cluster.world_steps(words)).collect()
+        let of_nodes = self.nodes(node).flat_map(|node| self.cluster.stepper().node_steps(words, node, wanted));
+        of_nodes.chain(self.cluster.stepper().world_steps(words)).collect()
     }
 
     /// A message of the node's latest step that must have a line and has none yet.
@@ -196,7 +197,7 @@ impl Model {
     }
 
     pub(super) fn failure_of(&self, words: &[Word], node: usize) -> Option<String> {
-        let how = self.cluster.handler_failure(words, node)?;
+        let how = self.cluster.stepper().handler_failure(words, node)?;
         Some(format!("a handler of {} in {} {how}", self.names.nodes[node], self.instance.protocol))
     }
 
@@ -234,12 +235,12 @@ impl Model {
 
     /// `None` while the node is down.
     pub(super) fn node_state(&self, words: &[Word], node: usize) -> Option<Rc<Value>> {
-        self.cluster.state_of_actor(words, node).map(|state| self.value(Kind::State, state))
+        self.cluster.stepper().state_of_actor(words, node).map(|state| self.value(Kind::State, state))
     }
 
     /// What a node has besides its state, under the keys of a line.
     pub(super) fn rest(&self, words: &[Word], node: usize) -> Rc<Value> {
-        let surroundings = self.cluster.surroundings(words, node);
+        let surroundings = self.cluster.stepper().surroundings(words, node);
         let mut rests = self.rests.borrow_mut();
         if rests.len() >= CACHED_VALUES_MAX {
             rests.clear();

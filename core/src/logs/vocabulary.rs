@@ -34,7 +34,9 @@ impl Vocabulary {
                 for state in model.nodes(None).filter_map(|node| model.node_state(&words, node)) {
                     collect(&state, vec!["state".to_owned()], &mut vocabulary.state);
                 }
-                for storage in model.nodes(None).filter_map(|node| model.cluster.surroundings(&words, node).storage) {
+                for storage in
+                    model.nodes(None).filter_map(|node| model.cluster.stepper().surroundings(&words, node).storage)
+                {
                     let saved = model.cluster.behaviour().value(Kind::Storage, storage);
                     collect(&saved, vec!["saved".to_owned()], &mut vocabulary.saved);
                 }

@@ -36,6 +36,7 @@ impl ProtocolInfo {
 /// A distributed protocol: roles, parameters, deviations, properties.
 ///
 /// An instance is made from parameters and a set of deviations. Without deviations it is the correct protocol.
+#[allow(unused_variables, reason = "the defaults ignore their arguments")]
 pub trait Protocol: Sized + Send + Sync + 'static {
     /// Name, title, source and what is modelled.
     const CARD: ProtocolInfo;
@@ -78,14 +79,11 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     fn history(&self) -> Self::History;
 
     /// Records facts about `step`.
-    fn observe(&self, step: &Step<'_, Self::Actor>, facts: &mut Facts<<Self::History as History>::Fact>) {
-        let _ = (step, facts);
-    }
+    fn observe(&self, step: &Step<'_, Self::Actor>, facts: &mut Facts<<Self::History as History>::Fact>) {}
 
     /// An order of the calls in a history that explains their results, as far as there is one; `None` if the protocol
     /// has no calls. The explorer shows it. No property depends on it.
     fn linearization(history: &Self::History) -> Option<Linearization> {
-        let _ = history;
         None
     }
 
@@ -95,15 +93,12 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// the ticks since it sent a request, and this method increments them. Bound them, since a reading that grows
     /// forever makes the number of states infinite. The method is also called while the node is paused, and not while
     /// it is down. The observer does not see it.
-    fn tick_clock(&self, id: Id, state: &mut <Self::Actor as Actor>::State) {
-        let _ = (id, state);
-    }
+    fn tick_clock(&self, id: Id, state: &mut <Self::Actor as Actor>::State) {}
 
     /// The payloads that a corrupt message may have; none if the protocol does not model corruption.
     ///
     /// To model a checksum that detects the corruption, return a payload that the receiver rejects.
     fn corrupt(&self, message: &<Self::Actor as Actor>::Msg) -> Vec<<Self::Actor as Actor>::Msg> {
-        let _ = message;
         Vec::new()
     }
 
@@ -113,7 +108,6 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         before: Option<&<Self::Actor as Actor>::Storage>,
         saved: &<Self::Actor as Actor>::Storage,
     ) -> Vec<<Self::Actor as Actor>::Storage> {
-        let _ = (before, saved);
         Vec::new()
     }
 
@@ -138,7 +132,6 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// messages are then not in flight, so a property that reads the complete state
     /// ([`PropertyBuilder::by_world`](super::PropertyBuilder::by_world)) stays undecided, and an assumption that does so is refused.
     fn is_stale(&self, node: &Node<'_, Self::Actor>, message: &Envelope<<Self::Actor as Actor>::Msg>) -> bool {
-        let _ = (node, message);
         false
     }
 
@@ -163,7 +156,6 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// coin, or the share of a miner in the work. Only weighted random walks use it. They never take a step of weight
     /// 0.
     fn weight(&self, node: Id, cause: &Cause<'_, Self::Actor>) -> f64 {
-        let _ = (node, cause);
         1.0
     }
 
@@ -172,26 +164,22 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     ///
     /// Labels and notes are computed when a run is shown. They are no part of states or trace files.
     fn message_label(&self, message: &<Self::Actor as Actor>::Msg) -> Option<String> {
-        let _ = message;
         None
     }
 
     /// Like [`message_label`](Self::message_label), for a timer that fires: `lease of client0 expires`.
     fn timer_label(&self, timer: &<Self::Actor as Actor>::Timer) -> Option<String> {
-        let _ = timer;
         None
     }
 
     /// Like [`message_label`](Self::message_label), for a chosen option. It replaces the key of the choice too.
     fn choice_label(&self, choice: &<Self::Actor as Actor>::Random) -> Option<String> {
-        let _ = choice;
         None
     }
 
     /// The effect of a step in a few words, such as `created at revision 3`. Without a note, reports pick one of the
     /// step's changes. An empty note shows nothing.
     fn step_note(&self, step: &Step<'_, Self::Actor>) -> Option<String> {
-        let _ = step;
         None
     }
 }

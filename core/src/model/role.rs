@@ -44,6 +44,7 @@ where
 ///
 /// A handler changes its state in place. A state that is equal afterwards counts as unchanged. Events without a handler
 /// are ignored. See [`roles!`](crate::roles) for an example.
+#[allow(unused_variables, reason = "the defaults ignore their arguments")]
 pub trait Role {
     /// Messages, timers, random choices and storage: the same [`Commands`] for all roles of a protocol.
     type Commands: Actor;
@@ -67,7 +68,6 @@ pub trait Role {
         msg: <Self::Commands as Actor>::Msg,
         out: &mut Out<Self::Commands>,
     ) {
-        let _ = (id, state, src, msg, out);
     }
 
     /// A timer has fired.
@@ -78,7 +78,6 @@ pub trait Role {
         timer: &<Self::Commands as Actor>::Timer,
         out: &mut Out<Self::Commands>,
     ) {
-        let _ = (id, state, timer, out);
     }
 
     /// A random choice is made.
@@ -89,7 +88,6 @@ pub trait Role {
         random: &<Self::Commands as Actor>::Random,
         out: &mut Out<Self::Commands>,
     ) {
-        let _ = (id, state, random, out);
     }
 }
 

@@ -56,6 +56,7 @@ pub type Word = u32;
 ///
 /// Two states are the same exactly when their vectors are equal. All methods may be called from several threads at
 /// once. Equal values have equal numbers within one instance, and the numbers are meaningless outside it.
+#[allow(unused_variables, reason = "the defaults ignore their arguments")]
 pub trait TransitionSystem: Send + Sync {
     /// Length of every state vector.
     fn word_count(&self) -> usize;
@@ -73,7 +74,6 @@ pub trait TransitionSystem: Send + Sync {
     /// and adds nothing, if the states must be expanded one by one.
     #[doc(hidden)]
     fn expand_batch(&self, batch: &mut Batch) -> bool {
-        let _ = batch;
         false
     }
 
@@ -102,7 +102,6 @@ pub trait TransitionSystem: Send + Sync {
     /// The [step properties](ShowsIn::Step) in `open` that have a finding in the step from `before` to `after`. A
     /// property ignores steps that change nothing it reads.
     fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
-        let _ = (before, after, open);
         PropertySet::EMPTY
     }
 
@@ -114,7 +113,6 @@ pub trait TransitionSystem: Send + Sync {
 
     /// Whether a property's code panics in `state`. [`findings`](Self::findings) reports a panic as a finding.
     fn panics(&self, state: &[Word], property_ix: usize) -> bool {
-        let _ = (state, property_ix);
         false
     }
 
@@ -131,20 +129,17 @@ pub trait TransitionSystem: Send + Sync {
     /// Whether two states have the same nodes, storage and history. A step between such states is *idle*: it only
     /// moves messages, timers, choices or clocks. Idle steps are no way out of a [deadlock](is_deadlock).
     fn is_idle(&self, before: &[Word], after: &[Word]) -> bool {
-        let _ = (before, after);
         false
     }
 
     /// A quick test: `false` only if no step out of `state` is [idle](Self::is_idle), or some step is neither idle nor a
     /// fault nor optional. A system with idle steps must implement it.
     fn may_idle(&self, state: &[Word]) -> bool {
-        let _ = state;
         false
     }
 
     /// Whether this system's reductions preserve the verdict of a property.
     fn preserves(&self, property_ix: usize) -> bool {
-        let _ = property_ix;
         true
     }
 
@@ -155,7 +150,6 @@ pub trait TransitionSystem: Send + Sync {
 
     /// Whether something must happen in `state` before time passes.
     fn is_urgent(&self, state: &[Word]) -> bool {
-        let _ = state;
         false
     }
 
@@ -166,14 +160,10 @@ pub trait TransitionSystem: Send + Sync {
 
     /// Replaces `state` with the representative of its equivalence class. Equivalent states have the same transitions
     /// up to renaming. [`successors`](Self::successors) does not apply this mapping.
-    fn represent(&self, state: &mut [Word]) {
-        let _ = state;
-    }
+    fn represent(&self, state: &mut [Word]) {}
 
     /// Called between search levels with the number of states so far. It may affect caching, but never results.
-    fn take_stock(&self, distinct: u64) {
-        let _ = distinct;
-    }
+    fn take_stock(&self, distinct: u64) {}
 
     /// Verifies after a search that the reductions were sound. Returns `false` if `go_on` cancelled the check. Once
     /// `go_on` returns `false`, it must keep doing so.
@@ -181,7 +171,6 @@ pub trait TransitionSystem: Send + Sync {
     /// # Errors
     /// If a reduction was unsound. The search result is then invalid.
     fn confirm(&self, go_on: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
-        let _ = go_on;
         Ok(true)
     }
 
@@ -190,7 +179,6 @@ pub trait TransitionSystem: Send + Sync {
     /// # Errors
     /// If a step behaves differently. The search result is then invalid.
     fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String> {
-        let _ = (states, steps);
         Ok(())
     }
 
@@ -198,7 +186,6 @@ pub trait TransitionSystem: Send + Sync {
     /// [`confirm_path`](Self::confirm_path) accepts are runs of the model nevertheless.
     #[doc(hidden)]
     fn has_sound_paths(&self, go_on: &(dyn Fn() -> bool + Sync)) -> bool {
-        let _ = go_on;
         false
     }
 
@@ -237,7 +224,6 @@ pub trait TransitionSystem: Send + Sync {
 
     /// After a complete search in which a property holds: why it had nothing to judge, if that is certain.
     fn vacuity(&self, property_ix: usize) -> Option<Vacuity> {
-        let _ = property_ix;
         None
     }
 
@@ -258,13 +244,11 @@ pub trait TransitionSystem: Send + Sync {
     /// # Errors
     /// If the data does not match this system. The system is then unusable.
     fn take_back(&self, saved: &[u32]) -> Result<(), String> {
-        let _ = saved;
         Err("this model does not support checkpoints".to_owned())
     }
 
     /// Whether tables saved by another build can be restored. If not, the search starts over.
     fn can_take_back(&self, saved: &[u32]) -> bool {
-        let _ = saved;
         true
     }
 
@@ -282,6 +266,7 @@ pub trait TransitionSystem: Send + Sync {
 }
 
 /// Delegates deadlock and liveness checking to other systems. See [`Explain::future`].
+#[allow(unused_variables, reason = "the defaults ignore their arguments")]
 pub trait Future: Sync {
     /// The same states and steps, without fairness for steps whose cause may have been missed. A property with no
     /// finding here has none in any run.
@@ -290,13 +275,11 @@ pub trait Future: Sync {
     /// The view for properties that assume this fairness, if it is another one. What it [suspects](Self::suspect) counts
     /// for this one too.
     fn under(&self, fairness: Fairness) -> Option<Box<dyn Future + '_>> {
-        let _ = fairness;
         None
     }
 
     /// A quick test: `true` only if `state` is no deadlock of the cautious system.
     fn surely_goes_on(&self, state: &[Word]) -> bool {
-        let _ = state;
         false
     }
 
@@ -313,14 +296,12 @@ pub trait Future: Sync {
     /// No search calls this.
     #[deprecated(note = "there is only one second search, and `systems` must make it exact")]
     fn refine(&self, state: &[Word]) -> bool {
-        let _ = state;
         false
     }
 
     /// Those of these deadlock properties that may be violated, by a test that is cheaper than a search of
     /// [`systems`](Self::systems). It must end soon after `has_room`, given its bytes, returns `false`.
     fn may_deadlock(&self, properties: PropertySet, has_room: &dyn Fn(usize) -> bool) -> PropertySet {
-        let _ = has_room;
         properties
     }
 
@@ -342,6 +323,7 @@ pub struct FutureSystems {
 }
 
 /// A [`TransitionSystem`] that can decode its states and steps into plain data.
+#[allow(unused_variables, reason = "the defaults ignore their arguments")]
 pub trait Explain: TransitionSystem {
     /// The transition with the given index in the order of [`TransitionSystem::successors`].
     ///
@@ -357,7 +339,6 @@ pub trait Explain: TransitionSystem {
 
     /// Describes the finding of a [step property](ShowsIn::Step) in the step from `before` to `after`.
     fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence> {
-        let _ = (before, after, property);
         None
     }
 
@@ -370,7 +351,6 @@ pub trait Explain: TransitionSystem {
 
     /// A linearization of the client calls up to `state`. `None` if the model has no client calls.
     fn linearization(&self, state: &[Word]) -> Option<Linearization> {
-        let _ = state;
         None
     }
 
@@ -388,13 +368,11 @@ pub trait Explain: TransitionSystem {
 
     /// The observable's increment for transition `index` of `state`. 0 if it is measured at the end of a run.
     fn measured(&self, state: &[Word], index: usize, observable: usize) -> f64 {
-        let _ = (state, index, observable);
         0.0
     }
 
     /// The observable's value in the last state of a run. 0 if it sums over steps.
     fn measured_at_end(&self, state: &[Word], observable: usize) -> f64 {
-        let _ = (state, observable);
         0.0
     }
 }

@@ -6,8 +6,8 @@ use super::doubts::Doubts;
 use crate::behaviour::{Reads, View};
 use crate::cluster::any::AnyCluster;
 use crate::cluster::forward::forward;
-use crate::cluster::inbox::message_of;
-use crate::cluster::moves;
+use crate::cluster::rules::message_of;
+use crate::cluster::steps::read_moves;
 use crate::system::{
     Action, ActionKind, Evidence, Explain, FairInstance, FairInstances, Fairness, PropertyCard, PropertySet, Snapshot,
     Successors, TransitionSystem, Word,
@@ -28,23 +28,24 @@ pub(super) struct Cautious<'a> {
 }
 
 impl<'a> Cautious<'a> {
-    pub(super) fn new(doubts: Arc<Doubts<'a>>, fairness: Option<Fairness>) -> Self {
-        Self { any: doubts.cluster(), doubts, fairness }
+    pub(super) fn new(any: &'a AnyCluster, doubts: Arc<Doubts<'a>>, fairness: Option<Fairness>) -> Self {
+        Self { any, doubts, fairness }
     }
 
     /// Computes the successors, and calls `resent` with the index of each that is certain only because its message is
     /// resent, and with the reason.
     fn steps(&self, state: &[Word], out: &mut Successors, mut resent: impl FnMut(usize, u32)) {
-        let (any, doubts, nodes) = (self.any, &*self.doubts, 0..self.any.nodes.len());
+        let (steps, doubts) = (&self.any.steps, &*self.doubts);
+        let nodes = 0..steps.rules().node_count();
         let may_evade = |node: usize| self.fairness.is_some() && doubts.may_evade(node, state[node]);
         if !nodes.clone().any(|node| doubts.may_miss(node, state[node]) || may_evade(node)) {
-            return any.successors(state, out);
+            return steps.successors(state, out);
         }
         out.clear();
         let mut all_resent = None;
         for node in nodes {
-            for step in moves::read(any.moves(node, state[node])) {
-                if !any.apply(node, &step, state, out) {
+            for step in read_moves(steps.moves(node, state[node])) {
+                if !steps.apply(node, &step, state, out) {
                     continue;
                 }
                 if let Some(message) = doubts.unowed(state, node, &step) {
@@ -58,28 +59,30 @@ impl<'a> Cautious<'a> {
                 }
             }
         }
-        if any.world_turns() {
-            any.apply_turns(state, out);
+        if steps.rules().has_global_steps() {
+            steps.apply_all_global(state, out);
         }
     }
 
     /// Whether a condition that reads the network finds something once some of the messages that may be gone are.
     fn finds_without_some(&self, state: &[Word], condition_ix: usize) -> bool {
-        if self.any.conditions.remembered[condition_ix].info.reads != Reads::World {
+        let (judge, words) = (self.any.steps.judge(), self.any.steps.words());
+        if judge.conditions().reads(condition_ix) != Reads::World {
             return false;
         }
-        let flights = self.any.nodes.iter().enumerate().flat_map(|(node, tables)| {
-            let at = tables.state_number(state[node]);
-            tables.inbox(state[node]).iter().map(move |flight| self.doubts.is_maybe_gone(node, at, message_of(*flight)))
+        let flights = (0..self.any.steps.rules().node_count()).flat_map(|node| {
+            let at = words.state_number(node, state[node]);
+            let is_gone = move |flight: &u32| self.doubts.is_maybe_gone(node, at, message_of(*flight));
+            words.inbox(node, state[node]).iter().map(is_gone)
         });
         // Places in the world's list of messages.
         let places: Vec<usize> = flights.enumerate().filter(|(_, is_gone)| *is_gone).map(|(place, _)| place).collect();
         let finds = |absent: usize| {
-            let mut world = self.any.world(state);
+            let mut world = words.world(state);
             for (_, place) in places.iter().enumerate().rev().filter(|(bit, _)| absent >> bit & 1 == 1) {
                 world.in_flight.remove(*place);
             }
-            self.any.judge(condition_ix, View::World(&world)).is_some()
+            judge.evaluate(condition_ix, View::World(&world)).is_some()
         };
         places.len() > ABSENT_MAX || (1..1 << places.len()).any(finds)
     }
@@ -108,7 +111,7 @@ impl TransitionSystem for Cautious<'_> {
     fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet {
         let found = self.any.asks(state, open);
         let others = open.intersection(self.doubts.reading_network()).without(found);
-        found.union(others.filter(|ix| self.finds_without_some(state, self.any.conditions.triggers[ix].unwrap_or(ix))))
+        found.union(others.filter(|ix| self.finds_without_some(state, self.any.steps.judge().conditions().trigger(ix))))
     }
 
     fn successors(&self, state: &[Word], out: &mut Successors) {

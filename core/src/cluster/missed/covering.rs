@@ -12,9 +12,9 @@ use hashbrown::HashTable;
 use rustc_hash::FxBuildHasher;
 
 use crate::cluster::any::AnyCluster;
-use crate::cluster::inbox::{message_of, with_message};
-use crate::cluster::moves::{self, Move};
-use crate::system::table::Table;
+use crate::cluster::rules::{message_of, with_message};
+use crate::cluster::steps::{Delivery, Move, read_moves};
+use crate::store::table::Table;
 use crate::system::{ActionKind, PropertySet, Successors, TransitionSystem, Word, deadlocked};
 
 /// States that are expanded between two checks of the limits.
@@ -23,7 +23,7 @@ const ROUND_STATES: usize = 1 << 12;
 /// The properties in `open` that have a deadlock in a cluster that tracks arrivals. `has_room` gets the bytes in use.
 /// Once it returns `false`, the result is `open`.
 pub(super) fn deadlocks(any: &AnyCluster, open: PropertySet, has_room: &dyn Fn(usize) -> bool) -> PropertySet {
-    let arrivals = Arrivals { any, of_word: any.nodes.iter().map(|_| Table::default()).collect() };
+    let arrivals = Arrivals { any, of_word: (0..any.steps.rules().node_count()).map(|_| Table::default()).collect() };
     let (mut maxima, mut found) = (Maxima::new(&arrivals), PropertySet::EMPTY);
     for mut state in any.initial() {
         arrivals.normalise(&mut state);
@@ -57,7 +57,7 @@ pub(super) fn deadlocks(any: &AnyCluster, open: PropertySet, has_room: &dyn Fn(u
             arrivals.normalise(&mut next);
             maxima.insert(&next);
         }
-        if !any.surely_changes(&state) {
+        if !any.steps.surely_changes(&state) {
             found = found.union(deadlocked(any, &state, open.without(found), usize::MAX, &mut successors));
         }
     }
@@ -82,22 +82,22 @@ struct OfWord {
 impl Arrivals<'_> {
     fn of_word(&self, node: usize, word: Word) -> OfWord {
         *self.of_word[node].get_or_set(word as usize, || {
-            let (tables, rules) = (&self.any.nodes[node], self.any.rules);
-            let (mut inbox, mut owed) = (Box::<[u32]>::from(tables.inbox(word)), 0);
+            let (words, rules) = (self.any.steps.words(), self.any.steps.rules().inbox());
+            let (mut inbox, mut owed) = (Box::<[u32]>::from(words.inbox(node, word)), 0);
             for (place, flight) in inbox.iter_mut().enumerate().take(u64::BITS as usize) {
                 if rules.ticks(*flight) == 0 && !rules.has_arrived(*flight) {
                     (*flight, owed) = (with_message(message_of(*flight), 0), owed | 1 << place);
                 }
             }
-            OfWord { rest: tables.word(tables.state_number(word), inbox), owed }
+            OfWord { rest: words.intern(node, words.state_number(node, word), inbox), owed }
         })
     }
 
     /// Lets the messages arrive that have no effect, and picks the representative under symmetry.
     fn normalise(&self, state: &mut [Word]) {
-        if self.any.is_unrestricted(state) {
+        if self.any.steps.is_unrestricted(state) {
             for (node, word) in state[..self.of_word.len()].iter_mut().enumerate() {
-                while let Some(step) = moves::read(self.any.moves(node, *word)).find(is_silent) {
+                while let Some(step) = read_moves(self.any.steps.moves(node, *word)).find(is_silent) {
                     *word = step.word;
                 }
             }
@@ -126,7 +126,7 @@ impl Arrivals<'_> {
 }
 
 fn is_silent(step: &Move<'_>) -> bool {
-    step.kind == ActionKind::Deliver && step.manner == moves::Manner::Ignored
+    step.kind == ActionKind::Deliver && step.delivery == Delivery::Ignored
 }
 
 /// The states that no other covers, and a queue of those that are not expanded yet.

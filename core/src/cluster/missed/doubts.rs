@@ -4,9 +4,9 @@ use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
 use super::gone::Gone;
-use crate::cluster::any::AnyCluster;
-use crate::cluster::moves::{self, Move};
-use crate::cluster::split::WHOLE;
+
+use crate::cluster::rules::WHOLE;
+use crate::cluster::steps::{Move, Steps, read_moves};
 use crate::store::Interner;
 use crate::store::table::Table;
 use crate::system::{ActionKind, Fairness, PropertySet, ShowsIn, Successors, Word};
@@ -16,7 +16,7 @@ pub(super) type Receipt = (usize, u32);
 
 /// What is known about the messages that may be gone in a cluster.
 pub(super) struct Doubts<'a> {
-    any: &'a AnyCluster,
+    steps: &'a Steps,
     /// By node.
     gone: Vec<Gone>,
     /// By node and its word.
@@ -46,20 +46,21 @@ enum Reason {
 
 impl<'a> Doubts<'a> {
     /// `None` if every step is certain.
-    pub(super) fn new(any: &'a AnyCluster) -> Option<Self> {
-        let (gone, cards) = (Gone::of(any), &any.conditions.cards);
+    pub(super) fn new(steps: &'a Steps) -> Option<Self> {
+        let (gone, cards) = (Gone::of(steps.words()), steps.judge().conditions().cards());
         // A duplicating network has the same messages in flight, whether they have arrived or not.
         let reading_network = PropertySet::of(cards.len(), |ix| {
             let is_of_runs = matches!(cards[ix].kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph);
-            is_of_runs && any.reads_world(ix) && !any.rules.keeps_delivered
+            is_of_runs && steps.judge().reads_world(ix) && !steps.rules().inbox().keeps_delivered
         });
-        let has_doubts = any.rules.keeps_delivered || !reading_network.is_empty() || gone.iter().any(Gone::is_missed);
-        let of_word = any.nodes.iter().map(|_| Table::default()).collect();
-        has_doubts.then(|| Self { any, gone, of_word, reasons: Interner::default(), reading_network })
+        let has_doubts =
+            steps.rules().inbox().keeps_delivered || !reading_network.is_empty() || gone.iter().any(Gone::is_missed);
+        let of_word = (0..steps.rules().node_count()).map(|_| Table::default()).collect();
+        has_doubts.then(|| Self { steps, gone, of_word, reasons: Interner::default(), reading_network })
     }
 
-    pub(super) fn cluster(&self) -> &'a AnyCluster {
-        self.any
+    pub(super) fn steps(&self) -> &'a Steps {
+        self.steps
     }
 
     /// The deadlock and liveness properties whose conditions can see that a message is gone.
@@ -74,14 +75,14 @@ impl<'a> Doubts<'a> {
 
     /// The message of a step, if the step delivers one that may be gone.
     pub(super) fn maybe_gone(&self, node: usize, word: Word, step: &Move<'_>) -> Option<u32> {
-        let tables = &self.any.nodes[node];
-        let message = (step.kind == ActionKind::Deliver).then(|| tables.message_at(word, step.number as usize))?;
-        self.is_maybe_gone(node, tables.state_number(word), message).then_some(message)
+        let words = self.steps.words();
+        let message = (step.kind == ActionKind::Deliver).then(|| words.message_at(node, word, step.number as usize))?;
+        self.is_maybe_gone(node, words.state_number(node, word), message).then_some(message)
     }
 
     /// Like [`maybe_gone`](Self::maybe_gone), unless the message is retransmitted.
     pub(super) fn unowed(&self, state: &[Word], node: usize, step: &Move<'_>) -> Option<u32> {
-        self.maybe_gone(node, state[node], step).filter(|message| !self.any.is_retransmitted(state, node, *message))
+        self.maybe_gone(node, state[node], step).filter(|message| !self.steps.is_retransmitted(state, node, *message))
     }
 
     /// Whether the node has a move that delivers a message which may be gone.
@@ -97,36 +98,40 @@ impl<'a> Doubts<'a> {
     /// A quick test: `true` only if a step that is neither a fault nor in doubt changes a node.
     pub(super) fn surely_changes(&self, state: &[Word]) -> bool {
         // Looking at a node whose moves are not cached would fill its cache.
-        let changes = |node: usize| self.any.nodes[node].remembers() && self.of_word(node, state[node]).surely_changes;
-        self.any.is_unrestricted(state) && (0..self.any.nodes.len()).any(changes)
+        let changes =
+            |node: usize| self.steps.graphs().is_cached(node) && self.of_word(node, state[node]).surely_changes;
+        self.steps.is_unrestricted(state) && (0..self.steps.rules().node_count()).any(changes)
     }
 
     fn of_word(&self, node: usize, word: Word) -> OfWord {
         *self.of_word[node].get_or_set(word as usize, || {
-            let steps = || moves::read(self.any.moves(node, word));
+            let row = || read_moves(self.steps.moves(node, word));
             let may_be_gone = |step: &Move<'_>| self.maybe_gone(node, word, step).is_some();
             OfWord {
-                may_miss: steps().any(|step| may_be_gone(&step)),
-                may_evade: steps().any(|step| step.kind == ActionKind::Choose && self.only_sends(word, &step)),
-                surely_changes: steps().any(|step| self.any.changes_for_free(node, word, &step) && !may_be_gone(&step)),
+                may_miss: row().any(|step| may_be_gone(&step)),
+                may_evade: row().any(|step| step.kind == ActionKind::Choose && self.only_sends(word, &step)),
+                surely_changes: row().any(|step| self.steps.changes_for_free(node, word, &step) && !may_be_gone(&step)),
             }
         })
     }
 
     fn only_sends(&self, word: Word, step: &Move<'_>) -> bool {
-        self.any.rules.keeps_delivered && !step.kind.is_fault() && step.word == word && step.sends().next().is_some()
+        self.steps.rules().inbox().keeps_delivered
+            && !step.kind.is_fault()
+            && step.word == word
+            && step.sends().next().is_some()
     }
 
     /// The moves, each with its node, that only send copies of messages in flight on a duplicating network. They are no
     /// steps of the search. In a real run they are, because these messages must then arrive again.
     pub(super) fn hidden(&self, state: &[Word]) -> Vec<(usize, Move<'a>)> {
-        let (any, mut out, mut hidden) = (self.any, Successors::default(), Vec::new());
-        let split = any.layout.split_of(state);
-        for (node, &word) in state[..any.nodes.len()].iter().enumerate() {
-            for step in moves::read(any.moves(node, word)).filter(|step| self.only_sends(word, step)) {
+        let (steps, mut out, mut hidden) = (self.steps, Successors::default(), Vec::new());
+        let split = steps.rules().layout().split_of(state);
+        for (node, &word) in state[..steps.rules().node_count()].iter().enumerate() {
+            for step in read_moves(steps.moves(node, word)).filter(|step| self.only_sends(word, step)) {
                 out.clear();
-                let is_enabled = split == WHOLE || any.passes(node, &step, state, split);
-                if is_enabled && !any.apply(node, &step, state, &mut out) && out.all_ruled_out().is_none() {
+                let is_enabled = split == WHOLE || steps.passes(node, &step, state, split);
+                if is_enabled && !steps.apply(node, &step, state, &mut out) && out.all_ruled_out().is_none() {
                     hidden.push((node, step));
                 }
             }
@@ -136,13 +141,14 @@ impl<'a> Doubts<'a> {
 
     /// The messages that a move sends.
     pub(super) fn sent(&self, step: &Move<'a>) -> impl Iterator<Item = Receipt> {
-        let nodes = &self.any.nodes;
-        step.sends().flat_map(|(to, bundle)| nodes[to].bundles.get(bundle).iter().map(move |message| (to, *message)))
+        let graphs = self.steps.graphs();
+        step.sends().flat_map(|(to, bundle)| graphs.bundle(to, bundle).iter().map(move |message| (to, *message)))
     }
 
     /// The messages that are certain to be sent again while the state stays as it is, each with the number of its
     /// reason. A hidden step sends them: a timer, or the delivery of a message that is retransmitted or resent itself.
     pub(super) fn resent(&self, state: &[Word], fairness: Option<Fairness>) -> IndexMap<Receipt, u32, FxBuildHasher> {
+        let (words, graphs) = (self.steps.words(), self.steps.graphs());
         let (hidden, mut resent) = (self.hidden(state), IndexMap::default());
         let send = |resent: &mut IndexMap<_, _, _>, step: &Move<'a>, reason: u32| {
             for receipt in self.sent(step) {
@@ -152,15 +158,15 @@ impl<'a> Doubts<'a> {
         let timers_fire = fairness.is_none_or(|fairness| fairness.timers >= fairness.deliveries);
         let mut answers: IndexMap<Receipt, &Move<'a>, FxBuildHasher> = IndexMap::default();
         for (node, step) in &hidden {
-            let (tables, word) = (&self.any.nodes[*node], state[*node]);
+            let (node, word) = (*node, state[*node]);
             if step.kind == ActionKind::Timeout && timers_fire {
-                let timer = self.any.lists.timers(tables.state(word))[step.number as usize].timer;
-                send(&mut resent, step, self.reasons.intern(Reason::Timer(*node, timer)));
+                let timer = graphs.lists().timers(words.state(node, word))[step.number as usize].timer;
+                send(&mut resent, step, self.reasons.intern(Reason::Timer(node, timer)));
             } else if step.kind == ActionKind::Deliver {
-                let message = tables.message_at(word, step.number as usize);
-                answers.insert((*node, message), step);
-                if self.any.is_retransmitted(state, *node, message) {
-                    send(&mut resent, step, self.reasons.intern(Reason::Retransmitted((*node, message))));
+                let message = words.message_at(node, word, step.number as usize);
+                answers.insert((node, message), step);
+                if self.steps.is_retransmitted(state, node, message) {
+                    send(&mut resent, step, self.reasons.intern(Reason::Retransmitted((node, message))));
                 }
             }
         }

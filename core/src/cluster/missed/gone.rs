@@ -3,15 +3,12 @@
 //! A message can arrive without leaving a trace in the search: the node ignores it, or crashes before the handler has an
 //! effect, or the network keeps a copy. It may then be gone in that state of the node, and in all later ones.
 
-use std::sync::atomic::Ordering;
-
 use hashbrown::HashSet;
 use rustc_hash::FxBuildHasher;
 
-use crate::cluster::any::AnyCluster;
-use crate::cluster::event::Event;
-use crate::cluster::inbox::message_of;
-use crate::cluster::log::{Made, all_made};
+use crate::cluster::nodes::{Logged, NodeEvent, entries};
+use crate::cluster::rules::message_of;
+use crate::cluster::words::Words;
 
 /// The size limit of one node's table: 64 MiB. Beyond it, any message may be gone in any state.
 const BITS_MAX: usize = 1 << 29;
@@ -38,30 +35,30 @@ struct Seen {
 
 impl Gone {
     /// By node.
-    pub(super) fn of(cluster: &AnyCluster) -> Vec<Self> {
-        let mut seen = vec![Seen::default(); cluster.nodes.len()];
-        for made in all_made(&cluster.log.numbers()) {
-            if let Made::Handled { node, state, after, .. } = made
+    pub(super) fn of(words: &Words) -> Vec<Self> {
+        let mut seen = vec![Seen::default(); words.rules().node_count()];
+        for made in entries(&words.graphs().journal().numbers()) {
+            if let Logged::Handled { node, state, after, .. } = made
                 && state != after
             {
                 seen[node].edges.push((state, after));
             }
         }
         // The log lacks steps of a node that was not cached.
-        let is_logged = |node: usize| !cluster.nodes[node].has_forgotten.load(Ordering::Relaxed);
+        let is_logged = |node: usize| words.graphs().is_logged(node);
         for (node, seen) in seen.iter_mut().enumerate().filter(|(node, _)| is_logged(*node)) {
             seen.sort_edges();
-            seen.add_deliveries(cluster, node);
+            seen.add_deliveries(words, node);
         }
-        add_images(cluster, &mut seen);
+        add_images(words, &mut seen);
         let of_node = |(node, mut seen): (usize, Seen)| {
-            let tables = &cluster.nodes[node];
-            let stride = tables.messages.len().div_ceil(64);
-            if !is_logged(node) || tables.states.len() * stride * 64 > BITS_MAX {
+            let stride = words.graphs().message_count(node).div_ceil(64);
+            if !is_logged(node) || words.graphs().state_count(node) * stride * 64 > BITS_MAX {
                 return Self { bits: None, stride, is_missed: stride > 0 };
             }
             seen.sort_edges();
-            let gone = Self { bits: Some(seen.spread(tables.states.len(), stride)), stride, is_missed: false };
+            let gone =
+                Self { bits: Some(seen.spread(words.graphs().state_count(node), stride)), stride, is_missed: false };
             Self { is_missed: seen.useful.iter().any(|(state, message)| gone.contains(*state, *message)), ..gone }
         };
         seen.into_iter().enumerate().map(of_node).collect()
@@ -92,35 +89,34 @@ impl Seen {
     }
 
     /// Adds what the node does with each message that could arrive in each of its states.
-    fn add_deliveries(&mut self, cluster: &AnyCluster, node: usize) {
-        let tables = &cluster.nodes[node];
+    fn add_deliveries(&mut self, words: &Words, node: usize) {
         let mut known: HashSet<(u32, u32), FxBuildHasher> = HashSet::default();
-        for word in 0..tables.words.len() as u32 {
-            let (state, inbox) = (tables.state_number(word), tables.inbox(word));
-            if tables.states.get(state).is_going() {
-                let places = cluster.rules.deliverable(inbox, |message| tables.sender(message));
+        for word in 0..words.count(node) as u32 {
+            let (state, inbox) = (words.state_number(node, word), words.inbox(node, word));
+            if words.graphs().state(node, state).is_going() {
+                let places = words.rules().inbox().deliverable(inbox, |message| words.graphs().sender(node, message));
                 for message in places.map(|place| message_of(inbox[place])).filter(|it| known.insert((state, *it))) {
-                    self.add_delivery(cluster, node, state, message);
+                    self.add_delivery(words, node, state, message);
                 }
             }
         }
     }
 
-    fn add_delivery(&mut self, cluster: &AnyCluster, node: usize, state: u32, message: u32) {
-        let effect = cluster.effect(node, state, Event::Deliver(message));
+    fn add_delivery(&mut self, words: &Words, node: usize, state: u32, message: u32) {
+        let effect = words.graphs().effect(node, state, NodeEvent::Deliver(message));
         if effect.changes(state) {
             self.useful.push((state, message));
         }
-        if cluster.rules.keeps_delivered || !effect.changes(state) {
+        if words.rules().inbox().keeps_delivered || !effect.changes(state) {
             self.arrived.push((effect.state, message));
         }
-        if cluster.rules.keeps_delivered && cluster.targets.corrupting[node] {
-            let after = |payload: &u32| cluster.effect(node, state, Event::Deliver(*payload)).state;
-            self.arrived.extend(cluster.corrupted(node, message).iter().map(|payload| (after(payload), message)));
+        if words.rules().inbox().keeps_delivered && words.rules().targets().corrupting[node] {
+            let after = |payload: &u32| words.graphs().effect(node, state, NodeEvent::Deliver(*payload)).state;
+            self.arrived
+                .extend(words.graphs().corrupted(node, message).iter().map(|payload| (after(payload), message)));
         }
-        if cluster.may_interrupt(node) {
-            let crashed =
-                Self::after(&self.edges, state).filter(|after| cluster.nodes[node].states.get(*after).is_down());
+        if words.rules().may_interrupt(node) {
+            let crashed = Self::after(&self.edges, state).filter(|after| words.graphs().state(node, *after).is_down());
             self.arrived.extend(crashed.map(|after| (after, message)));
         }
     }
@@ -153,15 +149,15 @@ impl Seen {
 }
 
 /// Under symmetry the search has seen each step for only one of the interchangeable nodes. This adds it for the others.
-fn add_images(cluster: &AnyCluster, seen: &mut [Seen]) {
-    let Some(quotient) = &cluster.quotient else { return };
+fn add_images(words: &Words, seen: &mut [Seen]) {
+    let Some(group) = words.rules().group() else { return };
     for (node, original) in seen.to_vec().iter().enumerate() {
-        for permutation in quotient.group.others() {
-            let state = |state: u32| cluster.image_of_state(quotient, node, state, permutation);
+        for permutation in group.others() {
+            let state = |state: u32| words.graphs().image_of_state(group, node, state, permutation);
             let pair = |(at, message): &(u32, u32)| {
-                (state(*at), cluster.image_of_message(quotient, node, *message, permutation))
+                (state(*at), words.graphs().image_of_message(group, node, *message, permutation))
             };
-            let image = &mut seen[quotient.image_of_node(node, permutation)];
+            let image = &mut seen[group.image_of_node(node, permutation)];
             image.edges.extend(original.edges.iter().map(|(from, to)| (state(*from), state(*to))));
             image.arrived.extend(original.arrived.iter().map(pair));
         }

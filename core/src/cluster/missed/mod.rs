@@ -26,12 +26,14 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use self::cautious::Cautious;
 use self::doubts::Doubts;
 use self::tracked::Tracked;
-use super::any::{AnyCluster, Messages};
+use super::any::AnyCluster;
+use super::rules::Messages;
 use crate::model::{Environment, NoOpDelivery, Reductions};
 use crate::system::{Explain, Fairness, Future, FutureSystems, PropertySet, Word};
 
 /// The deadlock and liveness checks that a cluster cannot decide alone.
 pub(super) struct Missed<'a> {
+    any: &'a AnyCluster,
     doubts: Arc<Doubts<'a>>,
     tracked: Arc<Mutex<Tracked>>,
     /// `None` for properties that ask only which states can be reached.
@@ -42,14 +44,19 @@ pub(super) struct Missed<'a> {
 impl<'a> Missed<'a> {
     /// `None` if the cluster decides everything.
     pub(super) fn of(cluster: &'a AnyCluster) -> Option<Self> {
-        if cluster.tracked.is_some() || cluster.environment.consumes_no_ops() {
+        if cluster.steps.rules().tracked().is_some() || cluster.steps.rules().environment().consumes_no_ops() {
             return None;
         }
-        Some(Self::new(Arc::new(Doubts::new(cluster)?), Arc::default(), None))
+        Some(Self::new(cluster, Arc::new(Doubts::new(&cluster.steps)?), Arc::default(), None))
     }
 
-    fn new(doubts: Arc<Doubts<'a>>, tracked: Arc<Mutex<Tracked>>, fairness: Option<Fairness>) -> Self {
-        Self { cautious: Cautious::new(Arc::clone(&doubts), fairness), doubts, tracked, fairness }
+    fn new(
+        any: &'a AnyCluster,
+        doubts: Arc<Doubts<'a>>,
+        tracked: Arc<Mutex<Tracked>>,
+        fairness: Option<Fairness>,
+    ) -> Self {
+        Self { any, cautious: Cautious::new(any, Arc::clone(&doubts), fairness), doubts, tracked, fairness }
     }
 
     fn tracked(&self) -> MutexGuard<'_, Tracked> {
@@ -58,14 +65,14 @@ impl<'a> Missed<'a> {
 
     /// The cluster that tracks these messages.
     fn tracking(&self, messages: Messages) -> Arc<AnyCluster> {
-        let any = self.doubts.cluster();
-        let reductions = Reductions { symmetry: any.quotient.is_some(), stale_messages: any.stale.is_some() };
-        self.variant(&any.environment, reductions, Some(messages))
+        let rules = self.any.steps.rules();
+        let reductions = Reductions { symmetry: rules.group().is_some(), stale_messages: rules.drops_stale() };
+        self.variant(rules.environment(), reductions, Some(messages))
     }
 
     fn variant(&self, environment: &Environment, reductions: Reductions, tracked: Option<Messages>) -> Arc<AnyCluster> {
-        let cluster = AnyCluster::new(Arc::clone(&self.doubts.cluster().behaviour), environment, reductions, tracked);
-        Arc::new(cluster.expect("the same was possible before"))
+        let behaviour = Arc::clone(self.any.steps.graphs().behaviour());
+        Arc::new(AnyCluster::new(behaviour, environment, reductions, tracked).expect("the same was possible before"))
     }
 }
 
@@ -75,7 +82,7 @@ impl Future for Missed<'_> {
     }
 
     fn under(&self, fairness: Fairness) -> Option<Box<dyn Future + '_>> {
-        Some(Box::new(Self::new(Arc::clone(&self.doubts), Arc::clone(&self.tracked), Some(fairness))))
+        Some(Box::new(Self::new(self.any, Arc::clone(&self.doubts), Arc::clone(&self.tracked), Some(fairness))))
     }
 
     fn surely_goes_on(&self, state: &[Word]) -> bool {
@@ -87,27 +94,26 @@ impl Future for Missed<'_> {
     }
 
     fn may_deadlock(&self, properties: PropertySet, has_room: &dyn Fn(usize) -> bool) -> PropertySet {
-        let any = self.doubts.cluster();
-        if !any.rules.keeps_delivered {
+        if !self.any.steps.rules().inbox().keeps_delivered {
             return properties;
         }
-        let tracking = self.tracking(self.tracked().messages(any));
+        let tracking = self.tracking(self.tracked().messages(self.any.steps.graphs()));
         covering::deadlocks(&tracking, properties, has_room)
     }
 
     fn sample(&self) -> Option<Arc<dyn Explain>> {
-        let messages = self.tracked().sample(self.doubts.cluster())?;
+        let messages = self.tracked().sample(self.any.steps.graphs())?;
         Some(self.tracking(messages))
     }
 
     fn systems(&self, properties: PropertySet) -> FutureSystems {
-        let any = self.doubts.cluster();
-        let consuming = Environment { no_op: NoOpDelivery::Consume, ..any.environment.clone() };
+        let rules = self.any.steps.rules();
+        let consuming = Environment { no_op: NoOpDelivery::Consume, ..rules.environment().clone() };
         let consuming = |symmetry| self.variant(&consuming, Reductions { symmetry, stale_messages: false }, None);
         // A condition that reads the network can depend on any message, anywhere on the run.
         let searched = match properties.intersection(self.doubts.reading_network()).is_empty() {
-            true => self.tracking(self.tracked().messages(any)),
-            false => consuming(any.quotient.is_some()),
+            true => self.tracking(self.tracked().messages(self.any.steps.graphs())),
+            false => consuming(rules.group().is_some()),
         };
         FutureSystems { searched, shown: consuming(false) }
     }

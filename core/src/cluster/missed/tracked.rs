@@ -7,8 +7,9 @@ use rustc_hash::FxBuildHasher;
 
 use super::doubts::{Doubts, Receipt};
 use crate::behaviour::Kind;
-use crate::cluster::any::{AnyCluster, Messages};
-use crate::cluster::moves;
+use crate::cluster::nodes::NodeGraphs;
+use crate::cluster::rules::Messages;
+use crate::cluster::steps::{Move, read_moves};
 use crate::sort::Arrange;
 use crate::system::{ActionKind, Fairness, Successors, Word};
 
@@ -26,19 +27,20 @@ pub(super) struct Tracked {
 impl Tracked {
     /// Adds what matters in a state to a property with this fairness. Returns whether a real run can differ there.
     pub(super) fn add(&mut self, doubts: &Doubts<'_>, state: &[Word], fairness: Option<Fairness>) -> bool {
-        let (any, mut out, mut needed) = (doubts.cluster(), Successors::default(), Vec::new());
+        let (steps, mut out, mut needed) = (doubts.steps(), Successors::default(), Vec::new());
+        let graphs = steps.graphs();
         // Under fairness, a message that is resent for changing reasons need not arrive.
         let resent = if fairness.is_none() { doubts.resent(state, None) } else { Default::default() };
         // An arrival or a step without effect satisfies strong fairness as well as one with an effect.
         let is_strong = fairness.is_some_and(|fairness| fairness.at_most_weak() != fairness);
-        let in_doubt = |node: usize, step: &moves::Move<'_>| {
+        let in_doubt = |node: usize, step: &Move<'_>| {
             let message =
                 if is_strong { doubts.maybe_gone(node, state[node], step) } else { doubts.unowed(state, node, step) };
             Some((node, message?)).filter(|receipt| !resent.contains_key(receipt))
         };
-        for (node, &word) in state[..any.nodes.len()].iter().enumerate() {
-            for step in moves::read(any.moves(node, word)) {
-                needed.extend(in_doubt(node, &step).filter(|_| any.apply(node, &step, state, &mut out)));
+        for (node, &word) in state[..steps.rules().node_count()].iter().enumerate() {
+            for step in read_moves(steps.moves(node, word)) {
+                needed.extend(in_doubt(node, &step).filter(|_| steps.apply(node, &step, state, &mut out)));
             }
         }
         for (node, step) in doubts.hidden(state) {
@@ -53,8 +55,9 @@ impl Tracked {
             return false;
         }
         self.needed.extend(&needed);
-        let number = |(node, message): &Receipt| any.nodes[*node].messages.get(*message).message;
-        let compare = |one: &Receipt, other: &Receipt| any.behaviour.compare(Kind::Message, number(one), number(other));
+        let number = |(node, message): &Receipt| graphs.message(*node, *message).message;
+        let compare =
+            |one: &Receipt, other: &Receipt| graphs.behaviour().compare(Kind::Message, number(one), number(other));
         needed.arrange_by(compare);
         needed.dedup();
         let by_content = needed.iter().zip(&self.fewest).map(|(one, other)| compare(one, other));
@@ -65,30 +68,29 @@ impl Tracked {
     }
 
     /// All messages that matter.
-    pub(super) fn messages(&self, any: &AnyCluster) -> Messages {
-        self.with_requests(any, self.needed.iter().copied().collect())
+    pub(super) fn messages(&self, graphs: &NodeGraphs) -> Messages {
+        self.with_requests(graphs, self.needed.iter().copied().collect())
     }
 
     /// The messages that matter in one state, if they are only a small part of all.
-    pub(super) fn sample(&self, any: &AnyCluster) -> Option<Messages> {
+    pub(super) fn sample(&self, graphs: &NodeGraphs) -> Option<Messages> {
         let (sample, count) =
-            (self.with_requests(any, self.fewest.clone()), |it: &Messages| it.iter().flatten().count());
-        (!self.fewest.is_empty() && 2 * count(&sample) <= count(&self.messages(any))).then_some(sample)
+            (self.with_requests(graphs, self.fewest.clone()), |it: &Messages| it.iter().flatten().count());
+        (!self.fewest.is_empty() && 2 * count(&sample) <= count(&self.messages(graphs))).then_some(sample)
     }
 
     /// Adds the requests that cause these messages. Under symmetry it also adds their images, so that a state can
     /// represent others.
-    fn with_requests(&self, any: &AnyCluster, mut open: Vec<Receipt>) -> Messages {
-        let mut messages = vec![HashSet::default(); any.nodes.len()];
-        let number = |(node, message): Receipt| any.nodes[node].messages.get(message).message;
+    fn with_requests(&self, graphs: &NodeGraphs, mut open: Vec<Receipt>) -> Messages {
+        let mut messages = vec![HashSet::default(); graphs.rules().node_count()];
+        let number = |(node, message): Receipt| graphs.message(node, message).message;
         while !open.is_empty() {
             for receipt @ (node, _) in open {
                 messages[node].insert(number(receipt));
-                let Some(quotient) = &any.quotient else { continue };
-                for permutation in quotient.group.others() {
-                    let image =
-                        any.behaviour.rename(Kind::Message, number(receipt), quotient.group.images(permutation));
-                    messages[quotient.image_of_node(node, permutation)].insert(image);
+                let Some(group) = graphs.rules().group() else { continue };
+                for permutation in group.others() {
+                    let image = graphs.behaviour().rename(Kind::Message, number(receipt), group.images(permutation));
+                    messages[group.image_of_node(node, permutation)].insert(image);
                 }
             }
             let is_tracked = |receipt: Receipt| messages[receipt.0].contains(&number(receipt));

@@ -337,7 +337,7 @@ impl<'a> Search<'a> {
             let bytes = 2 * size_of::<(Point, Origin)>()
                 + size_of_val(&**words)
                 + size_of_val(&*cursor.ahead)
-                + self.model.cluster.inbox_bytes(words);
+                + self.model.cluster.stepper().inbox_bytes(words);
             let point_ix = self.points.len();
             let Entry::Vacant(entry) = self.points.entry(point) else { return Continue(()) };
             entry.insert(origin);
@@ -411,7 +411,7 @@ impl<'a> Search<'a> {
             successors.extend(self.model.steps_before_log(&state, node));
         }
         for (step, after) in successors {
-            let actor = |state: &State| self.model.cluster.state_of_actor(&state.words, step?.node?);
+            let actor = |state: &State| self.model.cluster.stepper().state_of_actor(&state.words, step?.node?);
             let cost = cost + if actor(&state) == actor(&after) { IDLE_COST } else { 1 };
             self.follow(Point { cursor: cursor.clone(), state: after }, Origin { step, cost, ..origin })?;
         }

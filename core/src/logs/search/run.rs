@@ -24,7 +24,9 @@ impl Run {
         for (trigger, expected) in self.triggers.iter().zip(self.words.chunks(states[0].len())) {
             let before = &states[states.len() - 1];
             let mut steps = model.steps(before, trigger.node, &|other| other.input == trigger.input);
-            steps.retain(|step| step.trigger == *trigger && model.cluster.are_equal_but_inboxes(&step.after, expected));
+            steps.retain(|step| {
+                step.trigger == *trigger && model.cluster.stepper().are_equal_but_inboxes(&step.after, expected)
+            });
             // Losses differ only in the inboxes.
             let step_ix = steps.iter().position(|step| *step.after == *expected).unwrap_or(0);
             let after = steps.swap_remove(step_ix).after;

@@ -40,7 +40,7 @@ impl Sweeper {
             self.next_sweep = line_ix + horizon / 2;
             self.sent.retain(|_, last| *last + horizon > line_ix);
             let copies = |message| if self.sent.contains_key(&message) { COPIES_MAX } else { 0 };
-            let swept = model.cluster.with_fewer_messages(&state.words, &copies);
+            let swept = model.cluster.stepper().with_fewer_messages(&state.words, &copies);
             self.has_swept |= swept != state.words;
             state.words = swept;
         }

@@ -124,6 +124,14 @@ fn with_nodes(value: Value) -> Value {
     }
 }
 
+macro_rules! whole {
+    ($($method:ident: $type:ty),*) => {
+        $(fn $method(self, number: $type) -> Done {
+            self.whole(number.into())
+        })*
+    };
+}
+
 impl<'a> Serializer for Plain<'a> {
     type Ok = ();
     type Error = SerializeError;
@@ -139,41 +147,8 @@ impl<'a> Serializer for Plain<'a> {
         self.set(Value::Bool(flag))
     }
 
-    fn serialize_i8(self, number: i8) -> Done {
-        self.whole(number.into())
-    }
-
-    fn serialize_i16(self, number: i16) -> Done {
-        self.whole(number.into())
-    }
-
-    fn serialize_i32(self, number: i32) -> Done {
-        self.whole(number.into())
-    }
-
-    fn serialize_i64(self, number: i64) -> Done {
-        self.whole(number.into())
-    }
-
-    fn serialize_i128(self, number: i128) -> Done {
-        self.whole(number)
-    }
-
-    fn serialize_u8(self, number: u8) -> Done {
-        self.whole(number.into())
-    }
-
-    fn serialize_u16(self, number: u16) -> Done {
-        self.whole(number.into())
-    }
-
-    fn serialize_u32(self, number: u32) -> Done {
-        self.whole(number.into())
-    }
-
-    fn serialize_u64(self, number: u64) -> Done {
-        self.whole(number.into())
-    }
+    whole! { serialize_i8: i8, serialize_i16: i16, serialize_i32: i32, serialize_i64: i64, serialize_i128: i128 }
+    whole! { serialize_u8: u8, serialize_u16: u16, serialize_u32: u32, serialize_u64: u64 }
 
     /// A number above `i128::MAX` becomes text.
     fn serialize_u128(self, number: u128) -> Done {
@@ -308,100 +283,31 @@ impl Compound<'_> {
     }
 }
 
-impl SerializeSeq for Compound<'_> {
-    type Ok = ();
-    type Error = SerializeError;
+/// Implements one of serde's traits for compound values: each method passes its arguments to one of [`Compound`].
+macro_rules! compound {
+    ($trait:ident: $($method:ident($($name:ident)?) => $add:ident),*) => {
+        impl $trait for Compound<'_> {
+            type Ok = ();
+            type Error = SerializeError;
 
-    fn serialize_element<T: Serialize + ?Sized>(&mut self, value: &T) -> Done {
-        self.push(&value)
-    }
+            $(fn $method<T: Serialize + ?Sized>(&mut self, $($name: &'static str,)? value: &T) -> Done {
+                self.$add($($name,)? &value)
+            })*
 
-    fn end(self) -> Done {
-        Ok(())
-    }
+            fn end(self) -> Done {
+                Ok(())
+            }
+        }
+    };
 }
 
-impl SerializeTuple for Compound<'_> {
-    type Ok = ();
-    type Error = SerializeError;
-
-    fn serialize_element<T: Serialize + ?Sized>(&mut self, value: &T) -> Done {
-        self.push(&value)
-    }
-
-    fn end(self) -> Done {
-        Ok(())
-    }
-}
-
-impl SerializeTupleStruct for Compound<'_> {
-    type Ok = ();
-    type Error = SerializeError;
-
-    fn serialize_field<T: Serialize + ?Sized>(&mut self, value: &T) -> Done {
-        self.push(&value)
-    }
-
-    fn end(self) -> Done {
-        Ok(())
-    }
-}
-
-impl SerializeTupleVariant for Compound<'_> {
-    type Ok = ();
-    type Error = SerializeError;
-
-    fn serialize_field<T: Serialize + ?Sized>(&mut self, value: &T) -> Done {
-        self.push(&value)
-    }
-
-    fn end(self) -> Done {
-        Ok(())
-    }
-}
-
-impl SerializeMap for Compound<'_> {
-    type Ok = ();
-    type Error = SerializeError;
-
-    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Done {
-        self.push(&key)
-    }
-
-    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Done {
-        self.set_last(&value)
-    }
-
-    fn end(self) -> Done {
-        Ok(())
-    }
-}
-
-impl SerializeStruct for Compound<'_> {
-    type Ok = ();
-    type Error = SerializeError;
-
-    fn serialize_field<T: Serialize + ?Sized>(&mut self, field: &'static str, value: &T) -> Done {
-        self.push_field(field, &value)
-    }
-
-    fn end(self) -> Done {
-        Ok(())
-    }
-}
-
-impl SerializeStructVariant for Compound<'_> {
-    type Ok = ();
-    type Error = SerializeError;
-
-    fn serialize_field<T: Serialize + ?Sized>(&mut self, field: &'static str, value: &T) -> Done {
-        self.push_field(field, &value)
-    }
-
-    fn end(self) -> Done {
-        Ok(())
-    }
-}
+compound! { SerializeSeq: serialize_element() => push }
+compound! { SerializeTuple: serialize_element() => push }
+compound! { SerializeTupleStruct: serialize_field() => push }
+compound! { SerializeTupleVariant: serialize_field() => push }
+compound! { SerializeMap: serialize_key() => push, serialize_value() => set_last }
+compound! { SerializeStruct: serialize_field(name) => push_field }
+compound! { SerializeStructVariant: serialize_field(name) => push_field }
 
 #[cfg(test)]
 mod tests {

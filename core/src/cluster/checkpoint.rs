@@ -1,0 +1,44 @@
+//! The tables of a cluster as numbers: version 2 of the checkpoint format.
+
+use super::nodes::{CHANGED, Reader};
+use super::orbits::Orbits;
+use super::rules::Rules;
+use super::words::Words;
+
+/// The version of the transition rules, saved with the number of nodes. It is 0 in checkpoints that predate it.
+const RULES: u32 = 3;
+/// Up to this version, the representative of an orbit was chosen by number. A resumed search keeps doing so.
+const RULES_BY_NUMBER: u32 = 2;
+const RULES_SHIFT: u32 = 24;
+
+/// All tables. The first number has the version of the rules and the number of nodes.
+pub(super) fn save(words: &Words, orbits: Option<Orbits<'_>>) -> Vec<u32> {
+    let rules = if orbits.is_some_and(|orbits| orbits.orders_by_number()) { RULES_BY_NUMBER } else { RULES };
+    let mut out = vec![words.rules().node_count() as u32 | rules << RULES_SHIFT];
+    words.save(&mut out);
+    out
+}
+
+/// Fills the tables of a new cluster.
+pub(super) fn restore(words: &Words, orbits: Option<Orbits<'_>>, saved: &[u32]) -> Result<(), String> {
+    // This creates the first values of each table, as it did in the saved run.
+    words.initial();
+    let mut reader = Reader(saved);
+    let head = reader.one()?;
+    if let Some(orbits) = orbits.filter(|_| head >> RULES_SHIFT <= RULES_BY_NUMBER) {
+        orbits.order_by_number();
+    }
+    if (head & ((1 << RULES_SHIFT) - 1)) as usize != words.rules().node_count() {
+        return Err(CHANGED.to_owned());
+    }
+    words.restore(reader)
+}
+
+/// Whether the saved states are still valid under the current rules. Version 0 handled time differently and did not
+/// save which messages were stale. Before version 2 a crash lost at most one save.
+pub(super) fn follows_rules_of(rules: &Rules, saved: &[u32]) -> bool {
+    let version = saved.first().map_or(RULES, |first| first >> RULES_SHIFT);
+    let as_before_1 = rules.environment().timing().is_none() && !rules.drops_stale();
+    let as_before_2 = rules.targets().loose_saves.iter().all(|most| *most <= 1);
+    (version >= 1 || as_before_1) && (version >= 2 || as_before_2)
+}

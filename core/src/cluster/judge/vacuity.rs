@@ -1,0 +1,71 @@
+//! Whether a property had anything to judge, decided after a complete search.
+//!
+//! The search does no work for this. Its tables have every reachable history and node state, with any number of threads
+//! and processes and after a checkpoint, and liveness conditions are evaluated in every state by this process. The
+//! tables also have values that only steps which were ruled out lead to. These can hide a vacuity, and never cause one.
+//!
+//! An invariant over nodes is never vacuous here. What it reads of a node is often just whether the node has gone
+//! wrong, which is constant because the invariant holds.
+
+use std::sync::atomic::Ordering;
+
+use super::Judge;
+use super::conditions::CachedCondition;
+use crate::behaviour::{Reads, View};
+use crate::cluster::nodes::NodeState;
+use crate::model::judged_answers;
+use crate::system::{PropertyKind, Vacuity, Word};
+
+/// See [`TransitionSystem::vacuity`](crate::system::TransitionSystem::vacuity).
+pub(crate) fn vacuity(judge: &Judge, property_ix: usize) -> Option<Vacuity> {
+    let conditions = &judge.conditions;
+    let condition = conditions.is_of_protocol(property_ix).then(|| &conditions.remembered[property_ix])?;
+    let start = &judge.words.initial();
+    let is_constant = || is_constant(judge, condition, start);
+    match conditions.cards[property_ix].kind {
+        PropertyKind::Sometimes => None,
+        PropertyKind::Always if condition.info.reads != Reads::History => None,
+        PropertyKind::Always if has_no_answer(judge, condition) => Some(Vacuity::NoCallReturns),
+        PropertyKind::Always => is_constant().then_some(Vacuity::HistoryUnchanged),
+        PropertyKind::AlwaysStep => is_constant().then_some(Vacuity::NoStep),
+        PropertyKind::NoDeadlock => {
+            (is_constant() && !judge.finds_in(start, property_ix)).then_some(Vacuity::NothingPending)
+        }
+        PropertyKind::Eventually => (!judge.finds_in(start, property_ix)).then_some(Vacuity::GoalAtStart),
+        // The states in which an ignored message is gone were not evaluated here.
+        _ if judge.reads_world(property_ix) && !judge.rules().environment().consumes_no_ops() => None,
+        PropertyKind::LeadsTo | PropertyKind::EventuallyAlways | PropertyKind::AlwaysPossible => {
+            let trigger = conditions.triggers[property_ix].map(|ix| &conditions.remembered[ix]);
+            let never_triggered = || trigger.is_some_and(never_found).then_some(Vacuity::NeverTriggered);
+            never_found(condition).then_some(Vacuity::NothingPending).or_else(never_triggered)
+        }
+    }
+}
+
+fn never_found(condition: &CachedCondition) -> bool {
+    let [has_passed, has_found] = condition.results.each_ref().map(|seen| seen.load(Ordering::Relaxed));
+    has_passed && !has_found
+}
+
+/// Whether what a condition reads is the same in all states as in `start`.
+fn is_constant(judge: &Judge, condition: &CachedCondition, start: &[Word]) -> bool {
+    match condition.info.reads {
+        Reads::History => judge.graphs().histories().all(|history| history == judge.words.history_of(start)),
+        Reads::Nodes => judge.readings(condition, start).into_iter().enumerate().all(|(node, first)| {
+            // Every table has the state of a node before it starts.
+            let occurs = |state: &u32| {
+                judge.rules().targets().crashing[node] || *judge.graphs().state(node, *state) != NodeState::down(None)
+            };
+            (0..judge.graphs().state_count(node) as u32)
+                .filter(occurs)
+                .all(|state| judge.reading(condition, node, state) == first)
+        }),
+        Reads::World => false,
+    }
+}
+
+/// Whether a condition looks for a linearization in every history, and never among calls that have an answer.
+fn has_no_answer(judge: &Judge, condition: &CachedCondition) -> bool {
+    let answers = |history| judged_answers(|| drop(judge.evaluate(condition.ix, View::History(history))));
+    judge.graphs().histories().all(|history| answers(history) == Some(0))
+}

@@ -1,0 +1,369 @@
+//! Running a handler: the only place where protocol code makes a step.
+
+use smallvec::SmallVec;
+
+use super::NodeGraphs;
+use super::event::NodeEvent;
+use super::state::{Choices, Life, Lists, NodeState, OpenChoice, Pace, SetTimer, Timers, choose, set_timer};
+use crate::behaviour::{Command, Input, Kind, NodeView, Reaction, Reason, StepView};
+use crate::cluster::rules::{Passing, Span};
+use crate::machine::{alive, live_inputs};
+use crate::running::{self, Handler};
+
+/// Everything that a handler is called with.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct NodeCall {
+    pub(crate) node: usize,
+    pub(crate) before: NodeState,
+    pub(crate) event: NodeEvent,
+    /// The message, if the event is a delivery.
+    pub(crate) message: Option<u32>,
+}
+
+/// What a step of a node did.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct CallResult {
+    pub(crate) after: NodeState,
+    /// The messages in the order in which they were sent.
+    pub(crate) sent: Vec<u32>,
+    pub(crate) facts: Option<u32>,
+    /// The node when it crashed, if that was before the end of the step.
+    pub(crate) at_crash: Option<NodeView>,
+}
+
+/// The result of a handler, before its commands are applied.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Act {
+    pub(crate) after: NodeState,
+    pub(crate) commands: Vec<Command>,
+}
+
+impl NodeGraphs {
+    /// The call for an event of a node.
+    pub(crate) fn call(&self, node: usize, before: &NodeState, event: NodeEvent) -> NodeCall {
+        let message = match self.begun(node, event) {
+            NodeEvent::Deliver(message) => Some(self.nodes[node].messages.get(message).message),
+            _ => None,
+        };
+        NodeCall { node, before: *before, event, message }
+    }
+
+    /// The event that begins a step, whether a crash interrupts it or not.
+    pub(crate) fn begun(&self, node: usize, event: NodeEvent) -> NodeEvent {
+        self.crash_within(node, event).map_or(event, |(begun, _)| begun)
+    }
+
+    /// The event whose step is interrupted, and the place of the crash among those that may come within it.
+    fn crash_within(&self, node: usize, event: NodeEvent) -> Option<(NodeEvent, u32)> {
+        let NodeEvent::Interrupted(number) = event else { return None };
+        let (place, code) = self.nodes[node].interrupted.get(number);
+        Some((NodeEvent::from_code(code).expect("only events have numbers"), place))
+    }
+
+    /// Runs the handler twice, because one that reads a clock or iterates over a hash map would silently corrupt
+    /// verdicts. A handler that panics or gives two results marks the node as failed, which is an ordinary violation
+    /// with a trace.
+    pub(crate) fn run(&self, call: &NodeCall) -> CallResult {
+        self.caught(call, || self.run_twice(call))
+    }
+
+    /// Runs the handler once.
+    #[inline]
+    pub(super) fn run_once(&self, call: &NodeCall) -> CallResult {
+        self.caught(call, || Ok(self.conclude(call, self.act(call))))
+    }
+
+    fn caught(&self, call: &NodeCall, run: impl FnOnce() -> Result<CallResult, String>) -> CallResult {
+        let interrupted = self.crash_within(call.node, call.event);
+        let event = interrupted.map_or(call.event, |(begun, _)| begun);
+        let _running = running::enter(self.running_key, call.node, event.handler());
+        // The handler has run twice for the whole step.
+        let outcome = running::caught(|| match interrupted {
+            Some((_, place)) => self.interrupted_at(&NodeCall { event, ..*call }, place),
+            None => run(),
+        });
+        match outcome {
+            Ok(Ok(outcome)) => outcome,
+            Ok(Err(difference)) => self.failed(call, difference),
+            Err(panic) => self.failed(call, format!("panicked: {panic}")),
+        }
+    }
+
+    /// # Errors
+    /// Describes how the two runs differ.
+    fn run_twice(&self, call: &NodeCall) -> Result<CallResult, String> {
+        let (first, second) = (self.handle(call), self.handle(call));
+        if first == second {
+            // Equal commands have equal effects, so apply them once. The observer is protocol code, so it also runs
+            // twice.
+            let outcome = self.conclude(call, first);
+            let observed = self.observe(call, &outcome);
+            return if observed == outcome.facts { Ok(outcome) } else { Err(self.two_facts(outcome.facts, observed)) };
+        }
+        // Reordered commands may still have the same effect.
+        let (first, second) = (self.conclude(call, first), self.conclude(call, second));
+        if first == second { Ok(first) } else { Err(self.difference(&first, &second)) }
+    }
+
+    fn failed(&self, call: &NodeCall, mut how: String) -> CallResult {
+        // The text may contain a name. It would distinguish states that are equal up to a renaming of members.
+        if self.rules.group().is_some() {
+            "went wrong".clone_into(&mut how);
+        }
+        let life = Life::Failed(self.lists.number_failure(how));
+        let after = NodeState { life, ..NodeState::down(call.before.storage) };
+        CallResult { after, sent: Vec::new(), facts: None, at_crash: None }
+    }
+
+    #[inline(always)]
+    fn act(&self, call: &NodeCall) -> Act {
+        let mut after = call.before;
+        let mut commands = Vec::new();
+        let mut handled = |reaction: Reaction| {
+            commands = reaction.commands;
+            Life::Up(reaction.state)
+        };
+        match call.event {
+            NodeEvent::Start | NodeEvent::Restart => {
+                after.life = handled(self.behaviour.start(call.node, call.before.storage));
+            }
+            NodeEvent::Deliver(_) | NodeEvent::Timeout(_) | NodeEvent::Choose(_) => {
+                let state = call.before.actor_state().expect("only a running node gets events");
+                let input = self.input(call).expect("the event is an input");
+                let reaction = self.behaviour.react(call.node, state, input);
+                if self.real_nodes.get() == Some(&true) {
+                    self.real_reactions().insert((call.node, state, input), reaction.clone());
+                }
+                after.life = handled(reaction);
+                self.take(call, &mut after);
+            }
+            NodeEvent::Crash | NodeEvent::LoseSave(_) | NodeEvent::TearSave(_) => {
+                after = self.crashed(&call.before, call.event)
+            }
+            NodeEvent::Interrupted(_) => unreachable!("a part of a step is carried out by itself"),
+            NodeEvent::Pause => after.pace = Pace::Paused { left: self.rules.longest_pause() },
+            NodeEvent::Resume => {
+                after.pace = if self.rules.longest_pause().is_some() { Pace::Resumed } else { Pace::Going }
+            }
+            NodeEvent::Tick(passing) => self.tick_node(call.node, passing, &mut after),
+        }
+        Act { after, commands }
+    }
+
+    /// Runs the handler. Returns the node's new state and its commands, not yet applied.
+    #[inline(never)]
+    pub(super) fn handle(&self, call: &NodeCall) -> Act {
+        self.act(call)
+    }
+
+    /// Removes the timer that fired or the choice that was made.
+    fn take(&self, call: &NodeCall, after: &mut NodeState) {
+        use NodeEvent::*;
+        match call.event {
+            Timeout(place) => {
+                let mut timers = Timers::from_slice(self.lists.timers(after));
+                timers.remove(place as usize);
+                after.timers = self.lists.number_timers(&timers);
+            }
+            Choose(_) if self.lists.choices(after).len() == 1 => after.choices = Lists::EMPTY,
+            Choose(place) => {
+                let (made, _) = self.lists.option(&call.before, place).expect("the option index is in range");
+                let mut choices = Choices::new();
+                for other in self.lists.choices(after).iter().filter(|choice| choice.key != made.key) {
+                    choices.push(*other);
+                }
+                after.choices = self.lists.number_choices(&choices);
+            }
+            Start | Crash | LoseSave(_) | TearSave(_) | Restart | Pause | Resume | Tick(_) | Interrupted(_)
+            | Deliver(_) => {}
+        }
+    }
+
+    /// Applies the handler's commands and runs the observer.
+    #[inline(always)]
+    fn conclude(&self, call: &NodeCall, Act { mut after, commands }: Act) -> CallResult {
+        let sent = self.apply_commands(call.node, &commands, &mut after);
+        self.note_save(call, &mut after);
+        let outcome = CallResult { after, sent, facts: None, at_crash: None };
+        CallResult { facts: self.observe(call, &outcome), ..outcome }
+    }
+
+    /// Applies commands to the node in order, and returns the messages sent.
+    fn apply_commands(&self, node: usize, commands: &[Command], after: &mut NodeState) -> Vec<u32> {
+        let mut sent = Vec::new();
+        let (mut timers, mut choices): (Option<Timers>, Option<Choices>) = (None, None);
+        let set_before = |after: &NodeState| Timers::from_slice(self.lists.timers(after));
+        let open_before = |after: &NodeState| Choices::from_slice(self.lists.choices(after));
+        for command in commands {
+            match *command {
+                Command::Send { message, .. } => sent.push(message),
+                Command::SetTimer { timer, ref range } => {
+                    let set = SetTimer { timer, span: Span::of(self.rules.environment().timing(), range) };
+                    let compare = |one, other| self.behaviour.compare(Kind::Timer, one, other);
+                    set_timer(timers.get_or_insert_with(|| set_before(after)), set, compare);
+                }
+                Command::CancelTimer(timer) => {
+                    timers.get_or_insert_with(|| set_before(after)).retain(|other| other.timer != timer);
+                }
+                Command::Choose { key, options, option_count: option_count @ 1.. }
+                    if choices.is_none() && after.choices == Lists::EMPTY =>
+                {
+                    after.choices = self.lists.number_single(OpenChoice { key, options, option_count });
+                }
+                Command::Choose { key, options, option_count } => {
+                    let choices = choices.get_or_insert_with(|| open_before(after));
+                    choose(choices, OpenChoice { key, options, option_count }, |key| self.behaviour.data().key(key));
+                }
+                Command::Save(_) | Command::Sync(_) => self.write(node, after, command),
+            }
+        }
+        if let Some(timers) = timers {
+            after.timers = self.lists.number_timers(&timers);
+        }
+        if let Some(choices) = choices {
+            after.choices = self.lists.number_choices(&choices);
+        }
+        sent
+    }
+
+    fn tick_node(&self, node: usize, passing: Passing, after: &mut NodeState) {
+        if passing.of_clock() {
+            let timers = self.lists.timers(after).iter();
+            let ticked: Timers = timers.map(|set| SetTimer { span: set.span.ticked(), ..*set }).collect();
+            after.timers = self.lists.number_timers(&ticked);
+            if let Life::Up(state) = after.life {
+                after.life = Life::Up(self.behaviour.tick_clock(node, state));
+            }
+        }
+        if passing.of_world() {
+            after.pace = match after.pace {
+                Pace::Paused { left } => Pace::Paused { left: left.map(|left| left.saturating_sub(1)) },
+                Pace::Going | Pace::Resumed => Pace::Going,
+            };
+        }
+    }
+
+    pub(super) fn observe(&self, call: &NodeCall, outcome: &CallResult) -> Option<u32> {
+        self.behaviour.observe(&self.step_views(call, outcome))
+    }
+
+    /// The steps that the observer sees: none for a pause, a resume or a tick, and two if a crash interrupts the step.
+    pub(crate) fn step_views<'a>(&self, call: &NodeCall, outcome: &'a CallResult) -> SmallVec<[StepView<'a>; 2]> {
+        let mut steps = SmallVec::new();
+        let (node, before, after) = (call.node, call.before.view(), outcome.after.view());
+        let event = self.begun(node, call.event);
+        if let Some(reason) = self.reason(&NodeCall { event, ..*call }) {
+            steps.push(StepView {
+                node,
+                reason,
+                before,
+                after: outcome.at_crash.unwrap_or(after),
+                sent: &outcome.sent,
+            });
+        }
+        if let Some(before) = outcome.at_crash {
+            steps.push(StepView { node, reason: Reason::Crash, before, after, sent: &[] });
+        }
+        steps
+    }
+
+    /// The cause of the step. `None` if it is invisible to the protocol.
+    pub(crate) fn reason(&self, call: &NodeCall) -> Option<Reason> {
+        match call.event {
+            NodeEvent::Start => Some(Reason::Start),
+            NodeEvent::Crash | NodeEvent::LoseSave(_) | NodeEvent::TearSave(_) | NodeEvent::Interrupted(_) => {
+                Some(Reason::Crash)
+            }
+            NodeEvent::Restart => Some(Reason::Restart),
+            NodeEvent::Pause | NodeEvent::Resume | NodeEvent::Tick(_) => None,
+            NodeEvent::Deliver(_) | NodeEvent::Timeout(_) | NodeEvent::Choose(_) => self.input(call).map(Reason::Input),
+        }
+    }
+
+    pub(crate) fn input(&self, call: &NodeCall) -> Option<Input> {
+        use NodeEvent::*;
+        match call.event {
+            Deliver(_) => Some(Input::Message(call.message.expect("a delivery comes with its message"))),
+            Timeout(place) => Some(Input::Timer(self.lists.timers(&call.before)[place as usize].timer)),
+            Choose(place) => {
+                let (choice, place) = self.lists.option(&call.before, place).expect("the option index is in range");
+                Some(Input::Option { options: choice.options, place })
+            }
+            Start | Crash | LoseSave(_) | TearSave(_) | Restart | Pause | Resume | Interrupted(_) | Tick(_) => None,
+        }
+    }
+
+    /// What differs between two outcomes of the same call.
+    fn difference(&self, first: &CallResult, second: &CallResult) -> String {
+        if first.after != second.after {
+            two_results("", [first, second].map(|outcome| self.described(&outcome.after)))
+        } else if first.sent != second.sent {
+            let text = |sent: &Vec<u32>| {
+                let texts: Vec<_> = sent.iter().map(|message| self.behaviour.text(Kind::Message, *message)).collect();
+                format!("[{}]", texts.join(", "))
+            };
+            two_results("sent ", [first, second].map(|outcome| text(&outcome.sent)))
+        } else {
+            self.two_facts(first.facts, second.facts)
+        }
+    }
+
+    fn two_facts(&self, first: Option<u32>, second: Option<u32>) -> String {
+        two_results("observed ", [first, second].map(|facts| self.described_facts(facts)))
+    }
+
+    /// Describes a node with `Debug`.
+    pub(crate) fn described(&self, node: &NodeState) -> String {
+        match node.life {
+            Life::Up(state) => self.behaviour.text(Kind::State, state),
+            Life::Down => "a node that is down".to_owned(),
+            Life::Failed(how) => format!("a node whose handler {}", self.lists.failure(how)),
+        }
+    }
+
+    pub(crate) fn described_facts(&self, facts: Option<u32>) -> String {
+        facts.map_or_else(|| "[]".to_owned(), |facts| self.behaviour.text(Kind::Facts, facts))
+    }
+
+    /// Describes the event of a call.
+    pub(crate) fn described_call(&self, call: &NodeCall) -> String {
+        match self.reason(call) {
+            Some(Reason::Input(Input::Message(message))) => self.behaviour.text(Kind::Message, message),
+            Some(Reason::Input(Input::Timer(timer))) => {
+                format!("the timer {}", self.behaviour.text(Kind::Timer, timer))
+            }
+            Some(Reason::Input(Input::Option { options, place })) => {
+                let option = self.behaviour.single_option(options, place);
+                format!("the choice {}", self.behaviour.text(Kind::Options, option))
+            }
+            Some(Reason::Start) => "the start".to_owned(),
+            Some(Reason::Restart) => "a restart".to_owned(),
+            Some(Reason::Crash) => "a crash".to_owned(),
+            None => "a tick".to_owned(),
+        }
+    }
+
+    /// Whether some node is a real one.
+    pub(crate) fn has_real_nodes(&self) -> bool {
+        *self.real_nodes.get_or_init(|| (0..self.nodes.len()).any(|node| self.is_real(node)))
+    }
+
+    pub(crate) fn is_real(&self, node: usize) -> bool {
+        alive(|| self.guarded(node, || self.behaviour.start(node, None)).is_ok() && live_inputs(node).is_some())
+    }
+
+    /// Runs code of a real node outside of a search. A panic becomes an error.
+    pub(crate) fn guarded<T>(&self, node: usize, run: impl FnOnce() -> T) -> Result<T, String> {
+        let _running = running::enter(self.running_key, node, Handler::Other);
+        running::caught(run)
+    }
+
+    /// What a real node did during the search, if that was kept.
+    pub(crate) fn known_reaction(&self, node: usize, state: u32, input: Input) -> Option<Reaction> {
+        self.real_reactions().get(&(node, state, input)).cloned()
+    }
+}
+
+fn two_results(what: &str, [first, second]: [String; 2]) -> String {
+    format!("gave two results for one event: {what}{first} and {what}{second}")
+}

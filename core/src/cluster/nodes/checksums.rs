@@ -1,0 +1,144 @@
+//! Hashes of what a protocol's code produced, which do not depend on how values are numbered.
+//!
+//! Checkpoints store them. They are computed as if a node state held the protocol's values directly: see [`Summed`].
+
+use std::hash::{BuildHasher, Hash, Hasher};
+
+use rustc_hash::{FxBuildHasher, FxHasher};
+
+use super::NodeGraphs;
+use super::event::NodeEvent;
+use super::journal::{Logged, Reader};
+use super::state::{Life, NodeState, Pace};
+use crate::behaviour::{Behaviour, Kind};
+use crate::cluster::rules::Span;
+use crate::store::long_hash_of;
+
+pub(super) fn sum<T: Hash>(value: &T) -> u32 {
+    let hash = FxBuildHasher.hash_one(value);
+    (hash ^ hash >> 32) as u32
+}
+
+/// A value of the protocol, hashed as itself.
+struct Datum<'a> {
+    behaviour: &'a dyn Behaviour,
+    kind: Kind,
+    number: u32,
+}
+
+impl Hash for Datum<'_> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.behaviour.hash(self.kind, self.number, state);
+    }
+}
+
+/// The checksummed form of a node state. Do not change the fields, their order or their types.
+#[derive(Hash)]
+struct Summed<'a> {
+    life: SummedLife<'a>,
+    pace: Pace,
+    storage: Option<Datum<'a>>,
+    last_save: SummedSave<'a>,
+    timers: Vec<(Datum<'a>, Span)>,
+    choices: Option<Vec<(&'a str, Datum<'a>)>>,
+}
+
+#[derive(Hash)]
+enum SummedLife<'a> {
+    Up(Datum<'a>),
+    Down,
+    Failed(&'a str),
+}
+
+#[derive(Hash)]
+enum SummedSave<'a> {
+    Safe,
+    Loose { before: Option<Datum<'a>> },
+    Several(Vec<Option<Datum<'a>>>),
+}
+
+impl NodeGraphs {
+    fn datum(&self, kind: Kind, number: u32) -> Datum<'_> {
+        Datum { behaviour: &*self.behaviour, kind, number }
+    }
+
+    pub(crate) fn sum_of_value(&self, kind: Kind, number: u32) -> u32 {
+        sum(&self.datum(kind, number))
+    }
+
+    pub(crate) fn sum_of_state(&self, node: &NodeState) -> u32 {
+        let stored = |storage: Option<u32>| storage.map(|storage| self.datum(Kind::Storage, storage));
+        let timers = self.lists.timers(node).iter();
+        let choices = self.lists.choices(node);
+        let options =
+            choices.iter().map(|open| (self.behaviour.data().key(open.key), self.datum(Kind::Options, open.options)));
+        sum(&Summed {
+            life: match node.life {
+                Life::Up(state) => SummedLife::Up(self.datum(Kind::State, state)),
+                Life::Down => SummedLife::Down,
+                Life::Failed(how) => SummedLife::Failed(self.lists.failure(how)),
+            },
+            pace: node.pace,
+            storage: stored(node.storage),
+            last_save: match self.lists.loose_saves(node) {
+                [] => SummedSave::Safe,
+                [before] => SummedSave::Loose { before: stored(*before) },
+                several => SummedSave::Several(several.iter().map(|before| stored(*before)).collect()),
+            },
+            timers: timers.map(|set| (self.datum(Kind::Timer, set.timer), set.span)).collect(),
+            choices: (!choices.is_empty()).then(|| options.collect()),
+        })
+    }
+
+    /// The sum over all distinct states, messages, timers, choices, saves, facts and histories. It does not depend on
+    /// the order in which they were made, and so not on threads.
+    pub(crate) fn sum_of_values(&self) -> u64 {
+        let of_kind = |(kind_ix, kind): (usize, Kind)| {
+            let of_value = |number: u32| {
+                let mut hasher = FxHasher::default();
+                hasher.write_usize(kind_ix);
+                self.behaviour.hash(kind, number, &mut hasher);
+                // Sums of plain hashes of small numbers collide.
+                hasher.finish().wrapping_mul(0x9E37_79B9_7F4A_7C15).rotate_left(29).wrapping_mul(0xD6E8_FEB8_6659_FD93)
+            };
+            let count = self.behaviour.data().count(kind) as u32;
+            (0..count).map(of_value).fold(0, u64::wrapping_add)
+        };
+        Kind::ALL.into_iter().enumerate().map(of_kind).fold(0, u64::wrapping_add)
+    }
+
+    /// See [`TransitionSystem::hashed_calls`](crate::system::TransitionSystem::hashed_calls).
+    pub(crate) fn hashed_calls(&self) -> Vec<(u64, u64)> {
+        let numbers = self.journal.numbers();
+        let mut log = Reader(&numbers);
+        let hashed = std::iter::from_fn(|| log.entry().ok().flatten()).filter_map(|entry| {
+            let Logged::Handled { node, state, event, effect: Some(effect), .. } = entry else { return None };
+            let event = match event {
+                NodeEvent::Deliver(message) => (0, self.hash_message(node, message)),
+                // The whole step is logged too.
+                NodeEvent::Interrupted(_) => return None,
+                _ => (1, event.code().into()),
+            };
+            let (states, effect) = (&self.nodes[node].states, self.nodes[node].effects.get(effect));
+            let sent = effect.sends.iter().map(|&(to, bundle)| self.hash_bundle(to as usize, bundle));
+            let facts = effect.facts.map(|facts| self.sum_of_value(Kind::Facts, *self.facts.get(facts)));
+            let result = (self.sum_of_state(states.get(effect.state)), sent.fold(0, u64::wrapping_add), facts);
+            Some((long_hash_of(&(node, self.sum_of_state(states.get(state)), event)), long_hash_of(&result)))
+        });
+        hashed.collect()
+    }
+
+    fn hash_message(&self, to: usize, message: u32) -> u64 {
+        let sent = self.nodes[to].messages.get(message);
+        long_hash_of(&(sent.from, to, self.sum_of_value(Kind::Message, sent.message)))
+    }
+
+    /// The order of the messages counts only on a channel. Elsewhere it is that of their numbers.
+    fn hash_bundle(&self, to: usize, bundle: u32) -> u64 {
+        let messages = self.nodes[to].bundles.get(bundle).iter().enumerate();
+        let hash = |(place, message): (usize, &u32)| {
+            long_hash_of(&(self.rules.has_channels().then_some(place), self.hash_message(to, *message)))
+        };
+        messages.map(hash).fold(0, u64::wrapping_add)
+    }
+}

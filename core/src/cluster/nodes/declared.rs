@@ -1,0 +1,130 @@
+//! What a protocol declares about states and messages: their renaming, and which messages are stale or retransmitted.
+//!
+//! A state or a message is renamed once for each permutation. A message is *stale* for a node when delivering it changes
+//! nothing now and never will. Both declarations are [verified](crate::cluster::verify) after the search.
+
+use super::NodeGraphs;
+use super::graph::Sent;
+use super::journal::{Logged, Renamed};
+use super::state::{Life, NodeState, OpenChoice, SetTimer, Timers, set_timer};
+use crate::behaviour::Kind;
+use crate::cluster::rules::{Group, IDENTITY};
+use crate::system::Word;
+
+impl NodeGraphs {
+    /// A node state with the members renamed: `images[n]` is the new id of member `n`.
+    pub(crate) fn renamed_state(&self, node: &NodeState, images: &[u8]) -> NodeState {
+        let rename = |kind, number| self.behaviour.rename(kind, number, images);
+        let stored = |storage: Option<u32>| storage.map(|storage| rename(Kind::Storage, storage));
+        let mut timers = Timers::new();
+        for set in self.lists.timers(node) {
+            let set = SetTimer { timer: rename(Kind::Timer, set.timer), ..*set };
+            set_timer(&mut timers, set, |one, other| self.behaviour.compare(Kind::Timer, one, other));
+        }
+        let choices = self.lists.choices(node).iter();
+        let choices: Vec<OpenChoice> =
+            choices.map(|open| OpenChoice { options: rename(Kind::Options, open.options), ..*open }).collect();
+        let loose_saves: Vec<Option<u32>> = self.lists.loose_saves(node).iter().map(|before| stored(*before)).collect();
+        NodeState {
+            life: match node.life {
+                Life::Up(state) => Life::Up(rename(Kind::State, state)),
+                life @ (Life::Down | Life::Failed(_)) => life,
+            },
+            pace: node.pace,
+            storage: stored(node.storage),
+            loose_saves: self.lists.number_loose_saves(&loose_saves),
+            timers: self.lists.number_timers(&timers),
+            choices: self.lists.number_choices(&choices),
+        }
+    }
+
+    /// A message with the members renamed.
+    pub(super) fn renamed_message(&self, sent: &Sent, images: &[u8]) -> Sent {
+        let from = images.get(sent.from as usize).map_or(sent.from, |image| u32::from(*image));
+        Sent { message: self.behaviour.rename(Kind::Message, sent.message, images), from }
+    }
+
+    /// The image of a state of `node`, as a number in the graph of the node's image.
+    pub(crate) fn image_of_state(&self, group: &Group, node: usize, state: u32, permutation: usize) -> u32 {
+        let image = group.image_of_node(node, permutation);
+        self.nodes[node].state_images.get_or_compute(state, permutation as u32, || {
+            let renamed = self.renamed_state(self.nodes[node].states.get(state), group.images(permutation));
+            let number = self.nodes[image].states.intern(renamed);
+            self.journal.add(Logged::Renamed { what: Renamed::State(node), number: state, permutation, image: number });
+            number
+        })
+    }
+
+    /// The image of a message to `node`, as a number in the graph of the node's image.
+    pub(crate) fn image_of_message(&self, group: &Group, node: usize, message: u32, permutation: usize) -> u32 {
+        let image = group.image_of_node(node, permutation);
+        self.nodes[node].message_images.get_or_compute(message, permutation as u32, || {
+            let sent = self.nodes[node].messages.get(message);
+            let number = self.nodes[image].messages.intern(self.renamed_message(sent, group.images(permutation)));
+            let what = Renamed::Message(node);
+            self.journal.add(Logged::Renamed { what, number: message, permutation, image: number });
+            number
+        })
+    }
+
+    pub(crate) fn image_of_history(&self, group: &Group, history: Word, permutation: usize) -> Word {
+        if permutation == IDENTITY {
+            return history;
+        }
+        let images = group.images(permutation);
+        let renamed = self.behaviour.rename(Kind::History, *self.histories.get(history), images);
+        let number = self.histories.intern(renamed);
+        self.journal.add(Logged::Renamed { what: Renamed::History, number: history, permutation, image: number });
+        number
+    }
+
+    /// The first sign that the declared symmetry is wrong.
+    pub(crate) fn asymmetry(&self) -> Option<&String> {
+        self.asymmetry.get()
+    }
+
+    /// Records an asymmetry. Only the first is kept.
+    pub(crate) fn report_asymmetry(&self, sentence: impl FnOnce() -> String) {
+        self.asymmetry.get_or_init(sentence);
+    }
+
+    /// Under symmetry, reports the first permutation for which something differs.
+    pub(crate) fn compare_images(&self, differs: impl Fn(&Group, usize) -> Option<String>) {
+        let Some(group) = self.rules.group().filter(|_| self.asymmetry().is_none()) else { return };
+        if let Some(sentence) = group.others().find_map(|permutation| differs(group, permutation)) {
+            self.report_asymmetry(|| sentence);
+        }
+    }
+
+    /// Whether a message is declared stale for `node` in a state.
+    pub(crate) fn is_stale(&self, node: usize, state: u32, message: u32) -> bool {
+        let is_stale = |node: usize, state: u32, message: u32| {
+            self.behaviour.is_stale(node, self.state(node, state).view(), self.message(node, message).message)
+        };
+        let declared = self.nodes[node].stale.get_or_compute(state, message, || {
+            let declared = is_stale(node, state, message);
+            self.journal.add(Logged::Declared { node, state, message, is_stale: declared });
+            self.compare_images(|group, permutation| {
+                let state = self.image_of_state(group, node, state, permutation);
+                let message = self.image_of_message(group, node, message, permutation);
+                let agrees = is_stale(group.image_of_node(node, permutation), state, message) == declared;
+                (!agrees).then(|| "`is_stale` gives a different result when members are swapped".to_owned())
+            });
+            u32::from(declared)
+        });
+        declared != 0
+    }
+
+    /// Whether the sender of a message to `node` retransmits it in this state of its actor.
+    pub(crate) fn retransmits(&self, node: usize, sender: u32, message: u32) -> bool {
+        let is_declared = || {
+            let sent = self.message(node, message);
+            // Under symmetry it must be declared for every image too, so a state can represent the others.
+            let images = self.rules.group().into_iter().flat_map(|it| it.others().map(|other| it.images(other)));
+            let rename = |kind, number, images| self.behaviour.rename(kind, number, images);
+            let images = images.map(|it| (rename(Kind::State, sender, it), rename(Kind::Message, sent.message, it)));
+            images.chain([(sender, sent.message)]).all(|(sender, message)| self.behaviour.retransmits(sender, message))
+        };
+        self.nodes[node].retransmitted.get_or_compute(sender, message, || u32::from(is_declared())) != 0
+    }
+}

@@ -1,0 +1,143 @@
+//! What events do to a node, computed by its handlers and cached.
+
+use std::borrow::Cow;
+use std::sync::atomic::Ordering;
+
+use indexmap::IndexSet;
+
+use super::NodeGraphs;
+use super::calls::CallResult;
+use super::event::NodeEvent;
+use super::graph::{Effect, Sent};
+use super::journal::Logged;
+use super::state::NodeState;
+use crate::model::NetworkKind;
+use crate::system::Word;
+
+/// Without caching, running every handler twice would cost a fifth of the search, so only one state in this many is
+/// checked. Thousands have already been checked by the time caching is switched off.
+const CHECKED_STATES: u32 = 8;
+
+impl NodeGraphs {
+    /// The state of a node before it starts.
+    pub(crate) fn unstarted(&self, node: usize) -> u32 {
+        self.nodes[node].states.intern(NodeState::down(None))
+    }
+
+    /// The effect of a node's start.
+    pub(crate) fn start(&self, node: usize) -> Cow<'_, Effect> {
+        self.effect(node, self.unstarted(node), NodeEvent::Start)
+    }
+
+    /// The history's word before any node starts.
+    pub(crate) fn first_history(&self) -> Word {
+        self.histories.intern(self.behaviour.first_history())
+    }
+
+    /// The effect of `event` on `node` in the given state. The handler runs on first use, or on every use if the node's
+    /// steps are not cached.
+    #[inline]
+    pub(crate) fn effect(&self, node: usize, state: u32, event: NodeEvent) -> Cow<'_, Effect> {
+        let graph = &self.nodes[node];
+        if !self.is_cached(node) {
+            return Cow::Owned(self.effect_once(node, state, event));
+        }
+        let number = graph.effect_of.get_or_compute(state, event.code(), || {
+            self.calls.fetch_add(1, Ordering::Relaxed);
+            let outcome = self.run(&self.call(node, graph.states.get(state), event));
+            self.note_failed(outcome.after.has_failed());
+            let after = graph.states.intern_anew(outcome.after);
+            let (effect, sent, _) = self.number(after, &outcome);
+            let number = graph.effects.intern(effect.clone());
+            let Effect { state: after, facts, .. } = effect;
+            self.journal.add(Logged::Handled { node, state, event, effect: Some(number), after, facts, sent: &sent });
+            number
+        });
+        Cow::Borrowed(graph.effects.get(number))
+    }
+
+    /// The effect of `event` on `node` in the given state, without caching.
+    #[inline(never)]
+    fn effect_once(&self, node: usize, state: u32, event: NodeEvent) -> Effect {
+        let graph = &self.nodes[node];
+        self.calls.fetch_add(1, Ordering::Relaxed);
+        let call = self.call(node, graph.states.get(state), event);
+        let outcome = if state.is_multiple_of(CHECKED_STATES) { self.run(&call) } else { self.run_once(&call) };
+        self.note_failed(outcome.after.has_failed());
+        let (effect, sent, is_new) = self.number(graph.states.intern_anew(outcome.after), &outcome);
+        if is_new {
+            let Effect { state: after, facts, .. } = effect;
+            self.journal.add(Logged::Handled { node, state, event, effect: None, after, facts, sent: &sent });
+        }
+        effect
+    }
+
+    /// The corrupted variants of a message to `node`.
+    pub(crate) fn corrupted(&self, node: usize, message: u32) -> &[u32] {
+        let graph = &self.nodes[node];
+        graph.corrupted.get_or_set(message as usize, || {
+            let sent = graph.messages.get(message);
+            let payloads = self.behaviour.corrupt(sent.message).into_iter();
+            let arriving: Vec<u32> = payloads.map(|message| graph.messages.intern(Sent { message, ..*sent })).collect();
+            self.journal.add(Logged::Corrupted { node, message, payloads: &arriving });
+            arriving.into_iter().collect::<IndexSet<u32>>().into_iter().collect()
+        })
+    }
+
+    /// The receiver of a message and the message as it knows it; `None` if no node has the receiver's id.
+    pub(crate) fn received(&self, message: u32) -> Option<(usize, Sent)> {
+        let (from, to) = self.behaviour.ends(message);
+        (to < self.nodes.len()).then_some((to, Sent { message, from: from as u32 }))
+    }
+
+    /// Interns an outcome whose state is already interned. Returns the effect, the messages in send order, and whether
+    /// anything was new.
+    pub(super) fn number(&self, (state, mut is_new): (u32, bool), outcome: &CallResult) -> (Effect, Vec<u32>, bool) {
+        let mut sent = Vec::new();
+        if outcome.sent.is_empty() && outcome.facts.is_none() {
+            return (Effect::only_state(state), sent, is_new);
+        }
+        let mut bundles: Vec<Vec<u32>> = vec![Vec::new(); self.nodes.len()];
+        for (receiver, message) in outcome.sent.iter().filter_map(|message| self.received(*message)) {
+            let (message, is_new_message) = self.nodes[receiver].messages.intern_anew(message);
+            is_new |= is_new_message;
+            bundles[receiver].push(message);
+            sent.push(message);
+        }
+        let mut sends = Vec::new();
+        for (receiver, mut bundle) in bundles.into_iter().enumerate() {
+            if bundle.is_empty() {
+                continue;
+            }
+            if self.rules.inbox().kind != NetworkKind::Fifo {
+                bundle.sort_unstable();
+            }
+            sends.push((receiver as u32, self.nodes[receiver].bundles.intern(bundle.into_boxed_slice())));
+        }
+        let facts = outcome.facts.map(|facts| {
+            let (facts, are_new) = self.facts.intern_anew(facts);
+            is_new |= are_new;
+            facts
+        });
+        (Effect { state, sends: sends.into_boxed_slice(), facts }, sent, is_new)
+    }
+
+    /// The history's word after some facts.
+    #[inline]
+    pub(crate) fn record(&self, history: Word, facts: u32) -> Word {
+        self.recorded.get_or_compute(history, facts, || {
+            let next = self.behaviour.record(*self.histories.get(history), *self.facts.get(facts));
+            let after = self.histories.intern(next);
+            self.journal.add(Logged::Recorded { history, facts, after });
+            after
+        })
+    }
+
+    /// Whether the state records that a message has arrived, even if it has had no effect.
+    pub(crate) fn is_consumed(&self, node: usize, message: u32) -> bool {
+        match self.rules.tracked() {
+            Some(tracked) => tracked[node].contains(&self.message(node, message).message),
+            None => self.rules.environment().consumes_no_ops(),
+        }
+    }
+}

@@ -1,0 +1,136 @@
+//! The events of a node, encoded as numbers.
+
+use crate::cluster::rules::Passing;
+use crate::running::Handler;
+use crate::system::ActionKind;
+
+/// An event at one node. A message is identified by its number among those ever sent to the node. A timer or option is
+/// identified by its index in the node state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum NodeEvent {
+    Start,
+    Crash,
+    /// A crash that loses the last save and this many before it.
+    LoseSave(u32),
+    /// An index into the result of [`tear`](crate::model::Protocol::tear).
+    TearSave(u32),
+    Restart,
+    Pause,
+    Resume,
+    Tick(Passing),
+    Deliver(u32),
+    Timeout(u32),
+    Choose(u32),
+    /// A crash within a step, by number among those of the node.
+    Interrupted(u32),
+}
+
+const TAG_SHIFT: u32 = 28;
+
+impl NodeEvent {
+    /// The event as one number, below 2^32 - 1.
+    ///
+    /// # Panics
+    /// If a node has 2^28 or more distinct messages.
+    pub(crate) fn code(self) -> u32 {
+        let (tag, number) = match self {
+            Self::Deliver(message) => (0, message),
+            Self::Timeout(timer) => (1, timer),
+            Self::Choose(option) => (2, option),
+            Self::Start => (3, 0),
+            Self::Crash => (4, 0),
+            Self::Restart => (5, 0),
+            Self::LoseSave(earlier) => (6, earlier),
+            Self::TearSave(rest) => (7, rest),
+            Self::Pause => (8, 0),
+            Self::Resume => (9, 0),
+            Self::Tick(passing) => (10, passing.code()),
+            Self::Interrupted(number) => (11, number),
+        };
+        assert!(number < 1 << TAG_SHIFT, "fewer than 2^28 distinct messages to one node");
+        tag << TAG_SHIFT | number
+    }
+
+    /// Kind and number of a step that a node takes without a message.
+    pub(crate) fn own_step(self) -> (ActionKind, u32) {
+        match self {
+            Self::Timeout(timer) => (ActionKind::Timeout, timer),
+            Self::Choose(option) => (ActionKind::Choose, option),
+            Self::Crash => (ActionKind::Crash, 0),
+            Self::LoseSave(earlier) => (ActionKind::LoseSave, earlier),
+            Self::TearSave(rest) => (ActionKind::TearSave, rest),
+            Self::Restart | Self::Start => (ActionKind::Restart, 0),
+            Self::Pause => (ActionKind::Pause, 0),
+            Self::Resume => (ActionKind::Resume, 0),
+            Self::Deliver(_) => unreachable!("a delivery takes a message"),
+            Self::Tick(_) => unreachable!("a tick is a global step"),
+            Self::Interrupted(_) => unreachable!("a crash within a step is known by that step"),
+        }
+    }
+
+    /// Whether a handler of the protocol runs for it.
+    pub(crate) fn runs_handler(self) -> bool {
+        self.handler() != Handler::Other
+    }
+
+    /// The handler that is called for it.
+    pub(super) fn handler(self) -> Handler {
+        use NodeEvent::*;
+        match self {
+            Start | Restart => Handler::OnStart,
+            Deliver(_) => Handler::OnMsg,
+            Timeout(_) => Handler::OnTimeout,
+            Choose(_) => Handler::OnRandom,
+            Crash | LoseSave(_) | TearSave(_) | Pause | Resume | Tick(_) | Interrupted(_) => Handler::Other,
+        }
+    }
+
+    /// The event with that code.
+    pub(crate) fn from_code(code: u32) -> Option<Self> {
+        let number = code & ((1 << TAG_SHIFT) - 1);
+        Some(match code >> TAG_SHIFT {
+            0 => Self::Deliver(number),
+            1 => Self::Timeout(number),
+            2 => Self::Choose(number),
+            3 => Self::Start,
+            4 => Self::Crash,
+            5 => Self::Restart,
+            6 => Self::LoseSave(number),
+            7 => Self::TearSave(number),
+            8 => Self::Pause,
+            9 => Self::Resume,
+            10 => Self::Tick(Passing::from_code(number)?),
+            11 => Self::Interrupted(number),
+            _ => return None,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_event_has_its_own_code() {
+        let events = [
+            NodeEvent::Start,
+            NodeEvent::Crash,
+            NodeEvent::LoseSave(0),
+            NodeEvent::LoseSave(1),
+            NodeEvent::Interrupted(7),
+            NodeEvent::TearSave(7),
+            NodeEvent::Restart,
+            NodeEvent::Pause,
+            NodeEvent::Resume,
+            NodeEvent::Tick(Passing::World),
+            NodeEvent::Tick(Passing::Both),
+            NodeEvent::Deliver(7),
+            NodeEvent::Timeout(7),
+            NodeEvent::Choose(7),
+        ];
+        let codes: std::collections::BTreeSet<u32> = events.map(NodeEvent::code).into();
+        assert_eq!(codes.len(), events.len());
+        assert!(events.iter().all(|event| NodeEvent::from_code(event.code()) == Some(*event)));
+        assert_eq!(NodeEvent::from_code(u32::MAX), None);
+    }
+}

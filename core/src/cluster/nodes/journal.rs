@@ -1,0 +1,197 @@
+//! The journal of calls into the protocol's code and their interned results.
+//!
+//! Checkpoints store it instead of values. Audits and soundness checks replay it.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, PoisonError};
+
+use super::event::NodeEvent;
+
+/// One logged call and its result.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Logged<'a> {
+    /// A handler.
+    Handled {
+        node: usize,
+        state: u32,
+        event: NodeEvent,
+        /// The number of its effect, if it was cached.
+        effect: Option<u32>,
+        /// The state after it.
+        after: u32,
+        facts: Option<u32>,
+        /// The messages by number, in the order in which they were sent.
+        sent: &'a [u32],
+    },
+    /// The payloads that a message may arrive with.
+    Corrupted { node: usize, message: u32, payloads: &'a [u32] },
+    /// The history after some facts.
+    Recorded { history: u32, facts: u32, after: u32 },
+    /// Whether a message is stale for a node in a state.
+    Declared { node: usize, state: u32, message: u32, is_stale: bool },
+    /// The image of something under a permutation of interchangeable members.
+    Renamed { what: Renamed, number: u32, permutation: usize, image: u32 },
+}
+
+/// What was renamed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Renamed {
+    /// A state of this node.
+    State(usize),
+    /// A message to this node.
+    Message(usize),
+    History,
+}
+
+/// The tag of each entry. The values are part of the checkpoint format.
+const HANDLED: u32 = 0;
+const CORRUPTED: u32 = 1;
+const RECORDED: u32 = 2;
+const RENAMED_STATE: u32 = 3;
+const RENAMED_MESSAGE: u32 = 4;
+const RENAMED_HISTORY: u32 = 5;
+const DECLARED: u32 = 6;
+const DECLARED_STALE: u32 = 7;
+/// No facts, or no effect.
+pub(crate) const NONE: u32 = u32::MAX;
+
+pub(super) const INCONSISTENT: &str = "the tables in the checkpoint contradict each other";
+
+/// The entries in order.
+#[derive(Debug, Default)]
+pub(crate) struct Journal {
+    numbers: Mutex<Vec<u32>>,
+    added: AtomicU64,
+}
+
+impl Journal {
+    /// Appends an entry.
+    pub(super) fn add(&self, entry: Logged<'_>) {
+        let mut log = self.numbers.lock().unwrap_or_else(PoisonError::into_inner);
+        self.added.fetch_add(1, Ordering::Relaxed);
+        match entry {
+            Logged::Handled { node, state, event, effect, after, facts, sent } => {
+                let [effect, facts] = [effect, facts].map(|number| number.unwrap_or(NONE));
+                log.extend([HANDLED, node as u32, state, event.code(), effect, after, facts]);
+                put_list(sent, &mut log);
+            }
+            Logged::Corrupted { node, message, payloads } => {
+                log.extend([CORRUPTED, node as u32, message]);
+                put_list(payloads, &mut log);
+            }
+            Logged::Recorded { history, facts, after } => log.extend([RECORDED, history, facts, after]),
+            Logged::Declared { node, state, message, is_stale } => {
+                log.extend([if is_stale { DECLARED_STALE } else { DECLARED }, node as u32, state, message]);
+            }
+            Logged::Renamed { what, number, permutation, image } => {
+                let (tag, node) = match what {
+                    Renamed::State(node) => (RENAMED_STATE, node),
+                    Renamed::Message(node) => (RENAMED_MESSAGE, node),
+                    Renamed::History => (RENAMED_HISTORY, 0),
+                };
+                log.extend([tag, node as u32, number, permutation as u32, image]);
+            }
+        }
+    }
+
+    /// How many entries were added.
+    pub(crate) fn added(&self) -> u64 {
+        self.added.load(Ordering::Relaxed)
+    }
+
+    /// A copy of the encoded journal.
+    pub(crate) fn numbers(&self) -> Vec<u32> {
+        self.numbers.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Replaces the encoded journal.
+    pub(super) fn replace(&self, numbers: Vec<u32>) {
+        *self.numbers.lock().unwrap_or_else(PoisonError::into_inner) = numbers;
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.numbers.lock().unwrap_or_else(PoisonError::into_inner).capacity() * size_of::<u32>()
+    }
+}
+
+/// A cursor over encoded numbers.
+pub(crate) struct Reader<'a>(pub(crate) &'a [u32]);
+
+impl<'a> Reader<'a> {
+    pub(crate) fn one(&mut self) -> Result<u32, String> {
+        let (first, rest) = self.0.split_first().ok_or(INCONSISTENT)?;
+        self.0 = rest;
+        Ok(*first)
+    }
+
+    pub(super) fn list(&mut self) -> Result<&'a [u32], String> {
+        let count = self.one()? as usize;
+        let (list, rest) = self.0.split_at_checked(count).ok_or(INCONSISTENT)?;
+        self.0 = rest;
+        Ok(list)
+    }
+
+    /// The next entry. `None` at the end.
+    pub(super) fn entry(&mut self) -> Result<Option<Logged<'a>>, String> {
+        if self.0.is_empty() {
+            return Ok(None);
+        }
+        let tag = self.one()?;
+        let entry = match tag {
+            HANDLED => {
+                let (node, state, code) = (self.one()? as usize, self.one()?, self.one()?);
+                let (effect, after, facts) = (self.one()?, self.one()?, self.one()?);
+                let event = NodeEvent::from_code(code).ok_or(INCONSISTENT)?;
+                let [effect, facts] = [effect, facts].map(|number| (number != NONE).then_some(number));
+                Logged::Handled { node, state, event, effect, after, facts, sent: self.list()? }
+            }
+            CORRUPTED => {
+                let (node, message) = (self.one()? as usize, self.one()?);
+                Logged::Corrupted { node, message, payloads: self.list()? }
+            }
+            RECORDED => Logged::Recorded { history: self.one()?, facts: self.one()?, after: self.one()? },
+            DECLARED | DECLARED_STALE => {
+                let (node, state, message) = (self.one()? as usize, self.one()?, self.one()?);
+                Logged::Declared { node, state, message, is_stale: tag == DECLARED_STALE }
+            }
+            RENAMED_STATE | RENAMED_MESSAGE | RENAMED_HISTORY => {
+                let node = self.one()? as usize;
+                let what = match tag {
+                    RENAMED_STATE => Renamed::State(node),
+                    RENAMED_MESSAGE => Renamed::Message(node),
+                    _ => Renamed::History,
+                };
+                let (number, permutation, image) = (self.one()?, self.one()? as usize, self.one()?);
+                Logged::Renamed { what, number, permutation, image }
+            }
+            _ => return Err(INCONSISTENT.to_owned()),
+        };
+        Ok(Some(entry))
+    }
+}
+
+/// Decodes all entries in order.
+///
+/// # Panics
+/// If `numbers` is not a valid journal.
+pub(crate) fn entries(numbers: &[u32]) -> impl Iterator<Item = Logged<'_>> {
+    let mut reader = Reader(numbers);
+    std::iter::from_fn(move || reader.entry().expect("a journal is written whole"))
+}
+
+pub(super) fn put_list(list: &[u32], out: &mut Vec<u32>) {
+    out.push(list.len() as u32);
+    out.extend(list);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_that_end_early_are_an_error() {
+        assert_eq!(Reader(&[]).one(), Err(INCONSISTENT.to_owned()));
+        assert_eq!(Reader(&[3, 1, 2]).list(), Err(INCONSISTENT.to_owned()));
+        assert_eq!(Reader(&[2, 1, 2, 5]).list(), Ok(&[1, 2][..]));
+    }
+}

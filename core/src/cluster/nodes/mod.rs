@@ -1,0 +1,200 @@
+//! The graph of each node: its states, the messages that it gets, and what each event does to it.
+//!
+//! This layer knows no inboxes and no global states. A search can use it alone: [`NodeGraphs::start`] is the first
+//! effect of a node, [`NodeGraphs::effect`] gives the others, and [`NodeGraphs::record`] adds their facts to a history.
+//! States and messages are numbered separately for each node.
+
+mod calls;
+mod checksums;
+mod declared;
+mod disk;
+mod effects;
+mod event;
+mod graph;
+mod interrupted;
+mod journal;
+mod saved;
+mod state;
+
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+
+use hashbrown::HashMap;
+use rustc_hash::FxBuildHasher;
+
+pub(crate) use self::calls::{CallResult, NodeCall};
+pub(crate) use self::event::NodeEvent;
+use self::graph::NodeGraph;
+pub(crate) use self::graph::{Effect, Sent};
+use self::journal::Journal;
+pub(crate) use self::journal::{Logged, Reader, entries};
+pub(crate) use self::saved::{CHANGED, restore_lists, restore_pairs, save_lists, save_pairs};
+use self::state::Lists;
+pub(crate) use self::state::{Life, NodeState, OpenChoice, Pace};
+use super::rules::Rules;
+use crate::behaviour::{Behaviour, Input, Reaction};
+use crate::running;
+use crate::store::Interner;
+use crate::store::memo::PairMemo;
+use crate::system::Word;
+
+/// By node, actor state and input.
+type Reactions = HashMap<(usize, u32, Input), Reaction, FxBuildHasher>;
+
+/// The graphs of all nodes, and the histories. Every step of a search that runs a handler does so here.
+pub(crate) struct NodeGraphs {
+    rules: Rules,
+    behaviour: Arc<dyn Behaviour>,
+    /// By node.
+    nodes: Vec<NodeGraph>,
+    lists: Lists,
+    /// Histories and facts by their numbers in the behaviour.
+    histories: Interner<u32>,
+    facts: Interner<u32>,
+    /// (history, facts) -> history.
+    recorded: PairMemo,
+    journal: Journal,
+    /// Number of calls of handlers.
+    calls: AtomicU64,
+    /// Whether any handler has failed.
+    failed: AtomicBool,
+    /// The first sign that the declared symmetry is wrong.
+    asymmetry: OnceLock<String>,
+    /// Whether some node is a [real one](crate::machine), once that is known.
+    real_nodes: OnceLock<bool>,
+    /// What handlers did during the search, if there are real nodes. It saves rebuilding them for the test of twins.
+    real_reactions: Mutex<Reactions>,
+    /// The key under which running handlers are registered.
+    running_key: u16,
+}
+
+impl NodeGraphs {
+    pub(crate) fn new(behaviour: Arc<dyn Behaviour>, rules: Rules) -> Self {
+        Self {
+            nodes: (0..rules.node_count()).map(|_| NodeGraph::default()).collect(),
+            lists: Lists::new(),
+            histories: Interner::default(),
+            facts: Interner::default(),
+            recorded: PairMemo::default(),
+            journal: Journal::default(),
+            calls: AtomicU64::new(0),
+            failed: AtomicBool::new(false),
+            asymmetry: OnceLock::new(),
+            real_nodes: OnceLock::new(),
+            real_reactions: Mutex::default(),
+            running_key: running::key(behaviour.outline().protocol),
+            rules,
+            behaviour,
+        }
+    }
+
+    pub(crate) fn rules(&self) -> &Rules {
+        &self.rules
+    }
+
+    pub(crate) fn behaviour(&self) -> &Arc<dyn Behaviour> {
+        &self.behaviour
+    }
+
+    pub(crate) fn lists(&self) -> &Lists {
+        &self.lists
+    }
+
+    pub(crate) fn journal(&self) -> &Journal {
+        &self.journal
+    }
+
+    pub(crate) fn calls(&self) -> u64 {
+        self.calls.load(Ordering::Relaxed)
+    }
+
+    /// The name of a node.
+    pub(crate) fn name(&self, node: usize) -> &str {
+        &self.behaviour.outline().members[node].name
+    }
+
+    /// The name of the node with this id, if there is one.
+    pub(crate) fn name_of(&self, id: usize) -> Option<String> {
+        (id < self.nodes.len()).then(|| self.name(id).to_owned())
+    }
+
+    pub(crate) fn state(&self, node: usize, state: u32) -> &NodeState {
+        self.nodes[node].states.get(state)
+    }
+
+    pub(crate) fn state_count(&self, node: usize) -> usize {
+        self.nodes[node].states.len()
+    }
+
+    /// A message to `node`.
+    pub(crate) fn message(&self, node: usize, message: u32) -> &Sent {
+        self.nodes[node].messages.get(message)
+    }
+
+    pub(crate) fn message_count(&self, node: usize) -> usize {
+        self.nodes[node].messages.len()
+    }
+
+    /// The sender of a message to `node`.
+    pub(crate) fn sender(&self, node: usize, message: u32) -> usize {
+        self.message(node, message).from as usize
+    }
+
+    /// The messages that one step sends to `node`.
+    pub(crate) fn bundle(&self, node: usize, bundle: u32) -> &[u32] {
+        self.nodes[node].bundles.get(bundle)
+    }
+
+    /// The number of a history in the behaviour.
+    pub(crate) fn history(&self, history: Word) -> u32 {
+        *self.histories.get(history)
+    }
+
+    /// All histories so far, by their numbers in the behaviour.
+    pub(crate) fn histories(&self) -> impl Iterator<Item = u32> {
+        (0..self.histories.len() as u32).map(|history| self.history(history))
+    }
+
+    /// The number of an effect's facts in the behaviour.
+    pub(crate) fn facts(&self, facts: u32) -> u32 {
+        *self.facts.get(facts)
+    }
+
+    /// Whether the steps of a node are cached.
+    pub(crate) fn is_cached(&self, node: usize) -> bool {
+        !self.nodes[node].is_uncached.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_cached(&self, node: usize, is_cached: bool) {
+        self.nodes[node].has_forgotten.fetch_or(!is_cached, Ordering::Relaxed);
+        self.nodes[node].is_uncached.store(!is_cached, Ordering::Relaxed);
+    }
+
+    /// Whether the journal has all steps of a node.
+    pub(crate) fn is_logged(&self, node: usize) -> bool {
+        !self.nodes[node].has_forgotten.load(Ordering::Relaxed)
+    }
+
+    /// Whether any handler has failed. Until one does, states need not be checked for failures.
+    pub(crate) fn some_failed(&self) -> bool {
+        self.failed.load(Ordering::Relaxed)
+    }
+
+    fn note_failed(&self, failed: bool) {
+        if failed {
+            self.failed.store(true, Ordering::Relaxed);
+        }
+    }
+
+    fn real_reactions(&self) -> MutexGuard<'_, Reactions> {
+        self.real_reactions.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Size of the tables in bytes, excluding heap memory owned by the values.
+    pub(crate) fn bytes(&self) -> usize {
+        let nodes: usize = self.nodes.iter().map(NodeGraph::bytes).sum();
+        let histories = self.histories.bytes() + self.facts.bytes() + self.recorded.bytes();
+        let values = self.behaviour.data().bytes() + self.lists.bytes() + self.journal.bytes();
+        nodes + histories + values + self.real_reactions().allocation_size()
+    }
+}

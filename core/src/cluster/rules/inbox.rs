@@ -1,0 +1,274 @@
+//! The messages on their way to one node, as a list of numbers.
+//!
+//! The network is stored by destination: a node's inbox lists the flights to it. Only this module defines how the kind
+//! of network affects an inbox's order, its deliverable messages, and what a delivery removes.
+
+use smallvec::SmallVec;
+
+use crate::model::{Delay, Environment, NetworkKind};
+use crate::sort::Arrange;
+
+/// The flights to one node. Canonical for its kind of network:
+/// - unordered: ascending, with repetition;
+/// - duplicating: ascending, without repetition;
+/// - FIFO: by sender ascending, and within a sender in the order of sending.
+///
+/// A flight is a message number and, in timed mode, the ticks until the message must arrive (or may arrive, if delay is
+/// unbounded). Equal messages are adjacent, oldest first.
+pub(crate) type Inbox = Box<[u32]>;
+
+/// An inbox under construction.
+pub(crate) type Flights = SmallVec<[u32; 32]>;
+
+const LEFT_BITS: u32 = u8::BITS;
+
+/// If arrivals are tracked, a flight that still has to arrive has this much left besides its ticks.
+const OWED: u8 = 1;
+
+/// The message of a flight.
+pub(crate) fn message_of(flight: u32) -> u32 {
+    flight >> LEFT_BITS
+}
+
+/// What a flight has left: its ticks, and whether it has to arrive.
+pub(crate) fn left_of(flight: u32) -> u8 {
+    (flight & u32::from(u8::MAX)) as u8
+}
+
+/// A flight of a message with `left` ticks remaining.
+///
+/// # Panics
+/// If a node has 2^24 or more distinct messages.
+pub(crate) fn with_message(message: u32, left: u8) -> u32 {
+    assert!(message < 1 << (u32::BITS - LEFT_BITS), "fewer than 2^24 distinct messages to one node");
+    message << LEFT_BITS | u32::from(left)
+}
+
+/// Rules of one kind of network.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct InboxRules {
+    pub(crate) kind: NetworkKind,
+    /// Whether delivered messages stay in flight.
+    pub(crate) keeps_delivered: bool,
+    /// Whether flights that must still arrive, with at least [`OWED`] left, are distinguished from those that have
+    /// arrived, with 0 left.
+    tracks_arrivals: bool,
+    delay: Delay,
+}
+
+impl InboxRules {
+    /// The rules of an environment. With `is_tracking`, some messages are consumed even if the environment lets them
+    /// wait.
+    ///
+    /// # Errors
+    /// If a flight has no room for the delay.
+    pub(crate) fn new(environment: &Environment, is_tracking: bool) -> Result<Self, String> {
+        let keeps_delivered = environment.keeps_delivered();
+        let delay = environment.timing().map(|timing| timing.delay).unwrap_or_default();
+        if keeps_delivered && delay.at_least == u8::MAX {
+            return Err(format!("on a duplicating network, `at_least` without `at_most` must be below {}", u8::MAX));
+        }
+        let tracks_arrivals = keeps_delivered && (is_tracking || environment.consumes_no_ops());
+        Ok(Self { kind: environment.network, keeps_delivered, tracks_arrivals, delay })
+    }
+
+    /// What a flight has left when its ticks have run out.
+    fn last_left(self) -> u8 {
+        if self.tracks_arrivals { OWED } else { 0 }
+    }
+
+    /// What a message has left when it is sent.
+    fn first_left(self) -> u8 {
+        self.last_left() + self.delay.at_most.unwrap_or(self.delay.at_least)
+    }
+
+    /// The ticks that a flight has left.
+    pub(crate) fn ticks(self, flight: u32) -> u8 {
+        left_of(flight).saturating_sub(self.last_left())
+    }
+
+    /// Whether a message has arrived since it was last sent. It may arrive again, but need not.
+    pub(crate) fn has_arrived(self, flight: u32) -> bool {
+        left_of(flight) < self.last_left()
+    }
+
+    /// Whether a flight has lasted long enough to arrive.
+    fn may_arrive(self, flight: u32) -> bool {
+        left_of(flight) <= self.first_left() - self.delay.at_least
+    }
+
+    /// The inbox with one more message. `sender` gives the sender of a message.
+    ///
+    /// # Panics
+    /// If a node has 2^24 or more distinct messages.
+    pub(crate) fn add(self, inbox: &mut Flights, message: u32, sender: impl Fn(u32) -> usize) {
+        let flight = with_message(message, self.first_left());
+        match self.kind {
+            NetworkKind::Unordered => {
+                let at = inbox.partition_point(|&other| other <= flight);
+                inbox.insert(at, flight);
+            }
+            NetworkKind::Duplicating => {
+                let at = inbox.partition_point(|&other| other < flight);
+                if at > 0 && message_of(inbox[at - 1]) == message && self.has_arrived(inbox[at - 1]) {
+                    // It was sent again, and must arrive again.
+                    inbox[at - 1] = with_message(message, OWED);
+                }
+                // A copy that stays in flight forever makes a newer one redundant.
+                let stays = self.keeps_delivered && at > 0 && message_of(inbox[at - 1]) == message;
+                if !stays && inbox.get(at) != Some(&flight) {
+                    inbox.insert(at, flight);
+                }
+            }
+            NetworkKind::Fifo => {
+                let from = sender(message);
+                let at = inbox.partition_point(|&other| sender(message_of(other)) <= from);
+                inbox.insert(at, flight);
+            }
+        }
+    }
+
+    /// The canonical inbox with these flights, those of one sender in the order of sending.
+    pub(crate) fn in_order(self, mut flights: Vec<u32>, sender: impl Fn(u32) -> usize) -> Inbox {
+        match self.kind {
+            NetworkKind::Unordered | NetworkKind::Duplicating => flights.sort_unstable(),
+            NetworkKind::Fifo => flights.arrange_by_key(|flight| sender(message_of(*flight))),
+        }
+        flights.into_boxed_slice()
+    }
+
+    /// The indices of the messages that can be lost next: the oldest of equal messages, or the head of each FIFO
+    /// channel.
+    pub(crate) fn heads(self, inbox: &[u32], sender: impl Fn(u32) -> usize) -> impl Iterator<Item = usize> {
+        let is_head = move |at: &usize| {
+            let Some(neighbour) = inbox.get(at.wrapping_sub(1)) else { return true };
+            let [this, other] = [inbox[*at], *neighbour].map(message_of);
+            match self.kind {
+                NetworkKind::Unordered | NetworkKind::Duplicating => this != other,
+                NetworkKind::Fifo => sender(this) != sender(other),
+            }
+        };
+        (0..inbox.len()).filter(is_head)
+    }
+
+    /// The places in the inbox of the messages that could arrive next: those [`heads`](Self::heads) that have been on
+    /// their way for long enough.
+    pub(crate) fn deliverable(self, inbox: &[u32], sender: impl Fn(u32) -> usize) -> impl Iterator<Item = usize> {
+        self.heads(inbox, sender).filter(move |place| self.may_arrive(inbox[*place]))
+    }
+
+    /// The messages that must arrive before time passes.
+    pub(crate) fn due(self, inbox: &[u32], sender: impl Fn(u32) -> usize) -> Vec<u32> {
+        let heads = self.delay.at_most.map(|_| self.heads(inbox, sender));
+        let flights = heads.into_iter().flatten().map(|place| inbox[place]);
+        flights.filter(|flight| left_of(*flight) == 0).map(message_of).collect()
+    }
+
+    /// The inbox without the message at `place`.
+    pub(crate) fn without(inbox: &[u32], place: usize) -> Flights {
+        let mut flights = Flights::from_slice(inbox);
+        flights.remove(place);
+        flights
+    }
+
+    /// Marks the message at `place` as arrived. It may arrive again.
+    pub(crate) fn arrived(inbox: &[u32], place: usize) -> Flights {
+        let message = message_of(inbox[place]);
+        let arrived = |flight: &u32| if message_of(*flight) == message { with_message(message, 0) } else { *flight };
+        inbox.iter().map(arrived).collect()
+    }
+
+    /// Restarts the delay of the messages that satisfy `waited`.
+    pub(crate) fn delayed_again(self, inbox: &[u32], waited: impl Fn(u32) -> bool) -> Inbox {
+        let again = |flight: &u32| {
+            let message = message_of(*flight);
+            if waited(message) { with_message(message, self.first_left()) } else { *flight }
+        };
+        self.without_repeats(inbox.iter().map(again).collect())
+    }
+
+    /// The inbox after a tick of true time.
+    pub(crate) fn aged(self, inbox: &[u32]) -> Inbox {
+        let older = |flight: &u32| if self.ticks(*flight) == 0 { *flight } else { flight - 1 };
+        // The order is preserved, even if two flights become equal.
+        self.without_repeats(inbox.iter().map(older).collect())
+    }
+
+    fn without_repeats(self, mut flights: Vec<u32>) -> Inbox {
+        if self.kind == NetworkKind::Duplicating {
+            flights.dedup();
+        }
+        flights.into_boxed_slice()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::{Time, Timing};
+
+    /// Messages 0..10 come from sender 0, 10..20 from sender 1.
+    fn sender(message: u32) -> usize {
+        message as usize / 10
+    }
+
+    fn rules(network: NetworkKind) -> InboxRules {
+        InboxRules::new(&Environment { network, ..Environment::default() }, false).unwrap()
+    }
+
+    fn flights(messages: &[u32]) -> Vec<u32> {
+        messages.iter().map(|message| message << LEFT_BITS).collect()
+    }
+
+    fn deliverable(kind: NetworkKind, messages: &[u32]) -> Vec<usize> {
+        rules(kind).deliverable(&flights(messages), sender).collect()
+    }
+
+    fn inbox(kind: NetworkKind, messages: &[u32]) -> Vec<u32> {
+        let mut inbox = Flights::new();
+        messages.iter().for_each(|message| rules(kind).add(&mut inbox, *message, sender));
+        inbox.into_iter().map(message_of).collect()
+    }
+
+    #[test]
+    fn lists_are_canonical() {
+        let sent = [12, 3, 12, 1, 3];
+        assert_eq!(inbox(NetworkKind::Unordered, &sent), [1, 3, 3, 12, 12]);
+        assert_eq!(inbox(NetworkKind::Duplicating, &sent), [1, 3, 12]);
+        assert_eq!(inbox(NetworkKind::Fifo, &sent), [3, 1, 3, 12, 12]);
+    }
+
+    #[test]
+    fn each_distinct_message_or_channel_head_is_deliverable_once() {
+        assert_eq!(deliverable(NetworkKind::Unordered, &[1, 3, 3, 12, 12]), [0, 1, 3]);
+        assert_eq!(deliverable(NetworkKind::Fifo, &[3, 1, 3, 12, 12]), [0, 3]);
+        assert!(deliverable(NetworkKind::Fifo, &[]).is_empty());
+    }
+
+    #[test]
+    fn one_message_is_taken_out() {
+        assert_eq!(InboxRules::without(&flights(&[1, 3, 3]), 1).into_vec(), flights(&[1, 3]));
+    }
+
+    /// Bounds 1 to 2: a message is ripe after one tick and due after two; of equal messages the oldest goes first.
+    #[test]
+    fn messages_become_deliverable_and_then_due() {
+        let delay = Delay { at_least: 1, at_most: Some(2) };
+        let time = Time::Timed(Timing { delay, ..Timing::default() });
+        for network in [NetworkKind::Unordered, NetworkKind::Duplicating, NetworkKind::Fifo] {
+            let rules =
+                InboxRules::new(&Environment { network, time: time.clone(), ..Environment::default() }, false).unwrap();
+            let mut inbox = Flights::new();
+            rules.add(&mut inbox, 3, sender);
+            let ripe = |inbox: &[u32]| rules.deliverable(inbox, sender).collect::<Vec<_>>();
+            assert!(ripe(&inbox).is_empty());
+            let mut inbox = Flights::from(&*rules.aged(&inbox));
+            assert_eq!((ripe(&inbox), rules.due(&inbox, sender)), (vec![0], vec![]));
+            rules.add(&mut inbox, 3, sender);
+            let inbox = rules.aged(&inbox);
+            assert_eq!((inbox.len(), rules.due(&inbox, sender)), (2, vec![3]));
+            let inbox = InboxRules::without(&inbox, 0);
+            assert_eq!((inbox.len(), left_of(inbox[0]), rules.due(&inbox, sender)), (1, 1, vec![]));
+        }
+    }
+}

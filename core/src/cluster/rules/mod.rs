@@ -1,0 +1,153 @@
+//! The environment, decoded once: what faults may hit, the layout of a state, and the rules of inboxes and clocks.
+//!
+//! Nothing here changes during a search, and nothing runs protocol code.
+
+mod clock;
+mod faults;
+mod group;
+mod inbox;
+mod links;
+mod split;
+
+use hashbrown::HashSet;
+use rustc_hash::FxBuildHasher;
+
+pub(crate) use self::clock::{Passing, Span, at_gain, at_loss, at_tick, shown};
+use self::faults::Targets;
+pub(crate) use self::faults::{Cost, FAILED_SAVE, Layout, Within};
+pub(crate) use self::group::{Group, IDENTITY, NODES_MAX, WORDS_MAX};
+pub(crate) use self::inbox::{Flights, Inbox, InboxRules, left_of, message_of, with_message};
+use self::split::Splits;
+pub(crate) use self::split::WHOLE;
+use crate::behaviour::Outline;
+use crate::model::{Choosing, Environment, NetworkKind, NoOpDelivery, Reductions, Timing, WithinSteps};
+
+/// By node: messages by their numbers in the behaviour.
+pub(crate) type Messages = Vec<HashSet<u32, FxBuildHasher>>;
+
+/// The rules of one cluster.
+pub(crate) struct Rules {
+    environment: Environment,
+    inbox: InboxRules,
+    targets: Targets,
+    splits: Splits,
+    layout: Layout,
+    group: Option<Group>,
+    drops_stale: bool,
+    tracked: Option<Messages>,
+}
+
+impl Rules {
+    /// # Errors
+    /// If a fault targets an unknown role, faults conflict, or a reduction does not apply.
+    pub(crate) fn new(
+        outline: &Outline,
+        environment: &Environment,
+        reductions: Reductions,
+        tracked: Option<Messages>,
+    ) -> Result<Self, String> {
+        let targets = Targets::new(outline, environment)?;
+        let layout = Layout::new(outline.members.len(), environment);
+        match reductions.stale_messages {
+            true if outline.reductions.stale_messages => check_stale(environment)?,
+            true => return Err("this protocol does not support `stale-messages`".to_owned()),
+            false => {}
+        }
+        let group = match reductions.symmetry {
+            true if outline.reductions.symmetry => Some(Group::declared(outline, layout.word_count())?),
+            true => return Err("this protocol does not support `symmetry`".to_owned()),
+            false => None,
+        };
+        let inbox = InboxRules::new(environment, tracked.is_some())?;
+        let splits = Splits::shaped(&targets.cut_off, &environment.partitions, &environment.fault_options())?;
+        let (environment, drops_stale) = (environment.clone(), reductions.stale_messages);
+        Ok(Self { environment, inbox, targets, splits, layout, group, drops_stale, tracked })
+    }
+
+    pub(crate) fn environment(&self) -> &Environment {
+        &self.environment
+    }
+
+    pub(crate) fn inbox(&self) -> &InboxRules {
+        &self.inbox
+    }
+
+    pub(crate) fn targets(&self) -> &Targets {
+        &self.targets
+    }
+
+    pub(crate) fn splits(&self) -> &Splits {
+        &self.splits
+    }
+
+    pub(crate) fn layout(&self) -> &Layout {
+        &self.layout
+    }
+
+    pub(crate) fn node_count(&self) -> usize {
+        self.layout.history()
+    }
+
+    /// The permutations of members, under the symmetry reduction.
+    pub(crate) fn group(&self) -> Option<&Group> {
+        self.group.as_ref()
+    }
+
+    /// Whether stale messages are left out of inboxes.
+    pub(crate) fn drops_stale(&self) -> bool {
+        self.drops_stale
+    }
+
+    /// In the [second search](super::missed): the messages that follow the rules of `no_op = "consume"`.
+    pub(crate) fn tracked(&self) -> Option<&Messages> {
+        self.tracked.as_ref()
+    }
+
+    /// Whether messages keep their order on a channel.
+    pub(crate) fn has_channels(&self) -> bool {
+        self.environment.network == NetworkKind::Fifo
+    }
+
+    /// Whether some crash may come within a step.
+    pub(crate) fn interrupts_steps(&self) -> bool {
+        self.environment.within_steps() != WithinSteps::Never
+    }
+
+    /// Whether the node may crash within a step.
+    pub(crate) fn may_interrupt(&self, node: usize) -> bool {
+        self.interrupts_steps() && self.targets.crashing[node]
+    }
+
+    pub(crate) fn longest_pause(&self) -> Option<u32> {
+        let pauses = &self.environment.pauses;
+        pauses.longest.filter(|_| pauses.resume && self.environment.timing().is_some())
+    }
+
+    /// Whether a step can make another one necessary before time passes: messages that take no time, and choices that
+    /// are made at once.
+    pub(crate) fn has_urgent_steps(&self) -> bool {
+        let is_urgent = |timing: &Timing| timing.delay.at_most == Some(0) || timing.choices == Choosing::AtOnce;
+        self.environment.timing().is_some_and(is_urgent)
+    }
+
+    /// Whether the environment has any global steps.
+    pub(crate) fn has_global_steps(&self) -> bool {
+        self.layout.split.is_some() || self.environment.timing().is_some()
+    }
+}
+
+/// Leaving out a stale message is sound only if its sole effect is to distinguish states.
+fn check_stale(environment: &Environment) -> Result<(), String> {
+    let obstacle = if environment.network == NetworkKind::Fifo {
+        "on a FIFO network a stale message blocks later ones"
+    } else if environment.no_op == NoOpDelivery::Consume {
+        "with `no_op = \"consume\"` delivering a stale message is a step"
+    } else if environment.timing().is_some() {
+        "in timed mode an overdue stale message blocks the clock"
+    } else if environment.corruptions.total.allows_any() {
+        "corruption can give a stale message another payload"
+    } else {
+        return Ok(());
+    };
+    Err(format!("`stale-messages` cannot be used here: {obstacle}"))
+}

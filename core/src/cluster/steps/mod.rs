@@ -1,0 +1,61 @@
+//! The steps of a cluster.
+//!
+//! The moves from each word of a node are computed once, and are then a row of numbers. A global successor is a few
+//! table look-ups.
+
+mod batch;
+mod global;
+mod labels;
+mod liveness;
+mod moves;
+mod rows;
+mod transitions;
+
+pub(crate) use self::global::GlobalStep;
+pub(crate) use self::moves::{Delivery, Move, corrupted, read_moves};
+pub(crate) use self::transitions::Step;
+use super::judge::Judge;
+use super::nodes::NodeGraphs;
+use super::rules::{Layout, Rules};
+use super::words::Words;
+use crate::store::table::Table;
+
+/// The steps out of the states of a cluster.
+///
+/// Each layer holds the next lower one by value, so reaching any of them costs nothing in the hot loops.
+pub(crate) struct Steps {
+    judge: Judge,
+    /// By node, word and move: which message, timer or choice the move is about.
+    instances: Vec<Table<Box<[u32]>>>,
+}
+
+impl Steps {
+    pub(crate) fn new(judge: Judge) -> Self {
+        Self { instances: (0..judge.rules().node_count()).map(|_| Table::default()).collect(), judge }
+    }
+
+    pub(crate) fn judge(&self) -> &Judge {
+        &self.judge
+    }
+
+    pub(crate) fn words(&self) -> &Words {
+        self.judge.words()
+    }
+
+    pub(crate) fn graphs(&self) -> &NodeGraphs {
+        self.judge.graphs()
+    }
+
+    pub(crate) fn rules(&self) -> &Rules {
+        self.judge.rules()
+    }
+
+    pub(crate) fn layout(&self) -> &Layout {
+        self.judge.layout()
+    }
+
+    /// Size of the tables of all layers in bytes, excluding heap memory owned by the values.
+    pub(crate) fn table_bytes(&self) -> usize {
+        self.judge.bytes() + self.instances.iter().map(Table::bytes).sum::<usize>()
+    }
+}

@@ -1,0 +1,182 @@
+//! The transitions of a global state: the steps of its nodes, built from their rows.
+
+use super::Steps;
+use super::global::GlobalStep;
+use super::moves::{Delivery, Head, Move, Moves, delivered, read_moves, take_first};
+use crate::cluster::rules::{Cost, WHOLE};
+use crate::cluster::words::Row;
+use crate::model::InFlightAcrossSides;
+use crate::system::{ActionKind, Successors, Word};
+
+/// A step out of a global state.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Step<'a> {
+    /// A step of one node.
+    OfNode(usize, Move<'a>),
+    /// A global step.
+    Global(GlobalStep),
+}
+
+impl Steps {
+    /// See [`TransitionSystem::successors`](crate::system::TransitionSystem::successors).
+    #[inline]
+    pub(crate) fn successors(&self, state: &[Word], out: &mut Successors) {
+        out.clear();
+        let free = if self.layout().split_of(state) == WHOLE { self.layout().free_kinds() } else { 0 };
+        let spent = self.layout().spent_kinds(state);
+        let conditions = self.judge.conditions();
+        let (reads_world, assumes) = (conditions.read_world(out.asked()), conditions.assume_any());
+        let mut uncached = None;
+        for node in 0..self.rules().node_count() {
+            let mut row = match self.graphs().is_cached(node) {
+                true => self.moves(node, state[node]),
+                false => self.uncached_moves(node, state[node], &mut uncached),
+            };
+            while let Some((head, rest)) = Head::of(row) {
+                if head.is_plain_of(free) {
+                    if head.is_local() && !assumes {
+                        out.push(node, head.word, head.kind(), head.is_visible() | reads_world);
+                        row = rest;
+                    } else {
+                        let step;
+                        (step, row) = head.plain(rest);
+                        self.apply_paid(node, &step, WHOLE, state, out);
+                    }
+                } else if head.is_plain_of(spent) {
+                    row = head.plain(rest).1;
+                } else {
+                    row = self.apply_first(node, row, state, out);
+                }
+            }
+        }
+        if self.rules().has_global_steps() {
+            self.apply_all_global(state, out);
+        }
+    }
+
+    #[inline(never)]
+    fn uncached_moves<'a>(&self, node: usize, word: Word, moves: &'a mut Option<Moves>) -> &'a Row {
+        let moves = moves.insert(Moves::default());
+        self.compute_moves(node, word, moves);
+        moves.row()
+    }
+
+    /// Applies the first move of a row, and returns the others.
+    #[inline(never)]
+    fn apply_first<'a>(&self, node: usize, mut row: &'a Row, state: &[Word], out: &mut Successors) -> &'a Row {
+        if let Some(step) = take_first(&mut row) {
+            self.apply(node, &step, state, out);
+        }
+        row
+    }
+
+    /// Adds the successor for `step` of `node` to `out`, unless the step is disabled or changes nothing.
+    pub(crate) fn apply(&self, node: usize, step: &Move<'_>, state: &[Word], out: &mut Successors) -> bool {
+        let split = self.layout().split_of(state);
+        if split != WHOLE && !self.passes(node, step, state, split) {
+            return false;
+        }
+        if step.delivery == Delivery::Again {
+            return self.apply_paid(node, &step.with_kind(self.kind_of(node, step, state)), split, state, out);
+        }
+        let cost = Cost { kind: step.kind, number: step.number, within: step.within.as_ref() };
+        if self.layout().spend(cost, state, |position, word| out.edit(position, word)).is_none() {
+            out.abandon();
+            return false;
+        }
+        self.apply_paid(node, step, split, state, out)
+    }
+
+    /// Like [`apply`](Self::apply), for a step that is enabled and has been charged to its budgets.
+    #[inline(always)]
+    fn apply_paid(&self, node: usize, step: &Move<'_>, split: Word, state: &[Word], out: &mut Successors) -> bool {
+        let mut visible = step.visible | self.judge.conditions().read_world(out.asked());
+        let mut own = step.word;
+        for (receiver, bundle) in step.sends() {
+            if receiver == node {
+                own = self.words().add(node, own, bundle);
+                continue;
+            }
+            if split != WHOLE && self.is_lost_between(split, node, receiver) {
+                continue;
+            }
+            let word = self.words().add(receiver, state[receiver], bundle);
+            if word != state[receiver] {
+                out.edit(receiver, word);
+            }
+        }
+        if own != state[node] {
+            out.edit(node, own);
+        }
+        if let Some(facts) = step.facts {
+            let at = self.layout().history();
+            let word = self.graphs().record(state[at], facts);
+            if word != state[at] {
+                visible |= self.judge.conditions().read_history(out.asked());
+                out.edit(at, word);
+            }
+        }
+        let is_a_step = self.finish(step.kind, step.visible, visible, state, out);
+        if step.delivery == Delivery::Ignored && is_a_step {
+            out.mark_optional(out.len() - 1);
+        }
+        is_a_step
+    }
+
+    /// Closes the successor made of the edits so far, unless an assumption rules it out.
+    #[inline]
+    pub(crate) fn finish(
+        &self,
+        kind: ActionKind,
+        nodes: bool,
+        visible: bool,
+        state: &[Word],
+        out: &mut Successors,
+    ) -> bool {
+        if self.judge.conditions().assume_any() && self.judge.is_ruled_out(state, out.unfinished(), nodes) {
+            out.assume_away(kind);
+            return false;
+        }
+        out.finish_if_edited(kind, visible)
+    }
+
+    /// Whether the message that `step` of `node` takes, if any, passes in a split network.
+    #[cold]
+    pub(crate) fn passes(&self, node: usize, step: &Move<'_>, state: &[Word], split: Word) -> bool {
+        let (kind, number) = step.begun();
+        let Some(place) = delivered(kind, number) else { return true };
+        self.words().passes(node, self.words().message_at(node, state[node], place), split)
+    }
+
+    #[cold]
+    fn is_lost_between(&self, split: Word, from: usize, to: usize) -> bool {
+        self.rules().environment().partitions.in_flight == InFlightAcrossSides::Lost
+            && !self.rules().splits().connects(split, from, to)
+    }
+
+    /// Whether neither a partition nor an assumption can disable a step out of this state.
+    #[inline]
+    pub(crate) fn is_unrestricted(&self, state: &[Word]) -> bool {
+        self.layout().split_of(state) == WHOLE && !self.judge.conditions().assume_any()
+    }
+
+    /// The step behind the successor with the given index.
+    pub(crate) fn nth_step(&self, state: &[Word], index: usize) -> Step<'_> {
+        let mut out = Successors::default();
+        let mut left = index;
+        let mut is_it = |is_a_step: bool| {
+            let found = is_a_step && left == 0;
+            left -= usize::from(is_a_step && !found);
+            found
+        };
+        for node in 0..self.rules().node_count() {
+            for step in read_moves(self.moves(node, state[node])) {
+                if is_it(self.apply(node, &step, state, &mut out)) {
+                    return Step::OfNode(node, step);
+                }
+            }
+        }
+        let step = self.global_steps(state).find(|step| is_it(self.apply_global(*step, state, &mut out)));
+        step.map(Step::Global).unwrap_or_else(|| panic!("the state has no successor {index}"))
+    }
+}

@@ -1,0 +1,31 @@
+//! The checks after a search: of the protocol's code, of its declarations, and of the observations of real nodes.
+
+mod audit;
+mod naming;
+mod paths;
+mod reductions;
+mod solo;
+mod stale;
+mod symmetry;
+mod twins;
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+pub(crate) use self::audit::audit;
+pub(crate) use self::reductions::confirm_reductions;
+pub(crate) use self::twins::{confirm_on_live_nodes, confirm_twins};
+use crate::parallel;
+
+/// Whether the caller still waits for the answer.
+pub(super) type GoOn<'a> = &'a (dyn Fn() -> bool + Sync);
+
+/// The first message that `look` returns. Searches in parallel while `go_on` returns `true`.
+pub(super) fn first(count: usize, go_on: GoOn<'_>, look: &(dyn Fn(usize) -> Option<String> + Sync)) -> Option<String> {
+    const BATCH: usize = 64;
+    let least = AtomicUsize::new(count);
+    let found = parallel::map((0..count).step_by(BATCH), |start| {
+        let mut batch = (start..start + BATCH).take_while(|ix| *ix < least.load(Ordering::Relaxed) && go_on());
+        batch.find_map(|ix| look(ix).inspect(|_| _ = least.fetch_min(ix, Ordering::Relaxed)))
+    });
+    found.into_iter().flatten().next()
+}

@@ -1,0 +1,25 @@
+//! Verifies after a search that the declarations behind the reductions are true.
+//!
+//! They are checked for everything that occurred in the search, and that is all that their proofs by induction need. If
+//! something is not true, the search decides nothing.
+
+use super::GoOn;
+use super::stale::not_stale;
+use super::symmetry::not_symmetric;
+use crate::cluster::judge::Judge;
+use crate::cluster::nodes::{Logged, entries};
+
+/// Returns `false` if `go_on` cancelled the check.
+///
+/// # Errors
+/// Describes a declaration that does not hold.
+pub(crate) fn confirm_reductions(judge: &Judge, go_on: GoOn<'_>) -> Result<bool, String> {
+    let (graphs, rules) = (judge.graphs(), judge.rules());
+    if !rules.drops_stale() && rules.group().is_none() {
+        return Ok(true);
+    }
+    let numbers = graphs.journal().numbers();
+    let log: Vec<Logged<'_>> = entries(&numbers).collect();
+    let wrong = rules.drops_stale().then(|| not_stale(graphs, &log, go_on)).flatten();
+    wrong.or_else(|| not_symmetric(judge, rules.group()?, &log, go_on)).map_or_else(|| Ok(go_on()), Err)
+}

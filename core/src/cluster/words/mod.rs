@@ -1,0 +1,230 @@
+//! Inboxes, and the words of nodes.
+//!
+//! The word of a node is the number of a pair: its state and its inbox. Stale messages are left out here.
+
+mod cache;
+mod network;
+
+pub(crate) use self::cache::Row;
+use self::cache::WordCache;
+use super::nodes::{NodeGraphs, NodeState, Reader, restore_lists, restore_pairs, save_lists, save_pairs};
+use super::rules::{Inbox, Rules, message_of};
+use crate::behaviour::WorldView;
+use crate::store::memo::PairMemo;
+use crate::store::table::Table;
+use crate::store::{Interner, Pages, PairInterner, Slots};
+use crate::system::Word;
+
+/// Below this number of states, all steps are cached.
+const ALWAYS_CACHE_STATES: u64 = 1 << 15;
+
+/// The words of all nodes.
+pub(crate) struct Words {
+    graphs: NodeGraphs,
+    /// By node.
+    nodes: Vec<NodeWords>,
+}
+
+/// The words of one node. They are added on first use, and read by all threads.
+#[derive(Default)]
+struct NodeWords {
+    /// The lists of flights ever on their way to it.
+    inboxes: Interner<Inbox>,
+    /// (state, inbox): the node's word is the number of the pair.
+    words: PairInterner,
+    /// (inbox, change) -> inbox. An even change removes a message, and an odd one adds a bundle. There are fewer inboxes
+    /// than words: most were computed for another state.
+    changed_inboxes: (Pages<Slots<8>>, PairMemo),
+    /// (word, split) -> word without the messages from other sides.
+    cut: PairMemo,
+    /// (word, split) -> word when the split has ended.
+    healed: PairMemo,
+    /// (word, which time passes) -> word after a tick.
+    ticked: PairMemo,
+    /// By word: what must happen before time passes.
+    overdue: Table<Overdue>,
+    cache: WordCache,
+}
+
+/// What must happen at a node before time passes.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Overdue {
+    /// A timer must fire.
+    pub(crate) timer: bool,
+    /// A choice must be made.
+    pub(crate) choice: bool,
+    /// A pause must end.
+    pub(crate) pause: bool,
+    /// The senders of messages that must arrive, unless a partition blocks them.
+    pub(crate) senders: Box<[usize]>,
+}
+
+/// The change to the inbox.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum InboxAfter {
+    Same,
+    /// The message at this place is gone.
+    Without(usize),
+    /// The message at this place has arrived, and may arrive again.
+    Arrived(usize),
+    /// The delay of every message starts again.
+    Delayed,
+    Empty,
+}
+
+impl Words {
+    pub(crate) fn new(graphs: NodeGraphs) -> Self {
+        Self { nodes: (0..graphs.rules().node_count()).map(|_| NodeWords::default()).collect(), graphs }
+    }
+
+    pub(crate) fn graphs(&self) -> &NodeGraphs {
+        &self.graphs
+    }
+
+    pub(crate) fn rules(&self) -> &Rules {
+        self.graphs.rules()
+    }
+
+    /// The state in which every node has started, in the order of the roster.
+    pub(crate) fn initial(&self) -> Box<[Word]> {
+        let (graphs, layout, nodes) = (&self.graphs, self.rules().layout(), 0..self.nodes.len());
+        let unstarted = nodes.clone().map(|node| self.intern(node, graphs.unstarted(node), Inbox::default()));
+        let mut state: Box<[Word]> = unstarted.chain([graphs.first_history()]).chain(layout.first_words()).collect();
+        for node in nodes {
+            let effect = graphs.start(node);
+            state[node] = self.word(node, effect.state, self.parts(node, state[node]).1);
+            for (receiver, bundle) in effect.sends.iter().map(|(receiver, bundle)| (*receiver as usize, *bundle)) {
+                // A node that has not started yet is not down: what is sent to it waits.
+                state[receiver] = self.put(receiver, state[receiver], bundle);
+            }
+            if let Some(facts) = effect.facts {
+                state[layout.history()] = graphs.record(state[layout.history()], facts);
+            }
+        }
+        state
+    }
+
+    /// Number of words of a node.
+    pub(crate) fn count(&self, node: usize) -> usize {
+        self.nodes[node].words.len()
+    }
+
+    /// The numbers of the state and the inbox behind a word.
+    pub(crate) fn parts(&self, node: usize, word: Word) -> (u32, u32) {
+        self.nodes[node].words.get(word)
+    }
+
+    pub(crate) fn state_number(&self, node: usize, word: Word) -> u32 {
+        self.parts(node, word).0
+    }
+
+    pub(crate) fn state(&self, node: usize, word: Word) -> &NodeState {
+        self.graphs.state(node, self.state_number(node, word))
+    }
+
+    pub(crate) fn inbox(&self, node: usize, word: Word) -> &[u32] {
+        self.nodes[node].inboxes.get(self.parts(node, word).1)
+    }
+
+    /// The message at a place in the inbox behind a word.
+    pub(crate) fn message_at(&self, node: usize, word: Word, place: usize) -> u32 {
+        message_of(self.inbox(node, word)[place])
+    }
+
+    /// The cached steps of a node.
+    #[inline(always)]
+    pub(crate) fn cache(&self, node: usize) -> &WordCache {
+        &self.nodes[node].cache
+    }
+
+    /// The number of an inbox of `node`.
+    pub(crate) fn number_inbox(&self, node: usize, inbox: Inbox) -> u32 {
+        self.nodes[node].inboxes.intern(inbox)
+    }
+
+    /// The word for a state and an inbox as it is.
+    pub(crate) fn intern(&self, node: usize, state: u32, inbox: Inbox) -> Word {
+        self.nodes[node].words.intern((state, self.number_inbox(node, inbox)))
+    }
+
+    /// The word for a state and the inbox with the given number, without stale messages.
+    pub(crate) fn word(&self, node: usize, state: u32, inbox: u32) -> Word {
+        if self.rules().drops_stale() {
+            let flights = self.nodes[node].inboxes.get(inbox);
+            let is_stale = |flight: &u32| self.graphs.is_stale(node, state, message_of(*flight));
+            if flights.iter().any(is_stale) {
+                return self.intern(node, state, flights.iter().copied().filter(|flight| !is_stale(flight)).collect());
+            }
+        }
+        self.nodes[node].words.intern((state, inbox))
+    }
+
+    /// The whole state as properties see it.
+    pub(crate) fn world(&self, state: &[Word]) -> WorldView {
+        let mut world = WorldView {
+            nodes: Vec::with_capacity(self.rules().node_count()),
+            history: self.history_of(state),
+            in_flight: Vec::with_capacity(32),
+        };
+        for node in 0..self.rules().node_count() {
+            world.nodes.push(self.state(node, state[node]).view());
+            let flights = self.inbox(node, state[node]).iter();
+            world.in_flight.extend(flights.map(|flight| self.graphs.message(node, message_of(*flight)).message));
+        }
+        world
+    }
+
+    /// The history of a state, by its number in the behaviour.
+    pub(crate) fn history_of(&self, state: &[Word]) -> u32 {
+        self.graphs.history(state[self.rules().layout().history()])
+    }
+
+    /// See [`TransitionSystem::is_idle`](crate::system::TransitionSystem::is_idle).
+    pub(crate) fn is_idle(&self, before: &[Word], after: &[Word]) -> bool {
+        let history = self.rules().layout().history();
+        before[history] == after[history]
+            && !(0..self.rules().node_count()).any(|node| self.differs(node, before[node], after[node]))
+    }
+
+    /// Whether two words of a node differ in more than timers, choices, pauses and messages.
+    pub(crate) fn differs(&self, node: usize, one: Word, other: Word) -> bool {
+        one != other && {
+            let [one, other] = [one, other].map(|word| self.state(node, word));
+            (one.life, one.storage) != (other.life, other.storage)
+        }
+    }
+
+    /// Decides for each node whether to cache its steps. Caching stops if the node has half as many words as the system
+    /// has states, because most entries would be used only once. Reductions and real nodes always cache, because they
+    /// need every step again after the search.
+    pub(crate) fn update_caching(&self, distinct: u64) {
+        if self.rules().drops_stale() || self.rules().group().is_some() || self.graphs.has_real_nodes() {
+            return;
+        }
+        for node in 0..self.nodes.len() {
+            self.graphs.set_cached(node, distinct < ALWAYS_CACHE_STATES || self.count(node) as u64 * 2 < distinct);
+        }
+    }
+
+    /// Appends all tables, with those of the graphs.
+    pub(crate) fn save(&self, out: &mut Vec<u32>) {
+        let inboxes = |node: usize, out: &mut Vec<u32>| save_lists(&self.nodes[node].inboxes, out);
+        self.graphs.save(out, [&inboxes, &|node, out| save_pairs(&self.nodes[node].words, out)]);
+    }
+
+    /// The inverse of [`save`](Self::save).
+    pub(crate) fn restore(&self, reader: Reader<'_>) -> Result<(), String> {
+        let words = |node: usize, reader: &mut Reader<'_>| restore_pairs(&self.nodes[node].words, reader, |_| true);
+        self.graphs.restore(reader, [&|node, reader| restore_lists(&self.nodes[node].inboxes, reader), &words])
+    }
+
+    /// Size of the tables in bytes, with those of the layers below.
+    pub(crate) fn bytes(&self) -> usize {
+        let of_node = |it: &NodeWords| {
+            let memos = it.changed_inboxes.1.bytes() + it.cut.bytes() + it.healed.bytes() + it.ticked.bytes();
+            let values = it.inboxes.bytes() + it.words.bytes();
+            memos + values + it.changed_inboxes.0.bytes() + it.overdue.bytes() + it.cache.bytes()
+        };
+        self.graphs.bytes() + self.nodes.iter().map(of_node).sum::<usize>()
+    }
+}
