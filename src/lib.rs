@@ -29,9 +29,12 @@
 //!
 //! | module | contains |
 //! |---|---|
-//! | [`cli`] | the command line: one file for each command |
+//! | [`cli`] | the command line: it parses arguments, calls the modules below, and prints |
 //! | [`explorer`], `network` | the page in the browser that shows a run, and its server; connections between workers |
-//! | [`spec`], [`report`] | specs and expected verdicts; all output formats |
+//! | [`report`] | all output formats |
+//! | [`run`] | running and judging checks, variants, audits and shares |
+//! | [`project`] | finding specs and profiles, and selecting checks |
+//! | [`spec`] | parsing specs |
 //! | [`logs`] | whether a protocol allows the log of a running system |
 //! | [`engine`], [`mod@simulate`], [`trace`] | the search, in memory, on disk or on several machines; random walks and estimates; counterexamples as data |
 //! | [`cluster`], [`foreign`] | actors, network, faults and time as a transition system, with the exact rules; any other stateright model |
@@ -41,7 +44,7 @@
 //! | [`system`] | the interface between models and searches: a state is a vector of integers |
 //!
 //! Every module may use [`exit`] (exit codes), `parallel` (loops on the thread pool), `memory` (the size of the
-//! process), `running` (which handlers run now), `nearest` ("did you mean") and `sort`.
+//! process), `running` (which handlers run now), `nearest` ("did you mean"), `sort` and `wrap`.
 //!
 //! The crate `quorate-models` in `models/` contains the protocol library and the binary. It uses only the public interface of this crate.
 //!
@@ -64,37 +67,36 @@
 //! counts are comparable with stateright's. Deadlocks and liveness are decided as if such a message were gone: if that can matter,
 //! by a second search. `no_op = "consume"` removes it in the first search, and is the oracle for the second.
 
-#[cfg(not(feature = "cli"))]
+#[cfg(any(test, not(feature = "cli")))]
 mod assertion;
 #[cfg(feature = "cli")]
 pub mod cli;
+mod deprecated;
 #[cfg(feature = "explorer")]
 pub mod explorer;
 #[cfg(feature = "cli")]
 mod network;
 #[cfg_attr(not(feature = "cli"), allow(dead_code, unreachable_pub, reason = "the command line uses the rest"))]
 mod program;
+#[cfg_attr(not(feature = "cli"), allow(dead_code, unused_imports, reason = "the command line uses the rest"))]
+pub mod project;
 pub mod report;
+#[cfg_attr(not(feature = "cli"), allow(dead_code, unused_imports, reason = "the command line uses the rest"))]
+pub mod run;
 pub mod spec;
 #[cfg(feature = "cli")]
 mod subcommand;
 
-/// The former name of [`mod@simulate`].
-#[deprecated(note = "use `simulate`")]
-pub mod walk {
-    pub use crate::simulate::*;
-}
-
 #[cfg(not(feature = "cli"))]
 #[doc(hidden)]
 pub use assertion::assert_spec;
+#[allow(deprecated)]
+pub use deprecated::walk;
 #[doc(inline)]
 pub use quorate_core::{choice_param, deviations, params, rename, roles};
 #[doc(inline)]
 pub use quorate_core::{cluster, engine, exit, foreign, logs, machine, model, simulate, system, trace};
-use quorate_core::{memory, sort};
-#[cfg(feature = "cli")]
-use quorate_core::{parallel, running};
+use quorate_core::{memory, parallel, running, sort, wrap};
 pub use serde;
 pub use stateright;
 pub use stateright::actor::{Actor, Envelope, Id, Out};

@@ -5,15 +5,17 @@ use std::path::Path;
 
 use clap::{ArgMatches, CommandFactory};
 
+use super::Session;
 use super::args::Cli;
-use super::{CliError, Session, Streams, input};
+use super::terminal::Streams;
 use crate::exit::Exit;
 use crate::program::subcommands;
+use crate::project::Error;
 use crate::subcommand::{Invocation, Subcommand};
 
 /// The whole command line. An added subcommand replaces a built-in one of the same name, so that a new built-in command
 /// does not break a program.
-pub(super) fn command_line() -> clap::Command {
+pub(crate) fn command_line() -> clap::Command {
     subcommands().iter().map(|added| (added.describe)()).fold(Cli::command(), |all, added| {
         let name = added.get_name().to_owned();
         if all.find_subcommand(&name).is_some() { all.mut_subcommand(name, |_| added) } else { all.subcommand(added) }
@@ -21,25 +23,25 @@ pub(super) fn command_line() -> clap::Command {
 }
 
 /// The added subcommand that was called, with its arguments.
-pub(super) fn find(matches: &ArgMatches) -> Option<(&'static Subcommand, &ArgMatches)> {
+pub(crate) fn find(matches: &ArgMatches) -> Option<(&'static Subcommand, &ArgMatches)> {
     let (name, args) = matches.subcommand()?;
     Some((subcommands().iter().rfind(|added| (added.describe)().get_name() == name)?, args))
 }
 
-pub(super) fn run(
+pub(crate) fn run(
     session: &Session<'_>,
     subcommand: &Subcommand,
     args: &ArgMatches,
     streams: &mut Streams<'_>,
-) -> Result<Exit, CliError> {
-    let read = &|path: &Path| match input::read(session, path) {
+) -> Result<Exit, Error> {
+    let read = &|path: &Path| match session.workspace().read(path) {
         Ok(file) => Ok(file.text),
         Err(error) => Err(io::Error::other(error.to_string())),
     };
     let (folder, interrupted) = (&session.folder, &session.interrupted);
     let mut invocation = Invocation { args, out: streams.out, err: streams.err, folder, interrupted, read };
     (subcommand.run)(&mut invocation).map_err(|error| match error.kind() {
-        io::ErrorKind::BrokenPipe => CliError::Output(error),
-        _ => CliError::Usage(error.to_string()),
+        io::ErrorKind::BrokenPipe => Error::Output(error),
+        _ => Error::Usage(error.to_string()),
     })
 }

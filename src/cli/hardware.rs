@@ -1,23 +1,25 @@
 //! `--disk`, `--workers` and `--hosts`: what a run uses besides this process.
 
 use std::io::{BufRead, BufReader};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
+use super::Session;
 use super::args::HardwareArgs;
-use super::runner::Plan;
-use super::worker::{LISTENING, disk_folder};
-use super::{CliError, Session, Streams, input};
+use super::terminal::Streams;
 use crate::engine::Link;
 use crate::network::{Dialer, Mesh, Secret, hosts};
-use crate::spec::Hardware;
+use crate::project::Error;
+use crate::run::{Hardware, Runner};
 
+/// A worker prints this, and its address.
+pub(crate) const LISTENING: &str = "listening on ";
 /// How long the leader waits for each worker to start.
 const WAIT: Duration = Duration::from_secs(300);
 
 /// What a run has acquired. Dropping it ends the workers.
-pub(super) struct Acquired {
+pub(crate) struct Acquired {
     disk: Option<PathBuf>,
     mesh: Option<Mesh>,
     children: Vec<LocalWorker>,
@@ -33,28 +35,28 @@ impl Drop for LocalWorker {
 }
 
 impl Acquired {
-    /// Connects to the workers. Local ones take their part of the threads and the default memory of `plan`.
-    pub(super) fn new(
+    /// Connects to the workers. Local ones take their part of the threads and the default memory of `runner`.
+    pub(crate) fn new(
         session: &Session<'_>,
         args: &HardwareArgs,
-        plan: &mut Plan,
+        runner: &mut Runner<'_>,
         memory_bytes: Option<u64>,
         streams: &mut Streams<'_>,
-    ) -> Result<Self, CliError> {
+    ) -> Result<Self, Error> {
         let disk = args.disk.as_deref().map(|folder| disk_folder(session, folder)).transpose()?;
         let mut acquired = Self { disk, mesh: None, children: Vec::new() };
         let (secret, workers) = match (&args.hosts, args.workers) {
             (Some(file), _) => {
-                let in_file = |(line, problem)| CliError::Usage(format!("{}:{line}: {problem}", file.display()));
-                let workers = hosts::parse(&input::read(session, file)?.text).map_err(in_file)?;
-                (Secret::new(session.variable(Secret::VARIABLE)).map_err(CliError::Usage)?, workers)
+                let in_file = |(line, problem)| Error::Usage(format!("{}:{line}: {problem}", file.display()));
+                let workers = hosts::parse(&session.workspace().read(file)?.text).map_err(in_file)?;
+                (Secret::new(session.variable(Secret::VARIABLE)).map_err(Error::Usage)?, workers)
             }
             (None, Some(count @ 2..)) => {
-                plan.threads = (plan.threads / usize::from(count)).max(1);
-                plan.memory_bytes = plan.memory_bytes.map(|all| all / u64::from(count));
-                let failed = |error| CliError::Usage(format!("cannot start a worker: {error}"));
+                *runner = runner.divided(count.into());
+                let part = runner.memory(memory_bytes).allowance();
+                let failed = |error| Error::Usage(format!("cannot start a worker: {error}"));
                 let secret = Secret::random().map_err(failed)?;
-                let start = |_| acquired.start(&secret, plan.threads, memory_bytes.or(plan.memory_bytes));
+                let start = |_| acquired.start(&secret, part.threads, part.memory_bytes);
                 let workers = (1..count).map(start).collect::<Result<_, _>>().map_err(failed)?;
                 (secret, workers)
             }
@@ -66,7 +68,7 @@ impl Acquired {
             Ok(mesh) => acquired.mesh = Some(mesh),
             // The run reports the interruption.
             Err(_) if session.is_interrupted() => {}
-            Err(sentence) => return Err(CliError::Usage(sentence)),
+            Err(sentence) => return Err(Error::Usage(sentence)),
         }
         Ok(acquired)
     }
@@ -92,11 +94,20 @@ impl Acquired {
     }
 
     /// Whether a worker, or the thread that talks to the workers, has panicked.
-    pub(super) fn has_panicked(&self) -> bool {
+    pub(crate) fn has_panicked(&self) -> bool {
         self.mesh.as_ref().is_some_and(Mesh::has_panicked)
     }
 
-    pub(super) fn hardware(&self) -> Hardware<'_> {
+    pub(crate) fn hardware(&self) -> Hardware<'_> {
         Hardware { disk: self.disk.as_deref(), link: self.mesh.as_ref().map(|mesh| mesh as &dyn Link) }
+    }
+}
+
+/// Creates the folder of `--disk`, and checks that it takes files.
+pub(crate) fn disk_folder(session: &Session<'_>, given: &Path) -> Result<PathBuf, Error> {
+    let folder = session.folder.join(given);
+    match std::fs::create_dir_all(&folder).and_then(|()| tempfile::tempfile_in(&folder)) {
+        Ok(_) => Ok(folder),
+        Err(error) => Err(Error::Usage(format!("--disk {}: cannot write to this folder: {error}", given.display()))),
     }
 }

@@ -1,92 +1,35 @@
 //! The command line.
 //!
 //! [`main`] is a complete program for a catalogue of protocols. [`Session::run`] does the same with injected streams
-//! and environment, so that tests need no process. Each subcommand has its own file. It takes its arguments and the
-//! streams, and returns an [`Exit`] or an error.
+//! and environment, so that tests need no process. The work is done by [`project`](crate::project) and
+//! [`run`](crate::run).
 //!
 //! | file | what |
 //! |---|---|
-//! | `args` | the command line, as clap reads it |
-//! | `check`, `simulate`, `explore`, `replay`, `trace`, `list`, `show` | the subcommands about protocols, runs and traces |
-//! | `variants`, `incidents`, `init`, `schema`, `manual`, `docs` | and those about a project |
-//! | `input`, `files` | reads text in any encoding; writes files atomically |
-//! | `logs`, `history`, `log_args`, `stream` | the subcommands about logs and histories; their input |
-//! | `source` | a trace out of a file, a report or a code |
+//! | `args/` | the command line, as clap reads it |
+//! | `commands/`, `added` | a file for each subcommand, which calls the library and prints; those of the program |
+//! | `terminal/` | the streams, the progress line and signals |
+//! | `output/` | reports and their destinations; artifacts |
+//! | `saved`, `stream` | traces, reports and codes as input; logs and histories as input |
+//! | `hardware`, `walkers` | the disk and the workers of a search; random walks in child processes |
 //! | `assert` | a spec as a test |
-//! | `find` | finding the project and its specs |
-//! | `settings` | flag, environment, `quorate.toml` |
-//! | `select`, `properties` | selecting checks and properties |
-//! | `ad_hoc` | a check out of command-line options |
-//! | `recipes` | which options reveal a deviation |
-//! | `runner` | running checks in parallel |
-//! | `partition`, `share`, `share_args`, `merge` | dividing a run among runners, and merging their reports |
-//! | `walkers` | random walks in child processes |
-//! | `hardware`, `worker` | the disk and the workers of a search; the subcommand that is one |
-//! | `overflow` | the warning about protocols that have no overflow checks |
-//! | `signals` | Ctrl-C and `kill` |
-//! | `progress`, `forecast` | the progress line, and its estimate |
-//! | `locks`, `artifacts`, `github` | what a run writes besides its reports |
-//! | `repository` | paths relative to the repository root |
-//! | `output`, `plain` | output formats and destinations; stripping colours |
-//! | `error` | errors |
 
-mod ad_hoc;
 mod added;
 mod args;
-mod artifacts;
 mod assert;
-mod audit;
-mod check;
-mod docs;
-mod error;
-mod explore;
-mod files;
-mod find;
-mod forecast;
-mod github;
+mod commands;
 mod hardware;
-mod history;
-mod incidents;
-mod init;
-mod input;
-mod keeping;
-mod list;
-mod locks;
-mod log_args;
-mod logs;
-mod machine;
-mod manual;
-mod merge;
 mod output;
-mod overflow;
-mod partition;
-mod plain;
-mod progress;
-mod properties;
-mod recipes;
-mod replay;
-mod repository;
-mod runner;
-mod schema;
-mod select;
-mod settings;
-mod share;
-mod share_args;
-mod show;
-mod signals;
-mod simulate;
-mod source;
+mod saved;
 mod stream;
+mod terminal;
 #[cfg(test)]
 mod tests;
-mod trace;
-mod variants;
 mod walkers;
-mod worker;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::io::{IsTerminal, Write};
+use std::io::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -95,20 +38,20 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anstream::AutoStream;
 use clap::FromArgMatches;
 
-use self::args::{CheckArgs, Cli, Command};
+use self::args::Cli;
 pub use self::assert::assert_spec;
-use self::error::CliError;
-use self::log_args::HistoryCommand;
-use self::plain::Plain;
-use self::share_args::ReportCommand;
+use self::terminal::plain::Plain;
+use self::terminal::{Streams, overflow, signals, terminal_width};
 #[cfg(test)]
 pub(crate) use self::tests::CATALOGUE as CATALOGUE_OF_TESTS;
-use crate::cluster::{Entry, accepted_names, find_entry};
+use crate::cluster::Entry;
 use crate::exit::Exit;
 pub use crate::program::Program;
+use crate::project::profile::variable;
+use crate::project::{Error, Selected, Selection, Workspace};
 use crate::report;
+use crate::run::Runner;
 use crate::running::print_caught_panics_once;
-use crate::spec::named;
 pub use crate::subcommand::{Invocation, Subcommand};
 
 /// The program: reads the command line of the process, and ends with the code of its [`Exit`].
@@ -144,7 +87,7 @@ fn process(catalogue: &[&dyn Entry], args: impl IntoIterator<Item = OsString>) -
     let text = |(name, value): (OsString, OsString)| Some((name.into_string().ok()?, value.into_string().ok()?));
     session.variables = std::env::vars_os().filter_map(text).collect();
     session.live_width = terminal_width().filter(|_| session.variable("TERM") != Some("dumb"));
-    signals::listen(&session);
+    signals::listen(&session.interrupted);
     let mut out = AutoStream::auto(std::io::stdout().lock());
     let mut err = AutoStream::auto(std::io::stderr());
     if let Some(warning) = warning {
@@ -206,82 +149,52 @@ impl<'c> Session<'c> {
         let words: Vec<_> = args.iter().map(|word| word.to_string_lossy()).collect();
         let command = report::command_line(words.iter().map(AsRef::as_ref));
         let mut streams = Streams { out, err };
-        let matches = added::command_line().try_get_matches_from(&args).map_err(CliError::from);
-        let ended = matches.and_then(|matches| match added::find(&matches) {
-            Some((subcommand, args)) => added::run(self, subcommand, args, &mut streams),
-            None => self.obey(Cli::from_arg_matches(&matches)?, command, &mut streams),
-        });
-        let exit = ended.unwrap_or_else(|error| {
-            let stream = if error.exit() == Exit::Expected { &mut streams.out } else { &mut streams.err };
-            // If this write fails too, the exit code still reports the error.
-            let _ = write!(stream, "{}", error.message());
-            error.exit()
-        });
+        let parsed =
+            added::command_line().try_get_matches_from(&args).and_then(|matches| match added::find(&matches) {
+                Some((subcommand, args)) => Ok(added::run(self, subcommand, args, &mut streams)),
+                None => Ok(commands::run(self, Cli::from_arg_matches(&matches)?, command, &mut streams)),
+            });
+        let exit = match parsed {
+            Ok(ended) => ended.unwrap_or_else(|error| streams.error(&error)),
+            Err(error) => {
+                let (stream, exit) = if error.use_stderr() {
+                    (&mut streams.err, Exit::Usage)
+                } else {
+                    (&mut streams.out, Exit::Expected)
+                };
+                let _ = write!(stream, "{}", error.render().ansi());
+                exit
+            }
+        };
         let _ = streams.out.flush();
         let _ = streams.err.flush();
         exit
     }
 
-    fn obey(&self, cli: Cli, command: String, streams: &mut Streams<'_>) -> Result<Exit, CliError> {
-        match cli.command.unwrap_or_else(|| Command::Check(Box::default())) {
-            Command::Check(args) => check::check(self, &CheckArgs { command, ..*args }, streams),
-            Command::Simulate(args) => simulate::simulate(self, &args, streams),
-            Command::Trace(args) => trace::trace(self, &args, streams),
-            Command::History(HistoryCommand::Check(args)) => history::check(self, &args, streams),
-            Command::Explore(args) => explore::explore(self, &args, streams),
-            Command::Replay(args) => replay::replay(self, &args, streams),
-            Command::Report(ReportCommand::Merge(args)) => merge::merge(self, &args, command, streams),
-            Command::List(args) => list::list(self, &args, streams),
-            Command::Incidents(args) => incidents::incidents(self, &args, streams),
-            Command::Show(args) => show::show(self, &args, streams),
-            Command::Variants(args) => variants::variants(self, &args, streams),
-            Command::Audit(args) => audit::audit(self, &args, streams),
-            Command::Worker(args) => worker::worker(self, &args, streams),
-            Command::Init(args) => init::init(self, &args, streams),
-            Command::Schema(args) => schema::schema(self, &args, streams),
-            Command::Completions(args) => manual::completions(self, &args, streams),
-            Command::Man(args) => manual::man(self, &args, streams),
-            Command::Docs(args) => docs::docs(self, &args, streams),
-        }
+    fn workspace(&self) -> Workspace<'_> {
+        Workspace::new(self.catalogue, &self.folder)
     }
 
-    /// Looks up a protocol with [`named`].
-    fn entry(&self, protocol: &str) -> Option<&'c dyn Entry> {
-        find_entry(self.catalogue, named(protocol, accepted_names(self.catalogue))?)
-    }
-
-    /// An environment variable; one that is empty is not set, which is how CI systems clear them.
     fn variable(&self, name: &str) -> Option<&str> {
-        self.variables.get(name).map(|value| value.trim()).filter(|value| !value.is_empty())
+        variable(&self.variables, name)
+    }
+
+    /// Finds the selected checks, and prints notes about them.
+    fn load(&self, selection: Selection, streams: &mut Streams<'_>) -> Result<Selected<'_>, Error> {
+        selection.variables(self.variables.clone()).load(self.workspace(), &mut |note| streams.note(note))
+    }
+
+    /// Lets signals end a run.
+    fn attach<'s>(&'s self, runner: Runner<'s>) -> Runner<'s> {
+        runner.interrupted_by(&self.interrupted).hurried_by(signals::hurry())
+    }
+
+    fn runner(&self) -> Runner<'_> {
+        self.attach(Runner::default())
     }
 
     /// Whether the run was interrupted.
     fn is_interrupted(&self) -> bool {
         self.interrupted.load(Ordering::Relaxed)
     }
-
-    fn protocol_names(&self) -> impl Iterator<Item = &'static str> + Clone {
-        self.catalogue.iter().map(|entry| entry.card().name)
-    }
-}
-
-/// Where text goes: data and verdicts to `out`, all else to `err`.
-struct Streams<'w> {
-    out: &'w mut dyn Write,
-    err: &'w mut dyn Write,
-}
-
-impl Streams<'_> {
-    /// Ends the process, and with it threads that do not return.
-    fn leave(&mut self, exit: Exit) -> ! {
-        let _ = self.out.flush();
-        let _ = self.err.flush();
-        std::process::exit(i32::from(exit.code()))
-    }
-}
-
-fn terminal_width() -> Option<usize> {
-    let err = std::io::stderr();
-    let width = || terminal_size::terminal_size_of(&err).map_or(80, |(width, _)| usize::from(width.0));
-    err.is_terminal().then(width)
 }

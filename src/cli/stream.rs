@@ -7,24 +7,25 @@ use std::path::Path;
 use flate2::bufread::MultiGzDecoder;
 use ruzstd::decoding::{FrameDecoder, StreamingDecoder};
 
-use super::input::{Text, is_utf_16};
-use super::{CliError, Session};
+use super::Session;
+use crate::project::Error;
+use crate::project::text::{Text, is_utf_16};
 
 /// Formats that are recognised but not read, by their first bytes, with a command that unpacks them.
 const OTHER_FORMATS: [(&[u8], &str); 3] =
     [(b"\xFD7zXZ", "xz -dc"), (b"BZh9", "bzip2 -dc"), (b"PK\x03\x04", "unzip -p")];
 
 /// An input that can be read again, to quote one of its lines.
-pub(super) struct Stream {
-    pub(super) name: String,
-    pub(super) text: Box<dyn BufRead>,
+pub(crate) struct Stream {
+    pub(crate) name: String,
+    pub(crate) text: Box<dyn BufRead>,
     /// The file, or a copy of what was read from a pipe.
     kept: File,
 }
 
 impl Stream {
     /// `-` is standard input.
-    pub(super) fn open(session: &Session<'_>, path: &Path) -> Result<Self, CliError> {
+    pub(crate) fn open(session: &Session<'_>, path: &Path) -> Result<Self, Error> {
         let open = || {
             let file = (path != Path::new("-")).then(|| File::open(session.folder.join(path))).transpose()?;
             let name = if file.is_some() { path.display().to_string() } else { "stdin".to_owned() };
@@ -38,11 +39,11 @@ impl Stream {
             let kept = tempfile::tempfile()?;
             Ok(Self { name, text: text(Copying { pipe, copy: kept.try_clone()? })?, kept })
         };
-        open().map_err(|error| CliError::File { verb: "read", path: path.to_owned(), error })
+        open().map_err(|error| Error::File { verb: "read", path: path.to_owned(), error })
     }
 
     /// The text from its start. Call it only after the first reading has ended.
-    pub(super) fn again(&self) -> io::Result<Box<dyn BufRead>> {
+    pub(crate) fn again(&self) -> io::Result<Box<dyn BufRead>> {
         let mut file = self.kept.try_clone()?;
         file.rewind()?;
         text(file)

@@ -9,60 +9,22 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-
-use super::show::unknown_protocol;
-use super::signals::Hurry;
-use super::{CliError, Session, Streams};
-use crate::cluster::Entry;
+use super::Session;
+use super::terminal::{Streams, signals};
 use crate::exit::Exit;
-use crate::simulate::tally::{self, SettingsDef, Tally};
-use crate::simulate::{Progress, Settings, Stopped, simulate_within};
-use crate::spec::record::CheckDef;
-use crate::spec::{Check, ReportOptions, Simulated, conclude_walks};
+use crate::project::Error;
+use crate::run::share::{Answer, WalkJob};
+use crate::simulate::tally::Tally;
+use crate::simulate::{Progress, Stopped, simulate_within};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// Some walks of a check.
-#[derive(Clone, Serialize, Deserialize)]
-pub(super) struct Job {
-    #[serde(with = "CheckDef")]
-    pub(super) check: Check,
-    #[serde(with = "SettingsDef")]
-    pub(super) settings: Settings,
-}
-
-/// The result of a job, or the reason why its instance is refused.
-type Answer = Result<Tally, String>;
-
-impl Job {
-    /// Combines the answers for consecutive ranges of walks.
-    pub(super) fn conclude(&self, entry: &dyn Entry, answers: Vec<Answer>, telling: ReportOptions) -> Simulated {
-        let conclude = |tallies: Vec<Tally>| {
-            let system = entry.build(&self.check.instance)?;
-            let simulation = tally::combine(&*system, &self.settings, &tallies)
-                .ok_or("a walk cannot be repeated: the protocol has changed, or it is not deterministic")?;
-            Ok(conclude_walks(self.check.clone(), entry, &*system, simulation, &[], telling))
-        };
-        let simulated = answers.into_iter().collect::<Result<_, _>>().and_then(conclude);
-        simulated.unwrap_or_else(|reason| Simulated { check: self.check.clone(), walked: Err(reason) })
-    }
-
-    /// The part of worker `ix`, from 0.
-    fn part(&self, ix: u16, count: u16) -> Self {
-        let mut part = Self { check: self.check.clone(), settings: tally::range(&self.settings, ix, count) };
-        part.settings.threads = self.settings.threads.div_ceil(count.into());
-        part.check.limits.memory_bytes = self.check.limits.memory_bytes.map(|all| all / u64::from(count));
-        part
-    }
-}
-
 /// Runs a job in `count` processes. Returns their answers in order, up to the first that stopped at a violation.
-pub(super) fn run(session: &Session<'_>, job: &Job, count: u16) -> Result<Vec<Answer>, CliError> {
-    if Hurry::of_process().is_none() {
-        return Err(CliError::Usage("--workers needs a program that calls `quorate::cli::main`".to_owned()));
+pub(crate) fn run(session: &Session<'_>, job: &WalkJob, count: u16) -> Result<Vec<Answer>, Error> {
+    if signals::hurry().is_none() {
+        return Err(Error::Usage("--workers needs a program that calls `quorate::cli::main`".to_owned()));
     }
-    let failed = |ix: usize, error| CliError::Usage(format!("worker {} of {count} failed: {error}", ix + 1));
+    let failed = |ix: usize, error| Error::Usage(format!("worker {} of {count} failed: {error}", ix + 1));
     let start = |ix| Worker::start(&job.part(ix, count)).map_err(|error| failed(ix.into(), error));
     let mut workers = (0..count).map(start).collect::<Result<Vec<_>, _>>()?;
     while workers.iter().any(|worker| worker.answer.is_none()) {
@@ -73,7 +35,7 @@ pub(super) fn run(session: &Session<'_>, job: &Job, count: u16) -> Result<Vec<An
             }
             if let Err(error) = worker.poll() {
                 let error = failed(ix, error);
-                return Err(if worker.has_panicked() { CliError::Internal(error.to_string()) } else { error });
+                return Err(if worker.has_panicked() { Error::Internal(error.to_string()) } else { error });
             }
         }
         let is_violated =
@@ -96,12 +58,12 @@ struct Worker {
 const CHILD_ARGS: [&str; 2] = ["simulate", "--job-from-stdin"];
 
 /// Whether these are the arguments of a child process. It shares the standard error of its parent.
-pub(super) fn is_child(args: &[std::ffi::OsString]) -> bool {
+pub(crate) fn is_child(args: &[std::ffi::OsString]) -> bool {
     args == CHILD_ARGS
 }
 
 impl Worker {
-    fn start(job: &Job) -> io::Result<Self> {
+    fn start(job: &WalkJob) -> io::Result<Self> {
         let output = tempfile::tempfile()?;
         let mut command = Command::new(std::env::current_exe()?);
         command.args(CHILD_ARGS).stdin(Stdio::piped()).stdout(output.try_clone()?);
@@ -137,21 +99,16 @@ impl Drop for Worker {
 }
 
 /// The main function of a worker.
-pub(super) fn serve(
-    session: &Session<'_>,
-    progress: &dyn Progress,
-    streams: &mut Streams<'_>,
-) -> Result<Exit, CliError> {
+pub(crate) fn serve(session: &Session<'_>, progress: &dyn Progress, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let mut line = String::new();
     let job = io::stdin().read_line(&mut line).and_then(|_| Ok(serde_json::from_str(&line)?));
-    let Job { check, settings } = job.map_err(|error| CliError::Usage(format!("cannot read the job: {error}")))?;
+    let WalkJob { check, settings } = job.map_err(|error| Error::Usage(format!("cannot read the job: {error}")))?;
     let interrupted = Arc::clone(&session.interrupted);
     std::thread::spawn(move || {
         let _ = io::copy(&mut io::stdin(), &mut io::sink());
         interrupted.store(true, Ordering::Relaxed);
     });
-    let protocol = &check.instance.protocol;
-    let entry = session.entry(protocol).ok_or_else(|| CliError::Usage(unknown_protocol(session, protocol)))?;
+    let entry = session.workspace().protocol(&check.instance.protocol)?;
     let system = entry.build(&check.instance);
     let answer: Answer = system.map(|system| Tally::of(&simulate_within(&*system, &settings, check.limits, progress)));
     writeln!(streams.out, "\n{}", serde_json::to_string(&answer).map_err(io::Error::from)?)?;

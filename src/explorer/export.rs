@@ -5,7 +5,7 @@ use super::runs::{Run, Runs};
 use crate::program::catalogue_path;
 use crate::report::traces::{Retold, TRACE_FORMATS, all_options, page_run};
 use crate::report::viewer::{Explanation, Export, OfflineRun, Page, PageRun, svg};
-use crate::spec::nearest;
+use crate::spec::suggestion;
 use crate::system::Snapshot;
 use crate::trace::{Trace, setting, test_source};
 
@@ -29,8 +29,7 @@ fn export_trace(runs: &Runs<'_>, run: &Run, trace: &Trace, name: &str) -> Result
         ("html", _) => Ok(("html", Page::of(page_run(replayed, runs.entry(&run.instance.protocol).ok())).html())),
         (_, Some(format)) => Ok((format.extension, (format.write)(replayed))),
         (_, None) => {
-            let near = nearest(name, TRACE_FORMATS.iter().map(|format| format.name));
-            let near = near.map(|near| format!("; did you mean `{near}`?")).unwrap_or_default();
+            let near = suggestion(name, TRACE_FORMATS.iter().map(|format| format.name));
             Err(HttpError::not_found(format!("unknown format `{name}`{near}")))
         }
     }
@@ -38,15 +37,15 @@ fn export_trace(runs: &Runs<'_>, run: &Run, trace: &Trace, name: &str) -> Result
 
 /// Exports any other run.
 fn export_steps(runs: &Runs<'_>, run: &Run, name: &str) -> Result<(&'static str, String), HttpError> {
-    let (telling, title) = (run.telling(), setting(&run.instance));
+    let (view, title) = (run.view(), setting(&run.instance));
     let exports = vec![
-        Export { name: "svg", extension: "svg", text: svg(&telling.diagram, &title) },
-        Export { name: "code", extension: "q1", text: format!("{}\n", telling.code) },
+        Export { name: "svg", extension: "svg", text: svg(&view.diagram, &title) },
+        Export { name: "code", extension: "q1", text: format!("{}\n", view.code) },
     ];
     if name == "html" {
         let options = all_options(&*run.system, &run.path, &run.instance.environment);
         let explanation = Explanation::of(&run.instance, None, runs.entry(&run.instance.protocol).ok());
-        let run = OfflineRun { title, telling, options, exports };
+        let run = OfflineRun { title, telling: view, options, exports };
         return Ok(("html", Page::of(PageRun { run, explanation }).html()));
     }
     let unavailable = || HttpError::bad(format!("{name} needs a counterexample or a witness; use html, svg or code"));

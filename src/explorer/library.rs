@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::shelf::Shelf;
+use super::contents::Contents;
 use crate::cluster::{Entry, Instance};
 use crate::model::Environment;
 use crate::spec::Expected;
@@ -48,9 +48,9 @@ struct VariantCard {
 }
 
 impl Library {
-    pub(super) fn of(shelf: &Shelf<'_>) -> Self {
-        let checks = shelf.checks.iter().map(|check| {
-            let entry = shelf.catalogue.iter().find(|entry| entry.card().name == check.instance.protocol);
+    pub(super) fn of(contents: &Contents<'_>) -> Self {
+        let checks = contents.checks.iter().map(|check| {
+            let entry = contents.catalogue.iter().find(|entry| entry.card().name == check.instance.protocol);
             let properties = entry.map(|entry| entry.properties()).unwrap_or_default();
             let violated = properties.iter().filter(|card| matches!(check.expected(card), Expected::Violated { .. }));
             CheckCard {
@@ -66,7 +66,7 @@ impl Library {
         Self {
             quorate: env!("CARGO_PKG_VERSION"),
             checks: checks.collect(),
-            protocols: shelf.catalogue.iter().map(|entry| protocol(*entry)).collect(),
+            protocols: contents.catalogue.iter().map(|entry| protocol(*entry)).collect(),
         }
     }
 }

@@ -11,13 +11,14 @@
 //! | `http`, `response`, `semaphore` | connections and their limits |
 //! | `guard` | access control |
 //! | `routes` | the API |
-//! | `shelf`, `library` | the checks and protocols on the home page |
+//! | `contents`, `library` | the checks and protocols on the home page |
 //! | `runs` | replaying a code, and forking a run |
 //! | `comparison`, `settings` | the same schedule in another variant, or under other settings |
 //! | `export` | a run in other formats |
 //! | `searches` | background searches |
 
 mod comparison;
+mod contents;
 mod export;
 mod guard;
 mod http;
@@ -28,7 +29,6 @@ mod runs;
 mod searches;
 mod semaphore;
 mod settings;
-mod shelf;
 
 use std::collections::hash_map::RandomState;
 use std::hash::{BuildHasher, Hasher};
@@ -36,12 +36,14 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::{io, thread};
 
+#[allow(deprecated)]
+pub use crate::deprecated::Shelf;
 use crate::report::viewer::served;
+pub use contents::Contents;
 use guard::Guard;
 use http::{Connection, POLL};
 use routes::Router;
 use semaphore::Semaphore;
-pub use shelf::Shelf;
 
 /// Open connections, each with a thread. Further ones wait in the listener's queue.
 const CONNECTIONS_MAX: usize = 128;
@@ -56,14 +58,14 @@ pub fn token() -> String {
 ///
 /// # Errors
 /// If the listener is not on the loopback interface, or cannot be used.
-pub fn serve(listener: TcpListener, shelf: &Shelf<'_>, token: &str, ended: &AtomicBool) -> io::Result<()> {
+pub fn serve(listener: TcpListener, contents: &Contents<'_>, token: &str, ended: &AtomicBool) -> io::Result<()> {
     let address = listener.local_addr()?;
     if !address.ip().is_loopback() {
         return Err(io::Error::new(io::ErrorKind::InvalidInput, "the explorer serves on the loopback interface only"));
     }
     listener.set_nonblocking(false)?;
     let (page, policy) = served();
-    let router = &Router::new(shelf, Guard::new(address.port(), token), page, ended);
+    let router = &Router::new(contents, Guard::new(address.port(), token), page, ended);
     let connections = Semaphore::new(CONNECTIONS_MAX);
     thread::scope(|scope| {
         scope.spawn(|| {

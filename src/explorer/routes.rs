@@ -24,6 +24,7 @@ use std::thread::Scope;
 use serde_json::json;
 
 use super::comparison::compare;
+use super::contents::Contents;
 use super::export::export;
 use super::guard::Guard;
 use super::http::{Connection, POLL, Request};
@@ -33,7 +34,6 @@ use super::runs::Runs;
 use super::searches::{Search, SearchRequest, Searches};
 use super::semaphore::Semaphore;
 use super::settings::{reconfigure, settings};
-use super::shelf::Shelf;
 use crate::report::cause::Cause;
 use crate::report::viewer::{ASSETS, options};
 
@@ -47,7 +47,7 @@ enum Reply {
 }
 
 pub(super) struct Router<'c> {
-    shelf: &'c Shelf<'c>,
+    contents: &'c Contents<'c>,
     guard: Guard,
     page: String,
     stopping: &'c AtomicBool,
@@ -57,9 +57,9 @@ pub(super) struct Router<'c> {
 }
 
 impl<'c> Router<'c> {
-    pub(super) fn new(shelf: &'c Shelf<'c>, guard: Guard, page: String, stopping: &'c AtomicBool) -> Self {
-        let (runs, replays) = (Runs::new(shelf.catalogue), Semaphore::new(REPLAYS_MAX));
-        Self { shelf, guard, page, stopping, runs, searches: Searches::default(), replays }
+    pub(super) fn new(contents: &'c Contents<'c>, guard: Guard, page: String, stopping: &'c AtomicBool) -> Self {
+        let (runs, replays) = (Runs::new(contents.catalogue), Semaphore::new(REPLAYS_MAX));
+        Self { contents, guard, page, stopping, runs, searches: Searches::default(), replays }
     }
 
     /// Answers the request on a connection. Searches run in `scope`.
@@ -104,7 +104,7 @@ impl<'c> Router<'c> {
         let index = |name| request.parameter(name).map(number).transpose();
         let run = || runs.open(text("code"));
         match (name, index("at")?, index("take")?) {
-            ("library", ..) => Response::json(&Library::of(self.shelf)),
+            ("library", ..) => Response::json(&Library::of(self.contents)),
             ("run", None, None) => Response::json(&runs.view(&*run()?)),
             ("run", Some(at), Some(take)) => Response::json(&runs.view(&*runs.fork(&*run()?, at, take)?)),
             ("run", ..) => Err(HttpError::bad("`at` and `take` must be given together")),
@@ -114,7 +114,7 @@ impl<'c> Router<'c> {
             }
             ("insight", ..) => {
                 let trace = runs.analysed(&*run()?);
-                let cause = trace.and_then(|trace| Cause::of(&trace, self.shelf.catalogue));
+                let cause = trace.and_then(|trace| Cause::of(&trace, self.contents.catalogue));
                 Response::json(&json!({ "cause": cause }))
             }
             ("compare", ..) => Response::json(&compare(runs, &*run()?, text("with"))?),
@@ -132,7 +132,7 @@ impl<'c> Router<'c> {
         let _permit = self.replays.acquire();
         let run = self.runs.open(&request.code)?;
         let entry = self.runs.entry(&run.instance.protocol)?;
-        let check = request.check(&run.instance, &self.shelf.checks);
+        let check = request.check(&run.instance, &self.contents.checks);
         let (id, search) = self.searches.add()?;
         scope.spawn(move || search.run(&self.runs, entry, check, request.first, self.stopping));
         Response::json(&json!({ "check": id }))

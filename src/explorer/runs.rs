@@ -39,7 +39,7 @@ pub(super) struct Run {
 #[derive(Debug, Serialize)]
 pub(super) struct RunReply {
     #[serde(flatten)]
-    telling: RunView,
+    view: RunView,
     explanation: Explanation,
     /// The property that the code names; may be empty.
     wanted: String,
@@ -59,7 +59,7 @@ impl Run {
         Code::of(&*self.system, &self.path, &self.instance, property).text()
     }
 
-    pub(super) fn telling(&self) -> RunView {
+    pub(super) fn view(&self) -> RunView {
         RunView::of(&*self.system, &self.path, &self.instance, self.code())
     }
 
@@ -110,14 +110,14 @@ impl<'c> Runs<'c> {
 
     pub(super) fn view(&self, run: &Run) -> RunReply {
         let trace = self.trace(run);
-        let telling = trace.iter().fold(run.telling(), RunView::shown);
+        let view = trace.iter().fold(run.view(), RunView::shown);
         let explanation = Explanation::of(&run.instance, trace.as_ref(), self.entry(&run.instance.protocol).ok());
         let astray = run.astray.as_ref().map(|astray| ImpossibleStep {
             step: astray.step,
             words: format!("The protocol has changed: step {} of this run is no longer possible", astray.step),
             possible: astray.enabled.iter().map(ToString::to_string).collect(),
         });
-        RunReply { telling, explanation, wanted: run.wanted.clone(), astray }
+        RunReply { view, explanation, wanted: run.wanted.clone(), astray }
     }
 
     /// The trace of a counterexample or witness, compared with the correct protocol.

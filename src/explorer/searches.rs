@@ -14,7 +14,9 @@ use super::runs::Runs;
 use crate::cluster::{Entry, Instance};
 use crate::engine::{Ended, Limits, Paths, Progress, Statistics, StopWhen, Verdict};
 use crate::model::Reductions;
-use crate::spec::{self, Check, Conclusion, Expected, Outcome, RunOptions, SelectedProperties, Size};
+use crate::project::SelectedProperties;
+use crate::run::{Conclusion, Job, Outcome, Runner};
+use crate::spec::{Check, Expected, Size};
 use crate::system::{FairnessOverride, PropertyCard};
 
 const RUNNING_MAX: usize = 2;
@@ -179,13 +181,9 @@ impl Search {
             let entry = selected.as_ref().map_or(entry, |selected| selected as &dyn Entry);
             // An unexpected violation would be analysed before the search returns. The page requests that later.
             check.expect = entry.properties().into_iter().map(|card| (card.name, Expected::Anything)).collect();
-            let manner = RunOptions {
-                threads: std::thread::available_parallelism().map_or(1, usize::from),
-                paths: Paths::All,
-                stop_when: Some(if first { StopWhen::Violated } else { StopWhen::Never }),
-                audit: false,
-            };
-            match spec::run(check, entry, manner, &Reporter { search: self, stopping }).conclusion {
+            let runner =
+                Runner::default().paths(Paths::All).stop_when(if first { StopWhen::Violated } else { StopWhen::Never });
+            match runner.run_one(&Job::new(check, entry), &Reporter { search: self, stopping }).conclusion {
                 Conclusion::Searched(outcome) => Status::finished(runs, &outcome),
                 Conclusion::Refused(reason) => Status::failed(&reason),
                 Conclusion::Skipped | Conclusion::OutOfTime => Status::failed("incomplete: stopped before it began"),

@@ -1,5 +1,7 @@
 //! Changing the parameters, deviations and faults of a run.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
@@ -7,7 +9,7 @@ use super::comparison::same_steps;
 use super::response::HttpError;
 use super::runs::{Run, Runs};
 use crate::cluster::Instance;
-use crate::model::{Domain, FaultOptions, Parameter};
+use crate::model::{Budget, Domain, FAULTS, FaultOptions, Parameter};
 use crate::report::viewer::options;
 use crate::system::{Action, Explain, Word};
 use crate::trace::{Code, Written};
@@ -17,24 +19,13 @@ pub(super) fn settings(runs: &Runs<'_>, run: &Run) -> Result<Json, HttpError> {
     let entry = runs.entry(&run.instance.protocol)?;
     let environment = &run.instance.environment;
     let deviations = entry.deviations().iter().map(|card| json!({ "name": card.name, "about": card.about }));
-    let options = environment.fault_options();
+    // A serialised environment omits most faults that are off.
+    let faults = FAULTS.map(|fault| (fault.key, fault.read(environment, |setting| json!(setting))));
     Ok(json!({
         "parameters": entry.parameters().iter().map(parameter).collect::<Json>(),
         "deviations": deviations.collect::<Json>(),
-        // A serialised environment omits most faults that are off.
-        "faults": {
-            "loss": environment.loss,
-            "duplicates": environment.duplicates,
-            "corruptions": environment.corruptions,
-            "crashes": environment.crashes,
-            "lost_saves": environment.lost_saves,
-            "torn_saves": environment.torn_saves,
-            "failed_saves": options.failed_saves,
-            "power_failures": options.power_failures,
-            "pauses": environment.pauses,
-            "partitions": environment.partitions,
-        },
-        "fault_options": options,
+        "faults": faults.into_iter().collect::<Json>(),
+        "fault_options": environment.fault_options(),
     }))
 }
 
@@ -65,14 +56,23 @@ struct Submitted {
     #[serde(flatten)]
     instance: Instance,
     fault_options: Option<FaultOptions>,
+    /// The budgets of faults, by key.
+    #[serde(default)]
+    totals: BTreeMap<String, Budget>,
 }
 
 /// Replays `run` in another instance, which is given as JSON.
 pub(super) fn reconfigure(runs: &Runs<'_>, run: &Run, instance: &str) -> Result<Reconfigured, HttpError> {
-    let Submitted { mut instance, fault_options } =
+    let Submitted { mut instance, fault_options, totals } =
         serde_json::from_str(instance).map_err(|error| HttpError::bad(format!("invalid settings: {error}")))?;
     if let Some(submitted) = fault_options {
         instance.environment = instance.environment.with_fault_options(|options| *options = submitted);
+    }
+    for (key, total) in totals {
+        let fault = FAULTS.iter().find(|fault| fault.key == key);
+        fault
+            .ok_or_else(|| HttpError::bad(format!("unknown fault `{key}`")))?
+            .set_total(&mut instance.environment, total);
     }
     let system = runs.system(&instance)?;
     let path = same_steps(&*run.system, &run.path, &*system);

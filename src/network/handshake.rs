@@ -34,7 +34,7 @@ pub(super) fn read_array<const N: usize>(stream: &mut impl Read) -> io::Result<[
 
 impl Secret {
     /// The environment variable that holds it.
-    pub(crate) const VARIABLE: &str = "QUORATE_SECRET";
+    pub(crate) const VARIABLE: &str = crate::project::profile::SECRET;
 
     /// # Errors
     /// If it is missing or short.

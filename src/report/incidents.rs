@@ -13,6 +13,7 @@ use super::text::visible::visible;
 use super::text::wrap::wrapped;
 use crate::engine::{Ended, Verdict};
 use crate::exit::Exit;
+use crate::project::find::Spec;
 use crate::spec::{Checked, Expected, Incident, Outcome};
 
 /// An incident with its name and protocol.
@@ -25,6 +26,12 @@ pub(crate) struct Summary {
 }
 
 impl Summary {
+    /// `None` unless the spec is an incident.
+    pub(crate) fn of(spec: &Spec) -> Option<Self> {
+        let protocol = spec.manifest.checks.first()?.instance.protocol.clone();
+        Some(Self { name: spec.name(), protocol, incident: spec.incident.clone()? })
+    }
+
     fn heading(&self) -> String {
         let (name, protocol) = (paint(NAME, visible(&self.name)), paint(FAINT, &self.protocol));
         format!("{name}  {protocol}  {}\n", visible(&self.incident.url))

@@ -20,8 +20,7 @@
 //! | `text/` | formatting and escaping |
 
 mod assurance;
-#[cfg(feature = "cli")]
-pub(crate) mod audit;
+pub mod audit;
 mod catalogue;
 pub(crate) mod cause;
 mod comparison;

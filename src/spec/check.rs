@@ -32,7 +32,7 @@ pub struct Check {
     /// How long it may take.
     pub size: Size,
     /// Tags for selecting it, followed by `alias:NAME` for each of its [aliases](Self::aliases). After a search,
-    /// entries for its [warnings](super::Checked::warnings) follow.
+    /// entries for its [warnings](crate::run::Checked::warnings) follow.
     pub tags: Vec<String>,
     /// The instance to search.
     pub instance: Instance,
@@ -60,6 +60,11 @@ impl Check {
     /// The expected verdict of a property.
     pub fn expected(&self, property: &PropertyCard) -> Expected {
         self.expect.get(&property.name).copied().unwrap_or(Expected::of_kind(property.kind))
+    }
+
+    /// Whether the property with this name is expected to be violated.
+    pub(crate) fn expects_violation(&self, property: &str) -> bool {
+        matches!(self.expect.get(property), Some(Expected::Violated { .. }))
     }
 
     /// The expected verdict of a property that a reduction does not preserve. Any verdict passes unless the check names

@@ -13,8 +13,9 @@
 
 use std::fmt;
 
+use super::named;
+use super::pattern::suggestion;
 use super::reader::backticked;
-use super::{named, nearest};
 
 /// The values that a condition can refer to.
 pub(super) trait Scope {
@@ -110,9 +111,9 @@ fn canonical(operand: Operand, known: &[&str]) -> Operand {
 }
 
 fn unknown(noun: &str, name: &str, known: &[&str]) -> ConditionError {
-    let near = nearest(name, known.iter().copied()).map(|near| format!("; did you mean `{near}`?"));
+    let near = suggestion(name, known.iter().copied());
     let expected = if known.is_empty() { "there are none".to_owned() } else { format!("known: {}", backticked(known)) };
-    invalid(format!("unknown {noun} `{name}`{}", near.unwrap_or_default()), expected)
+    invalid(format!("unknown {noun} `{name}`{near}"), expected)
 }
 
 fn compare(left: &Operand, sign: &str, right: &Operand) -> Result<bool, ConditionError> {

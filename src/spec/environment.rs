@@ -1,11 +1,14 @@
 //! Network, fault budgets and time.
 
+use std::sync::LazyLock;
+
+use super::nearest;
 use super::reader::{Form, Node, Reader, Section, Words};
-use super::{fault, nearest};
 use crate::model::{
-    Budget, Choosing, Clocks, Crashes, Delay, Environment, FaultOptions, InFlightAcrossSides, InFlightAtCrash, Losses,
-    NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, WithinSteps,
+    Budget, Choosing, Clocks, Crashes, Delay, Environment, FAULTS, FaultOptions, FaultSetting, InFlightAcrossSides,
+    InFlightAtCrash, Losses, NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, WithinSteps,
 };
+use crate::sort::Arrange;
 
 const NETWORKS: &Words<NetworkKind> =
     &[("unordered", NetworkKind::Unordered), ("duplicating", NetworkKind::Duplicating), ("fifo", NetworkKind::Fifo)];
@@ -17,6 +20,17 @@ const WITHIN_STEPS: &Words<WithinSteps> =
 
 const ACROSS_SIDES: &Words<InFlightAcrossSides> =
     &[("kept", InFlightAcrossSides::Kept), ("lost", InFlightAcrossSides::Lost)];
+
+/// The keys of the table `faults`, as messages and audits list them: the fields of an environment come first.
+pub(crate) static FAULT_KEYS: LazyLock<Vec<&str>> = LazyLock::new(|| {
+    let mut faults = FAULTS;
+    faults.arrange_by_key(|fault| {
+        let mut environment = Environment::default();
+        fault.allow_once(&mut environment);
+        environment.fault_options() != FaultOptions::default()
+    });
+    faults.map(|fault| fault.key).to_vec()
+});
 
 const LOSS_KEYS: &[&str] = &["total", "of"];
 const CRASH_KEYS: &[&str] = &["total", "at_once", "of", "restart", "in_flight", "within_steps"];
@@ -46,46 +60,26 @@ pub(super) fn read(
     if let Some(node) = check.get("time") {
         environment.time = time(reader, node);
     }
-    let Some(faults) = check.get("faults").and_then(|node| reader.section(node, &fault::KEYS)) else {
+    let Some(faults) = check.get("faults").and_then(|node| reader.section(node, &FAULT_KEYS)) else {
         return environment;
     };
-    let Environment { loss, duplicates, corruptions, lost_saves, torn_saves, .. } = &mut environment;
-    let aimed = [
-        ("loss", loss),
-        ("duplicates", duplicates),
-        ("corruptions", corruptions),
-        ("lost_saves", lost_saves),
-        ("torn_saves", torn_saves),
-    ];
-    for (key, budget) in aimed {
-        if let Some(node) = faults.get(key) {
-            *budget = losses(reader, node, roles);
-        }
+    for fault in FAULTS {
+        let Some(node) = faults.get(fault.key) else { continue };
+        fault.change(&mut environment, |setting| match setting {
+            FaultSetting::Messages(setting) | FaultSetting::Saves(setting) => *setting = losses(reader, node, roles),
+            FaultSetting::Crashes(setting) => *setting = crashes(reader, node, roles),
+            FaultSetting::Pauses(setting) => *setting = pauses(reader, node, roles),
+            FaultSetting::Partitions(setting) => *setting = partitions(reader, node, roles),
+        });
     }
-    if let Some(node) = faults.get("crashes") {
-        environment.crashes = crashes(reader, node, roles);
-        let points =
-            node.entry("within_steps").and_then(|node| reader.word(node, "value of `within_steps`:", WITHIN_STEPS));
-        environment = environment.with_crashes_within(points.unwrap_or_default());
-    }
-    if let Some(node) = faults.get("pauses") {
-        environment.pauses = pauses(reader, node, roles);
-    }
-    if let Some(node) = faults.get("partitions") {
-        environment.partitions = partitions(reader, node, roles);
-    }
-    environment.with_fault_options(|options| *options = fault_options(reader, &faults, roles))
-}
-
-fn fault_options(reader: &mut Reader, faults: &Section<'_>, roles: Option<&[&'static str]>) -> FaultOptions {
+    let points = faults.get("crashes").and_then(|node| node.entry("within_steps"));
+    let points = points.and_then(|node| reader.word(node, "value of `within_steps`:", WITHIN_STEPS));
     let of_partitions = |key| faults.get("partitions")?.entry(key);
-    let mut options = FaultOptions::default();
-    options.one_way = of_partitions("one_way").and_then(|node| reader.flag(node)).unwrap_or_default();
-    options.links = of_partitions("links").and_then(|node| ticks(reader, node, 1, u16::MAX.into()));
-    options.longest_partition = of_partitions("longest").and_then(|node| ticks(reader, node, 1, u16::MAX.into()));
-    options.failed_saves = faults.get("failed_saves").map(|node| losses(reader, node, roles)).unwrap_or_default();
-    options.power_failures = faults.get("power_failures").map(|node| losses(reader, node, roles)).unwrap_or_default();
-    options
+    environment.with_crashes_within(points.unwrap_or_default()).with_fault_options(|options| {
+        options.one_way = of_partitions("one_way").and_then(|node| reader.flag(node)).unwrap_or_default();
+        options.links = of_partitions("links").and_then(|node| ticks(reader, node, 1, u16::MAX.into()));
+        options.longest_partition = of_partitions("longest").and_then(|node| ticks(reader, node, 1, u16::MAX.into()));
+    })
 }
 
 fn losses(reader: &mut Reader, node: &Node, roles: Option<&[&'static str]>) -> Losses {

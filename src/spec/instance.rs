@@ -57,26 +57,18 @@ fn value(reader: &mut Reader, Entry { node, .. }: &Entry, parameter: &Parameter)
 }
 
 pub(super) fn deviations(reader: &mut Reader, node: &Node, names: Option<&Names<'_>>) -> Vec<String> {
-    match names {
-        Some(names) => reader.names(node, "deviation", &names.deviations),
-        None => {
-            for node in reader.list(node) {
-                reader.text(node);
-            }
-            Vec::new()
-        }
-    }
+    listed(reader, node, "deviation", names.map(|names| &names.deviations[..]))
 }
 
 pub(super) fn assume(reader: &mut Reader, node: &Node, names: Option<&Names<'_>>) -> Vec<String> {
-    match names {
-        Some(names) => reader.names(node, "assumption", &names.assumptions),
-        None => {
-            for node in reader.list(node) {
-                reader.text(node);
-            }
-            Vec::new()
-        }
+    listed(reader, node, "assumption", names.map(|names| &names.assumptions[..]))
+}
+
+/// A list of `known` names. Without a protocol only the types are validated.
+fn listed(reader: &mut Reader, node: &Node, noun: &str, known: Option<&[&str]>) -> Vec<String> {
+    match known {
+        Some(known) => reader.names(node, noun, known),
+        None => reader.list(node).iter().filter_map(|node| reader.text(node).map(str::to_owned)).collect(),
     }
 }
 

@@ -23,6 +23,11 @@ pub fn is_like(name: &str, pattern: &str) -> bool {
     like[name.len()]
 }
 
+/// The end of an error message about an unknown name: the nearest known one, if there is any.
+pub(crate) fn suggestion<'k>(name: &str, known: impl IntoIterator<Item = &'k str>) -> String {
+    super::nearest(name, known).map(|near| format!("; did you mean `{near}`?")).unwrap_or_default()
+}
+
 #[cfg(test)]
 mod tests {
     use super::is_like;

@@ -19,9 +19,10 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use super::condition::{self, Operand, Scope, UNLIMITED};
+use super::environment::FAULT_KEYS;
 use super::names::Names;
 use super::reader::{Entry, Form, Node, Reader, Section};
-use super::{Source, fault, instance};
+use super::{Source, instance};
 use crate::model::{Domain, NetworkKind, ParamValue};
 use crate::sort::Arrange;
 
@@ -364,7 +365,7 @@ impl CheckScope<'_, '_> {
             }
             Some(("faults", fault)) => {
                 let fault = fault.strip_suffix(".total").unwrap_or(fault);
-                fault::KEYS.contains(&fault).then_some(Operand::Number(0))
+                FAULT_KEYS.contains(&fault).then_some(Operand::Number(0))
             }
             None if path == "network" => {
                 let network = serde_json::to_value(self.default_network().unwrap_or_default()).ok()?;
@@ -394,7 +395,7 @@ impl Scope for CheckScope<'_, '_> {
     fn paths(&self) -> Vec<String> {
         let parameters = self.names.iter().flat_map(|names| &names.parameters);
         let parameters = parameters.map(|parameter| format!("params.{}", parameter.name));
-        let faults = fault::KEYS.iter().map(|fault| format!("faults.{fault}.total"));
+        let faults = FAULT_KEYS.iter().map(|fault| format!("faults.{fault}.total"));
         parameters.chain(faults).chain(["deviations", "network", "no_op", "protocol"].map(str::to_owned)).collect()
     }
 

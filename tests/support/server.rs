@@ -9,7 +9,7 @@ use std::thread::JoinHandle;
 use std::time::Duration;
 
 use quorate::cluster::Entry;
-use quorate::explorer::{Shelf, serve};
+use quorate::explorer::{Contents, serve};
 use quorate::spec::Check;
 use serde_json::Value as Json;
 
@@ -48,8 +48,8 @@ impl Server {
         let ended = Arc::new(AtomicBool::new(false));
         let flag = Arc::clone(&ended);
         let thread = std::thread::spawn(move || {
-            let shelf = Shelf { catalogue, checks };
-            serve(listener, &shelf, TOKEN, &flag).unwrap();
+            let contents = Contents { catalogue, checks };
+            serve(listener, &contents, TOKEN, &flag).unwrap();
         });
         Self { port, ended, thread: Some(thread) }
     }

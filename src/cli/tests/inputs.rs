@@ -144,3 +144,14 @@ fn a_sweep_with_too_many_cells_is_refused_at_once() {
     assert_eq!(ran.exit, Exit::Usage);
     assert!(ran.err.contains("at most 1000, and its axes have 1000 × 1000 × 1000 × 1000 values"), "{}", ran.err);
 }
+
+#[test]
+fn assertion_without_the_command_line_follows_the_profile_and_names_the_failure() {
+    let project = Project::new(&format!("{GREEN}{RED}tags = [\"red\"]\n"));
+    let folder = project.path(".").display().to_string();
+    let assert = || crate::running::caught(|| crate::assertion::assert_spec(&folder, "specs/counters.toml", CATALOGUE));
+    let message = assert().unwrap_err();
+    assert!(message.contains("exit code 1") && message.contains("counters: red"), "{message}");
+    project.write("quorate.toml", "[profile.default]\nskip_tag = \"red\"\n");
+    assert_eq!(assert(), Ok(()));
+}

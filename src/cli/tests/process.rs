@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{RngCore, SeedableRng};
 
-use super::super::signals;
 use super::*;
+use crate::cli::terminal::signals;
 
 /// The environment variable with the child's arguments.
 const ARGS: &str = "QUORATE_TEST_ARGS";

@@ -1,4 +1,6 @@
-//! Word wrapping.
+//! Paragraphs beside a label.
+
+use crate::wrap::wrap;
 
 /// The most characters of a line.
 pub(in crate::report) const WIDTH: usize = 100;
@@ -6,35 +8,16 @@ pub(in crate::report) const WIDTH: usize = 100;
 /// Wraps `text` at column `indent`, with `label` before the first line. Only blank lines force a break. `label_width`
 /// is the width of the label without its colours.
 pub(in crate::report) fn wrapped(label: &str, label_width: usize, indent: usize, text: &str) -> String {
-    let mut lines = String::from(label);
-    let mut column = label_width;
-    let mut started = false;
-    let mut lines_blank = 0;
-    for line in text.lines() {
-        if line.trim().is_empty() {
-            lines_blank += 1;
-            continue;
-        }
-        if started && lines_blank > 0 {
-            lines.push('\n');
-            column = 0;
-        }
-        lines_blank = 0;
-        for word in line.split_whitespace() {
-            let width = word.chars().count();
-            if started && column > 0 && column + 1 + width > WIDTH {
-                lines.push('\n');
-                column = 0;
-            }
-            let gap = if column < indent { indent - column } else { usize::from(started) };
-            lines += &" ".repeat(gap);
-            lines += word;
-            column += gap + width;
-            started = true;
+    let (mut margin, mut taken) =
+        (label.to_owned() + &" ".repeat(indent.saturating_sub(label_width)), label_width.max(indent));
+    let (lines, mut wrapped): (Vec<&str>, _) = (text.lines().collect(), String::new());
+    for paragraph in lines.split(|line| line.trim().is_empty()).filter(|lines| !lines.is_empty()) {
+        let rooms = [std::mem::replace(&mut taken, indent), indent].map(|taken| WIDTH.saturating_sub(taken));
+        for line in wrap(paragraph.iter().flat_map(|line| line.split_whitespace()), rooms) {
+            wrapped += &format!("{}{line}\n", std::mem::replace(&mut margin, " ".repeat(indent)));
         }
     }
-    lines.push('\n');
-    lines
+    if wrapped.is_empty() { format!("{label}\n") } else { wrapped }
 }
 
 #[cfg(test)]

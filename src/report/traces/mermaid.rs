@@ -124,18 +124,7 @@ fn cut(text: &str) -> String {
 
 /// Wraps a text at spaces.
 fn wrapped(text: &str) -> String {
-    let mut lines: Vec<String> = vec![String::new()];
-    for word in text.split_whitespace() {
-        let last = lines.last_mut().expect("there is a line");
-        if !last.is_empty() && last.chars().count() + word.chars().count() >= LINE_CHARS_MAX {
-            lines.push(word.to_owned());
-        } else {
-            if !last.is_empty() {
-                last.push(' ');
-            }
-            last.push_str(word);
-        }
-    }
+    let lines = crate::wrap::wrap(text.split_whitespace(), [LINE_CHARS_MAX; 2]);
     lines.iter().map(|line| escaped(line)).collect::<Vec<_>>().join("<br/>")
 }
 

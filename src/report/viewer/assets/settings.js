@@ -30,14 +30,12 @@ function instanceOf(form, fields, instance) {
     if (value !== field.default) params[field.name] = value;
   }
   const environment = { ...instance.environment, network: data.get("network") };
-  for (const [name, fault] of Object.entries(fields.faults)) {
-    environment[name] = { ...fault, total: data.get(name) === "unlimited" ? "unlimited" : Number(data.get(name)) };
-  }
+  const total = (name) => [name, data.get(name) === "unlimited" ? "unlimited" : Number(data.get(name))];
+  const totals = Object.fromEntries(Object.keys(fields.faults).map(total));
   const bound = (name) => (data.get(name) ? Number(data.get(name)) : null);
-  const { failed_saves, power_failures, ...rest } = environment;
   const shape = { one_way: data.has("one_way"), links: bound("links"), longest_partition: bound("longest_partition") };
-  const fault_options = { failed_saves, power_failures, ...shape };
-  return { ...instance, params, environment: rest, fault_options, deviations: data.getAll("deviation") };
+  const fault_options = { ...fields.fault_options, ...shape };
+  return { ...instance, params, environment, fault_options, totals, deviations: data.getAll("deviation") };
 }
 
 function Fields({ fields, instance }) {

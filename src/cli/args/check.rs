@@ -1,0 +1,297 @@
+//! The arguments of the commands that search: `check`, `worker`, `variants` and `audit`.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, ValueEnum};
+
+use super::model::InstanceArgs;
+use super::share::CheckShareArgs;
+use super::values::{FormatArg, expected};
+use crate::engine::PROCESSES_MAX;
+use crate::project::{Purpose, Selection};
+use crate::spec::{self, Profile, Size};
+
+#[derive(Args, Debug, Default)]
+pub(crate) struct CheckArgs {
+    /// The complete command line, for the report.
+    #[arg(skip)]
+    pub(crate) command: String,
+    /// Specs, folders of specs, or one protocol [default: all specs of the project]
+    pub(crate) targets: Vec<String>,
+    #[command(flatten)]
+    pub(crate) selection: SelectionArgs,
+    #[command(flatten)]
+    pub(crate) instance: InstanceArgs,
+    #[command(flatten)]
+    pub(crate) search: SearchArgs,
+    #[command(flatten)]
+    pub(crate) hardware: HardwareArgs,
+    #[command(flatten)]
+    pub(crate) report: ReportArgs,
+    #[command(flatten)]
+    pub(crate) share: CheckShareArgs,
+    /// Write the number of states and the depth of each check into its spec, as `lock`
+    #[arg(long, help_heading = "Selecting checks", conflicts_with = "max_depth")]
+    pub(crate) update_lock: bool,
+    /// Check only this property [repeatable]
+    #[arg(
+        long = "property",
+        value_delimiter = ',',
+        value_name = "NAME",
+        help_heading = "Search",
+        conflicts_with = "update_lock"
+    )]
+    pub(crate) properties: Vec<String>,
+    /// List every check, and show counterexamples with every change of state
+    #[arg(long, help_heading = "Report")]
+    pub(crate) verbose: bool,
+}
+
+impl CheckArgs {
+    pub(crate) fn selection(&self) -> Selection {
+        let SearchArgs { threads, max_states, max_depth, time, time_in_all, undecided, memory, .. } = self.search;
+        let overrides = Profile {
+            threads: threads.map(usize::from),
+            max_states,
+            time,
+            time_in_all,
+            memory_bytes: memory,
+            undecided_allowed: undecided.map(UndecidedArg::is_allowed),
+            outputs: unless_empty(self.report.output.clone()),
+            artifacts: self.report.artifacts.as_ref().map(|folder| folder.display().to_string()),
+            ..Profile::default()
+        };
+        let selection = self.selection.with(&self.targets, &self.instance, overrides);
+        let purpose = if self.update_lock { Purpose::Locks } else { Purpose::Search };
+        selection.properties(self.properties.clone()).max_depth(max_depth).purpose(purpose)
+    }
+}
+
+#[derive(Args, Clone, Debug, Default)]
+#[command(next_help_heading = "Selecting checks")]
+pub(crate) struct SelectionArgs {
+    /// Run checks of these sizes: small, standard, stress or all [default: small]
+    #[arg(long, value_delimiter = ',', value_name = "SIZE", ignore_case = true)]
+    pub(crate) size: Vec<SizeArg>,
+    /// Run only checks with one of these tags
+    #[arg(long, value_delimiter = ',', value_name = "TAG")]
+    pub(crate) tag: Vec<String>,
+    /// Skip checks with one of these tags
+    #[arg(long, value_delimiter = ',', value_name = "TAG")]
+    pub(crate) skip_tag: Vec<String>,
+    /// Use this profile of `quorate.toml` [env: QUORATE_PROFILE=]
+    #[arg(long, value_name = "NAME")]
+    pub(crate) profile: Option<String>,
+    /// Run only checks whose name contains this text; `*` and `?` are wildcards [repeatable]
+    #[arg(long, value_name = "PATTERN")]
+    pub(crate) name: Vec<String>,
+}
+
+impl SelectionArgs {
+    /// The selection of these options. `overrides` has the settings of the command's other flags.
+    pub(super) fn with(&self, targets: &[String], instance: &InstanceArgs, overrides: Profile) -> Selection {
+        let Self { size, tag, skip_tag, profile, name } = self.clone();
+        let sizes = size.into_iter().flat_map(|size| match size {
+            SizeArg::Small => &[Size::Small][..],
+            SizeArg::Standard => &[Size::Standard],
+            SizeArg::Stress => &[Size::Stress],
+            SizeArg::All => &[Size::Small, Size::Standard, Size::Stress],
+        });
+        let sizes = unless_empty(sizes.copied().collect());
+        let overrides = Profile { sizes, tags: unless_empty(tag), skip_tags: unless_empty(skip_tag), ..overrides };
+        Selection::default().targets(targets.to_vec()).names(name).model(instance.options()).profile(profile, overrides)
+    }
+}
+
+fn unless_empty<T>(list: Vec<T>) -> Option<Vec<T>> {
+    (!list.is_empty()).then_some(list)
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum SizeArg {
+    /// Checks that take less than ten seconds
+    Small,
+    /// Checks that take minutes
+    Standard,
+    /// Checks that may take hours
+    Stress,
+    /// Checks of every size
+    All,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum UndecidedArg {
+    /// Undecided properties end the run with exit code 3
+    Refused,
+    /// Undecided properties do not affect the exit code
+    Allowed,
+}
+
+impl UndecidedArg {
+    pub(crate) fn is_allowed(self) -> bool {
+        self == Self::Allowed
+    }
+}
+
+#[derive(Args, Debug, Default)]
+#[command(next_help_heading = "Search")]
+pub(crate) struct SearchArgs {
+    /// Number of threads; the result does not depend on it [default: one for each core]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) threads: Option<u16>,
+    /// Stop after this many distinct states
+    #[arg(long, value_name = "N")]
+    pub(crate) max_states: Option<u64>,
+    /// Explore at most this many steps from the initial state
+    #[arg(long, value_name = "N")]
+    pub(crate) max_depth: Option<u32>,
+    /// Time limit for each check: `60s`, `5m`, `1h30m`
+    #[arg(long, value_name = "DURATION", value_parser = expected(spec::duration))]
+    pub(crate) time: Option<Duration>,
+    /// Time limit for the whole run; the remaining checks are undecided
+    #[arg(long = "total-time", alias = "time-in-all", value_name = "DURATION", value_parser = expected(spec::duration))]
+    pub(crate) time_in_all: Option<Duration>,
+    /// Undecided properties end the run with exit code 3 (refused), or are ignored (allowed) [default: refused]
+    #[arg(long, value_name = "WORD")]
+    pub(crate) undecided: Option<UndecidedArg>,
+    /// Memory limit for each check: `512M`, `2G` [default: three quarters of the free memory, shared by the checks that
+    /// run at the same time]
+    #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]
+    pub(crate) memory: Option<u64>,
+    /// After the search, run the protocol's code again, and report handlers that are not deterministic and types whose
+    /// `Eq`, `Hash` and `Debug` disagree
+    #[arg(long)]
+    pub(crate) audit: bool,
+    /// Write checkpoints to this folder: regularly, and when a limit, Ctrl-C or SIGTERM ends the search
+    #[arg(long, value_name = "FOLDER")]
+    pub(crate) checkpoint: Option<PathBuf>,
+    /// Time between checkpoints: `30s`, `5m` [default: 5m]
+    #[arg(long, value_name = "DURATION", value_parser = expected(spec::duration))]
+    pub(crate) every: Option<Duration>,
+    /// Resume from the checkpoints in this folder, and write new ones there
+    #[arg(long, value_name = "FOLDER")]
+    pub(crate) resume: Option<PathBuf>,
+}
+
+#[derive(Args, Debug, Default)]
+#[command(next_help_heading = "Large searches")]
+pub(crate) struct HardwareArgs {
+    /// Keep states in this folder, so that a search continues past its memory limit
+    #[arg(long, value_name = "FOLDER")]
+    pub(crate) disk: Option<PathBuf>,
+    /// Divide each search among this machine and the workers in this file, one HOST[:PORT] on each line
+    #[arg(long, value_name = "FILE", conflicts_with = "workers")]
+    pub(crate) hosts: Option<PathBuf>,
+    /// Divide each search among this many processes on this machine
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=PROCESSES_MAX as i64))]
+    pub(crate) workers: Option<u8>,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct WorkerArgs {
+    /// Listen on this address; `0.0.0.0` accepts other machines
+    #[arg(long, value_name = "HOST[:PORT]", default_value = "127.0.0.1:7411")]
+    pub(crate) listen: String,
+    /// Number of threads [default: one for each core]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) threads: Option<u16>,
+    /// Memory limit: `512M`, `2G` [default: three quarters of the free memory]
+    #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]
+    pub(crate) memory: Option<u64>,
+    /// Keep states in this folder, so that a search continues past the memory limit
+    #[arg(long, value_name = "FOLDER")]
+    pub(crate) disk: Option<PathBuf>,
+    /// Give up if the run does not begin within this time
+    #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = expected(spec::duration))]
+    pub(crate) wait: Duration,
+}
+
+#[derive(Args, Debug, Default)]
+#[command(next_help_heading = "Report")]
+pub(crate) struct ReportArgs {
+    /// Write a report to standard output or to a file: `junit=report.xml` [repeatable]
+    ///
+    /// Formats: text, json, jsonl, junit, sarif, markdown, github, and html, one page that shows every violation. A file is
+    /// replaced when its report is complete. With a report on standard output, the text report goes to standard error.
+    #[arg(long, value_name = "FORMAT[=FILE]")]
+    pub(crate) output: Vec<String>,
+    /// Write statistics of each search, as text or json: `json=stats.json` [repeatable]
+    #[arg(long, value_name = "FORMAT[=FILE]")]
+    pub(crate) stats: Vec<String>,
+    /// Write the trace of each violation to this folder, and an HTML page for each failure
+    #[arg(long, value_name = "FOLDER")]
+    pub(crate) artifacts: Option<PathBuf>,
+    /// Write a trace for each violation and each reached `sometimes` property to this folder
+    #[arg(long, value_name = "FOLDER")]
+    pub(crate) trace_dir: Option<PathBuf>,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct VariantsArgs {
+    /// Name of the protocol; `quorate list` shows all
+    pub(crate) protocol: String,
+    #[command(flatten)]
+    pub(crate) instance: InstanceArgs,
+    /// Stop each run after this many distinct states
+    #[arg(long, value_name = "N", default_value_t = 300_000)]
+    pub(crate) max_states: u64,
+    /// Explore at most this many steps from the initial state
+    #[arg(long, value_name = "N")]
+    pub(crate) max_depth: Option<u32>,
+    /// Time limit for each run: `60s`, `5m`
+    #[arg(long, value_name = "DURATION", value_parser = expected(spec::duration))]
+    pub(crate) time: Option<Duration>,
+    /// Time limit for all runs together; the remaining deviations are undecided
+    #[arg(long = "total-time", alias = "time-in-all", value_name = "DURATION", value_parser = expected(spec::duration))]
+    pub(crate) time_in_all: Option<Duration>,
+    /// Memory limit for each run: `512M`, `2G` [default: a share of the free memory]
+    #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]
+    pub(crate) memory: Option<u64>,
+    /// Undecided deviations end the run with exit code 3 (refused), or are ignored (allowed) [default: refused]
+    #[arg(long, value_name = "WORD")]
+    pub(crate) undecided: Option<UndecidedArg>,
+    /// Number of threads [default: one for each core]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) threads: Option<u16>,
+    /// Output format
+    #[arg(long, value_name = "FORMAT", default_value = "text")]
+    pub(crate) output: FormatArg,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct AuditArgs {
+    /// Specs, folders of specs, or protocols [default: all specs of the project]
+    pub(crate) targets: Vec<String>,
+    /// Audit checks of these sizes: small, standard or stress [default: small]
+    #[arg(long = "size", value_delimiter = ',', value_name = "SIZE", value_parser = size)]
+    pub(crate) sizes: Vec<Size>,
+    /// Stop each run after this many distinct states
+    #[arg(long, value_name = "N", default_value_t = 300_000)]
+    pub(crate) max_states: u64,
+    /// Time limit for each run: `10s`, `5m`
+    #[arg(long, value_name = "DURATION", value_parser = expected(spec::duration))]
+    pub(crate) time: Option<Duration>,
+    /// Audit only checks whose name contains this text; `*` and `?` are wildcards [repeatable]
+    #[arg(long = "name", value_name = "PATTERN")]
+    pub(crate) names: Vec<String>,
+    /// Look for violations just beyond the bounds instead: raise each parameter, and allow each fault
+    ///
+    /// Starts from the first check of each protocol, or from those that `--name` selects.
+    #[arg(long)]
+    pub(crate) beyond: bool,
+    /// With `--beyond`: random walks through each instance that is too large to search
+    #[arg(long, value_name = "N", default_value_t = 1_000, requires = "beyond")]
+    pub(crate) walks: u64,
+    /// Name the checks in which no deviation breaks a property; with `--beyond`, list expected violations too
+    #[arg(long)]
+    pub(crate) verbose: bool,
+    /// Output format
+    #[arg(long, value_name = "FORMAT", default_value = "text")]
+    pub(crate) output: FormatArg,
+}
+
+fn size(word: &str) -> Result<Size, String> {
+    let known = Size::WORDS.into_iter().find(|(other, _)| other.eq_ignore_ascii_case(word));
+    known.map(|(_, size)| size).ok_or_else(|| "expected small, standard or stress".to_owned())
+}

@@ -1,0 +1,193 @@
+//! The command line, as clap parses it.
+
+mod check;
+pub(crate) mod logs;
+mod model;
+mod share;
+mod simulate;
+mod trace;
+mod values;
+
+pub(crate) use self::check::{AuditArgs, CheckArgs, HardwareArgs, VariantsArgs, WorkerArgs};
+pub(crate) use self::model::{InstanceArgs, WithInstance};
+pub(crate) use self::share::{MergeArgs, ReportCommand};
+pub(crate) use self::simulate::SimulateArgs;
+pub(crate) use self::trace::{
+    TraceArgs, TraceCommand, TraceConvertArgs, TraceDiffArgs, TraceMinimiseArgs, TraceShowArgs, TraceToTestArgs,
+};
+pub(crate) use self::values::FormatArg;
+
+use std::path::PathBuf;
+
+use clap::{Args, Parser, Subcommand};
+
+const EXIT_CODES: &str = "\
+Exit codes:
+  0    every verdict is as expected; for a single protocol: no property is violated;
+       for `replay`: the trace is confirmed
+  1    a verdict or a count differs; for a single protocol: a property is violated;
+       for `replay`: the trace no longer applies
+  2    invalid command line, spec, trace or parameter, or a file cannot be read or written
+  3    undecided: a limit ended the search, or a `sometimes` property was not reached
+  4    no check was selected
+  101  internal error
+  130  interrupted; the results so far are reported";
+
+/// Model checker for distributed protocols. Explores every reachable state under the faults that you allow.
+///
+/// Without a command, it checks all specs of the project: the nearest `specs` folder, here or in a parent folder.
+#[derive(Debug, Parser)]
+#[command(name = "quorate", version, after_help = EXIT_CODES, max_term_width = 100)]
+pub(crate) struct Cli {
+    #[command(subcommand)]
+    pub(crate) command: Option<Command>,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Check specs or a protocol: explore every reachable state
+    ///
+    /// The target is a spec (a TOML file), a folder of specs, `incidents/NAME`, or the name of a protocol. For a
+    /// protocol, the options under "Model" choose its parameters, deviations and faults; a spec contains all of these.
+    Check(Box<CheckArgs>),
+    /// Run random walks, to find bugs in models that are too large for `check`
+    ///
+    /// A violation that it finds is real: its counterexample is minimised and can be replayed. Finding none does not show
+    /// that a property holds. The same seed and version give the same report for every number of threads, unless a limit on
+    /// time or memory ends the run.
+    Simulate(Box<SimulateArgs>),
+    /// Open a run in the browser, step through it, and try other schedules
+    ///
+    /// The page shows a space-time diagram, the state after each step, and every possible next step.
+    ///
+    /// A protocol opens with a search, a trace with all of its steps, and a spec or a folder as a list of checks. The
+    /// server listens on this machine only, and the page needs no network.
+    Explore(Box<ExploreArgs>),
+    /// Replay a trace, and report whether it still violates its property
+    Replay(ReplayArgs),
+    /// Show, compare, minimise or convert traces, or check a log against a protocol
+    Trace(TraceArgs),
+    /// Decide whether a recorded history of calls is linearizable
+    #[command(subcommand)]
+    History(logs::HistoryCommand),
+    /// Merge the reports of several runners
+    #[command(subcommand)]
+    Report(ReportCommand),
+    /// List the protocols
+    List(ListArgs),
+    /// List the real bugs that specs reproduce, with links to their reports
+    ///
+    /// `quorate check incidents/NAME` shows the bug as a counterexample, and checks the fix in the same environment.
+    Incidents(ListArgs),
+    /// Describe a protocol: source, model, parameters, deviations, properties, checks
+    Show(ShowArgs),
+    /// Run a protocol with each of its deviations, and show which verdicts change
+    ///
+    /// Parameters and faults are those of the smallest check of that deviation in the project's specs. The options under
+    /// "Model" replace them. The exit code is 1 if a deviation does not violate the property that it is meant to break.
+    ///
+    /// A deviation is "caught" only if the correct protocol holds in a complete search. If a limit ends that search,
+    /// the report gives the depth that it reached.
+    Variants(Box<VariantsArgs>),
+    /// Find properties that no deviation violates
+    ///
+    /// Runs each check of a correct protocol again with every deviation, in the same instance, and shows for each property that
+    /// holds which deviation breaks it. The exit code is 1 if nothing breaks a property: it may hold vacuously.
+    Audit(AuditArgs),
+    /// Lend this machine to one run of `check --hosts`
+    ///
+    /// All machines need the same executable, and the same secret in QUORATE_SECRET. The worker ends with the run.
+    Worker(WorkerArgs),
+    /// Write a commented spec for a protocol
+    Init(InitArgs),
+    /// Print the JSON Schema of specs, reports or traces
+    Schema(SchemaArgs),
+    /// Print a completion script for a shell
+    Completions(CompletionsArgs),
+    /// Write man pages
+    Man(ManArgs),
+    /// Write a website with a page for every protocol
+    ///
+    /// Each page has the source and the model of a protocol, its parameters, deviations and properties, the verdict of each
+    /// check, and the shortest counterexamples. These come from the small checks of the project's specs, which are run.
+    ///
+    /// The pages are plain HTML without scripts.
+    Docs(DocsArgs),
+}
+
+#[derive(Args, Debug, Default)]
+pub(crate) struct ExploreArgs {
+    /// A protocol, a spec, a folder of specs, a trace, a report with one trace, or a code (`q1:…`) [default: all specs of
+    /// the project]
+    #[arg(value_name = "SPEC|PROTOCOL|TRACE|CODE")]
+    pub(crate) target: Option<String>,
+    #[command(flatten)]
+    pub(crate) instance: InstanceArgs,
+    /// Port on the loopback interface; 0 chooses a free one
+    #[arg(long, value_name = "PORT", default_value_t = 0)]
+    pub(crate) port: u16,
+    /// A failure that the run leads up to, for the heading of the page.
+    #[arg(skip)]
+    pub(crate) failure: Option<String>,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct ReplayArgs {
+    /// Traces, JSON reports, HTML pages, codes (`q1:…`), or addresses of the explorer
+    #[arg(required = true, value_name = "FILE|CODE")]
+    pub(crate) files: Vec<String>,
+    /// If a step is no longer possible, take the most similar one
+    #[arg(long)]
+    pub(crate) lenient: bool,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct ListArgs {
+    /// Output format
+    #[arg(long, value_name = "FORMAT", default_value = "text")]
+    pub(crate) output: FormatArg,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct ShowArgs {
+    /// Name of the protocol; `quorate list` shows all
+    pub(crate) protocol: String,
+    /// Output format
+    #[arg(long, value_name = "FORMAT", default_value = "text")]
+    pub(crate) output: FormatArg,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct InitArgs {
+    /// Name of the protocol; `quorate list` shows all
+    pub(crate) protocol: String,
+    /// The file to write; `-` for standard output [default: specs/PROTOCOL.toml]
+    pub(crate) file: Option<PathBuf>,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct SchemaArgs {
+    /// Name of the schema [default: list all schemas]
+    pub(crate) name: Option<String>,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct CompletionsArgs {
+    /// Name of the shell
+    pub(crate) shell: clap_complete::Shell,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct ManArgs {
+    /// Write a page for each command to this folder [default: print the page of `quorate`]
+    pub(crate) folder: Option<PathBuf>,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct DocsArgs {
+    /// The folder to write to; `index.html` is the first page
+    pub(crate) folder: PathBuf,
+    /// Number of threads [default: one for each core]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) threads: Option<u16>,
+}

@@ -1,0 +1,87 @@
+//! `quorate check`: visits every reachable state, and compares the verdicts with those expected.
+
+use std::path::Path;
+use std::time::Instant;
+
+use crate::cli::Session;
+use crate::cli::args::CheckArgs;
+use crate::cli::hardware::Acquired;
+use crate::cli::output::finish::{Report, print_failure};
+use crate::cli::output::{Outputs, artifacts};
+use crate::cli::saved::timings;
+use crate::cli::terminal::Streams;
+use crate::cli::terminal::progress::shown;
+use crate::engine::Paths;
+use crate::exit::Exit;
+use crate::project::{Error, Selected};
+use crate::report::Table;
+use crate::report::numbers::counted;
+use crate::run::share::Assignment;
+use crate::run::{Job, Listener, Runner, Update, checkpoints, restrictions};
+
+pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    let mut selected = session.load(args.selection(), streams)?;
+    let assignment = take_share(session, args, &mut selected, streams)?;
+    let Selected { profile, inputs, .. } = &selected;
+    let mut outputs =
+        Outputs::open(session, profile.outputs.as_deref().unwrap_or_default(), &args.report.stats, inputs)?;
+    outputs.assignment = assignment;
+    let artifacts = profile.artifacts.as_deref().map(Path::new);
+    for folder in args.report.trace_dir.as_deref().into_iter().chain(artifacts) {
+        artifacts::prepare(session, folder)?;
+    }
+    let (started, is_ad_hoc) = (Instant::now(), selected.model.is_some());
+    let paths = if args.report.trace_dir.is_some() { Paths::All } else { Paths::Violations };
+    let mut runner = session.attach(Runner::of(&selected)).paths(paths).audit(args.search.audit);
+    for check in selected.checks.iter().filter(|_| is_ad_hoc) {
+        restrictions(check, selected.entry(check)).iter().for_each(|sentence| streams.note(sentence));
+    }
+    let mut jobs = Job::all(&selected);
+    let folders = [args.search.checkpoint.as_ref(), args.search.resume.as_ref()];
+    checkpoints::assign(session.workspace(), &mut jobs, folders, args.search.every, streams.err)?;
+    let acquired = Acquired::new(session, &args.hardware, &mut runner, profile.memory_bytes, streams)?;
+    let report = Report { session, args, artifacts, local: Some((&selected, &acquired)), started, earlier_us: 0 };
+    let mut table = (args.verbose && !is_ad_hoc).then(|| {
+        let cards: Vec<_> = selected.checks.iter().map(|check| selected.entry(check).properties()).collect();
+        Table::of(report.width(), selected.checks.iter().zip(cards.iter().map(Vec::as_slice)))
+    });
+    let run = |listen: Listener<'_>| runner.hardware(acquired.hardware()).run(&jobs, listen);
+    let checked = shown(session, streams, run, |update, board, streams| match update {
+        Update::Finished(checked) => {
+            if let Some(table) = &mut table {
+                outputs.text(streams, &table.row(checked));
+            } else if !is_ad_hoc {
+                print_failure(session, checked, &mut outputs, streams);
+            }
+            outputs.row(streams, checked);
+            if !report.is_wanted(&outputs) {
+                board.cancel();
+            }
+        }
+        Update::Abandoned(checked) => {
+            let exit = report.finish(checked.to_vec(), &mut outputs, streams);
+            streams.leave(exit);
+        }
+        Update::Tick | Update::Note(_) => {}
+    });
+    Ok(report.finish(checked, &mut outputs, streams))
+}
+
+/// Removes the checks of other runners. `None` without `--partition`.
+fn take_share(
+    session: &Session<'_>,
+    args: &CheckArgs,
+    selected: &mut Selected<'_>,
+    streams: &mut Streams<'_>,
+) -> Result<Option<Assignment>, Error> {
+    let Some(partition) = args.share.partition else { return Ok(None) };
+    if selected.model.is_some() {
+        return Err(Error::Usage("--partition divides the checks of specs; name specs, not a protocol".to_owned()));
+    }
+    let timings = args.share.timings.as_ref().map(|file| timings(session.workspace(), file)).transpose()?;
+    selected.inputs.extend(args.share.timings.clone());
+    let (all, options) = (selected.checks.len() as u64, format!("check {:?} {}", args.properties, args.search.audit));
+    let assignment = Assignment::take(&mut selected.checks, partition, &timings.unwrap_or_default(), &options);
+    let _ = writeln!(streams.err, "share {partition}: {} of {}", selected.checks.len(), counted(all, "check"));
+    Ok(Some(assignment))
+}

@@ -1,0 +1,83 @@
+//! `quorate docs`: a website with a page for every protocol.
+
+use crate::cli::Session;
+use crate::cli::args::DocsArgs;
+use crate::cli::output::artifacts;
+use crate::cli::terminal::Streams;
+use crate::cli::terminal::progress::shown;
+use crate::cluster::Entry;
+use crate::exit::Exit;
+use crate::project::{Error, find};
+use crate::report::pages::{self, Documented};
+use crate::report::{failures, site};
+use crate::run::{Checked, Job, Listener, Update};
+use crate::spec::Check;
+use crate::trace::Trace;
+
+/// The first page, before the table of protocols.
+const INDEX: &str = "\
+# Protocols
+
+Each page describes a protocol, its properties, parameters and deviations, and has the verdict of every check. A *deviation* is a \
+deliberate mistake: it shows which property needs the safeguard that it removes.
+
+";
+
+pub(super) fn docs(session: &Session<'_>, args: &DocsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    let checks = find::checks(session.workspace())?;
+    let of_protocol = |name: &str| checks.iter().filter(|check| check.instance.protocol == name).cloned().collect();
+    let documented: Vec<Documented<'_>> =
+        session.catalogue.iter().map(|entry| (*entry, of_protocol(entry.card().name))).collect();
+    artifacts::prepare(session, &args.folder)?;
+    let checked = run(session, &documented, args.threads, streams);
+    let exit = checked.iter().fold(Exit::Expected, |exit, checked| exit.and(checked.exit()));
+    for checked in &checked {
+        write!(streams.err, "{}", failures(checked))?;
+    }
+    let mut page_count = 0;
+    let mut write = |name: &str, markdown: &str| {
+        page_count += 1;
+        session.workspace().write(&args.folder.join(format!("{name}.html")), site::html(markdown))
+    };
+    write("index", &format!("{INDEX}{}", pages::overview(&documented)))?;
+    for (entry, checks) in &documented {
+        let name = entry.card().name;
+        let page = format!("{}\n[All protocols](../index.md)\n", pages::protocol(*entry, checks));
+        write(&format!("protocols/{name}"), &page)?;
+        let found: Vec<(&Check, &Trace)> =
+            checked.iter().filter_map(|checked| counterexample(*entry, checked)).collect();
+        write(&format!("counterexamples/{name}"), &pages::counterexamples(*entry, &found))?;
+    }
+    writeln!(streams.err, "{page_count} pages written; open {}", args.folder.join("index.html").display())?;
+    Ok(exit)
+}
+
+/// The check and the trace that the pages show, if the check is of this protocol and has found one.
+fn counterexample<'c>(entry: &dyn Entry, checked: &'c Checked) -> Option<(&'c Check, &'c Trace)> {
+    if checked.check.instance.protocol != entry.card().name {
+        return None;
+    }
+    let wanted = pages::shown_property(entry, &checked.check)?;
+    let trace = checked.traces().find(|trace| trace.property == wanted.name)?;
+    Some((&checked.check, trace))
+}
+
+/// Runs the checks whose counterexamples are shown.
+fn run(
+    session: &Session<'_>,
+    documented: &[Documented<'_>],
+    threads: Option<u16>,
+    streams: &mut Streams<'_>,
+) -> Vec<Checked> {
+    let jobs = documented.iter().flat_map(|(entry, checks)| {
+        let shown = checks.iter().filter(|check| pages::shown_property(*entry, check).is_some());
+        shown.map(|check| Job::new(check.clone(), *entry))
+    });
+    let jobs: Vec<Job<'_>> = jobs.collect();
+    let run = |listen: Listener<'_>| session.runner().threads(threads).run(&jobs, listen);
+    shown(session, streams, run, |update, _, streams| {
+        if let Update::Abandoned(_) = update {
+            streams.leave(Exit::Interrupted);
+        }
+    })
+}

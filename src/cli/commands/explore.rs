@@ -1,0 +1,104 @@
+//! `quorate explore`: serves the explorer.
+
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+
+use crate::cli::Session;
+use crate::cli::args::ExploreArgs;
+use crate::cli::saved::{Saved, code_in, load_one};
+use crate::cli::terminal::Streams;
+use crate::exit::Exit;
+use crate::explorer::{Contents, serve, token};
+use crate::project::{Error, find, recipes};
+use crate::report::style::{FAINT, STRONG, paint};
+use crate::spec::{Check, Expected};
+use crate::trace::Code;
+
+/// What the page opens with.
+struct Opened {
+    /// The fragment of the address; empty for the home page.
+    code: String,
+    checks: Vec<Check>,
+}
+
+pub(super) fn explore(session: &Session<'_>, args: &ExploreArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    let Opened { code, checks } = open(session, args, streams)?;
+    show(session, &Contents { catalogue: session.catalogue, checks }, &code, args, streams)
+}
+
+/// Serves the page until the user stops it. It opens with `code`.
+pub(super) fn show(
+    session: &Session<'_>,
+    contents: &Contents<'_>,
+    code: &str,
+    args: &ExploreArgs,
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
+    let address = SocketAddr::from((Ipv4Addr::LOCALHOST, args.port));
+    let cannot = |error| Error::Usage(format!("cannot listen on {address}: {error}"));
+    let listener = TcpListener::bind(address).map_err(cannot)?;
+    let address = listener.local_addr().map_err(cannot)?;
+    let token = token();
+    let place = if code.is_empty() { String::new() } else { format!("#{code}") };
+    let mut query = form_urlencoded::Serializer::new(format!("token={token}"));
+    query.extend_pairs(args.failure.iter().map(|failure| ("failure", failure)));
+    writeln!(streams.out, "http://{address}/?{}{place}", query.finish())?;
+    writeln!(
+        streams.err,
+        "{}",
+        paint(FAINT, "open this address in a browser on this machine; Ctrl-C stops the explorer")
+    )?;
+    streams.out.flush()?;
+    serve(listener, contents, &token, &session.interrupted)?;
+    writeln!(streams.err, "{}", paint(STRONG, "the explorer has stopped"))?;
+    Ok(Exit::Expected)
+}
+
+/// A protocol opens with a search, a trace at its last step, and specs with the list of their checks.
+fn open(session: &Session<'_>, args: &ExploreArgs, streams: &mut Streams<'_>) -> Result<Opened, Error> {
+    let workspace = session.workspace();
+    let of_project = || find::read_all(workspace, &find::all_specs(workspace)?);
+    // An invalid `quorate.toml` is an error for every target.
+    find::root(workspace)?;
+    let target = args.target.as_deref();
+    if target.is_none_or(|target| workspace.entry(target).is_none()) && args.instance.options().is_any_given() {
+        let message = "parameters, deviations and faults can be set only for a protocol";
+        return Err(Error::Usage(message.to_owned()));
+    }
+    let Some(target) = target else {
+        return Ok(Opened { code: String::new(), checks: of_project()? });
+    };
+    if workspace.entry(target).is_some() {
+        let check = ad_hoc_check(session, target, args, streams)?;
+        // The page runs the first check of the list, and opens what it finds.
+        let code = format!("{}@check0", Code::of_start(&check.instance));
+        return Ok(Opened { code, checks: [vec![check], of_project()?].concat() });
+    }
+    if is_run(target) {
+        let code = match load_one(session, target)? {
+            // The page reports a step that is no longer possible.
+            Saved::Code(code) => code,
+            Saved::Trace(found) => Code::of_trace(&found.trace, session.catalogue).map_err(Error::Gone)?,
+        };
+        return Ok(Opened { code, checks: Vec::new() });
+    }
+    Ok(Opened { code: String::new(), checks: find::read_all(workspace, &find::target(workspace, target)?)? })
+}
+
+/// The check that `quorate check` runs with the same options.
+fn ad_hoc_check(
+    session: &Session<'_>,
+    protocol: &str,
+    args: &ExploreArgs,
+    streams: &mut Streams<'_>,
+) -> Result<Check, Error> {
+    let given = args.instance.options();
+    let recipe = recipes::complete(session.workspace(), protocol, (&given, &[]), &mut |note| streams.note(note));
+    let (options, broken) = recipe.unwrap_or((given, Vec::new()));
+    let mut check = options.check(session.workspace(), protocol)?;
+    check.expect.extend(broken.into_iter().map(|property| (property, Expected::Violated { at_most_steps: None })));
+    Ok(check)
+}
+
+fn is_run(target: &str) -> bool {
+    code_in(target).is_some() || [".json", ".html", ".q1"].iter().any(|extension| target.ends_with(extension))
+}

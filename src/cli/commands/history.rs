@@ -1,0 +1,40 @@
+//! `quorate history check`.
+
+use super::explore;
+use super::logs::{bounded, usage};
+use crate::cli::Session;
+use crate::cli::args::logs::{HistoryArgs, HistoryModel};
+use crate::cli::args::{ExploreArgs, FormatArg};
+use crate::cli::stream::Stream;
+use crate::cli::terminal::Streams;
+use crate::exit::Exit;
+use crate::explorer::Contents;
+use crate::logs::history::{self, History, Object};
+use crate::project::Error;
+use crate::report;
+
+pub(super) fn check(session: &Session<'_>, args: &HistoryArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    let object = match args.model {
+        HistoryModel::Register => Object::Register,
+        HistoryModel::CasRegister => Object::CasRegister,
+        HistoryModel::Kv => Object::KeyValue,
+        HistoryModel::Lock => Object::Lock,
+    };
+    let Stream { name, mut text, .. } = Stream::open(session, &args.file)?;
+    let history = History::read(object, &mut *text).map_err(|error| usage(&format!("{name}: {error}")))?;
+    let history = history.with_initial(&args.initial);
+    let outcome = bounded(session, &args.limits, |bounds| history::check(&history, args.limits.max_states, bounds));
+    match args.output {
+        FormatArg::Text => write!(streams.out, "{}", report::history::checked(&outcome, &history, &name))?,
+        FormatArg::Json => writeln!(streams.out, "{:#}", report::history::checked_json(&outcome, &history))?,
+    }
+    if session.is_interrupted() {
+        return Ok(Exit::Interrupted);
+    }
+    if let Some(unexplained) = outcome.unexplained.as_ref().filter(|_| args.explore) {
+        let code = unexplained.replay.code().map_err(Error::Usage)?;
+        let contents = Contents { catalogue: &[&unexplained.replay], checks: Vec::new() };
+        explore::show(session, &contents, &code, &ExploreArgs::default(), streams)?;
+    }
+    Ok(outcome.verdict.exit())
+}

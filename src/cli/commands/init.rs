@@ -1,0 +1,77 @@
+//! `quorate init`: writes a starter spec from a protocol's catalogue entry and a search.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crate::cli::Session;
+use crate::cli::args::InitArgs;
+use crate::cli::terminal::Streams;
+use crate::cluster::Entry;
+use crate::engine::{Limits, Paths, StopWhen, Verdict};
+use crate::exit::Exit;
+use crate::program;
+use crate::project::recipes::Recipes;
+use crate::project::{Error, ModelOptions};
+use crate::report::{starter, starter_of};
+use crate::run::{Checked, Conclusion, Job, Outcome};
+use crate::spec::Check;
+
+/// A small check takes less than ten seconds, even on a slow machine.
+const LIMITS: Limits =
+    Limits { states: Some(1_000_000), depth: None, time: Some(Duration::from_secs(8)), memory_bytes: None };
+/// Number of instances from the specs to try if the default one is too large, or violates something.
+const INSTANCES_MAX: usize = 3;
+
+pub(super) fn init(session: &Session<'_>, args: &InitArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    let entry = session.workspace().protocol(&args.protocol)?;
+    let file = args.file.clone().unwrap_or_else(|| PathBuf::from(format!("specs/{}.toml", entry.card().name)));
+    let path = session.folder.join(&file);
+    let is_printed = file.as_os_str() == "-";
+    if !is_printed && path.exists() {
+        let message = format!("{} exists; `-` instead of a file prints the spec", file.display());
+        return Err(Error::Usage(message));
+    }
+    let text = manifest(session, entry)?;
+    if is_printed {
+        write!(streams.out, "{text}")?;
+        return Ok(Exit::Expected);
+    }
+    session.workspace().write(&file, text)?;
+    let file = file.display();
+    let check = format!("{} check {file}", program::name());
+    writeln!(streams.err, "{file} written\n  {check}\n  {check} --update-lock")?;
+    Ok(Exit::Expected)
+}
+
+/// The spec of the first instance that completes without a violation, or else of the default instance.
+fn manifest(session: &Session<'_>, entry: &dyn Entry) -> Result<String, Error> {
+    let others = Recipes::as_far_as_readable(session.workspace(), entry).plain();
+    let mut first = None;
+    for args in [ModelOptions::default()].into_iter().chain(others.into_iter().take(INSTANCES_MAX)) {
+        let checked = search(session, entry, &args)?;
+        let Some(outcome) = checked.outcome() else { continue };
+        let text = starter_of(entry, &args.keys()?, outcome);
+        if is_calm(outcome) {
+            return Ok(text);
+        }
+        first.get_or_insert(text);
+    }
+    Ok(first.unwrap_or_else(|| starter(entry)))
+}
+
+fn is_calm(outcome: &Outcome) -> bool {
+    let verdicts = (0..outcome.properties.len()).map(|ix| outcome.verdict(ix));
+    verdicts.into_iter().all(|verdict| !matches!(verdict, Verdict::Violated | Verdict::Undecided(_)))
+}
+
+fn search(session: &Session<'_>, entry: &dyn Entry, args: &ModelOptions) -> Result<Checked, Error> {
+    let job = Job::new(Check { limits: LIMITS, ..args.check(session.workspace(), entry.card().name)? }, entry);
+    let runner = session.runner().paths(Paths::None).stop_when(StopWhen::Never);
+    let checked = runner.run_one(&job, &runner.interrupt());
+    match &checked.conclusion {
+        Conclusion::Refused(reason) if checked.conclusion.is_panic() => {
+            Err(Error::Internal(format!("{}: {reason}", entry.card().name)))
+        }
+        _ => Ok(checked),
+    }
+}

@@ -1,0 +1,187 @@
+//! `quorate trace check`, `trace template` and `trace compare`.
+
+use std::io::BufRead;
+use std::time::{Duration, Instant};
+
+use super::explore;
+use crate::cli::Session;
+use crate::cli::args::logs::{CheckArgs, CompareArgs, LimitArgs, Output, SharedArgs, TemplateArgs};
+use crate::cli::args::{ExploreArgs, InstanceArgs, WithInstance};
+use crate::cli::stream::Stream;
+use crate::cli::terminal::Streams;
+use crate::cluster::Entry;
+use crate::exit::Exit;
+use crate::logs::{self, Log, LogError, Mapping, Model, Place, Verdict};
+use crate::project::Error;
+use crate::report::style::{DOUBTFUL, FAINT, paint};
+use crate::report::{self, cut, visible};
+use crate::spec::{Source, named, read_mapping};
+use crate::trace::Bounds;
+
+/// Longer error messages are cut: they may quote a line of any length.
+const ERROR_COLUMNS_MAX: usize = 1_000;
+
+pub(super) fn check(
+    session: &Session<'_>,
+    args: &WithInstance<CheckArgs>,
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
+    let CheckArgs { logs: paths, protocol, shared, .. } = &args.own;
+    let entry = session.workspace().protocol(protocol)?;
+    let model = model(session, entry, &args.instance, mapping(session, shared)?.unwrap_or_default())?;
+    let mut files = paths.iter().map(|path| Stream::open(session, path)).collect::<Result<Vec<_>, _>>()?;
+    let log = read(&model, &mut files, &args.own)?;
+    let at = |place: &Place| format!("{}: line {}", place.file().unwrap_or_default().1, place.line());
+    let damage = log.first_skipped().and_then(|one| Some(format!("{}: {}", at(&one.place), one.damage.as_ref()?)));
+    warn(&[damage.into_iter().collect(), unused(log.unused_rules(), log.missing_fields())].concat(), shared, streams)?;
+    let states_max = shared.limits.max_states;
+    let outcome = bounded(session, &shared.limits, |bounds| logs::check(&model, &log, states_max, bounds));
+    let advice =
+        bounded(session, &shared.limits, |bounds| logs::advice(entry, &model, &log, &outcome, states_max, bounds));
+    if let (Some(problem), Some(mismatch), []) = (&outcome.misspelling, &outcome.mismatch, &advice[..]) {
+        return Err(usage(&format!("{}: {problem}", at(&mismatch.place))));
+    }
+    let name = entry.card().name;
+    let quote = |place: &Place| place.text(&mut *files[place.file()?.0].again().ok()?);
+    match shared.output {
+        Output::Text => write!(streams.out, "{}", report::logs::checked_files(&outcome, &log, name, &quote))?,
+        Output::Json => writeln!(streams.out, "{:#}", report::logs::checked_json(&outcome, &log))?,
+        Output::Code => writeln!(streams.out, "{}", outcome.code(&model))?,
+    }
+    let note = match outcome.verdict {
+        _ if !advice.is_empty() => Some(format!("the model explains this line with `{}`", advice.join("`, or with `"))),
+        Verdict::Rejected if outcome.breach.is_none() => {
+            Some(format!("parameters and fault budgets bound the runs; see `quorate show {name}`"))
+        }
+        Verdict::Accepted | Verdict::Rejected => None,
+        Verdict::Undecided(_) => Some("`complete` in the mapping, and a smaller skew, shorten the search".to_owned()),
+    };
+    if let Some(note) = note {
+        writeln!(streams.err, "{}", paint(FAINT, format!("note: {note}")))?;
+    }
+    let rejected = outcome.mismatch.as_ref().filter(|_| outcome.verdict.exit() == Exit::Differs);
+    let failure = rejected.map(|mismatch| format!("No next step explains line {} of the log", mismatch.line));
+    finish(session, &outcome.verdict, shared.explore.then(|| outcome.code(&model)), failure, streams)
+}
+
+fn read(model: &Model, files: &mut [Stream], args: &CheckArgs) -> Result<Log, Error> {
+    let skew = args.skew.or((files.len() > 1).then_some(Duration::ZERO));
+    let log = Log::read(model, files.iter_mut().map(|file| (file.name.as_str(), &mut file.text as &mut dyn BufRead)));
+    let log = log.and_then(|log| skew.into_iter().try_fold(log, Log::with_skew)).map_err(|error| match error {
+        LogError::Empty => usage(&format!("{}: {error}", files[0].name)),
+        _ => usage(&error.to_string()),
+    })?;
+    Ok(if args.midway { log.midway() } else { log })
+}
+
+pub(super) fn template(
+    session: &Session<'_>,
+    args: &WithInstance<TemplateArgs>,
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
+    let model = model(session, session.workspace().protocol(&args.own.protocol)?, &args.instance, Mapping::default())?;
+    write!(streams.out, "{}", logs::template(&model))?;
+    Ok(Exit::Expected)
+}
+
+pub(super) fn compare(
+    session: &Session<'_>,
+    args: &WithInstance<CompareArgs>,
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
+    let shared = &args.own.shared;
+    let entries =
+        [session.workspace().protocol(&args.own.implementation)?, session.workspace().protocol(&args.own.model)?];
+    let implementation = model(session, entries[0], &args.instance, Mapping::default())?;
+    let mapping = mapping(session, shared)?.unwrap_or_else(Mapping::complete);
+    let model = model(session, entries[1], &options_of_model(args, entries[1]), mapping)?;
+    let comparison = bounded(session, &shared.limits, |bounds| {
+        logs::compare(&implementation, &model, shared.limits.max_states, bounds)
+    });
+    let comparison = comparison.map_err(|error| usage(&error.to_string()))?;
+    if comparison.verdict == Verdict::Accepted {
+        warn(&unused(&comparison.unused_rules, &comparison.missing_fields), shared, streams)?;
+    }
+    let names = entries.map(|entry| entry.card().name);
+    let sides = if names[0] == names[1] { ["the implementation", "the model"] } else { names };
+    match shared.output {
+        Output::Text => write!(streams.out, "{}", report::logs::compared(&comparison, sides))?,
+        Output::Json => writeln!(streams.out, "{:#}", report::logs::compared_json(&comparison))?,
+        Output::Code => comparison.code.iter().try_for_each(|code| writeln!(streams.out, "{code}"))?,
+    }
+    let failure =
+        (comparison.verdict.exit() == Exit::Differs).then(|| "The model does not allow the last step".to_owned());
+    finish(session, &comparison.verdict, comparison.code.filter(|_| shared.explore), failure, streams)
+}
+
+/// The model has the faults of the implementation and the parameters that both share, but no deviation or assumption.
+fn options_of_model(args: &WithInstance<CompareArgs>, model: &dyn Entry) -> InstanceArgs {
+    let parameters = model.parameters();
+    let name = |param: &String| named(param.split_once('=')?.0, parameters.iter().map(|parameter| parameter.name));
+    let own = &args.own.model_param;
+    let is_shared = |param: &&String| name(param).is_some() && own.iter().all(|other| name(other) != name(param));
+    InstanceArgs {
+        params: args.instance.params.iter().filter(is_shared).chain(own).cloned().collect(),
+        network: args.own.model_network.clone().or_else(|| args.instance.network.clone()),
+        deviations: Vec::new(),
+        assume: Vec::new(),
+        ..args.instance.clone()
+    }
+}
+
+fn model(session: &Session<'_>, entry: &dyn Entry, args: &InstanceArgs, mapping: Mapping) -> Result<Model, Error> {
+    if args.reduce.is_some() || args.fairness.is_some() || args.no_op.is_some() || args.keep_going {
+        return Err(usage("`--reduce`, `--fairness`, `--no-op` and `--keep-going` do not apply to this command"));
+    }
+    let check = args.options().check(session.workspace(), entry.card().name)?;
+    Model::new(entry, &check.instance, mapping).map_err(|error| usage(&error.to_string()))
+}
+
+fn mapping(session: &Session<'_>, args: &SharedArgs) -> Result<Option<Mapping>, Error> {
+    let Some(path) = &args.mapping else { return Ok(None) };
+    let source = Source::file(path.display().to_string(), session.workspace().read(path)?.text);
+    Ok(Some(read_mapping(source)?))
+}
+
+pub(super) fn bounded<T>(session: &Session<'_>, args: &LimitArgs, search: impl FnOnce(&Bounds<'_>) -> T) -> T {
+    let start = Instant::now();
+    let go_on = || !session.is_interrupted() && args.time.is_none_or(|time| start.elapsed() < time);
+    search(&Bounds { go_on: &go_on, memory_bytes: session.runner().memory(args.memory).allowance().memory_bytes })
+}
+
+/// The parts of a mapping that checked nothing.
+fn unused(rules: &[String], fields: &[String]) -> Vec<String> {
+    let fields = fields.iter().map(|field| format!("a rule asks for `${field}`, but none of its lines has that field"));
+    rules.iter().map(|rule| format!("{rule} matches no line")).chain(fields).collect()
+}
+
+fn warn(warnings: &[String], args: &SharedArgs, streams: &mut Streams<'_>) -> Result<(), Error> {
+    if args.strict && !warnings.is_empty() {
+        return Err(usage(&warnings.join("; ")));
+    }
+    for warning in warnings {
+        writeln!(streams.err, "{}: {}", paint(DOUBTFUL, "warning"), visible(warning))?;
+    }
+    Ok(())
+}
+
+/// Opens the explorer if there is a code, and returns the exit code of the verdict.
+fn finish(
+    session: &Session<'_>,
+    verdict: &Verdict,
+    code: Option<String>,
+    failure: Option<String>,
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
+    if session.is_interrupted() {
+        return Ok(Exit::Interrupted);
+    }
+    if code.is_some() {
+        explore::explore(session, &ExploreArgs { target: code, failure, ..ExploreArgs::default() }, streams)?;
+    }
+    Ok(verdict.exit())
+}
+
+pub(super) fn usage(message: &str) -> Error {
+    Error::Usage(cut(&visible(message), ERROR_COLUMNS_MAX).into_owned())
+}

@@ -1,0 +1,54 @@
+//! `quorate report merge`: one report from those of all shares of a run.
+
+use std::time::Instant;
+
+use crate::cli::Session;
+use crate::cli::args::{CheckArgs, MergeArgs};
+use crate::cli::output::finish::{Report, print_failure};
+use crate::cli::output::{Documents, Outputs, artifacts};
+use crate::cli::terminal::Streams;
+use crate::exit::Exit;
+use crate::project::Error;
+use crate::report::simulation;
+use crate::run::Simulated;
+use crate::run::share::{self, Merged};
+use crate::simulate::Settings;
+
+pub(super) fn merge(
+    session: &Session<'_>,
+    args: &MergeArgs,
+    command: String,
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
+    let (simulated, steps_max, is_complete) = match share::merge(session.workspace(), &args.files)? {
+        Merged::Walks { simulated, steps_max, is_complete } => (simulated, steps_max, is_complete),
+        Merged::Searches(checked, earlier_us) => {
+            let mut outputs = Outputs::open(session, &args.output, &[], &args.files)?;
+            for checked in &checked {
+                print_failure(session, checked, &mut outputs, streams);
+                outputs.row(streams, checked);
+            }
+            let (artifacts, args) = (args.artifacts.as_deref(), &CheckArgs { command, ..CheckArgs::default() });
+            let report = Report { session, args, artifacts, local: None, started: Instant::now(), earlier_us };
+            return Ok(report.finish(checked, &mut outputs, streams));
+        }
+    };
+    let mut outputs = Documents::open(session, &args.output, &args.files)?;
+    let texts: Vec<String> =
+        simulated.iter().map(|(simulated, settings)| simulation::people(simulated, settings)).collect();
+    outputs.text.write(streams, &texts.join("\n"))?;
+    if !is_complete {
+        writeln!(streams.err, "a share was interrupted, so some walks are missing")?;
+    }
+    let (all, mut settings): (Vec<_>, Vec<_>) = simulated.into_iter().unzip();
+    let settings = settings.pop().map(|last| Settings { steps_max, ..last }).unwrap_or_default();
+    let exit =
+        all.iter().map(Simulated::exit).fold(if is_complete { Exit::Expected } else { Exit::Interrupted }, Exit::and);
+    for destination in &mut outputs.json {
+        destination.write(streams, &simulation::json(&all, &settings, exit))?;
+    }
+    if let Some(folder) = &args.artifacts {
+        artifacts::write_traces(session, folder, artifacts::traces_of_walks(&all), streams)?;
+    }
+    Ok(exit)
+}

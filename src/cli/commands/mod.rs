@@ -1,0 +1,51 @@
+//! The subcommands. Each takes its arguments and the streams, calls the library, and prints.
+
+mod audit;
+mod check;
+mod docs;
+mod explore;
+mod history;
+mod incidents;
+mod init;
+mod list;
+mod logs;
+mod manual;
+mod merge;
+mod replay;
+mod schema;
+mod show;
+mod simulate;
+mod trace;
+mod variants;
+mod worker;
+
+use crate::cli::Session;
+use crate::cli::args::logs::HistoryCommand;
+use crate::cli::args::{CheckArgs, Cli, Command, ReportCommand};
+use crate::cli::terminal::Streams;
+use crate::exit::Exit;
+use crate::project::Error;
+
+/// Runs a command. `command` is the whole command line, for reports.
+pub(super) fn run(session: &Session<'_>, cli: Cli, command: String, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    match cli.command.unwrap_or_else(|| Command::Check(Box::default())) {
+        Command::Check(args) => check::check(session, &CheckArgs { command, ..*args }, streams),
+        Command::Simulate(args) => simulate::simulate(session, &args, streams),
+        Command::Trace(args) => trace::trace(session, &args, streams),
+        Command::History(HistoryCommand::Check(args)) => history::check(session, &args, streams),
+        Command::Explore(args) => explore::explore(session, &args, streams),
+        Command::Replay(args) => replay::replay(session, &args, streams),
+        Command::Report(ReportCommand::Merge(args)) => merge::merge(session, &args, command, streams),
+        Command::List(args) => list::list(session, &args, streams),
+        Command::Incidents(args) => incidents::incidents(session, &args, streams),
+        Command::Show(args) => show::show(session, &args, streams),
+        Command::Variants(args) => variants::variants(session, &args, streams),
+        Command::Audit(args) => audit::audit(session, &args, streams),
+        Command::Worker(args) => worker::worker(session, &args, streams),
+        Command::Init(args) => init::init(session, &args, streams),
+        Command::Schema(args) => schema::schema(session, &args, streams),
+        Command::Completions(args) => manual::completions(session, &args, streams),
+        Command::Man(args) => manual::man(session, &args, streams),
+        Command::Docs(args) => docs::docs(session, &args, streams),
+    }
+}

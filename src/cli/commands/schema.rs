@@ -1,0 +1,26 @@
+//! `quorate schema`: the JSON Schemas of input and output files.
+
+use crate::cli::Session;
+use crate::cli::args::SchemaArgs;
+use crate::cli::terminal::Streams;
+use crate::exit::Exit;
+use crate::project::Error;
+use crate::report::schema::SCHEMAS;
+use crate::spec::suggestion;
+
+pub(super) fn schema(_: &Session<'_>, args: &SchemaArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    let Some(name) = &args.name else {
+        for schema in SCHEMAS {
+            writeln!(streams.out, "{:10}  {}", schema.name, schema.about)?;
+        }
+        return Ok(Exit::Expected);
+    };
+    // `manifest` is the former name of a spec, and remains the name of its schema in the library.
+    let name = if name == "spec" { "manifest" } else { name };
+    let Some(schema) = SCHEMAS.iter().find(|schema| schema.name == name) else {
+        let near = suggestion(name, SCHEMAS.iter().map(|schema| schema.name));
+        return Err(Error::Usage(format!("no schema `{name}`{near}\n  `quorate schema` lists all schemas")));
+    };
+    write!(streams.out, "{}", schema.text)?;
+    Ok(Exit::Expected)
+}

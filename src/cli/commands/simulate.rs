@@ -1,0 +1,58 @@
+//! `quorate simulate`: random walks that look for violations or estimate quantities.
+
+use crate::cli::args::SimulateArgs;
+use crate::cli::output::{Documents, artifacts};
+use crate::cli::terminal::Streams;
+use crate::cli::{Session, walkers};
+use crate::exit::Exit;
+use crate::project::Error;
+use crate::report::simulation;
+use crate::run::share::WalkJob;
+use crate::run::share::file::{Header, Results, Share, Walks};
+use crate::run::{ReportOptions, Runner, run_walks};
+use crate::simulate::Settings;
+use crate::simulate::tally::{self, Tally};
+
+pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    let progress = session.runner().interrupt();
+    if args.share.job_from_stdin {
+        return walkers::serve(session, &progress, streams);
+    }
+    let selected = session.load(args.selection(), streams)?;
+    let (mut settings, runner) = (args.settings(&selected.profile)?, Runner::of(&selected));
+    let reporting = ReportOptions { minimise: !args.walk.no_minimise, all: args.walk.all };
+    let header = args.share.partition.map(|partition| {
+        let options = format!("simulate {:?} {reporting:?}", Settings { threads: 1, ..settings.clone() });
+        Header::new(partition, &selected.checks, &options)
+    });
+    if let Some(partition) = args.share.partition {
+        settings = tally::range(&settings, partition.number - 1, partition.count);
+    }
+    let mut outputs = Documents::open(session, &args.output, &[])?;
+    let (mut all, mut results) = (Vec::new(), Vec::new());
+    for check in selected.checks.iter().take_while(|_| !progress.is_set()) {
+        let (entry, job) = (selected.entry(check), WalkJob::new(check.clone(), &settings, runner));
+        let simulated = match args.share.workers {
+            Some(count @ 2..) => job.conclude(entry, walkers::run(session, &job, count)?, reporting),
+            _ => run_walks(job.check.clone(), entry, &job.settings, &args.estimate.estimate, reporting, &progress)
+                .map_err(Error::Usage)?,
+        };
+        let gap = if all.is_empty() { "" } else { "\n" };
+        outputs.text.write(streams, &format!("{gap}{}", simulation::people(&simulated, &job.settings)))?;
+        let tally = simulated.walked.as_ref().map(|walked| Tally::of(&walked.simulation));
+        results.push((job, tally.map_err(String::clone)));
+        all.push(simulated);
+    }
+    let start = if progress.is_set() { Exit::Interrupted } else { Exit::Expected };
+    let exit = all.iter().fold(start, |exit, simulated| exit.and(simulated.exit()));
+    let results = Results::Walks(Walks { results, steps_max: settings.steps_max, reporting });
+    let share = header.map(|header| Share { header, results });
+    for destination in &mut outputs.json {
+        let json = simulation::json(&all, &settings, exit);
+        destination.write(streams, &share.as_ref().map(|share| share.add_to(&json)).unwrap_or(json))?;
+    }
+    if let Some(folder) = &args.trace_dir {
+        artifacts::write_traces(session, folder, artifacts::traces_of_walks(&all), streams)?;
+    }
+    Ok(exit)
+}

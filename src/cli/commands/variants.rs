@@ -1,0 +1,36 @@
+//! `quorate variants`: runs a protocol with and without each deviation, and prints which verdicts differ.
+
+use crate::cli::Session;
+use crate::cli::args::{FormatArg, VariantsArgs};
+use crate::cli::terminal::Streams;
+use crate::cli::terminal::progress::shown;
+use crate::engine::Limits;
+use crate::exit::Exit;
+use crate::project::Error;
+use crate::report::variants::{json, text};
+use crate::run::variants::{Variants, compare};
+use crate::run::{Listener, Update};
+
+pub(super) fn variants(session: &Session<'_>, args: &VariantsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    let (workspace, model) = (session.workspace(), args.instance.options());
+    let entry = workspace.protocol(&args.protocol)?;
+    let limits =
+        Limits { states: Some(args.max_states), depth: args.max_depth, time: args.time, memory_bytes: args.memory };
+    let runner = session.runner().threads(args.threads).total_time(args.time_in_all);
+    let run = |listen: Listener<'_>| compare(workspace, &args.protocol, &model, limits, runner, listen);
+    let found = shown(session, streams, run, |update, _, streams| {
+        if let Update::Abandoned(checked) = update {
+            let exit = print(&Variants::among(entry, checked), args, streams).unwrap_or_else(|error| error.exit());
+            streams.leave(exit);
+        }
+    });
+    print(&found?, args, streams)
+}
+
+fn print(found: &Variants, args: &VariantsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    match args.output {
+        FormatArg::Text => write!(streams.out, "{}", text(&found.list()))?,
+        FormatArg::Json => write!(streams.out, "{}", json(&found.list()))?,
+    }
+    Ok(found.exit(args.undecided.is_some_and(|undecided| undecided.is_allowed())))
+}

@@ -1,0 +1,90 @@
+//! Writes traces to files, for `--trace-dir` and `--artifacts`.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use crate::cli::Session;
+use crate::cli::terminal::Streams;
+use crate::project::Error;
+use crate::project::files::{self, free_name, slug};
+use crate::report::style::{FAINT, paint};
+use crate::report::{Artifact, Run, failing_traces, page, trace_page};
+use crate::run::{Checked, Simulated};
+use crate::spec::Check;
+use crate::trace::{Outcome, Trace};
+
+/// Writes a file for each trace that was made.
+pub(crate) fn write_traces<'t>(
+    session: &Session<'_>,
+    folder: &Path,
+    traces: impl Iterator<Item = (&'t Check, &'t Trace)>,
+    streams: &mut Streams<'_>,
+) -> Result<(), Error> {
+    let mut folder = Folder::make(session, folder)?;
+    for (check, trace) in traces {
+        let file = folder.write(check, trace, "json", &trace.to_json())?;
+        // The file exists even if this line cannot be written.
+        let _ = writeln!(streams.err, "{} {file}", paint(FAINT, "trace:"));
+    }
+    Ok(())
+}
+
+/// Writes each violation as JSON and Markdown, and an offline page for each failure. Adds the latter to `pages`.
+pub(crate) fn write_artifacts<'r>(
+    session: &Session<'_>,
+    folder: &Path,
+    run: &Run<'r>,
+    pages: &mut Vec<Artifact<'r>>,
+) -> Result<(), Error> {
+    let mut folder = Folder::make(session, folder)?;
+    for (check, trace) in traces(run.checks).filter(|(_, trace)| trace.verdict == Outcome::Violated) {
+        let title = format!("{}: {}", check.instance.protocol, check.name);
+        folder.write(check, trace, "json", &trace.to_json())?;
+        folder.write(check, trace, "md", &page(trace, &title))?;
+    }
+    for checked in run.checks {
+        for trace in failing_traces(checked) {
+            if let Some(html) = trace_page(run, checked, trace) {
+                pages.push(Artifact { trace, file: folder.write(&checked.check, trace, "html", &html)? });
+            }
+        }
+    }
+    Ok(())
+}
+
+pub(crate) fn traces(checked: &[Checked]) -> impl Iterator<Item = (&Check, &Trace)> {
+    checked.iter().flat_map(|checked| checked.traces().map(move |trace| (&checked.check, trace)))
+}
+
+pub(crate) fn traces_of_walks(all: &[Simulated]) -> impl Iterator<Item = (&Check, &Trace)> {
+    all.iter().flat_map(|one| one.walked.iter().flat_map(|walked| &walked.told).map(|found| (&one.check, &found.trace)))
+}
+
+/// Creates the folder, and checks that it is writable.
+pub(crate) fn prepare(session: &Session<'_>, folder: &Path) -> Result<(), Error> {
+    let cannot = |error| Error::File { verb: "write", path: folder.to_owned(), error };
+    files::prepare_folder(&session.folder.join(folder)).map_err(cannot)
+}
+
+/// A folder that gives each file of this run a unique name.
+struct Folder<'s> {
+    session: &'s Session<'s>,
+    path: &'s Path,
+    taken: BTreeSet<String>,
+}
+
+impl<'s> Folder<'s> {
+    fn make(session: &'s Session<'s>, path: &'s Path) -> Result<Self, Error> {
+        prepare(session, path)?;
+        Ok(Self { session, path, taken: BTreeSet::new() })
+    }
+
+    /// Writes a file, and returns its name.
+    fn write(&mut self, check: &Check, trace: &Trace, ending: &str, text: &str) -> Result<String, Error> {
+        let words = [&check.instance.protocol, &check.name, &trace.property];
+        let stem = words.map(|word| slug(word)).join(".");
+        let file = self.path.join(free_name(&stem, ending, &mut self.taken));
+        self.session.workspace().write(&file, text)?;
+        Ok(file.display().to_string())
+    }
+}

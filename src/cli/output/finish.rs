@@ -1,0 +1,139 @@
+//! Writes all reports of a run of checks.
+
+use std::path::Path;
+use std::time::Instant;
+
+use super::{Outputs, artifacts, github, repository};
+use crate::cli::Session;
+use crate::cli::args::CheckArgs;
+use crate::cli::hardware::Acquired;
+use crate::cli::terminal::Streams;
+use crate::exit::Exit;
+use crate::project::Selected;
+use crate::report::incidents::{Summary, story};
+use crate::report::{self, Detail, Format, Run, statistics};
+use crate::run::{Checked, locks};
+
+/// The width of tables when there is no terminal.
+const TABLE_WIDTH: usize = 124;
+
+/// Writes the reports of a run.
+pub(crate) struct Report<'a> {
+    pub(crate) session: &'a Session<'a>,
+    pub(crate) args: &'a CheckArgs,
+    /// The folder for artifacts.
+    pub(crate) artifacts: Option<&'a Path>,
+    /// `None` if the checks ran elsewhere.
+    pub(crate) local: Option<(&'a Selected<'a>, &'a Acquired)>,
+    pub(crate) started: Instant,
+    /// The time that the run took before this process started.
+    pub(crate) earlier_us: u64,
+}
+
+impl Report<'_> {
+    pub(crate) fn width(&self) -> usize {
+        self.session.live_width.unwrap_or(TABLE_WIDTH)
+    }
+
+    /// Whether the results still have a reader or a file.
+    pub(crate) fn is_wanted(&self, outputs: &Outputs) -> bool {
+        outputs.are_read() || self.has_files(outputs)
+    }
+
+    /// Whether the run writes files. They are useful even if its output is not read.
+    fn has_files(&self, outputs: &Outputs) -> bool {
+        let Self { session, args, .. } = self;
+        outputs.have_files()
+            || args.report.trace_dir.is_some()
+            || self.artifacts.is_some()
+            || args.update_lock
+            || args.search.checkpoint.is_some()
+            || args.search.resume.is_some()
+            || github::is_here(session)
+    }
+
+    /// Writes all outputs. A write error is reported last, and does not stop the other outputs.
+    pub(crate) fn finish(&self, mut checked: Vec<Checked>, outputs: &mut Outputs, streams: &mut Streams<'_>) -> Exit {
+        let Self { session, args, .. } = self;
+        let of_workers = if self.local.is_some_and(|(_, acquired)| acquired.has_panicked()) {
+            Exit::Internal
+        } else {
+            Exit::Expected
+        };
+        let exit = checked.iter().fold(of_workers, |exit, checked| exit.and(checked.exit()));
+        let (command, catalogue) = (args.command.as_str(), session.catalogue);
+        let elapsed_us = self.earlier_us + self.started.elapsed().as_micros() as u64;
+        let run = Run { checks: &checked, exit, command, elapsed_us, catalogue };
+        outputs.text(streams, &self.text(&run, outputs));
+        outputs.end(streams, &run, |format| !names_files_from_root(format));
+        outputs.statistics(streams, &statistics::json(&checked));
+        if let Some(folder) = &args.report.trace_dir {
+            outputs.errors.record_result(artifacts::write_traces(
+                session,
+                folder,
+                artifacts::traces(&checked),
+                streams,
+            ));
+        }
+        let mut pages = Vec::new();
+        if let Some(folder) = self.artifacts {
+            outputs.errors.record_result(artifacts::write_artifacts(session, folder, &run, &mut pages));
+        }
+        if github::is_here(session) {
+            outputs.errors.record_result(github::summarise(session, &run, &pages));
+        }
+        if args.update_lock {
+            outputs.errors.record_result(locks::write(session.workspace(), &checked, streams.err));
+        }
+        repository::name_from_root(session, &mut checked);
+        let run = Run { checks: &checked, exit, command, elapsed_us, catalogue };
+        outputs.end(streams, &run, names_files_from_root);
+        if github::is_here(session) {
+            github::annotate(&run, outputs, streams);
+        }
+        let exit = match (self.has_files(outputs), outputs.errors.is_closed) {
+            (false, true) => exit.and(Exit::Interrupted),
+            (false, false) if !outputs.are_read() => exit.and(Exit::Usage),
+            _ => exit,
+        };
+        outputs.errors.report(exit, streams)
+    }
+
+    fn text(&self, run: &Run<'_>, outputs: &Outputs) -> String {
+        let detail = if self.args.verbose { Detail::Full } else { Detail::Brief };
+        let selected = self.local.map(|(selected, _)| selected);
+        let incident = selected.and_then(|selected| Summary::of(selected.incident.as_ref()?));
+        let text = match run.checks {
+            [one] if selected.is_some_and(|selected| selected.model.is_some()) => {
+                report::single_report(one, detail, run.catalogue) + &report::unused_faults(run.checks)
+            }
+            checks if self.args.verbose => {
+                let mut text = report::total(checks, run.elapsed_us);
+                text.extend(checks.iter().map(|checked| report::failure_report(checked, detail, run.catalogue)));
+                text + &report::sweeps_within(checks, self.width(), &|_| true) + &report::notes(checks)
+            }
+            checks if incident.is_some() => report::total(checks, run.elapsed_us) + &report::notes(checks),
+            _ => report::summary(run, self.width()),
+        };
+        let statistics = if outputs.statistics_text { statistics::text(run.checks) } else { String::new() };
+        let story = incident.map(|incident| story(&incident, run, detail)).unwrap_or_default();
+        format!("{story}{text}{statistics}")
+    }
+}
+
+/// Whether a format needs paths relative to the root of the repository.
+fn names_files_from_root(format: &Format) -> bool {
+    ["github", "sarif"].contains(&format.name)
+}
+
+pub(crate) fn print_failure(
+    session: &Session<'_>,
+    checked: &Checked,
+    outputs: &mut Outputs,
+    streams: &mut Streams<'_>,
+) {
+    let failure = report::failure_report(checked, Detail::Brief, session.catalogue);
+    if !failure.is_empty() {
+        outputs.text(streams, &format!("{}\n", failure.trim_start()));
+    }
+}

@@ -1,0 +1,38 @@
+//! Paths relative to the repository root.
+//!
+//! GitHub and other services need these for annotations, whichever folder a step ran in.
+
+use std::path::{Component, Path, PathBuf};
+
+use crate::cli::Session;
+use crate::run::Checked;
+
+/// Names the specs of these checks from the root of the repository, with `/` between folders. Where there is no
+/// root, or a file is not below it, its name stays.
+pub(crate) fn name_from_root(session: &Session<'_>, checked: &mut [Checked]) {
+    let Some(root) = root(session) else { return };
+    for (file, _) in checked.iter_mut().filter_map(|checked| checked.check.place.as_mut()) {
+        if let Some(name) = from(&root, &session.folder.join(&*file)) {
+            *file = name;
+        }
+    }
+}
+
+/// The nearest folder with `.git`, or the one into which GitHub Actions has put the repository.
+fn root(session: &Session<'_>) -> Option<PathBuf> {
+    let folder = session.folder.canonicalize().ok()?;
+    let with_git = folder.ancestors().find(|folder| folder.join(".git").exists()).map(Path::to_owned);
+    let workspace = || PathBuf::from(session.variable("GITHUB_WORKSPACE")?).canonicalize().ok();
+    with_git.or_else(|| workspace().filter(|workspace| folder.starts_with(workspace)))
+}
+
+fn from(root: &Path, file: &Path) -> Option<String> {
+    // The file itself may be a link, and is shown where the link is.
+    let file = file.parent()?.canonicalize().ok()?.join(file.file_name()?);
+    let below = file.strip_prefix(root).ok()?;
+    let names = below.components().filter_map(|part| match part {
+        Component::Normal(name) => Some(name.to_string_lossy()),
+        Component::Prefix(_) | Component::RootDir | Component::CurDir | Component::ParentDir => None,
+    });
+    Some(names.collect::<Vec<_>>().join("/"))
+}

@@ -1,0 +1,221 @@
+//! Reads runs from files, reports, pages, codes and addresses.
+
+use serde::Deserialize;
+use serde_json::Value as Json;
+
+use super::Session;
+use crate::cluster::Instance;
+use crate::engine::Path;
+use crate::project::{Error, Workspace, find};
+use crate::report::json;
+use crate::report::viewer::PAGE_DATA_TAG;
+use crate::run::share::Timings;
+use crate::spec::suggestion;
+use crate::system::{Action, Explain};
+use crate::trace::{Astray, CODE_PREFIX, Code, Replay, Trace, retake, settled};
+
+/// A trace, and its source for messages.
+pub(crate) struct Found {
+    pub(crate) trace: Trace,
+    pub(crate) place: String,
+}
+
+/// A replayed trace.
+pub(crate) struct Replayed {
+    pub(crate) system: Box<dyn Explain>,
+    pub(crate) property_ix: usize,
+    pub(crate) trace: Trace,
+    pub(crate) path: Path,
+}
+
+/// A run as it was saved or shared.
+pub(crate) enum Saved {
+    Trace(Box<Found>),
+    /// The text of a code. It may name no property.
+    Code(String),
+}
+
+/// The code in `text`, which is a code or an address of the explorer. The address is only parsed, never requested.
+pub(crate) fn code_in(text: &str) -> Option<String> {
+    let text = text.trim();
+    let is_address = ["http://", "https://", "file://"].iter().any(|scheme| text.starts_with(scheme));
+    if !is_address {
+        return text.starts_with(CODE_PREFIX).then(|| text.to_owned());
+    }
+    // Chat and mail programs escape `:` and `@`.
+    let fragment = text.split_once('#')?.1.replace("%3A", ":").replace("%40", "@");
+    fragment.split('@').next().map(str::to_owned)
+}
+
+/// The runs in a code, an address, or a file with a trace, a report, an offline page or a code.
+pub(crate) fn load(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Error> {
+    if let Some(code) = code_in(source) {
+        return Ok(vec![Saved::Code(code)]);
+    }
+    if source.contains("://") {
+        return Err(Error::Usage(format!("{source}: the address has no run; expected `#{CODE_PREFIX}…` at its end")));
+    }
+    let text = session.workspace().read(source.as_ref())?.text;
+    let runs = if let Some(code) = code_in(&text) {
+        vec![Saved::Code(code)]
+    } else if text.trim_start().starts_with('<') {
+        runs_in_page(&text, source)?
+    } else if let Some(traces) = json::traces_in(&text) {
+        let traces = traces.map_err(|message| Error::Usage(format!("{source}: {message}")))?;
+        traces.iter().map(|(check, text)| parse(text, format!("{source} ({check})"))).collect::<Result<_, _>>()?
+    } else {
+        vec![parse(&text, source.to_owned())?]
+    };
+    if runs.is_empty() {
+        return Err(Error::NothingSelected(format!("{source}: the report contains no trace")));
+    }
+    Ok(runs)
+}
+
+fn parse(text: &str, place: String) -> Result<Saved, Error> {
+    Ok(Saved::Trace(Box::new(Found { trace: Trace::parse(text, &place)?, place })))
+}
+
+fn runs_in_page(html: &str, source: &str) -> Result<Vec<Saved>, Error> {
+    let invalid = || Error::Usage(format!("{source}: not a complete page written by quorate"));
+    let data = html.split_once(PAGE_DATA_TAG).and_then(|(_, rest)| rest.split_once("</script>"));
+    let page: Json = data.and_then(|(data, _)| serde_json::from_str(data).ok()).ok_or_else(invalid)?;
+    let saved = |run: &Json| {
+        let mut exports = run["exports"].as_array().into_iter().flatten();
+        match exports.find(|export| export["name"] == "json").and_then(|export| export["text"].as_str()) {
+            Some(trace) => parse(trace, source.to_owned()),
+            None => Ok(Saved::Code(run["telling"]["code"].as_str().ok_or_else(invalid)?.to_owned())),
+        }
+    };
+    page["runs"].as_array().ok_or_else(invalid)?.iter().map(saved).collect()
+}
+
+/// Like [`load`], for commands that take a single run.
+pub(crate) fn load_one(session: &Session<'_>, source: &str) -> Result<Saved, Error> {
+    let mut runs = load(session, source)?;
+    let count = runs.len();
+    runs.pop().filter(|_| count == 1).ok_or_else(|| {
+        Error::Usage(format!(
+            "{source}: the report has {count} traces; `quorate check --trace-dir FOLDER` writes a file for each"
+        ))
+    })
+}
+
+/// The only trace in `source`.
+pub(crate) fn read_one(session: &Session<'_>, source: &str) -> Result<Found, Error> {
+    load_one(session, source)?.into_trace(session)
+}
+
+impl Saved {
+    pub(crate) fn into_trace(self, session: &Session<'_>) -> Result<Found, Error> {
+        match self {
+            Self::Trace(found) => Ok(*found),
+            Self::Code(code) => Ok(Found { trace: follow(session, &code)?, place: "the code".to_owned() }),
+        }
+    }
+}
+
+fn build(session: &Session<'_>, instance: &Instance) -> Result<Box<dyn Explain>, String> {
+    session.workspace().protocol(&instance.protocol).map_err(|error| error.to_string())?.build(instance)
+}
+
+/// Checks that all steps of a code are possible.
+pub(crate) fn check_steps(session: &Session<'_>, code: &Code) -> Result<(), Error> {
+    let system = build(session, &code.instance).map_err(|message| Error::Usage(format!("the code: {message}")))?;
+    code.follow(&*system).map(drop).map_err(|astray| impossible_step(code, &astray))
+}
+
+/// The system that a trace was taken from, and the index of its property.
+pub(crate) fn system(
+    session: &Session<'_>,
+    instance: &Instance,
+    property: &str,
+    place: &str,
+) -> Result<(Box<dyn Explain>, usize), Error> {
+    let wrong = |sentence: String| Error::Usage(format!("{place}: {sentence}"));
+    let protocol = &instance.protocol;
+    let system = build(session, instance).map_err(wrong)?;
+    let properties = system.properties();
+    let Some(property_ix) = properties.iter().position(|card| card.name == property) else {
+        let near = suggestion(property, properties.iter().map(|card| card.name.as_str()));
+        return Err(wrong(format!("{protocol} has no property `{property}`{near}")));
+    };
+    Ok((system, property_ix))
+}
+
+/// Replays a trace, and fails if it no longer applies.
+pub(crate) fn take(session: &Session<'_>, source: &str) -> Result<Replayed, Error> {
+    let Found { trace, place } = read_one(session, source)?;
+    let (system, property_ix) = system(session, &trace.instance, &trace.property, &place)?;
+    match retake(&*system, &trace, property_ix) {
+        (_, Some(path)) => {
+            let trace = Trace::of(&*system, &path, &trace.instance, property_ix);
+            Ok(Replayed { system, property_ix, trace, path })
+        }
+        (replayed, None) => Err(no_longer(&place, &replayed)),
+    }
+}
+
+fn no_longer(place: &str, replayed: &Replay) -> Error {
+    Error::Gone(format!("{place}: {replayed}\n`quorate replay --lenient` takes the most similar step instead"))
+}
+
+/// Replays a code.
+fn follow(session: &Session<'_>, text: &str) -> Result<Trace, Error> {
+    let code = Code::parse(text).map_err(|error| Error::Usage(error.to_string()))?;
+    let (system, property_ix) = system(session, &code.instance, &code.property, "the code")?;
+    let path = code.follow(&*system).map_err(|astray| impossible_step(&code, &astray))?;
+    let last = path.states.last().expect("a path has at least one state");
+    // A code does not say where its loop begins.
+    if let Some(path) = settled(&*system, &path, property_ix) {
+        return Ok(Trace::of(&*system, &path, &code.instance, property_ix));
+    }
+    if system.evidence(last, property_ix).is_none() {
+        let steps = code.step_count();
+        return Err(Error::Gone(format!(
+            "the code: not confirmed: all {steps} steps are possible, but {} has no result after them",
+            code.property
+        )));
+    }
+    Ok(Trace::of(&*system, &path, &code.instance, property_ix))
+}
+
+fn impossible_step(code: &Code, astray: &Astray) -> Error {
+    let possible: Vec<String> = astray.enabled.iter().map(Action::to_string).map(|one| format!("\n  {one}")).collect();
+    Error::Gone(format!(
+        "the code: not confirmed: step {} of {} is no longer possible\npossible steps:{}",
+        astray.step,
+        code.step_count(),
+        possible.concat()
+    ))
+}
+
+/// The times of the checks in a JSON report.
+pub(crate) fn timings(workspace: Workspace<'_>, file: &std::path::Path) -> Result<Timings, Error> {
+    #[derive(Deserialize)]
+    struct Report {
+        format: String,
+        checks: Vec<Row>,
+    }
+    #[derive(Deserialize)]
+    struct Row {
+        name: String,
+        file: Option<String>,
+        statistics: Option<Statistics>,
+    }
+    #[derive(Deserialize)]
+    struct Statistics {
+        elapsed_us: u64,
+    }
+
+    let invalid = |problem: String| {
+        Error::Usage(format!("--timings {}: {problem}; expected a report of `check --output json`", file.display()))
+    };
+    let text = workspace.read(file)?.text;
+    let report: Report = serde_json::from_str(&text).map_err(|error| invalid(error.to_string()))?;
+    if report.format != json::FORMAT {
+        return Err(invalid(format!("its format is {:?}", report.format)));
+    }
+    let timing = |row: Row| Some(((find::stem(row.file?.as_ref()), row.name), row.statistics?.elapsed_us));
+    Ok(report.checks.into_iter().filter_map(timing).collect())
+}

@@ -1,0 +1,49 @@
+//! The streams of the process, the progress line, and signals.
+
+mod forecast;
+pub(super) mod overflow;
+pub(super) mod plain;
+pub(super) mod progress;
+pub(super) mod signals;
+
+use std::io::{IsTerminal, Write};
+
+use crate::exit::Exit;
+use crate::project::Error;
+use crate::report::mistakes;
+use crate::report::style::{BAD, DOUBTFUL, paint};
+
+/// Where text goes: data and verdicts to `out`, all else to `err`.
+pub(super) struct Streams<'w> {
+    pub(super) out: &'w mut dyn Write,
+    pub(super) err: &'w mut dyn Write,
+}
+
+impl Streams<'_> {
+    pub(super) fn note(&mut self, note: &str) {
+        let _ = writeln!(self.err, "{}: {note}", paint(DOUBTFUL, "note"));
+    }
+
+    /// Prints an error. If that fails, the exit code that is returned still reports it.
+    pub(super) fn error(&mut self, error: &Error) -> Exit {
+        let _ = match error {
+            Error::Mistakes(sources) => write!(self.err, "{}", sources.iter().map(mistakes).collect::<String>()),
+            Error::Output(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
+            _ => writeln!(self.err, "{}: {error}", paint(BAD, "error")),
+        };
+        error.exit()
+    }
+
+    /// Ends the process, and with it threads that do not return.
+    pub(super) fn leave(&mut self, exit: Exit) -> ! {
+        let _ = self.out.flush();
+        let _ = self.err.flush();
+        std::process::exit(i32::from(exit.code()))
+    }
+}
+
+pub(super) fn terminal_width() -> Option<usize> {
+    let err = std::io::stderr();
+    let width = || terminal_size::terminal_size_of(&err).map_or(80, |(width, _)| usize::from(width.0));
+    err.is_terminal().then(width)
+}

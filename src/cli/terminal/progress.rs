@@ -1,0 +1,209 @@
+//! The progress line: updated in place on a terminal, printed periodically elsewhere.
+
+use std::io::Write;
+use std::time::{Duration, Instant};
+
+use super::Streams;
+use super::forecast::{Forecast, forecast};
+use crate::cli::Session;
+use crate::engine::Statistics;
+use crate::report::numbers::{bytes, count};
+use crate::report::{cut, width as width_of};
+use crate::run::{Board, Listener, Live, Update};
+
+/// The interval between lines without a terminal.
+const LINE_EVERY: Duration = Duration::from_secs(10);
+/// A run that is shorter than this needs no line.
+const SILENCE: Duration = Duration::from_millis(300);
+
+/// Calls `run` with a listener that shows progress and notes, and passes the other updates to `print`.
+pub(crate) fn shown<'w, T>(
+    session: &Session<'_>,
+    streams: &mut Streams<'w>,
+    run: impl FnOnce(Listener<'_>) -> T,
+    mut print: impl FnMut(Update<'_>, &Board<'_>, &mut Streams<'w>),
+) -> T {
+    let mut line = Line { live_width: session.live_width, started: Instant::now(), last: None, on_screen: 0 };
+    let result = run(&mut |update, board| {
+        if !matches!(update, Update::Tick) {
+            line.clear(streams.err);
+        }
+        match update {
+            Update::Note(note) => streams.note(note),
+            update => print(update, board, streams),
+        }
+        line.show(board, streams.err);
+    });
+    line.clear(streams.err);
+    result
+}
+
+/// One line, in at most `width` columns; `None` if nothing runs.
+fn line(board: &Board<'_>, width: usize) -> Option<String> {
+    let (done, total) = board.counts();
+    board.with_live(|live| {
+        let first = live.first()?;
+        let sum = |of: fn(&Live) -> u64| live.iter().map(of).sum::<u64>();
+        let disk = match sum(|live| live.frontier.disk_bytes) {
+            0 => String::new(),
+            disk_bytes => format!(", {} on disk", bytes(disk_bytes)),
+        };
+        let numbers = format!(
+            "{} distinct, {}/s, {}, {}{disk}",
+            count(sum(|live| live.statistics.distinct)),
+            count(sum(rate)),
+            position(first),
+            bytes(sum(|live| live.frontier.memory_bytes)),
+        );
+        let others = if live.len() > 1 { format!(" and {} more", live.len() - 1) } else { String::new() };
+        let counter = if total > 1 { format!("[{done}/{total}] ") } else { String::new() };
+        let room = width.saturating_sub(counter.len() + numbers.len() + others.len() + 4);
+        let name = match width_of(&first.name) {
+            long if long > room && room < 8 => String::new(),
+            _ => format!("{}{others}: ", cut(&first.name, room)),
+        };
+        Some(format!("{counter}{name}{numbers}").chars().take(width.saturating_sub(1)).collect())
+    })
+}
+
+/// The depth, how much of that level is done, and what is left.
+fn position(live: &Live) -> String {
+    let Statistics { depth, widths, .. } = &live.statistics;
+    let width = widths.last().copied().unwrap_or_default().max(1);
+    let outlook = match forecast(widths) {
+        _ if live.queued == 0 && live.frontier.next == 0 && live.frontier.disk_bytes == 0 => String::new(),
+        Forecast::Unknown => String::new(),
+        Forecast::Growing(growth) => format!(", growing {growth:.2}x"),
+        Forecast::Left(left) => {
+            let seconds = (left + width.saturating_sub(live.frontier.expanded)).div_ceil(rate(live).max(1));
+            match seconds {
+                0..100 => format!(", about {seconds} s left"),
+                100..6_000 => format!(", about {} min left", seconds.div_ceil(60)),
+                _ => format!(", about {} h left", seconds.div_ceil(3_600)),
+            }
+        }
+    };
+    format!("depth {depth} ({}% of {}){outlook}", (100 * live.frontier.expanded / width).min(100), count(width))
+}
+
+/// States a second.
+fn rate(live: &Live) -> u64 {
+    (live.statistics.distinct + live.frontier.next) * 1_000_000 / live.statistics.elapsed_us.max(1)
+}
+
+/// Writes the line.
+struct Line {
+    live_width: Option<usize>,
+    started: Instant,
+    last: Option<Instant>,
+    /// Columns that the line takes on the screen.
+    on_screen: usize,
+}
+
+impl Line {
+    /// Writes the line again if it is due. A failure to write it does not end the run.
+    fn show(&mut self, board: &Board<'_>, err: &mut dyn Write) {
+        let since = self.last.unwrap_or(self.started).elapsed();
+        match self.live_width {
+            Some(width) if self.started.elapsed() > SILENCE => {
+                if let Some(line) = line(board, width) {
+                    // Pad with spaces, because escape codes are stripped when colours are off.
+                    let columns = width_of(&line);
+                    let rest = " ".repeat(self.on_screen.saturating_sub(columns));
+                    let _ = write!(err, "\r{line}{rest}").and_then(|()| err.flush());
+                    self.on_screen = columns;
+                }
+            }
+            None if since > LINE_EVERY => {
+                if let Some(line) = line(board, 160) {
+                    let _ = writeln!(err, "{line}").and_then(|()| err.flush());
+                    self.last = Some(Instant::now());
+                }
+            }
+            Some(_) | None => {}
+        }
+    }
+
+    /// Takes the line off the screen, so that other text can be written.
+    fn clear(&mut self, err: &mut dyn Write) {
+        let columns = std::mem::take(&mut self.on_screen);
+        if columns > 0 {
+            let _ = write!(err, "\r{}\r", " ".repeat(columns)).and_then(|()| err.flush());
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::{Frontier, Progress};
+    use crate::run::Job;
+
+    fn job(protocol: &str, name: &str) -> Job<'static> {
+        let entries = crate::cli::CATALOGUE_OF_TESTS;
+        let text = "protocol = \"counters\"\n[[check]]\nname = \"a\"\n";
+        let manifest = crate::spec::read(crate::spec::Source::file("a.toml", text), entries).unwrap();
+        let mut check = manifest.checks.into_iter().next().unwrap();
+        (check.instance.protocol, check.name) = (protocol.to_owned(), name.to_owned());
+        Job::new(check, entries[0])
+    }
+
+    fn reported(board: &Board<'_>, width: usize) -> String {
+        line(board, width).unwrap_or_default()
+    }
+
+    #[test]
+    fn progress_line_sums_searches_and_fits_the_width() {
+        let jobs = [job("paxos", "three acceptors"), job("raft", "two servers")];
+        let board = Board::new(&jobs, Default::default());
+        assert_eq!(reported(&board, 100), "");
+        let first = board.watch(0, None);
+        let statistics = Statistics {
+            distinct: 1_500,
+            depth: 9,
+            widths: vec![800, 400, 200, 100, 50],
+            elapsed_us: 500_000,
+            ..Statistics::default()
+        };
+        let mut frontier = Frontier::default();
+        (frontier.expanded, frontier.memory_bytes) = (10, 1 << 20);
+        first.frontier(frontier);
+        first.tick(&statistics, 200);
+        let numbers = "1,500 distinct, 3,000/s, depth 9 (20% of 50), about 1 s left, 1.0 MiB";
+        assert_eq!(reported(&board, 120), format!("[0/2] paxos: three acceptors: {numbers}"));
+        assert_eq!(reported(&board, 93), format!("[0/2] paxos: three …: {numbers}"));
+        assert_eq!(reported(&board, 80), format!("[0/2] {numbers}"));
+        assert_eq!(reported(&board, 20).chars().count(), 19);
+        let second = board.watch(1, None);
+        second.tick(&statistics, 1);
+        assert!(reported(&board, 130).starts_with("[0/2] paxos: three acceptors and 1 more: 3,000 distinct, 6,000/s"));
+        drop(first);
+        assert!(reported(&board, 130).starts_with("[0/2] raft: two servers: 1,500 distinct"));
+    }
+
+    #[test]
+    fn a_shorter_line_covers_a_longer_one_without_escape_codes() {
+        let jobs = [job("raft", "two servers")];
+        let board = Board::new(&jobs, Default::default());
+        let search = board.watch(0, None);
+        let started = Instant::now() - 2 * SILENCE;
+        let mut line = Line { live_width: Some(120), started, last: None, on_screen: 0 };
+        let mut screen = Vec::new();
+        let statistics = |distinct| Statistics { distinct, ..Statistics::default() };
+        search.tick(&statistics(1_000_000), 0);
+        line.show(&board, &mut screen);
+        search.tick(&statistics(1), 0);
+        line.show(&board, &mut screen);
+        line.clear(&mut screen);
+        let screen = String::from_utf8(screen).unwrap();
+        assert!(!screen.contains('\u{1b}'), "{screen:?}");
+        // What a terminal shows in the end.
+        let mut row = Vec::new();
+        for written in screen.split('\r') {
+            let written: Vec<char> = written.chars().collect();
+            row.resize(written.len().max(row.len()), ' ');
+            row[..written.len()].copy_from_slice(&written);
+        }
+        assert!(screen.contains("1,000,000 distinct") && row.iter().all(|letter| *letter == ' '), "{screen:?}");
+    }
+}

@@ -1,0 +1,41 @@
+//! Former names. The modules that had them export them.
+
+use crate::cluster::Entry;
+use crate::engine::{Checkpoints, Progress};
+use crate::run::{Checked, Hardware, ReportOptions, RunOptions, WalkFinding, search_with};
+use crate::spec::Check;
+
+/// The former name of [`simulate`](mod@crate::simulate).
+#[deprecated(note = "use `simulate`")]
+pub mod walk {
+    pub use crate::simulate::*;
+}
+
+/// The former name of [`RunOptions`].
+#[deprecated(note = "use `RunOptions`")]
+pub type Manner = RunOptions;
+
+/// The former name of [`ReportOptions`].
+#[deprecated(note = "use `ReportOptions`")]
+pub type Telling = ReportOptions;
+
+/// The former name of [`WalkFinding`].
+#[deprecated(note = "use `WalkFinding`")]
+pub type Told = WalkFinding;
+
+/// The former name of [`Contents`](crate::explorer::Contents).
+#[cfg(feature = "explorer")]
+#[deprecated(note = "use `Contents`")]
+pub type Shelf<'c> = crate::explorer::Contents<'c>;
+
+/// Like [`search`](crate::run::search), but writes or resumes `checkpoints`.
+#[deprecated(note = "use `Runner::run_one` with `Job::checkpoints`")]
+pub fn run_keeping(
+    check: Check,
+    entry: &dyn Entry,
+    options: RunOptions,
+    checkpoints: Option<Checkpoints>,
+    progress: &dyn Progress,
+) -> Checked {
+    search_with(check, entry, options, checkpoints, Hardware::default(), progress)
+}

@@ -1,0 +1,65 @@
+//! Errors that end a run before it has results.
+
+use std::io;
+use std::path::PathBuf;
+
+use crate::exit::Exit;
+use crate::spec::Mistakes;
+use crate::trace::TraceError;
+
+/// An error that ends a run before it has results.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum Error {
+    /// The arguments conflict, or name something that does not exist.
+    #[error("{0}")]
+    Usage(String),
+    /// Specs, or ad hoc options, are wrong.
+    #[error("{}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"))]
+    Mistakes(Vec<Mistakes>),
+    /// A trace is wrong.
+    #[error(transparent)]
+    Trace(#[from] TraceError),
+    /// A trace no longer applies.
+    #[error("{0}")]
+    Gone(String),
+    /// Nothing is left to do.
+    #[error("{0}")]
+    NothingSelected(String),
+    /// A panic has ended a search or another process.
+    #[error("{0}")]
+    Internal(String),
+    /// A file cannot be read or written.
+    #[error("cannot {verb} {}: {error}", path.display())]
+    File {
+        /// `read` or `write`.
+        verb: &'static str,
+        /// The file.
+        path: PathBuf,
+        /// The cause.
+        error: io::Error,
+    },
+    /// The output cannot be written.
+    #[error("cannot write the output: {0}")]
+    Output(#[from] io::Error),
+}
+
+impl Error {
+    /// The exit code.
+    pub fn exit(&self) -> Exit {
+        match self {
+            Self::Usage(_) | Self::Mistakes(_) | Self::Trace(_) | Self::File { .. } => Exit::Usage,
+            Self::Gone(_) => Exit::Differs,
+            Self::Internal(_) => Exit::Internal,
+            Self::NothingSelected(_) => Exit::NothingSelected,
+            Self::Output(error) if error.kind() == io::ErrorKind::BrokenPipe => Exit::Interrupted,
+            Self::Output(_) => Exit::Usage,
+        }
+    }
+}
+
+impl From<Mistakes> for Error {
+    fn from(mistakes: Mistakes) -> Self {
+        Self::Mistakes(vec![mistakes])
+    }
+}

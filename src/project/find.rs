@@ -1,0 +1,267 @@
+//! Finds the project and its specs.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Component, Path, PathBuf};
+
+use super::error::Error;
+use super::workspace::Workspace;
+use crate::program;
+use crate::sort::Arrange;
+use crate::spec::{self, Check, Incident, Manifest, Project, Size, Source, named, nearest};
+
+pub(super) const SPECS: &str = "specs";
+const INCIDENTS: &str = "incidents";
+const PROJECT: &str = "quorate.toml";
+
+/// The project around the workspace's folder.
+#[derive(Debug)]
+pub(crate) struct Root {
+    /// Its folder, relative to the workspace's.
+    pub(crate) folder: PathBuf,
+    /// Its parsed `quorate.toml`.
+    pub(crate) project: Project,
+}
+
+/// The nearest folder, here or above, that has `quorate.toml` or a specs folder.
+pub(crate) fn root(workspace: Workspace<'_>) -> Result<Option<Root>, Error> {
+    let is_root = |folder: &&Path| folder.join(SPECS).is_dir() || folder.join(PROJECT).is_file();
+    let Some(ups) = workspace.folder.ancestors().position(|folder| is_root(&folder)) else { return Ok(None) };
+    let folder: PathBuf = std::iter::repeat_n(Component::ParentDir, ups).collect();
+    let file = folder.join(PROJECT);
+    if !workspace.path(&file).is_file() {
+        return Ok(Some(Root { folder, project: Project::default() }));
+    }
+    let source = Source::file(file.display().to_string(), workspace.read(&file)?.text);
+    let project = spec::read_project(source)?;
+    Ok(Some(Root { folder, project }))
+}
+
+/// The `quorate.toml` of a project, if it has one.
+pub(crate) fn project_file(workspace: Workspace<'_>, root: Option<&Root>) -> Vec<PathBuf> {
+    let file = root.map(|root| root.folder.join(PROJECT));
+    file.into_iter().filter(|file| workspace.path(file).is_file()).collect()
+}
+
+/// The specs of a project, sorted by name within each location. Without a project, the built-in specs.
+pub(crate) fn project_manifests(workspace: Workspace<'_>, root: Option<&Root>) -> Result<Vec<PathBuf>, Error> {
+    let mut files = Vec::new();
+    for place in places(workspace, root) {
+        if workspace.path(&place).is_file() {
+            files.push(place);
+        } else {
+            files.extend(manifests_in(workspace, &place)?);
+        }
+    }
+    if files.is_empty() && root.is_none() {
+        files = shipped();
+    }
+    if files.is_empty() {
+        let folder = workspace.folder.display();
+        let message = format!(
+            "nothing to check: no `{SPECS}` folder in {folder} or above\n  `quorate check PROTOCOL` checks a protocol without a spec; `quorate list` lists all protocols"
+        );
+        return Err(Error::NothingSelected(message));
+    }
+    Ok(files)
+}
+
+/// The virtual folder of the built-in specs.
+const SHIPPED: &str = "quorate:specs";
+
+/// The built-in specs.
+fn shipped() -> Vec<PathBuf> {
+    program::specs().iter().map(|(name, _)| Path::new(SHIPPED).join(name)).collect()
+}
+
+/// The built-in specs that mention a protocol.
+pub(crate) fn shipped_about(protocol: &str) -> impl Iterator<Item = PathBuf> {
+    let quoted = format!("\"{protocol}\"");
+    let about = program::specs().iter().filter(move |(_, text)| text.contains(&quoted));
+    about.map(|(name, _)| Path::new(SHIPPED).join(name))
+}
+
+/// Whether some of these specs are built in.
+pub(crate) fn are_shipped(files: &[PathBuf]) -> bool {
+    files.iter().any(|file| file.starts_with(SHIPPED))
+}
+
+/// The text of a spec, from the program or from its file.
+fn text(workspace: Workspace<'_>, path: &Path) -> Result<String, Error> {
+    let shipped = path.strip_prefix(SHIPPED).ok().and_then(|name| {
+        let named = program::specs().iter().find(|(other, _)| Path::new(other) == name);
+        named.map(|(_, text)| (*text).to_owned())
+    });
+    shipped.map_or_else(|| Ok(workspace.read(path)?.text), Ok)
+}
+
+/// The spec locations of a project. Those named in `quorate.toml` must exist.
+fn places(workspace: Workspace<'_>, root: Option<&Root>) -> Vec<PathBuf> {
+    let Some(root) = root else { return Vec::new() };
+    match &root.project.specs {
+        Some(specs) => specs.iter().map(|place| root.folder.join(place)).collect(),
+        None => {
+            let specs = root.folder.join(SPECS);
+            workspace.path(&specs).is_dir().then_some(specs).into_iter().collect()
+        }
+    }
+}
+
+/// The specs in a folder and in those below it, by name.
+///
+/// Dotfiles are skipped, such as Emacs locks and macOS attribute files.
+pub(crate) fn manifests_in(workspace: Workspace<'_>, folder: &Path) -> Result<Vec<PathBuf>, Error> {
+    let mut files = Vec::new();
+    // Symlinks may form a cycle.
+    let mut seen = BTreeSet::new();
+    let mut folders = vec![folder.to_owned()];
+    while let Some(folder) = folders.pop() {
+        let unreadable = |error| Error::File { verb: "read", path: folder.clone(), error };
+        let path = workspace.path(&folder);
+        if !seen.insert(path.canonicalize().map_err(unreadable)?) {
+            continue;
+        }
+        for member in path.read_dir().map_err(unreadable)? {
+            let name = member.map_err(unreadable)?.file_name();
+            if name.as_encoded_bytes().starts_with(b".") {
+                continue;
+            }
+            let is_folder = path.join(&name).is_dir();
+            if is_folder {
+                folders.push(folder.join(name));
+            } else if Path::new(&name).extension().is_some_and(|extension| extension == "toml") {
+                files.push(folder.join(name));
+            }
+        }
+    }
+    files.arrange();
+    Ok(files)
+}
+
+/// The files named by a target that is not a protocol.
+pub(crate) fn target(workspace: Workspace<'_>, target: &str) -> Result<Vec<PathBuf>, Error> {
+    let path = workspace.path(target);
+    if path.is_dir() {
+        manifests_in(workspace, Path::new(target))
+    } else if path.exists() || shipped().iter().any(|file| file == Path::new(target)) {
+        // A pipe is as good as a file.
+        Ok(vec![PathBuf::from(target)])
+    } else if let Ok(name) = Path::new(target).strip_prefix(INCIDENTS) {
+        incidents_named(workspace, name.to_string_lossy().trim_end_matches(".toml"))
+    } else if let Some(file) = renamed_spec(workspace, Path::new(target)) {
+        Ok(vec![file])
+    } else {
+        Err(Error::Usage(neither(workspace, target)))
+    }
+}
+
+/// The built-in spec that `specs/NAME.toml` means after its protocol was renamed or moved.
+fn renamed_spec(workspace: Workspace<'_>, target: &Path) -> Option<PathBuf> {
+    let name = target.strip_prefix("specs").ok()?.to_str()?.strip_suffix(".toml")?;
+    let protocol = workspace.entry(name)?.card().name;
+    shipped().into_iter().find(|file| stem(file) == protocol)
+}
+
+/// The specs in folders named `incidents`, by name. One of the project replaces a built-in one with the same name.
+pub(crate) fn incidents(workspace: Workspace<'_>) -> Result<BTreeMap<String, PathBuf>, Error> {
+    let files = shipped().into_iter().chain(all_specs(workspace)?);
+    let files = files.filter(|file| file.parent().is_some_and(|folder| folder.ends_with(INCIDENTS)));
+    Ok(files.map(|file| (stem(&file), file)).collect())
+}
+
+/// One incident, or all if `name` is empty.
+fn incidents_named(workspace: Workspace<'_>, name: &str) -> Result<Vec<PathBuf>, Error> {
+    let all = incidents(workspace)?;
+    if name.is_empty() {
+        return Ok(all.into_values().collect());
+    }
+    let names = all.keys().map(String::as_str);
+    named(name, names.clone()).map(|name| vec![all[name].clone()]).ok_or_else(|| {
+        let near = nearest(name, names).map(|near| format!("; did you mean `{INCIDENTS}/{near}`?")).unwrap_or_default();
+        Error::Usage(format!("unknown incident `{name}`{near}\n  `quorate incidents` lists all incidents"))
+    })
+}
+
+/// The name of a file without its folder and extension.
+pub(crate) fn stem(path: &Path) -> String {
+    path.file_stem().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+fn neither(workspace: Workspace<'_>, target: &str) -> String {
+    let word = stem(Path::new(target));
+    let incidents = incidents(workspace).unwrap_or_default();
+    let mut specs = all_specs(workspace).unwrap_or_default();
+    specs.retain(|spec| incidents.get(&stem(spec)) != Some(spec));
+    let incident = nearest(&word, incidents.keys().map(String::as_str)).map(|name| format!("`{INCIDENTS}/{name}`"));
+    let stems: Vec<String> = specs.iter().map(|path| stem(path)).collect();
+    let protocol = nearest(&word, workspace.catalogue.iter().map(|entry| entry.card().name))
+        .map(|name| format!("the protocol `{name}`"));
+    let file = nearest(&word, stems.iter().map(String::as_str))
+        .and_then(|near| stems.iter().position(|stem| stem == near))
+        .map(|at| format!("the file `{}`", specs[at].display()));
+    let near: Vec<String> = protocol.into_iter().chain(file).chain(incident).collect();
+    let near = if near.is_empty() { String::new() } else { format!("\n  did you mean {}?", near.join(" or ")) };
+    format!("`{target}` is neither a protocol nor a file{near}\n  `quorate list` lists all protocols")
+}
+
+/// The contents of a spec file.
+#[derive(Clone)]
+pub(crate) struct Spec {
+    pub(crate) manifest: Manifest,
+    pub(crate) incident: Option<Incident>,
+}
+
+impl Spec {
+    /// The name of its file, such as `etcd-22082`.
+    pub(crate) fn name(&self) -> String {
+        stem(Path::new(&self.manifest.file))
+    }
+
+    /// The default sizes for a single incident: they include its bug and its fix.
+    pub(super) fn incident_sizes(&self) -> Vec<Size> {
+        let needed = self.manifest.checks.iter().filter(|check| ["bug", "fix"].contains(&check.name.as_str()));
+        needed.map(|check| check.size).chain([Size::Small]).collect()
+    }
+
+    /// The checks, with names for reports. Every incident has a `bug`, so its own name is added: `etcd-22082: bug`.
+    pub(crate) fn qualified(mut self) -> Manifest {
+        if self.incident.is_some() {
+            let name = self.name();
+            self.manifest.checks.iter_mut().for_each(|check| check.name = format!("{name}: {}", check.name));
+        }
+        self.manifest
+    }
+}
+
+/// Reads all specs, so that every error is reported at once. Incidents come last.
+pub(crate) fn read_specs(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Vec<Spec>, Error> {
+    let mut specs = Vec::new();
+    let mut wrong = Vec::new();
+    for path in files {
+        let text = text(workspace, path)?;
+        match spec::read_with_incident(Source::file(path.display().to_string(), text), workspace.catalogue) {
+            Ok((manifest, incident)) => specs.push(Spec { manifest, incident }),
+            Err(mistakes) => wrong.push(mistakes),
+        }
+    }
+    specs.arrange_by_key(|spec| spec.incident.is_some());
+    if wrong.is_empty() { Ok(specs) } else { Err(Error::Mistakes(wrong)) }
+}
+
+/// The checks of these specs, with their [qualified](Spec::qualified) names.
+pub(crate) fn read_all(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Vec<Check>, Error> {
+    Ok(read_specs(workspace, files)?.into_iter().flat_map(|spec| spec.qualified().checks).collect())
+}
+
+/// The specs of the project, or the built-in ones if there is no project. There may be none.
+pub(crate) fn all_specs(workspace: Workspace<'_>) -> Result<Vec<PathBuf>, Error> {
+    match project_manifests(workspace, root(workspace)?.as_ref()) {
+        Err(Error::NothingSelected(_)) => Ok(Vec::new()),
+        files => files,
+    }
+}
+
+/// The checks that describe the protocols: those of [`all_specs`], except incidents.
+pub(crate) fn checks(workspace: Workspace<'_>) -> Result<Vec<Check>, Error> {
+    let specs = read_specs(workspace, &all_specs(workspace)?)?.into_iter();
+    Ok(specs.filter(|spec| spec.incident.is_none()).flat_map(|spec| spec.manifest.checks).collect())
+}

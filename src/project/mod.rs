@@ -1,0 +1,22 @@
+//! A project on disk: its specs and profiles, and which checks are selected.
+//!
+//! A [`Workspace`] is a folder and the protocols of a program. [`Selection::load`] finds and reads specs in it, or builds a
+//! check from [`ModelOptions`], and applies the profile. [`crate::run`] runs the result.
+
+mod error;
+pub(crate) mod files;
+pub(crate) mod find;
+mod options;
+pub(crate) mod profile;
+mod properties;
+pub(crate) mod recipes;
+mod select;
+pub(crate) mod text;
+mod workspace;
+
+pub use error::Error;
+pub use options::ModelOptions;
+pub use properties::SelectedProperties;
+pub(crate) use select::Purpose;
+pub use select::{Selected, Selection};
+pub use workspace::Workspace;

@@ -1,0 +1,258 @@
+//! The instance of a check as options, in both directions.
+//!
+//! Options are converted to an equivalent spec and parsed like any other, so names and values are validated in one
+//! place.
+
+use std::collections::BTreeSet;
+
+use toml_edit::{Array, InlineTable, Key, Value};
+
+use super::error::Error;
+use super::workspace::Workspace;
+use crate::cluster::{Entry, Instance};
+use crate::model::{
+    Choosing, Clocks, Crashes, Delay, Environment, FAULTS, Fault, FaultOptions, FaultSetting, Partitions, Timing,
+    WithinSteps,
+};
+use crate::report::command_line;
+use crate::spec::{self, Check, Source};
+use crate::system::{FairClass, Fairness, FairnessOverride, Level};
+
+/// The options that choose an instance of a protocol without a spec.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[must_use]
+pub struct ModelOptions {
+    params: Vec<String>,
+    deviations: Vec<String>,
+    assume: Vec<String>,
+    /// Other keys of a check, with their values.
+    values: Vec<(String, String)>,
+    keep_going: bool,
+}
+
+impl ModelOptions {
+    /// Parameters as `NAME=VALUE`, and the names of deviations and of assumptions.
+    pub fn new(params: Vec<String>, deviations: Vec<String>, assume: Vec<String>) -> Self {
+        Self { params, deviations, assume, ..Self::default() }
+    }
+
+    /// Sets another key of a check, such as `faults.crashes`, if there is a value. A word needs no quotes.
+    pub fn set(mut self, key: &str, value: Option<String>) -> Self {
+        self.values.extend(value.map(|value| (key.to_owned(), value)));
+        self
+    }
+
+    /// Whether to continue after the first violation.
+    pub fn keep_going(self, keep_going: bool) -> Self {
+        Self { keep_going, ..self }
+    }
+
+    /// The options that give the instance of a check.
+    pub(crate) fn of(check: &Check, entry: &dyn Entry) -> Self {
+        let Instance { params, deviations, environment, .. } = &check.instance;
+        let params = params.iter().map(|(name, value)| format!("{name}={value}")).collect();
+        let usual = entry.shape(&check.instance).map(|(network, _)| network).ok();
+        let reduce = match check.reductions.words()[..] {
+            [] => None,
+            [one] => Some(one.to_owned()),
+            ref all => Some(all.iter().copied().collect::<Array>().to_string()),
+        };
+        let options = Self::new(params, deviations.clone(), environment.protocol_assumptions())
+            .set("network", (usual != Some(environment.network)).then(|| word(&environment.network)))
+            .set("no_op", unless_default(&environment.no_op))
+            .set("time", environment.timing().map(timing));
+        let set =
+            |options: Self, fault: &Fault| options.set(&format!("faults.{}", fault.key), budget(*fault, environment));
+        FAULTS.iter().fold(options, set).set("fairness", fairness(check.fairness)).set("reduce", reduce)
+    }
+
+    /// The check of `protocol` with these options.
+    pub(crate) fn check(&self, workspace: Workspace<'_>, protocol: &str) -> Result<Check, Error> {
+        let head = format!("protocol = {}\n[[check]]\nname = {}\n", Value::from(protocol), Value::from(self.title()));
+        let source = Source { name: "the command line".to_owned(), text: head + &self.keys()?, from_options: true };
+        Ok(spec::read(source, workspace.catalogue)?.checks.swap_remove(0))
+    }
+
+    /// The options as keys of a check in a spec, a line each.
+    pub(crate) fn keys(&self) -> Result<String, Error> {
+        let mut text = String::new();
+        for param in &self.params {
+            let no_value = || Error::Usage(format!("`-p {param}`: expected NAME=VALUE, such as `-p acceptors=5`"));
+            let (name, value) = param.split_once('=').ok_or_else(no_value)?;
+            text += &format!("params.{} = {}\n", Key::new(name.trim()), literal(value.trim()));
+        }
+        let lists = [("deviations", &self.deviations), ("assume", &self.assume)];
+        for (key, names) in lists.into_iter().filter(|(_, names)| !names.is_empty()) {
+            text += &format!("{key} = {}\n", names.iter().collect::<Value>());
+        }
+        text.extend(self.values.iter().map(|(key, value)| format!("{key} = {}\n", literal(value))));
+        Ok(text)
+    }
+
+    /// What reports call the check.
+    fn title(&self) -> String {
+        let values = self.values.iter().map(|(key, value)| format!("{}={value}", key.trim_start_matches("faults.")));
+        let words: Vec<String> =
+            self.params.iter().chain(&self.deviations).chain(&self.assume).cloned().chain(values).collect();
+        if words.is_empty() { "with all defaults".to_owned() } else { words.join(" ") }
+    }
+
+    /// The command line of a check with these options that searches for some properties alone, or for all.
+    pub(crate) fn command(&self, protocol: &str, properties: &[String]) -> String {
+        let mut words: Vec<String> = ["quorate", "check", protocol].map(str::to_owned).to_vec();
+        for (option, values) in [("--deviation", &self.deviations), ("-p", &self.params), ("--assume", &self.assume)] {
+            words.extend(values.iter().flat_map(|value| [option.to_owned(), value.clone()]));
+        }
+        for (key, value) in &self.values {
+            let flag = if key == "time" { "timing" } else { key.trim_start_matches("faults.") };
+            words.extend([format!("--{}", flag.replace('_', "-")), value.clone()]);
+        }
+        words.extend(properties.iter().flat_map(|name| ["--property".to_owned(), name.clone()]));
+        words.extend(self.keep_going.then(|| "--keep-going".to_owned()));
+        command_line(words.iter().map(String::as_str))
+    }
+
+    pub(crate) fn deviations(&self) -> &[String] {
+        &self.deviations
+    }
+
+    pub(crate) fn keeps_going(&self) -> bool {
+        self.keep_going
+    }
+
+    /// The deviation, if exactly one is given without any other part of the instance.
+    pub(super) fn only_deviation(&self) -> Option<&str> {
+        let is_alone = self.params.is_empty() && self.assume.is_empty() && self.values.is_empty();
+        self.deviations.first().filter(|_| is_alone && self.deviations.len() == 1).map(String::as_str)
+    }
+
+    pub(crate) fn is_any_given(&self) -> bool {
+        *self != Self::default()
+    }
+}
+
+/// Formats a TOML value. Numbers, booleans and tables are unchanged, and anything else is quoted.
+fn literal(text: &str) -> String {
+    let bare = text.parse::<i64>().is_ok() || text == "true" || text == "false" || text.starts_with(['{', '[', '"']);
+    if bare { text.to_owned() } else { Value::from(text).to_string() }
+}
+
+/// The value of a fault's option.
+fn budget(fault: Fault, environment: &Environment) -> Option<String> {
+    fault.read(environment, |setting| match setting {
+        FaultSetting::Messages(losses) | FaultSetting::Saves(losses) => unless_default(losses),
+        FaultSetting::Pauses(pauses) => unless_default(pauses),
+        FaultSetting::Crashes(crashes) => {
+            unless_default(&CrashOption { crashes: crashes.clone(), within_steps: environment.within_steps() })
+        }
+        FaultSetting::Partitions(partitions) => {
+            let FaultOptions { one_way, links, longest_partition: longest, .. } = environment.fault_options();
+            unless_default(&PartitionOption { partitions: partitions.clone(), one_way, links, longest })
+        }
+    })
+}
+
+/// The value of `--crashes`.
+#[derive(Default, PartialEq, serde::Serialize)]
+struct CrashOption {
+    #[serde(flatten)]
+    crashes: Crashes,
+    within_steps: WithinSteps,
+}
+
+/// The value of `--partitions`.
+#[derive(Default, PartialEq, serde::Serialize)]
+struct PartitionOption {
+    #[serde(flatten)]
+    partitions: Partitions,
+    one_way: bool,
+    links: Option<u32>,
+    longest: Option<u32>,
+}
+
+/// An environment setting in spec syntax: its non-default fields, or just the number.
+fn unless_default<T: Default + PartialEq + serde::Serialize>(value: &T) -> Option<String> {
+    if *value == T::default() {
+        return None;
+    }
+    let json = |value: &T| serde_json::to_value(value).unwrap_or_default();
+    let (json, usual) = (json(value), json(&T::default()));
+    let serde_json::Value::Object(members) = &json else { return Some(word(value)) };
+    let others = members.iter().filter(|(key, member)| *key != "total" && usual.get(*key) != Some(*member));
+    let mut table: InlineTable = others.map(|(key, member)| (key.as_str(), toml(member))).collect();
+    match members.get("total") {
+        Some(total) if table.is_empty() => Some(plain(&toml(total))),
+        Some(total) => {
+            let rest = std::mem::take(&mut table);
+            table.insert("total", toml(total));
+            table.extend(rest);
+            Some(table.to_string())
+        }
+        None => Some(table.to_string()),
+    }
+}
+
+fn word(value: &impl serde::Serialize) -> String {
+    plain(&toml(&serde_json::to_value(value).unwrap_or_default()))
+}
+
+/// Text without its quotes.
+fn plain(value: &Value) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
+}
+
+fn toml(json: &serde_json::Value) -> Value {
+    match json {
+        serde_json::Value::Bool(flag) => (*flag).into(),
+        serde_json::Value::Number(number) => number.as_i64().unwrap_or(i64::MAX).into(),
+        serde_json::Value::String(text) => text.as_str().into(),
+        serde_json::Value::Array(members) => Value::Array(members.iter().map(toml).collect()),
+        serde_json::Value::Object(members) => {
+            Value::InlineTable(members.iter().map(|(key, member)| (key.as_str(), toml(member))).collect())
+        }
+        serde_json::Value::Null => "".into(),
+    }
+}
+
+fn timing(Timing { tick_ms, delay, clocks, choices }: &Timing) -> String {
+    let mut table = InlineTable::new();
+    table.insert("mode", "timed".into());
+    table.insert("tick_ms", i64::from(*tick_ms).into());
+    match *delay {
+        Delay { at_least: 0, at_most: None } => {}
+        Delay { at_least: 0, at_most: Some(at_most) } => drop(table.insert("delay", i64::from(at_most).into())),
+        Delay { at_least, at_most } => {
+            let bounds = [("at_least", Some(at_least)), ("at_most", at_most)];
+            let bounds = bounds.into_iter().filter_map(|(key, bound)| Some((key, Value::from(i64::from(bound?)))));
+            table.insert("delay", Value::InlineTable(bounds.collect()));
+        }
+    }
+    match *clocks {
+        Clocks::Perfect => {}
+        Clocks::Skewed { ticks } => drop(table.insert("skew", i64::from(ticks).into())),
+        Clocks::Drifting { one_tick_in } => drop(table.insert("drift_one_in", i64::from(one_tick_in).into())),
+    }
+    if *choices == Choosing::AtOnce {
+        table.insert("choices", "at-once".into());
+    }
+    table.to_string()
+}
+
+/// The levels that are set, whatever a property says.
+fn fairness(set: FairnessOverride) -> Option<String> {
+    let levels = [Level::Nothing, Level::Strong].map(|level| set.over(Fairness::all(level)));
+    let of_class = |class: FairClass| {
+        let [one, other] = levels.map(|fairness| fairness.of(class));
+        (one == other).then_some((class, one.word()))
+    };
+    let set: Vec<(FairClass, &str)> = FairClass::ALL.into_iter().filter_map(of_class).collect();
+    let words: BTreeSet<&str> = set.iter().map(|(_, word)| *word).collect();
+    match set[..] {
+        [] => None,
+        [(_, word), ..] if set.len() == FairClass::ALL.len() && words.len() == 1 => Some(word.to_owned()),
+        _ => {
+            let table: InlineTable = set.iter().map(|(class, word)| (class.word(), Value::from(*word))).collect();
+            Some(table.to_string())
+        }
+    }
+}

@@ -1,0 +1,96 @@
+//! Merges settings key by key. Flags override the environment, which overrides `quorate.toml`.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use toml_edit::{Array, Value};
+
+use super::error::Error;
+use super::find::Root;
+use crate::spec::{self, PROFILE_KEYS, Profile, Project, Source, nearest, suggestion};
+
+/// The prefix of environment variables. The rest of the name is a profile key.
+const PREFIX: &str = "QUORATE_";
+const PROFILE: &str = "QUORATE_PROFILE";
+/// Holds the secret that workers share.
+pub(crate) const SECRET: &str = "QUORATE_SECRET";
+/// Keys whose values are lists: in the environment with commas.
+const LISTS: [&str; 4] = ["size", "tag", "skip_tag", "output"];
+/// Keys whose values are numbers.
+const NUMBERS: [&str; 2] = ["threads", "max_states"];
+
+/// Environment variables, by name.
+pub(crate) type Variables = BTreeMap<String, String>;
+
+/// An environment variable. An empty one is not set, which is how CI systems clear them.
+pub(crate) fn variable<'v>(variables: &'v Variables, name: &str) -> Option<&'v str> {
+    variables.get(name).map(|value| value.trim()).filter(|value| !value.is_empty())
+}
+
+/// The settings that apply where no flag is given. `chosen` names a profile.
+pub(super) fn defaults(chosen: Option<&str>, variables: &Variables, root: Option<&Root>) -> Result<Profile, Error> {
+    let project = root.map(|root| &root.project);
+    let environment = environment(variables)?;
+    let named = chosen.or_else(|| variable(variables, PROFILE)).map(|name| named(project, name)).transpose()?;
+    let default = project.and_then(|project| project.profiles.get("default"));
+    Ok(named.iter().chain(default).fold(environment, |stronger, profile| stronger.or(&at_root(profile, root))))
+}
+
+fn named(project: Option<&Project>, name: &str) -> Result<Profile, Error> {
+    let profiles = project.map(|project| &project.profiles);
+    if let Some(profile) = profiles.and_then(|profiles| profiles.get(name)) {
+        return Ok(profile.clone());
+    }
+    let known: Vec<&str> = profiles.into_iter().flatten().map(|(name, _)| name.as_str()).collect();
+    let near = suggestion(name, known.iter().copied());
+    let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
+    Err(Error::Usage(format!("no profile `{name}` in quorate.toml{near}\n  profiles: {known}")))
+}
+
+/// Paths in `quorate.toml` are relative to its folder.
+fn at_root(profile: &Profile, root: Option<&Root>) -> Profile {
+    let folder = root.map_or(Path::new(""), |root| &root.folder);
+    let from = |file: &str| folder.join(file).display().to_string();
+    let output = |output: &String| match output.split_once('=') {
+        Some((format, file)) if file != "-" => format!("{format}={}", from(file)),
+        Some(_) | None => output.clone(),
+    };
+    Profile {
+        outputs: profile.outputs.as_ref().map(|outputs| outputs.iter().map(output).collect()),
+        artifacts: profile.artifacts.as_ref().map(|folder| from(folder)),
+        ..profile.clone()
+    }
+}
+
+/// Parses the environment variables as a profile.
+fn environment(variables: &Variables) -> Result<Profile, Error> {
+    let (mut profile, mut wrong) = (Profile::default(), Vec::new());
+    for key in PROFILE_KEYS {
+        let name = format!("{PREFIX}{}", key.to_uppercase());
+        let Some(value) = variable(variables, &name) else { continue };
+        let value = match *key {
+            key if LISTS.contains(&key) => {
+                let members = value.split(',').map(str::trim).filter(|member| !member.is_empty());
+                Value::Array(members.collect::<Array>())
+            }
+            key if NUMBERS.contains(&key) => value.parse::<i64>().map_or_else(|_| Value::from(value), Value::from),
+            _ => Value::from(value),
+        };
+        let source = Source { name, text: format!("{key} = {value}"), from_options: true };
+        match spec::read_profile(source) {
+            Ok(read) => profile = profile.or(&read),
+            Err(mistakes) => wrong.push(mistakes),
+        }
+    }
+    if wrong.is_empty() { Ok(profile) } else { Err(Error::Mistakes(wrong)) }
+}
+
+/// Notes unknown `QUORATE_` variables, which are probably typos.
+pub(super) fn note_unknown(variables: &Variables, note: &mut dyn FnMut(&str)) {
+    let known: Vec<String> = PROFILE_KEYS.iter().map(|key| format!("{PREFIX}{}", key.to_uppercase())).collect();
+    let known = || known.iter().map(String::as_str).chain([PROFILE, SECRET]);
+    for name in variables.keys().filter(|name| name.starts_with(PREFIX) && !known().any(|known| known == *name)) {
+        let near = nearest(name, known()).map(|near| format!(", did you mean {near}?")).unwrap_or_default();
+        note(&format!("unknown variable {name}{near}"));
+    }
+}

@@ -1,0 +1,118 @@
+//! Which parameters and faults reveal a deviation.
+//!
+//! Most deviations need more than the default instance, such as a crash or a third client. The project's specs and the
+//! built-in ones record what is needed. A recipe is a check with a single deviation that expects its property to be
+//! violated.
+
+use super::error::Error;
+use super::find;
+use super::options::ModelOptions;
+use super::workspace::Workspace;
+use crate::cluster::Entry;
+use crate::model::{DeviationCard, Environment};
+use crate::sort::Arrange;
+use crate::spec::{Check, Size, named};
+
+/// The checks of one protocol, from which recipes are taken.
+pub(crate) struct Recipes<'s> {
+    workspace: Workspace<'s>,
+    entry: &'s dyn Entry,
+    checks: Vec<Check>,
+}
+
+impl<'s> Recipes<'s> {
+    /// The checks of the project, then those inside the program. Incidents are not recipes.
+    pub(crate) fn of(workspace: Workspace<'s>, entry: &'s dyn Entry) -> Result<Self, Error> {
+        let protocol = entry.card().name;
+        let own = find::all_specs(workspace)?;
+        let mut files = if find::are_shipped(&own) { Vec::new() } else { own };
+        files.extend(find::shipped_about(protocol));
+        Self::in_files(workspace, entry, &files)
+    }
+
+    fn in_files(workspace: Workspace<'s>, entry: &'s dyn Entry, files: &[std::path::PathBuf]) -> Result<Self, Error> {
+        let protocol = entry.card().name;
+        let specs = find::read_specs(workspace, files)?.into_iter();
+        let checks = specs.filter(|spec| spec.incident.is_none()).flat_map(|spec| spec.manifest.checks);
+        Ok(Self { workspace, entry, checks: checks.filter(|check| check.instance.protocol == protocol).collect() })
+    }
+
+    /// Like [`of`](Self::of), but has only the built-in recipes if a spec is invalid. Checking that spec reports the error.
+    pub(crate) fn as_far_as_readable(workspace: Workspace<'s>, entry: &'s dyn Entry) -> Self {
+        Self::of(workspace, entry)
+            .or_else(|_| Self::in_files(workspace, entry, &find::shipped_about(entry.card().name).collect::<Vec<_>>()))
+            .unwrap_or_else(|_| Self { workspace, entry, checks: Vec::new() })
+    }
+
+    /// The checks that reveal a deviation, the smallest first; for one that breaks nothing, all checks of it.
+    pub(crate) fn checks(&self, card: &DeviationCard) -> Vec<&Check> {
+        let alone = self.checks.iter().filter(|check| check.instance.deviations == [card.name]);
+        let reveals = |check: &&Check| card.breaks.is_none_or(|property| check.expects_violation(property));
+        let mut checks: Vec<&Check> = alone.filter(reveals).collect();
+        checks.arrange_by_key(|check| check.size);
+        checks
+    }
+
+    /// The instances of small checks of the protocol as it is, without deviations and faults, in which no violation is
+    /// expected; the smallest first.
+    pub(crate) fn plain(&self) -> Vec<ModelOptions> {
+        let is_calm = |environment: &Environment| {
+            let calm = Environment {
+                network: environment.network,
+                no_op: environment.no_op,
+                assume: environment.protocol_assumptions(),
+                time: environment.time.clone(),
+                ..Environment::default()
+            };
+            *environment == calm
+        };
+        let is_plain = |check: &&Check| {
+            let violated = check.expect.values().any(|expected| expected.word() == "violated");
+            check.instance.deviations.is_empty()
+                && is_calm(&check.instance.environment)
+                && check.size == Size::Small
+                && !violated
+        };
+        let mut checks: Vec<&Check> = self.checks.iter().filter(is_plain).collect();
+        checks.arrange_by_key(|check| check.lock.map_or(u64::MAX, |lock| lock.states));
+        checks.into_iter().map(|check| ModelOptions::of(check, self.entry)).collect()
+    }
+
+    /// The options for the smallest known instance that reveals a deviation. `None` if options cannot express any.
+    pub(crate) fn options(&self, card: &DeviationCard) -> Option<ModelOptions> {
+        let is_same = |made: &Check, check: &Check| {
+            (&made.instance, made.fairness, made.reductions) == (&check.instance, check.fairness, check.reductions)
+        };
+        self.checks(card).into_iter().find_map(|check| {
+            let args = ModelOptions::of(check, self.entry);
+            let made = args.check(self.workspace, &check.instance.protocol).ok()?;
+            is_same(&made, check).then_some(args)
+        })
+    }
+
+    /// The command line that reveals a deviation.
+    pub(crate) fn command(&self, card: &DeviationCard) -> Option<String> {
+        let properties: Vec<String> = card.breaks.map(str::to_owned).into_iter().collect();
+        Some(self.options(card)?.command(self.entry.card().name, &properties))
+    }
+}
+
+/// For a deviation without other options: the options that reveal it, and the properties to search for.
+pub(crate) fn complete(
+    workspace: Workspace<'_>,
+    protocol: &str,
+    (given, properties): (&ModelOptions, &[String]),
+    note: &mut dyn FnMut(&str),
+) -> Option<(ModelOptions, Vec<String>)> {
+    let entry = workspace.entry(protocol)?;
+    let name = named(given.only_deviation()?, entry.deviations().iter().map(|card| card.name))?;
+    let card = entry.deviations().iter().find(|card| card.name == name)?;
+    let options = Recipes::as_far_as_readable(workspace, entry).options(card)?.keep_going(given.keeps_going());
+    let mut properties = properties.to_vec();
+    if properties.is_empty() && !options.keeps_going() {
+        properties.extend(card.breaks.map(str::to_owned));
+    }
+    let command = options.command(entry.card().name, &properties);
+    note(&format!("this is the smallest instance known to reveal `{name}`\n  {command}"));
+    Some((options, properties))
+}

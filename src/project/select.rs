@@ -1,0 +1,276 @@
+//! Selects checks: by target, name, size, tag and property.
+
+use std::collections::BTreeMap;
+use std::path::PathBuf;
+
+use super::error::Error;
+use super::find::{self, Root, Spec};
+use super::options::ModelOptions;
+use super::profile::{self, Variables};
+use super::properties::Protocols;
+use super::recipes;
+use super::workspace::Workspace;
+use crate::cluster::Entry;
+use crate::spec::{Check, Profile, Size, nearest};
+
+/// Which checks to run, and with which settings. The default is all small checks of the project.
+#[derive(Clone, Debug, Default)]
+#[must_use]
+pub struct Selection {
+    targets: Vec<String>,
+    names: Vec<String>,
+    properties: Vec<String>,
+    model: ModelOptions,
+    overrides: Profile,
+    profile: Option<String>,
+    variables: Variables,
+    max_depth: Option<u32>,
+    purpose: Purpose,
+}
+
+/// What the checks are selected for.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    #[default]
+    Search,
+    /// A search whose counts replace the locks.
+    Locks,
+    Walks,
+}
+
+/// The checks that a [`Selection`] has found, with their limits applied.
+#[non_exhaustive]
+pub struct Selected<'a> {
+    /// The checks, in order.
+    pub checks: Vec<Check>,
+    /// The settings that apply.
+    pub profile: Profile,
+    /// The files that were read.
+    pub inputs: Vec<PathBuf>,
+    /// Set if the target is a protocol and not a spec.
+    pub model: Option<ModelOptions>,
+    /// Set if the only spec is an incident.
+    pub(crate) incident: Option<Spec>,
+    protocols: Protocols<'a>,
+}
+
+impl Selected<'_> {
+    /// The protocol of one of the checks, with the selected properties.
+    pub fn entry(&self, check: &Check) -> &dyn Entry {
+        self.protocols.entry(check)
+    }
+
+    pub(crate) fn are_properties_named(&self) -> bool {
+        self.protocols.are_restricted()
+    }
+}
+
+impl Selection {
+    /// Specs, folders of specs, or one protocol.
+    pub fn targets(self, targets: Vec<String>) -> Self {
+        Self { targets, ..self }
+    }
+
+    /// Only checks whose name matches one of these [patterns](crate::spec::is_like).
+    pub fn names(self, names: Vec<String>) -> Self {
+        Self { names, ..self }
+    }
+
+    /// Only these properties.
+    pub fn properties(self, properties: Vec<String>) -> Self {
+        Self { properties, ..self }
+    }
+
+    /// The instance, if the target is a protocol.
+    pub fn model(self, model: ModelOptions) -> Self {
+        Self { model, ..self }
+    }
+
+    /// The name of a profile in `quorate.toml`, and settings that override it and the variables.
+    pub fn profile(self, profile: Option<String>, overrides: Profile) -> Self {
+        Self { profile, overrides, ..self }
+    }
+
+    /// Environment variables. Those that start with `QUORATE_` override the profile.
+    pub fn variables(self, variables: BTreeMap<String, String>) -> Self {
+        Self { variables, ..self }
+    }
+
+    /// Overrides the limit on depth.
+    pub fn max_depth(self, max_depth: Option<u32>) -> Self {
+        Self { max_depth, ..self }
+    }
+
+    pub(crate) fn purpose(self, purpose: Purpose) -> Self {
+        Self { purpose, ..self }
+    }
+
+    /// Finds and reads the checks. `note` receives remarks for the user.
+    ///
+    /// # Errors
+    /// If a name is unknown, a file cannot be read or has mistakes, or no check is selected.
+    pub fn load<'a>(&self, workspace: Workspace<'a>, note: &mut dyn FnMut(&str)) -> Result<Selected<'a>, Error> {
+        let root = find::root(workspace)?;
+        let defaults = profile::defaults(self.profile.as_deref(), &self.variables, root.as_ref())?;
+        let mut profile = self.overrides.clone().or(&defaults);
+        profile::note_unknown(&self.variables, note);
+        let mut inputs = find::project_file(workspace, root.as_ref());
+        let (mut model, mut properties, mut incident) = (None, self.properties.clone(), None);
+        let mut checks = if let Some(protocol) = self.protocol(workspace)? {
+            let complete = || recipes::complete(workspace, protocol, (&self.model, &self.properties), note);
+            let recipe = (self.purpose != Purpose::Walks).then(complete).flatten();
+            let options;
+            (options, properties) = recipe.unwrap_or((self.model.clone(), properties));
+            vec![model.insert(options).check(workspace, protocol)?]
+        } else {
+            let files = self.files(workspace, root.as_ref(), note)?;
+            let specs = find::read_specs(workspace, &files)?;
+            inputs.extend(files);
+            if let ([spec @ Spec { incident: Some(_), .. }], false) = (&specs[..], self.purpose == Purpose::Walks) {
+                incident = Some(spec.clone());
+                profile.sizes.get_or_insert_with(|| spec.incident_sizes());
+            }
+            // Locks are written by the names that the checks have in their files.
+            let checks =
+                |spec: Spec| if self.purpose == Purpose::Locks { spec.manifest } else { spec.qualified() }.checks;
+            Wanted { names: &self.names, profile: &profile }.select(specs.into_iter().flat_map(checks).collect())?
+        };
+        for check in &mut checks {
+            apply(&profile, self.max_depth, check);
+            check.lock.take_if(|_| self.purpose == Purpose::Locks);
+        }
+        let protocols = Protocols::select(workspace, &properties, &mut checks)?;
+        Ok(Selected { checks, profile, inputs, model, incident, protocols })
+    }
+
+    /// The protocol to check, if the target is a protocol and not a spec.
+    fn protocol(&self, workspace: Workspace<'_>) -> Result<Option<&str>, Error> {
+        let is_protocol = |target: &&str| {
+            // An existing file takes precedence over another spelling of a protocol's name.
+            let is_exact = |entry: &dyn Entry| entry.card().name == *target || entry.aliases().contains(target);
+            workspace.entry(target).is_some_and(|entry| is_exact(entry) || !workspace.path(target).exists())
+        };
+        let named = self.targets.iter().map(String::as_str).find(is_protocol);
+        let Profile { sizes, tags, skip_tags, .. } = &self.overrides;
+        let is_filtered = sizes.is_some() || tags.is_some() || skip_tags.is_some() || !self.names.is_empty();
+        let usage = |sentence: String| Err(Error::Usage(sentence));
+        match named {
+            Some(name) if self.targets.len() > 1 => {
+                usage(format!("`{name}` is a protocol and must be checked alone; use specs to check several"))
+            }
+            Some(name) if self.purpose == Purpose::Locks || is_filtered => {
+                usage(format!("`{name}` is a protocol: --size, --tag, --name and --update-lock apply only to specs"))
+            }
+            None if self.model.is_any_given() => usage(
+                "parameters, deviations and faults need the name of a protocol: `quorate check PROTOCOL …`".to_owned(),
+            ),
+            named => Ok(named),
+        }
+    }
+
+    fn files(
+        &self,
+        workspace: Workspace<'_>,
+        root: Option<&Root>,
+        note: &mut dyn FnMut(&str),
+    ) -> Result<Vec<PathBuf>, Error> {
+        let mut files = if self.targets.is_empty() { find::project_manifests(workspace, root)? } else { Vec::new() };
+        for target in &self.targets {
+            for file in find::target(workspace, target)? {
+                if !files.contains(&file) {
+                    files.push(file);
+                }
+            }
+        }
+        if self.purpose == Purpose::Locks && find::are_shipped(&files) {
+            return Err(Error::Usage("--update-lock cannot change built-in specs; name a file or a folder".to_owned()));
+        }
+        if self.targets.is_empty() && find::are_shipped(&files) {
+            note(&format!(
+                "no `{}` folder here or above: these are the {} specs inside this program",
+                find::SPECS,
+                files.len()
+            ));
+        }
+        Ok(files)
+    }
+}
+
+/// Overrides the limits of a check with those of the run. Locked counts do not apply at another depth.
+fn apply(profile: &Profile, max_depth: Option<u32>, check: &mut Check) {
+    let limits = &mut check.limits;
+    if max_depth.is_some_and(|depth| limits.depth != Some(depth)) {
+        check.lock = None;
+    }
+    limits.states = profile.max_states.or(limits.states);
+    limits.depth = max_depth.or(limits.depth);
+    limits.time = profile.time.or(limits.time);
+    limits.memory_bytes = profile.memory_bytes.or(limits.memory_bytes);
+    check.undecided_allowed = profile.undecided_allowed.unwrap_or(check.undecided_allowed);
+}
+
+/// The selection criteria.
+struct Wanted<'a> {
+    /// Substrings or patterns of names. An empty list matches every name.
+    names: &'a [String],
+    /// Sizes and tags.
+    profile: &'a Profile,
+}
+
+impl Wanted<'_> {
+    fn select(&self, checks: Vec<Check>) -> Result<Vec<Check>, Error> {
+        if !checks.iter().any(|check| self.takes(check)) {
+            return Err(Error::NothingSelected(self.nothing_selected(&checks)));
+        }
+        Ok(checks.into_iter().filter(|check| self.takes(check)).collect())
+    }
+
+    fn takes(&self, check: &Check) -> bool {
+        self.takes_size(check) && self.takes_tags(check) && self.takes_name(check)
+    }
+
+    fn takes_size(&self, check: &Check) -> bool {
+        self.profile.sizes.as_deref().unwrap_or(&[Size::Small]).contains(&check.size)
+    }
+
+    fn takes_tags(&self, check: &Check) -> bool {
+        let has_one = |tags: &Vec<String>| tags.iter().any(|tag| check.plain_tags().contains(tag));
+        self.profile.tags.as_ref().is_none_or(has_one) && !self.profile.skip_tags.as_ref().is_some_and(has_one)
+    }
+
+    fn takes_name(&self, check: &Check) -> bool {
+        self.names.is_empty() || self.names.iter().any(|pattern| check.is_named(pattern))
+    }
+
+    fn nothing_selected(&self, checks: &[Check]) -> String {
+        let number = |takes: fn(&Self, &Check) -> bool| checks.iter().filter(|check| takes(self, check)).count();
+        let (of_size, of_name) = (number(Self::takes_size), number(Self::takes_name));
+        let of_tags = match number(Self::takes_tags) {
+            number if number < checks.len() => format!("{number} the tags, "),
+            _ => String::new(),
+        };
+        let hint = self.hint(checks).unwrap_or_default();
+        format!(
+            "nothing selected: of {} checks {of_size} have the size, {of_tags}{of_name} the name{hint}",
+            checks.len()
+        )
+    }
+
+    /// A hint for an empty selection.
+    fn hint(&self, checks: &[Check]) -> Option<String> {
+        let near_name = || nearest(self.names.first()?, checks.iter().map(|check| check.name.as_str()));
+        let near_tag = || {
+            nearest(self.profile.tags.as_ref()?.first()?, checks.iter().flat_map(Check::plain_tags).map(String::as_str))
+        };
+        let otherwise = |check: &&Check| self.takes_name(check) && self.takes_tags(check);
+        match checks.iter().find(otherwise) {
+            Some(check) => {
+                Some(format!("\n  `{}` is of size {}: `--size all` selects all", check.name, check.size.word()))
+            }
+            None if checks.iter().any(|check| self.takes_name(check)) => {
+                near_tag().map(|near| format!("\n  did you mean the tag `{near}`?"))
+            }
+            None => near_name().map(|near| format!("\n  did you mean `{near}`?")),
+        }
+    }
+}

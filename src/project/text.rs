@@ -1,0 +1,168 @@
+//! Reads text files in common encodings.
+//!
+//! Specs, `quorate.toml`, traces and reports are all read here. A file is UTF-8, with or without a byte-order mark,
+//! or UTF-16, which is what `>` writes in Windows PowerShell.
+
+use std::io;
+
+/// The text of a file and its encoding.
+#[derive(Debug)]
+pub(crate) struct Text {
+    /// Without a byte-order mark.
+    pub(crate) text: String,
+    encoding: Encoding,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Encoding {
+    unit: Unit,
+    has_mark: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Unit {
+    Utf8,
+    Utf16Le,
+    Utf16Be,
+}
+
+const MARKS: [(Unit, &[u8]); 3] =
+    [(Unit::Utf8, &[0xEF, 0xBB, 0xBF]), (Unit::Utf16Le, &[0xFF, 0xFE]), (Unit::Utf16Be, &[0xFE, 0xFF])];
+
+/// Whether a file that begins with these bytes is UTF-16.
+pub(crate) fn is_utf_16(head: &[u8]) -> bool {
+    Encoding::of(head).unit != Unit::Utf8
+}
+
+impl Text {
+    /// # Errors
+    /// If the bytes are invalid. The message has their position.
+    pub(crate) fn decode(bytes: Vec<u8>) -> io::Result<Self> {
+        let encoding = Encoding::of(&bytes);
+        let wrong = |before: &str, what: String| {
+            let line = before.matches('\n').count() + 1;
+            let column = before.rsplit('\n').next().unwrap_or_default().chars().count() + 1;
+            io::Error::new(io::ErrorKind::InvalidData, format!("line {line}, column {column}: {what}"))
+        };
+        let start = if encoding.has_mark { encoding.mark().len() } else { 0 };
+        let text = match encoding.unit {
+            Unit::Utf8 => {
+                let mut bytes = bytes;
+                bytes.drain(..start);
+                String::from_utf8(bytes).map_err(|error| {
+                    let end = error.utf8_error().valid_up_to();
+                    let before = String::from_utf8_lossy(&error.as_bytes()[..end]);
+                    let byte = error.as_bytes()[end];
+                    wrong(&before, format!("the byte 0x{byte:02X} is not UTF-8; save the file as UTF-8"))
+                })?
+            }
+            Unit::Utf16Le | Unit::Utf16Be => {
+                let (pairs, rest) = bytes[start..].as_chunks::<2>();
+                let unit = |pair: &[u8; 2]| match encoding.unit {
+                    Unit::Utf16Be => u16::from_be_bytes(*pair),
+                    Unit::Utf8 | Unit::Utf16Le => u16::from_le_bytes(*pair),
+                };
+                let mut text = String::with_capacity(pairs.len());
+                for letter in char::decode_utf16(pairs.iter().map(unit)) {
+                    let half = |_| wrong(&text, "half a character of UTF-16; save the file as UTF-8".to_owned());
+                    let letter = letter.map_err(half)?;
+                    text.push(letter);
+                }
+                if !rest.is_empty() {
+                    return Err(wrong(&text, "the file ends in the middle of a character of UTF-16".to_owned()));
+                }
+                text
+            }
+        };
+        Ok(Self { text, encoding })
+    }
+
+    /// Encodes `text` in this file's encoding.
+    pub(crate) fn encode(&self, text: &str) -> Vec<u8> {
+        let mut bytes = if self.encoding.has_mark { self.encoding.mark().to_vec() } else { Vec::new() };
+        match self.encoding.unit {
+            Unit::Utf8 => bytes.extend(text.bytes()),
+            Unit::Utf16Le => bytes.extend(text.encode_utf16().flat_map(u16::to_le_bytes)),
+            Unit::Utf16Be => bytes.extend(text.encode_utf16().flat_map(u16::to_be_bytes)),
+        }
+        bytes
+    }
+}
+
+impl Encoding {
+    /// TOML and JSON begin with an ASCII character and contain no NUL, so UTF-16 is detectable without a byte-order
+    /// mark.
+    fn of(bytes: &[u8]) -> Self {
+        if let Some((unit, _)) = MARKS.into_iter().find(|(_, mark)| bytes.starts_with(mark)) {
+            return Self { unit, has_mark: true };
+        }
+        let unit = match bytes {
+            [first, 0, ..] if *first != 0 => Unit::Utf16Le,
+            [0, second, ..] if *second != 0 => Unit::Utf16Be,
+            _ => Unit::Utf8,
+        };
+        Self { unit, has_mark: false }
+    }
+
+    fn mark(self) -> &'static [u8] {
+        MARKS[self.unit as usize].1
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn utf16(text: &str) -> Vec<u8> {
+        text.encode_utf16().flat_map(u16::to_le_bytes).collect()
+    }
+
+    #[test]
+    fn marks_and_utf_16_are_understood() {
+        let text = "protocol = \"zäb\"\r\n";
+        let big: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
+        let forms = [
+            text.as_bytes().to_vec(),
+            [&[0xEF, 0xBB, 0xBF], text.as_bytes()].concat(),
+            utf16(text),
+            [&[0xFF, 0xFE], &utf16(text)[..]].concat(),
+            [&[0xFE, 0xFF], &big[..]].concat(),
+            big,
+        ];
+        for bytes in forms {
+            let read = Text::decode(bytes.clone()).unwrap();
+            assert_eq!(read.text, text);
+            assert_eq!(read.encode(text), bytes, "written as it was read");
+        }
+    }
+
+    #[test]
+    fn invalid_encoding_is_reported_with_its_position() {
+        let wrong = |bytes: &[u8]| Text::decode(bytes.to_vec()).unwrap_err().to_string();
+        assert_eq!(
+            wrong(b"name = 1\nby = \"Andr\xE9\""),
+            "line 2, column 11: the byte 0xE9 is not UTF-8; save the file as UTF-8"
+        );
+        assert_eq!(
+            wrong(b"\xFF\xFEa\0\n\0b"),
+            "line 2, column 1: the file ends in the middle of a character of UTF-16"
+        );
+        assert_eq!(
+            wrong(b"\xFF\xFEa\0\0\xD8b\0"),
+            "line 1, column 2: half a character of UTF-16; save the file as UTF-8"
+        );
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
+
+        #[test]
+        fn any_bytes_round_trip_or_are_rejected(bytes in proptest::collection::vec(any::<u8>(), 0..40)) {
+            if let Ok(read) = Text::decode(bytes.clone()) {
+                prop_assert_eq!(read.encode(&read.text), bytes);
+            }
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! The folder and the protocols that names refer to.
+
+use std::path::{Path, PathBuf};
+
+use super::error::Error;
+use super::files;
+use super::text::Text;
+use crate::cluster::{Entry, accepted_names, find_entry};
+use crate::spec::{named, suggestion};
+
+/// The protocols of a program, and the folder that relative paths start from.
+#[derive(Clone, Copy)]
+pub struct Workspace<'a> {
+    pub(crate) catalogue: &'a [&'a dyn Entry],
+    pub(super) folder: &'a Path,
+}
+
+impl<'a> Workspace<'a> {
+    /// The project is the nearest folder with `quorate.toml` or `specs`: `folder`, or one above it.
+    pub fn new(catalogue: &'a [&'a dyn Entry], folder: &'a Path) -> Self {
+        Self { catalogue, folder }
+    }
+
+    /// Looks up a protocol with [`named`].
+    pub(crate) fn entry(self, name: &str) -> Option<&'a dyn Entry> {
+        find_entry(self.catalogue, named(name, accepted_names(self.catalogue))?)
+    }
+
+    /// Like [`entry`](Self::entry), with an error that suggests a name.
+    pub(crate) fn protocol(self, name: &str) -> Result<&'a dyn Entry, Error> {
+        self.entry(name).ok_or_else(|| {
+            let near = suggestion(name, self.catalogue.iter().map(|entry| entry.card().name));
+            Error::Usage(format!("unknown protocol `{name}`{near}\n  `quorate list` lists all protocols"))
+        })
+    }
+
+    pub(crate) fn path(self, file: impl AsRef<Path>) -> PathBuf {
+        self.folder.join(file)
+    }
+
+    /// Reads a text file, which is named as the user named it.
+    pub(crate) fn read(self, file: &Path) -> Result<Text, Error> {
+        let text = std::fs::read(self.path(file)).and_then(Text::decode);
+        text.map_err(|error| Error::File { verb: "read", path: file.to_owned(), error })
+    }
+
+    /// Replaces a file in one step. Missing folders are created.
+    pub(crate) fn write(self, file: &Path, bytes: impl AsRef<[u8]>) -> Result<(), Error> {
+        let path = self.path(file);
+        let written = files::prepare(&path).and_then(|()| files::write(&path, bytes));
+        written.map_err(|error| Error::File { verb: "write", path: file.to_owned(), error })
+    }
+}

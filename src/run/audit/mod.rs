@@ -1,0 +1,137 @@
+//! How much a green spec proves.
+//!
+//! | file | question |
+//! |---|---|
+//! | `vacuity` | Could each property that holds have failed? |
+//! | `beyond` | Does it still hold with larger bounds and other faults? |
+//! | `probe` | (the bounded searches and walks that answer both) |
+
+pub(crate) mod beyond;
+mod probe;
+pub(crate) mod vacuity;
+
+pub use self::beyond::Beyond;
+pub use self::vacuity::Vacuity;
+use std::io;
+use std::time::Duration;
+
+use self::probe::Probe;
+use crate::exit::Exit;
+use crate::project::{Error, Workspace, find};
+use crate::run::runner::Runner;
+use crate::spec::{Check, Size};
+
+/// Which checks to audit, and how.
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Audit {
+    targets: Vec<String>,
+    sizes: Vec<Size>,
+    names: Vec<String>,
+    max_states: u64,
+    time: Option<Duration>,
+    walks_beyond: Option<u64>,
+}
+
+/// The audit of one protocol. [`report::audit`](crate::report::audit) formats it.
+#[non_exhaustive]
+pub enum AuditResult {
+    /// What could have broken the properties that hold.
+    Vacuity(Vacuity),
+    /// What happens just beyond the bounds.
+    Beyond(Beyond),
+}
+
+impl AuditResult {
+    /// The exit code for this protocol.
+    pub fn exit(&self) -> Exit {
+        match self {
+            Self::Vacuity(audit) => audit.rows().values().map(|row| row.exit()).fold(Exit::Expected, Exit::and),
+            Self::Beyond(audit) => {
+                let mut violations = audit.neighbours.iter().flat_map(|neighbour| &neighbour.violations);
+                if violations.all(|violation| violation.documented_by.is_some()) {
+                    Exit::Expected
+                } else {
+                    Exit::Differs
+                }
+            }
+        }
+    }
+}
+
+impl Audit {
+    /// Audits specs, folders and protocols, or the whole project, with limits for each search.
+    pub fn new(targets: Vec<String>, max_states: u64, time: Option<Duration>) -> Self {
+        Self { targets, sizes: Vec::new(), names: Vec::new(), max_states, time, walks_beyond: None }
+    }
+
+    /// Only checks of these sizes (by default the small ones), and with names that match a pattern, if there is any.
+    pub fn only(self, sizes: Vec<Size>, names: Vec<String>) -> Self {
+        Self { sizes, names, ..self }
+    }
+
+    /// Looks beyond the bounds instead, with this many walks through each instance that is too large to search.
+    pub fn beyond(self, walks: Option<u64>) -> Self {
+        Self { walks_beyond: walks, ..self }
+    }
+
+    /// Audits protocol by protocol, and passes each name and result to `each`.
+    ///
+    /// # Errors
+    /// If a spec is invalid, no check is selected, or `each` fails.
+    pub fn run(
+        &self,
+        workspace: Workspace<'_>,
+        runner: Runner<'_>,
+        each: &mut dyn FnMut(&str, &AuditResult) -> io::Result<()>,
+    ) -> Result<Exit, Error> {
+        let checks = checks(workspace, &self.targets)?;
+        let sizes = if self.sizes.is_empty() { &[Size::Small][..] } else { &self.sizes };
+        let is_selected = |check: &&Check| {
+            let is_named = self.names.is_empty() || self.names.iter().any(|pattern| check.is_named(pattern));
+            check.instance.deviations.is_empty() && sizes.contains(&check.size) && is_named
+        };
+        if !checks.iter().any(|check| is_selected(&check)) {
+            return Err(Error::NothingSelected("no check of a protocol without deviations is selected".to_owned()));
+        }
+        let mut exit = Exit::Expected;
+        for &entry in workspace.catalogue {
+            let name = entry.card().name;
+            let spec: Vec<&Check> = checks.iter().filter(|check| check.instance.protocol == name).collect();
+            let selected: Vec<&Check> = spec.iter().copied().filter(is_selected).collect();
+            let probe = Probe { runner, entry, max_states: self.max_states, time: self.time };
+            let result = match self.walks_beyond {
+                _ if selected.is_empty() => continue,
+                None => AuditResult::Vacuity(vacuity::audit(probe, &selected, &spec)),
+                Some(walks) => {
+                    let origins = if self.names.is_empty() { &selected[..1] } else { &selected };
+                    AuditResult::Beyond(beyond::audit(probe, origins, &spec, walks))
+                }
+            };
+            if runner.interrupt().is_set() {
+                return Ok(Exit::Interrupted);
+            }
+            exit = exit.and(result.exit());
+            each(name, &result)?;
+        }
+        Ok(exit)
+    }
+}
+
+/// The checks of the targets: specs, folders and protocols; all of the project if none is named.
+fn checks(workspace: Workspace<'_>, targets: &[String]) -> Result<Vec<Check>, Error> {
+    if targets.is_empty() {
+        return find::checks(workspace);
+    }
+    let mut checks = Vec::new();
+    for target in targets {
+        match workspace.entry(target) {
+            Some(entry) => {
+                let of_entry = |check: &Check| check.instance.protocol == entry.card().name;
+                checks.extend(find::checks(workspace)?.into_iter().filter(of_entry));
+            }
+            None => checks.extend(find::read_all(workspace, &find::target(workspace, target)?)?),
+        }
+    }
+    Ok(checks)
+}

@@ -1,0 +1,82 @@
+//! Bounded searches and walks for some properties of an instance.
+
+use std::time::Duration;
+
+use crate::cluster::Entry;
+use crate::engine::{self, Limits, Paths, StopWhen, Verdict};
+use crate::run::runner::Runner;
+use crate::run::walks::PCT_DEPTH;
+use crate::simulate::{self, Strategy};
+use crate::spec::Check;
+use crate::system::PropertySet;
+
+/// Searches instances of one protocol, on one thread each.
+#[derive(Clone, Copy)]
+pub(super) struct Probe<'s> {
+    pub(super) runner: Runner<'s>,
+    pub(super) entry: &'s dyn Entry,
+    pub(super) max_states: u64,
+    pub(super) time: Option<Duration>,
+}
+
+/// The verdict on one property.
+pub(super) struct Answer {
+    pub(super) property: String,
+    pub(super) verdict: Verdict,
+    /// The length of the counterexample, if there is one.
+    pub(super) steps: u32,
+}
+
+impl Probe<'_> {
+    /// The names of the properties that `check` does not expect to be violated, without witnesses.
+    pub(super) fn claimed(&self, check: &Check) -> Vec<String> {
+        let cards = self.entry.properties().into_iter();
+        let claimed = cards.filter(|card| !card.kind.is_witness() && !check.expects_violation(&card.name));
+        claimed.map(|card| card.name).collect()
+    }
+
+    /// Searches until all of `properties` are decided. `None` if the protocol refuses the instance.
+    pub(super) fn search(&self, check: &Check, properties: &[String]) -> Option<Vec<Answer>> {
+        let system = self.entry.build_for(properties, &check.instance, check.reductions).ok()?;
+        let cards = system.properties();
+        let wanted = PropertySet::of(cards.len(), |ix| properties.contains(&cards[ix].name));
+        let settings = engine::Settings {
+            threads: 1,
+            limits: Limits { states: Some(self.max_states), time: self.time.or(check.limits.time), ..check.limits },
+            stop_when: StopWhen::AllFound(wanted),
+            paths: Paths::None,
+            fairness: check.fairness,
+            remember_all: false,
+        };
+        let found = engine::explore(&*system, &settings, &self.runner.interrupt());
+        let answer = |ix: usize| Answer {
+            property: cards[ix].name.clone(),
+            verdict: found.verdict(ix, cards[ix].kind),
+            steps: found.findings[ix].as_ref().map_or(0, |finding| finding.depth),
+        };
+        Some(wanted.iter().map(answer).collect())
+    }
+
+    /// The violations of `properties` that random walks find.
+    pub(super) fn walk(&self, check: &Check, properties: &[String], walks_max: u64) -> Vec<Answer> {
+        let Ok(system) = self.entry.build_for(properties, &check.instance, Default::default()) else {
+            return Vec::new();
+        };
+        let settings = simulate::Settings {
+            threads: 1,
+            strategy: Strategy::Pct { depth: PCT_DEPTH },
+            walks_max,
+            time_max: self.time,
+            stop_at_violation: false,
+            walk_on: true,
+            ..Default::default()
+        };
+        let meetings = simulate::simulate(&*system, &settings, &self.runner.interrupt()).meetings;
+        let shortest = |property: &String| {
+            let found = meetings.iter().filter(|found| system.properties()[found.property_ix].name == *property);
+            let steps = found.map(|found| found.path.steps.len() as u32).min()?;
+            Some(Answer { property: property.clone(), verdict: Verdict::Violated, steps })
+        };
+        properties.iter().filter_map(shortest).collect()
+    }
+}

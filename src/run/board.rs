@@ -1,0 +1,245 @@
+//! The checks of a run, and the progress of those that are running.
+
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use super::interrupt::Interrupt;
+use crate::cluster::Entry;
+use crate::engine::{Checkpoints, Frontier, Progress, Statistics};
+use crate::project::Selected;
+use crate::report::numbers::{counted, elapsed};
+use crate::report::visible;
+use crate::running::{self, Call};
+use crate::spec::Check;
+
+/// A check and its protocol.
+pub struct Job<'c> {
+    pub(super) check: Check,
+    pub(super) entry: &'c dyn Entry,
+    pub(super) checkpoints: Option<Checkpoints>,
+}
+
+impl<'c> Job<'c> {
+    /// A check of the protocol of `entry`.
+    pub fn new(check: Check, entry: &'c dyn Entry) -> Self {
+        Self { check, entry, checkpoints: None }
+    }
+
+    /// A job for each selected check.
+    pub fn all(selected: &'c Selected<'_>) -> Vec<Self> {
+        selected.checks.iter().map(|check| Self::new(check.clone(), selected.entry(check))).collect()
+    }
+
+    /// Writes or resumes checkpoints. Their identity is derived from the check.
+    #[must_use]
+    pub fn checkpoints(self, checkpoints: Checkpoints) -> Self {
+        Self { checkpoints: Some(checkpoints), ..self }
+    }
+
+    fn node_name(&self, node: usize) -> String {
+        let mut first = 0;
+        for (role, count) in self.entry.shape(&self.check.instance).map(|(_, roles)| roles).unwrap_or_default() {
+            if node < first + count {
+                return if count == 1 { role.to_owned() } else { format!("{role}{}", node - first) };
+            }
+            first += count;
+        }
+        format!("node {node}")
+    }
+}
+
+/// Beyond this depth, a search updates the board only a few times a second.
+const DEEP: u32 = 1_000;
+const DEEP_EVERY: Duration = Duration::from_millis(300);
+
+/// A handler takes microseconds. One that has not returned for this long may never do so.
+const STUCK_AFTER: Duration = Duration::from_secs(4);
+
+/// The status of the running searches.
+pub struct Board<'s> {
+    jobs: &'s [Job<'s>],
+    interrupt: Interrupt<'s>,
+    pub(super) ended: AtomicUsize,
+    is_cancelled: AtomicBool,
+    live: Mutex<Vec<Live>>,
+    /// Notes waiting to be printed.
+    notes: Mutex<Vec<String>>,
+    /// The running handlers, and when each was first seen.
+    calls: Mutex<Vec<(Call, Instant)>>,
+    /// Whether the note about waiting was printed.
+    is_waiting: AtomicBool,
+}
+
+/// A search that runs.
+pub(crate) struct Live {
+    check_ix: usize,
+    pub(crate) name: String,
+    pub(crate) queued: u64,
+    pub(crate) frontier: Frontier,
+    pub(crate) statistics: Statistics,
+    /// When it last reported progress.
+    heard: Instant,
+    /// When its time limit expires.
+    deadline: Option<Instant>,
+    is_noted: bool,
+}
+
+/// A search that waits for a handler which does not return.
+pub(super) struct Stuck {
+    pub(super) check_ix: usize,
+    /// Its statistics so far.
+    pub(super) statistics: Statistics,
+    /// A message that names the handler.
+    pub(super) sentence: String,
+    /// Whether it should have ended by now.
+    pub(super) is_over: bool,
+}
+
+impl<'s> Board<'s> {
+    pub(crate) fn new(jobs: &'s [Job<'s>], interrupt: Interrupt<'s>) -> Self {
+        let (live, notes, calls, ended, is_cancelled, is_waiting) = Default::default();
+        Self { jobs, interrupt, ended, is_cancelled, live, notes, calls, is_waiting }
+    }
+
+    /// How many checks have ended, and how many there are.
+    pub fn counts(&self) -> (usize, usize) {
+        (self.ended.load(Ordering::Relaxed), self.jobs.len())
+    }
+
+    /// Interrupts this run, for example because its output is closed.
+    pub fn cancel(&self) {
+        self.is_cancelled.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn is_interrupted(&self) -> bool {
+        self.interrupt.is_set() || self.is_cancelled.load(Ordering::Relaxed)
+    }
+
+    /// The searches that wait for a handler that has not returned for long. Each is noted once.
+    pub(super) fn stuck(&self) -> Vec<Stuck> {
+        let now = Instant::now();
+        let mut calls = self.calls.lock().unwrap_or_else(PoisonError::into_inner);
+        let running = running::calls();
+        calls.retain(|(call, _)| running.contains(call));
+        for call in running {
+            if !calls.iter().any(|(known, _)| *known == call) {
+                calls.push((call, now));
+            }
+        }
+        let long: Vec<Call> =
+            calls.iter().filter(|(_, since)| now - *since >= STUCK_AFTER).map(|(call, _)| *call).collect();
+        if long.is_empty() {
+            return Vec::new();
+        }
+        let is_interrupted = self.is_interrupted();
+        self.with_live(|live| {
+            let silent = live.iter_mut().filter(|live| now - live.heard >= STUCK_AFTER);
+            let stuck = silent.filter_map(|live| {
+                let job = &self.jobs[live.check_ix];
+                let key = running::key(&job.check.instance.protocol);
+                let call = long.iter().find(|call| call.protocol == key)?;
+                let sentence = format!(
+                    "`{}` of {} has not returned for {}: it may never end",
+                    call.handler.word(),
+                    job.node_name(call.node),
+                    elapsed((now - live.heard).as_micros() as u64)
+                );
+                if !std::mem::replace(&mut live.is_noted, true) {
+                    self.put_note(format!("{}: {sentence}", live.name));
+                }
+                let is_over = is_interrupted || live.deadline.is_some_and(|deadline| deadline <= now);
+                Some(Stuck { check_ix: live.check_ix, statistics: live.statistics.clone(), sentence, is_over })
+            });
+            stuck.collect()
+        })
+    }
+
+    /// The last progress that the search of a check reported.
+    pub(super) fn last(&self, check_ix: usize) -> Option<Statistics> {
+        self.with_live(|live| live.iter().find(|live| live.check_ix == check_ix).map(|live| live.statistics.clone()))
+    }
+
+    /// Notes once that the run is waiting for its searches, and how to stop it.
+    pub(super) fn note_waiting(&self) {
+        if !self.is_waiting.swap(true, Ordering::Relaxed) {
+            let checks = counted(self.with_live(|live| live.len()) as u64, "check");
+            self.put_note(format!("interrupted; waiting for {checks} to end; press Ctrl-C again to stop waiting"));
+        }
+    }
+
+    fn put_note(&self, note: String) {
+        self.notes.lock().unwrap_or_else(PoisonError::into_inner).push(note);
+    }
+
+    /// Puts a search with a time limit on the board; it leaves when the watcher is dropped.
+    pub(crate) fn watch(&self, check_ix: usize, time: Option<Duration>) -> Watcher<'_> {
+        let (heard, check) = (Instant::now(), &self.jobs[check_ix].check);
+        let live = Live {
+            check_ix,
+            name: visible(&format!("{}: {}", check.instance.protocol, check.name)).into_owned(),
+            queued: 0,
+            frontier: Frontier::default(),
+            statistics: Statistics::default(),
+            heard,
+            deadline: time.and_then(|time| heard.checked_add(time)),
+            is_noted: false,
+        };
+        self.with_live(|all| all.push(live));
+        Watcher { board: self, check_ix }
+    }
+
+    /// The notes added since the last call.
+    pub(super) fn take_notes(&self) -> Vec<String> {
+        std::mem::take(&mut self.notes.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    pub(crate) fn with_live<T>(&self, look: impl FnOnce(&mut Vec<Live>) -> T) -> T {
+        look(&mut self.live.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
+
+/// Receives the progress of one search.
+pub(crate) struct Watcher<'b> {
+    board: &'b Board<'b>,
+    check_ix: usize,
+}
+
+impl Progress for Watcher<'_> {
+    fn tick(&self, statistics: &Statistics, queued: u64) {
+        self.board.with_live(|all| {
+            if let Some(live) = all.iter_mut().find(|live| live.check_ix == self.check_ix) {
+                // Copying the widths at every level would be quadratic in the depth.
+                if statistics.depth > DEEP && live.heard.elapsed() < DEEP_EVERY {
+                    return;
+                }
+                live.queued = queued;
+                live.heard = Instant::now();
+                live.statistics.clone_from(statistics);
+            }
+        });
+    }
+
+    fn frontier(&self, frontier: Frontier) {
+        self.board.with_live(|all| {
+            all.iter_mut().filter(|live| live.check_ix == self.check_ix).for_each(|live| live.frontier = frontier);
+        });
+    }
+
+    fn note(&self, sentence: String) {
+        let name = self.board.with_live(|all| {
+            all.iter().find(|live| live.check_ix == self.check_ix).map(|live| format!("{}: ", live.name))
+        });
+        self.board.put_note(name.unwrap_or_default() + &sentence);
+    }
+
+    fn interrupted(&self) -> bool {
+        self.board.is_interrupted()
+    }
+}
+
+impl Drop for Watcher<'_> {
+    fn drop(&mut self) {
+        self.board.with_live(|all| all.retain(|live| live.check_ix != self.check_ix));
+    }
+}

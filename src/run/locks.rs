@@ -1,0 +1,57 @@
+//! Writes state counts into the specs.
+
+use std::collections::BTreeSet;
+use std::io::Write;
+use std::path::Path;
+
+use super::checked::Checked;
+use crate::project::{Error, Workspace, files};
+use crate::report::visible;
+use crate::spec::{self, Counted};
+
+/// Writes the counts of the checks that are as expected into their specs.
+pub(crate) fn write(workspace: Workspace<'_>, checked: &[Checked], log: &mut dyn Write) -> Result<(), Error> {
+    let file_of = |checked: &Checked| checked.check.place.as_ref().map(|(file, _)| file.clone());
+    let files: BTreeSet<String> = checked.iter().filter_map(file_of).collect();
+    for file in files {
+        let of_file = || checked.iter().filter(|checked| file_of(checked).as_ref() == Some(&file));
+        let locks: Vec<Counted> = of_file().filter_map(counts).collect();
+        for checked in of_file().filter(|checked| counts(checked).is_none()) {
+            let name = visible(&checked.check.name);
+            let _ = writeln!(log, "{file}: not locked: `{name}` is not as expected");
+        }
+        let written = write_file(workspace, &file, &locks)?;
+        if written {
+            let _ = writeln!(log, "{file}: locks written");
+        }
+    }
+    Ok(())
+}
+
+fn counts(checked: &Checked) -> Option<Counted> {
+    let outcome = checked.outcome().filter(|outcome| outcome.failures.is_empty())?;
+    let lock = super::counts(&outcome.exploration)?;
+    let (name, cell) = match &checked.check.cell {
+        Some(cell) => (cell.sweep.clone(), Some(cell.label())),
+        None => (checked.check.name.clone(), None),
+    };
+    Some(Counted { name, cell, lock })
+}
+
+/// Writes the locks and returns whether the file changed. It is read again, because the run may have taken hours.
+/// Encoding and line endings are preserved.
+fn write_file(workspace: Workspace<'_>, file: &str, locks: &[Counted]) -> Result<bool, Error> {
+    let name = Path::new(file);
+    let read = workspace.read(name)?;
+    let locked = spec::lock(&read.text, locks);
+    let locked = locked.map_err(|error| Error::Usage(format!("cannot read {file}: {error}")))?;
+    if locked == read.text {
+        return Ok(false);
+    }
+    files::write(&workspace.path(name), read.encode(&locked)).map_err(|error| Error::File {
+        verb: "write",
+        path: name.to_owned(),
+        error,
+    })?;
+    Ok(true)
+}

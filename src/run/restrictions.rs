@@ -1,0 +1,84 @@
+//! Limitations of a check that are known before the search.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use crate::cluster::Entry;
+use crate::spec::Check;
+use crate::system::{ActionKind, Explain, Snapshot, Successors};
+
+/// Number of states sampled to see how the protocol uses timers and storage.
+const STATES_MAX: usize = 300;
+
+/// Describes what limits the verdicts of a check, one sentence each.
+///
+/// Only states near the start are sampled, so timers and saves that first occur later are missed.
+pub fn restrictions(check: &Check, entry: &dyn Entry) -> Vec<String> {
+    let mut found = Vec::new();
+    if !check.reductions.is_none()
+        && let Ok(system) = entry.build_reduced(&check.instance, check.reductions)
+    {
+        let cards = system.properties().iter().enumerate();
+        let open: Vec<&str> =
+            cards.filter(|(ix, _)| !system.preserves(*ix)).map(|(_, card)| card.name.as_str()).collect();
+        if !open.is_empty() {
+            let reductions = check.reductions.words().join(" and ");
+            found.push(format!("{reductions} leaves these properties undecided: {}", open.join(", ")));
+        }
+    }
+    let environment = &check.instance.environment;
+    let (is_timed, tears) = (environment.timing().is_some(), environment.torn_saves.total.allows_any());
+    if (is_timed || tears)
+        && let Ok(system) = entry.build(&check.instance)
+    {
+        let seen = Seen::of(&*system);
+        if is_timed && seen.sets_timers && !seen.has_ranges {
+            found.push(
+                "the timers of this protocol have no range, so they may fire at any moment even in timed mode"
+                    .to_owned(),
+            );
+        }
+        if tears && seen.saves && !seen.tears {
+            found.push("this protocol does not define torn saves: `torn_saves` has no effect".to_owned());
+        }
+    }
+    found
+}
+
+/// The features used in states near the start.
+#[derive(Debug, Default)]
+struct Seen {
+    sets_timers: bool,
+    has_ranges: bool,
+    saves: bool,
+    tears: bool,
+}
+
+impl Seen {
+    fn of(system: &dyn Explain) -> Self {
+        let mut seen = Self::default();
+        let mut open: VecDeque<Box<[u32]>> = system.initial().into();
+        let mut known: BTreeSet<Box<[u32]>> = open.iter().cloned().collect();
+        let mut successors = Successors::default();
+        while let Some(state) = open.pop_front() {
+            seen.look(&system.snapshot(&state));
+            system.successors(&state, &mut successors);
+            for successor in successors.iter() {
+                seen.tears |= successor.kind == ActionKind::TearSave;
+                let mut next = state.clone();
+                successor.apply(&mut next);
+                if known.len() < STATES_MAX && known.insert(next.clone()) {
+                    open.push_back(next);
+                }
+            }
+        }
+        seen
+    }
+
+    fn look(&mut self, snapshot: &Snapshot) {
+        for node in &snapshot.nodes {
+            self.sets_timers |= !node.timers.is_empty();
+            self.has_ranges |= node.ticks.iter().any(|range| *range != (0, None));
+            self.saves |= node.fallback.is_some();
+        }
+    }
+}

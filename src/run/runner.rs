@@ -1,0 +1,301 @@
+//! Runs checks: small ones in parallel with a thread each, large ones one after the other with all threads.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::mpsc::{Sender, channel};
+use std::thread::Scope;
+use std::time::{Duration, Instant};
+
+use super::board::{Board, Job};
+use super::checked::{Checked, Conclusion};
+use super::interrupt::{Hurry, Interrupt};
+use super::memory::memory_share;
+use super::search::{Hardware, RunOptions, left_behind, search_with};
+use super::untested::Repetition;
+use crate::engine::{Allowance, Limits, Paths, Progress, Statistics, StopReason, StopWhen};
+use crate::project::Selected;
+use crate::running;
+use crate::spec::{Check, Size};
+
+/// The interval between tick events.
+const TICK: Duration = Duration::from_millis(100);
+
+/// How long to wait for interrupted searches before printing a note.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+/// What a [`Runner`] reports while it runs.
+#[derive(Clone, Copy)]
+#[non_exhaustive]
+pub enum Update<'a> {
+    /// Time has passed.
+    Tick,
+    /// A remark for the user.
+    Note(&'a str),
+    /// A check has ended. Checks are reported in the order of the jobs.
+    Finished(&'a Checked),
+    /// All checks have ended, some of them in a handler that does not return. The run cannot return either, so the
+    /// listener must end the process. Only the command line abandons checks.
+    Abandoned(&'a [Checked]),
+}
+
+/// Receives the updates of a run, on the thread that started it.
+pub type Listener<'l> = &'l mut dyn FnMut(Update<'_>, &Board<'_>);
+
+/// How checks are run. By default they use all cores and three quarters of the free memory, and trace violations.
+#[derive(Clone, Copy)]
+#[must_use]
+pub struct Runner<'a> {
+    options: RunOptions,
+    /// Whether to look for deviations and assumptions that have no effect.
+    finds_unused: bool,
+    /// Set for a check without a spec: whether its properties were selected by name.
+    requires_tests: Option<bool>,
+    /// Shared by concurrent checks that have no limit of their own.
+    memory_bytes: Option<u64>,
+    deadline: Option<Instant>,
+    hardware: Hardware<'a>,
+    interrupt: Interrupt<'a>,
+    hurry: Option<&'a Hurry>,
+}
+
+impl Default for Runner<'_> {
+    fn default() -> Self {
+        let threads = std::thread::available_parallelism().map_or(1, usize::from);
+        let options = RunOptions { threads, paths: Paths::Violations, stop_when: None, audit: false };
+        let (finds_unused, requires_tests, deadline, hardware, interrupt, hurry) = Default::default();
+        Self {
+            options,
+            finds_unused,
+            requires_tests,
+            memory_bytes: memory_share(),
+            deadline,
+            hardware,
+            interrupt,
+            hurry,
+        }
+    }
+}
+
+impl<'a> Runner<'a> {
+    /// Runs checks as `quorate check` does: by their profile, and with warnings about what they do not test.
+    pub fn of(selected: &Selected<'_>) -> Self {
+        let runner = Self::default().threads(selected.profile.threads).total_time(selected.profile.time_in_all);
+        let runner = Self { finds_unused: true, ..runner };
+        let Some(model) = &selected.model else { return runner };
+        let stop_when = if model.keeps_going() { StopWhen::Never } else { StopWhen::Violated };
+        Self { requires_tests: Some(selected.are_properties_named()), ..runner.stop_when(stop_when) }
+    }
+
+    /// Sets the number of threads, if one is given.
+    pub fn threads(mut self, threads: Option<impl Into<usize>>) -> Self {
+        self.options.threads = threads.map_or(self.options.threads, Into::into).max(1);
+        self
+    }
+
+    /// Sets the memory that concurrent checks share, if it is given.
+    pub fn memory(self, bytes: Option<u64>) -> Self {
+        Self { memory_bytes: bytes.or(self.memory_bytes), ..self }
+    }
+
+    /// Limits the time of all checks together, from now.
+    pub fn total_time(self, time: Option<Duration>) -> Self {
+        Self { deadline: time.and_then(|time| Instant::now().checked_add(time)), ..self }
+    }
+
+    /// Chooses which findings get a trace.
+    pub fn paths(self, paths: Paths) -> Self {
+        Self { options: RunOptions { paths, ..self.options }, ..self }
+    }
+
+    /// Overrides when a search may stop early.
+    pub fn stop_when(self, stop_when: StopWhen) -> Self {
+        Self { options: RunOptions { stop_when: Some(stop_when), ..self.options }, ..self }
+    }
+
+    /// Whether to audit the protocol's code after each search.
+    pub fn audit(self, audit: bool) -> Self {
+        Self { options: RunOptions { audit, ..self.options }, ..self }
+    }
+
+    /// Ends the run early once `flag` is set.
+    pub fn interrupted_by(self, flag: &'a AtomicBool) -> Self {
+        Self { interrupt: Interrupt(Some(flag)), ..self }
+    }
+
+    /// Allows abandoning a handler that does not return.
+    pub(crate) fn hurried_by(self, hurry: Option<&'a Hurry>) -> Self {
+        Self { hurry, ..self }
+    }
+
+    pub(crate) fn hardware(self, hardware: Hardware<'a>) -> Self {
+        Self { hardware, ..self }
+    }
+
+    pub(crate) fn interrupt(self) -> Interrupt<'a> {
+        self.interrupt
+    }
+
+    /// The threads, the memory and the disk.
+    pub(crate) fn allowance(self) -> Allowance<'a> {
+        Allowance { threads: self.options.threads, memory_bytes: self.memory_bytes, disk: self.hardware.disk }
+    }
+
+    /// One of `count` equal parts of the threads and the memory.
+    pub(crate) fn divided(self, count: usize) -> Self {
+        let count = count.max(1);
+        self.threads(Some(self.options.threads / count)).memory(self.memory_bytes.map(|all| all / count as u64))
+    }
+
+    /// A check's limits, with the default for memory, and capped by the time left in the run.
+    pub(super) fn limits(self, limits: Limits) -> Limits {
+        let left = self.deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
+        let memory_bytes = limits.memory_bytes.or(self.memory_bytes);
+        Limits { time: limits.time.into_iter().chain(left).min(), memory_bytes, ..limits }
+    }
+
+    fn has_time(self) -> bool {
+        self.deadline.is_none_or(|deadline| Instant::now() < deadline)
+    }
+
+    /// Runs one check on this thread, which only `progress` can interrupt. A panic fails only this check.
+    pub fn run_one(self, job: &Job<'_>, progress: &dyn Progress) -> Checked {
+        let (Self { options, hardware, .. }, entry) = (self, job.entry);
+        if !self.has_time() {
+            return Checked { check: job.check.clone(), conclusion: Conclusion::OutOfTime };
+        }
+        let check = Check { limits: self.limits(job.check.limits), ..job.check.clone() };
+        let run = || {
+            let mut checked = search_with(check.clone(), entry, options, job.checkpoints.clone(), hardware, progress);
+            if self.finds_unused && self.has_time() {
+                let limits = self.limits(check.limits);
+                Repetition { entry, threads: options.threads, limits, hardware, progress }.warn_of_unused(&mut checked);
+            }
+            self.requires_tests.into_iter().for_each(|are_named| checked.require_tests(are_named));
+            checked
+        };
+        running::caught(run).unwrap_or_else(|panic| Checked { check, conclusion: Conclusion::of_panic(&panic) })
+    }
+
+    /// Runs the checks, and returns their results in order.
+    pub fn run(self, jobs: &[Job<'_>], listen: Listener<'_>) -> Vec<Checked> {
+        let (small, large): (Vec<usize>, Vec<usize>) =
+            (0..jobs.len()).partition(|ix| jobs[*ix].check.size == Size::Small);
+        let beside = if self.hardware.link.is_some() { 1 } else { self.options.threads.min(small.len()) };
+        let board = &Board::new(jobs, self.interrupt);
+        let groups = [(small, beside), (large, 1)].map(|(job_ixs, workers)| Group {
+            runner: self.divided(workers),
+            jobs,
+            board,
+            job_ixs,
+            next: AtomicUsize::new(0),
+            workers,
+        });
+        let mut results = Results { board, listen, ordered: Vec::new(), early: BTreeMap::new() };
+        std::thread::scope(|scope| {
+            if groups.iter().fold(0, |abandoned, group| abandoned + group.run(scope, &mut results)) > 0 {
+                (results.listen)(Update::Abandoned(&results.ordered), board);
+            }
+        });
+        results.ordered
+    }
+
+    /// The checks to abandon, with their statistics and why they did not finish.
+    fn overdue(self, board: &Board<'_>, running: &BTreeSet<usize>) -> Vec<(usize, Statistics, Option<String>)> {
+        let stuck = board.stuck();
+        let Some(hurry) = self.hurry else { return Vec::new() };
+        if hurry.is_asked() {
+            let sentence =
+                |ix: usize| stuck.iter().find(|stuck| stuck.check_ix == ix).map(|stuck| stuck.sentence.clone());
+            return running.iter().filter_map(|ix| Some((*ix, board.last(*ix)?, sentence(*ix)))).collect();
+        }
+        let over = stuck.into_iter().filter(|stuck| stuck.is_over && running.contains(&stuck.check_ix));
+        over.map(|stuck| (stuck.check_ix, stuck.statistics, Some(stuck.sentence))).collect()
+    }
+}
+
+/// Passes results on in the order of the jobs.
+struct Results<'a, 'l> {
+    board: &'a Board<'a>,
+    listen: Listener<'l>,
+    ordered: Vec<Checked>,
+    /// Results that wait for an earlier one.
+    early: BTreeMap<usize, Checked>,
+}
+
+impl Results<'_, '_> {
+    fn tick(&mut self) {
+        self.board.take_notes().iter().for_each(|note| (self.listen)(Update::Note(note), self.board));
+        (self.listen)(Update::Tick, self.board);
+    }
+
+    fn add(&mut self, ix: usize, checked: Checked) {
+        self.board.ended.fetch_add(1, Ordering::Relaxed);
+        self.tick();
+        self.early.insert(ix, checked);
+        while let Some(checked) = self.early.remove(&self.ordered.len()) {
+            (self.listen)(Update::Finished(&checked), self.board);
+            self.ordered.push(checked);
+        }
+    }
+}
+
+/// Checks that run in parallel.
+struct Group<'a> {
+    runner: Runner<'a>,
+    jobs: &'a [Job<'a>],
+    board: &'a Board<'a>,
+    job_ixs: Vec<usize>,
+    /// The index of the next job.
+    next: AtomicUsize,
+    workers: usize,
+}
+
+impl Group<'_> {
+    /// Returns the number of checks that were abandoned.
+    fn run<'scope>(&'scope self, scope: &'scope Scope<'scope, '_>, results: &mut Results<'_, '_>) -> usize {
+        let (board, (sender, receiver)) = (self.board, channel());
+        let worker = || {
+            let sender = sender.clone();
+            scope.spawn(move || self.work(&sender))
+        };
+        let mut workers: Vec<_> = (0..self.workers).map(|_| worker()).collect();
+        let mut running: BTreeSet<usize> = self.job_ixs.iter().copied().collect();
+        let (mut abandoned, mut asked_to_end) = (0, None);
+        while !running.is_empty() {
+            let at_work = workers.iter().filter(|worker| !worker.is_finished()).count();
+            match receiver.recv_timeout(TICK) {
+                Ok((ix, checked)) => {
+                    if running.remove(&ix) {
+                        results.add(ix, checked);
+                    }
+                    continue;
+                }
+                // A worker has panicked, which the scope passes on.
+                Err(_) if at_work <= abandoned => break,
+                Err(_) => results.tick(),
+            }
+            let is_asked = board.is_interrupted() && self.runner.hurry.is_some();
+            if is_asked && asked_to_end.get_or_insert_with(Instant::now).elapsed() >= PATIENCE {
+                board.note_waiting();
+            }
+            for (ix, statistics, sentence) in self.runner.overdue(board, &running) {
+                running.remove(&ix);
+                abandoned += 1;
+                let Job { check, entry, .. } = &self.jobs[ix];
+                let cut = if board.is_interrupted() { StopReason::Interrupted } else { StopReason::Time };
+                results.add(ix, left_behind(check.clone(), *entry, statistics, cut, sentence));
+                workers.push(worker());
+            }
+        }
+        abandoned
+    }
+
+    fn work(&self, done: &Sender<(usize, Checked)>) {
+        while let Some(&ix) = self.job_ixs.get(self.next.fetch_add(1, Ordering::Relaxed)) {
+            let job = &self.jobs[ix];
+            let checked = self.runner.run_one(job, &self.board.watch(ix, self.runner.limits(job.check.limits).time));
+            // The receiver is gone if the check was abandoned.
+            let _ = done.send((ix, checked));
+        }
+    }
+}

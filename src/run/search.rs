@@ -1,0 +1,221 @@
+//! Runs a check by exhaustive search.
+
+use std::time::Instant;
+
+use serde_json::{Value as Json, json};
+
+use super::checked::{Checked, Conclusion, Outcome};
+use super::judge::{Failure, another_shape, judge};
+use super::warning::warnings_of;
+use super::worker;
+use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance, handlers_behave, original_name};
+use crate::engine::{
+    Checkpoints, Effort, Ended, Exploration, Finding, Link, Path, Paths, Progress, Resources, Settings, Statistics,
+    StopReason, StopWhen, Workers, explore_with,
+};
+use crate::exit::Exit;
+use crate::memory::{Meter, Resident};
+use crate::model::{Environment, NoOpDelivery};
+use crate::spec::{Check, Expected};
+use crate::system::{Evidence, Explain, Observation, PropertyCard, PropertyKind, PropertySet};
+use crate::trace::{Bounds, NO_RETURN_STATES_MAX, Trace, analysed_within, in_whole, until_stuck};
+
+/// Options for running a check. They do not affect verdicts or counts.
+#[derive(Clone, Copy, Debug)]
+pub struct RunOptions {
+    /// Number of search threads.
+    pub threads: usize,
+    /// Which findings get a trace.
+    pub paths: Paths,
+    /// Overrides when the search may stop early.
+    pub stop_when: Option<StopWhen>,
+    /// Whether to audit the protocol's code after the search.
+    pub audit: bool,
+}
+
+/// Runs a check of the protocol of `entry`.
+pub fn search(check: Check, entry: &dyn Entry, options: RunOptions, progress: &dyn Progress) -> Checked {
+    search_with(check, entry, options, None, Hardware::default(), progress)
+}
+
+/// What checks may use besides the memory and the threads of this process.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Hardware<'a> {
+    pub(crate) disk: Option<&'a std::path::Path>,
+    /// Workers, which serve one check at a time.
+    pub(crate) link: Option<&'a dyn Link>,
+}
+
+/// Like [`search`], with checkpoints, a disk and workers. The identity of the checkpoints is derived from the check.
+pub(crate) fn search_with(
+    mut check: Check,
+    entry: &dyn Entry,
+    options: RunOptions,
+    checkpoints: Option<Checkpoints>,
+    hardware: Hardware<'_>,
+    progress: &dyn Progress,
+) -> Checked {
+    if progress.interrupted() {
+        return Checked { check, conclusion: Conclusion::Skipped };
+    }
+    let (started, resident) = (Instant::now(), Resident::now());
+    let system = match entry.build_reduced(&check.instance, check.reductions) {
+        Ok(system) => system,
+        Err(sentence) => return Checked { check, conclusion: Conclusion::Refused(sentence) },
+    };
+    let properties = system.properties().to_vec();
+    let expected = |(property_ix, property): (usize, &PropertyCard)| match system.preserves(property_ix) {
+        true => check.expected(property),
+        false => check.expected_of_unpreserved(property),
+    };
+    let expected: Vec<Expected> = properties.iter().enumerate().map(expected).collect();
+    let settings = Settings {
+        threads: options.threads,
+        limits: check.limits,
+        stop_when: options.stop_when.unwrap_or_else(|| Check::stop_when(&properties, &expected)),
+        paths: options.paths,
+        fairness: check.fairness,
+        remember_all: options.audit,
+    };
+    let checkpoints =
+        checkpoints.map(|checkpoints| Checkpoints { identity: identity(&check, entry, &properties), ..checkpoints });
+    let job = worker::describe(&check, &properties);
+    let resources = Resources { disk: hardware.disk, workers: hardware.link.map(|link| Workers { link, job: &job }) };
+    let exploration = match explore_with(&*system, &settings, progress, checkpoints.as_ref(), resources) {
+        Ok(exploration) => exploration,
+        Err(sentence) => return Checked { check, conclusion: Conclusion::Refused(sentence) },
+    };
+    let warnings = warnings_of(&check, entry, &*system, &exploration, progress);
+    check.set_warnings(&warnings);
+    let is_violated = |ix: usize| !properties[ix].kind.is_witness() && exploration.findings[ix].is_some();
+    let is_clean = exploration.ended == Ended::Complete && !(0..properties.len()).any(is_violated);
+    let fingerprint = is_clean.then(|| system.fingerprint()).flatten();
+    let properties = with_observation(properties, system.observation());
+    let complaints = if options.audit { system.complaints() } else { Vec::new() };
+    let complaints: Vec<String> = complaints.into_iter().map(|sentence| format!("audit: {sentence}")).collect();
+    let found = exploration.findings.iter().map(|finding| finding.as_ref()?.path.clone());
+    // Traces are reported for the unreduced system.
+    let (whole, reduced) = match entry.build(&check.instance) {
+        Ok(whole) if !check.reductions.is_none() => (whole, Some(system)),
+        Ok(_) | Err(_) => (system, None),
+    };
+    let consuming = consuming(&check.instance);
+    let system_for = |property_ix: usize| -> (&dyn Explain, &Instance) {
+        match &exploration.future {
+            Some(second) if exploration.unpreserved.contains(property_ix) => (&*second.system, &consuming),
+            Some(_) | None => (&*whole, &check.instance),
+        }
+    };
+    let path_of = |(property_ix, path): (usize, Option<Path>)| match &reduced {
+        Some(reduced) if std::ptr::addr_eq(system_for(property_ix).0, &*whole) => {
+            let path = in_whole(&**reduced, &path?, &*whole)?;
+            let is_deadlock = properties[property_ix].kind == PropertyKind::NoDeadlock;
+            Some(if is_deadlock { until_stuck(&*whole, path) } else { path })
+        }
+        Some(_) | None => path,
+    };
+    let paths: Vec<Option<Path>> = found.enumerate().map(path_of).collect();
+    let trace_of = |(property_ix, path): (usize, &Option<Path>)| {
+        let (system, instance) = system_for(property_ix);
+        Some(Trace::of(system, path.as_ref()?, instance, property_ix))
+    };
+    let mut traces: Vec<Option<Trace>> = paths.iter().enumerate().map(trace_of).collect();
+    let mut failures = judge(&properties, &expected, check.lock, &exploration);
+    for (property_ix, trace) in traces.iter().enumerate() {
+        let shape = check.shapes.get(&properties[property_ix].name);
+        failures.extend(trace.iter().zip(shape).filter_map(|(trace, shape)| another_shape(property_ix, shape, trace)));
+    }
+    // A panic is never the violation that a check expects.
+    for (property_ix, trace) in traces.iter().enumerate() {
+        let panicked = trace.as_ref().filter(|trace| Evidence::is_of_panic(&trace.evidence));
+        if let (Some(trace), Expected::Violated { .. }) = (panicked, expected[property_ix]) {
+            failures.push(Failure::Violated { property_ix, steps: trace.steps.len() as u32 });
+        }
+    }
+    // Analysing a violation needs more searches, so do it only for failures, and within the limits.
+    let is_in_time = || check.limits.time.is_none_or(|time| started.elapsed() < time);
+    let memory = Meter::since(resident, check.limits.memory_bytes);
+    let go_on = || is_in_time() && !memory.is_exhausted() && !progress.interrupted();
+    let bounds = Bounds { go_on: &go_on, memory_bytes: check.limits.memory_bytes };
+    let is_read = |property_ix: usize| {
+        exploration.refused.is_none() && failures.iter().any(|failure| failure.property_ix() == Some(property_ix))
+    };
+    for (property_ix, (trace, path)) in traces.iter_mut().zip(&paths).enumerate() {
+        if let (Some(path), true) = (path, is_read(property_ix)) {
+            *trace = trace.take().map(|trace| {
+                analysed_within(trace, system_for(property_ix).0, path, Some(entry), NO_RETURN_STATES_MAX, &bounds)
+            });
+        }
+    }
+    if let Some(refused) = &exploration.refused {
+        // Confirmed findings stand. The other failures are only consequences of this one.
+        failures.retain(|failure| matches!(failure, Failure::Violated { .. } | Failure::WitnessReached { .. }));
+        failures.push(Failure::Unsound { sentence: refused.clone() });
+    }
+    failures.extend(complaints.into_iter().map(|sentence| Failure::Unsound { sentence }));
+    if check.undecided_allowed {
+        failures.retain(|failure| failure.exit() != Exit::Undecided);
+    }
+    let mut exploration = exploration;
+    for (finding, path) in exploration.findings.iter_mut().zip(&paths) {
+        if let (Some(Finding { depth, path: Some(_) }), Some(path)) = (finding, path) {
+            *depth = path.steps.len() as u32;
+        }
+    }
+    let outcome = Outcome { properties, expected, exploration, traces, failures, fingerprint };
+    Checked { check, conclusion: Conclusion::Searched(Box::new(outcome)) }
+}
+
+/// The result of an abandoned search: its statistics so far and, if known, why it did not finish.
+pub fn left_behind(
+    check: Check,
+    entry: &dyn Entry,
+    statistics: Statistics,
+    cut: StopReason,
+    sentence: Option<String>,
+) -> Checked {
+    let properties: Vec<PropertyCard> = entry.properties().into_iter().chain([handlers_behave()]).collect();
+    let expected: Vec<Expected> = properties.iter().map(|property| check.expected(property)).collect();
+    let exploration = Exploration {
+        ended: Ended::Cut(cut),
+        findings: vec![None; properties.len()],
+        graph_cut: None,
+        future: None,
+        unpreserved: PropertySet::EMPTY,
+        refused: None,
+        statistics,
+        effort: Effort::default(),
+    };
+    let mut failures: Vec<Failure> = sentence.into_iter().map(|sentence| Failure::NoReturn { cut, sentence }).collect();
+    failures.extend(judge(&properties, &expected, None, &exploration));
+    let traces = vec![None; properties.len()];
+    let outcome = Outcome { properties, expected, exploration, traces, failures, fingerprint: None };
+    Checked { check, conclusion: Conclusion::Searched(Box::new(outcome)) }
+}
+
+/// The same instance with ignored messages consumed. Deadlock and liveness traces use it.
+fn consuming(instance: &Instance) -> Instance {
+    let environment = Environment { no_op: NoOpDelivery::Consume, ..instance.environment.clone() };
+    Instance { environment, ..instance.clone() }
+}
+
+/// Adds what is known about the observation of real nodes to the claim of `handlers-behave`. [`Outcome`] cannot get a
+/// field for it, and [`Outcome::observation`] reads it from there.
+fn with_observation(mut properties: Vec<PropertyCard>, observation: Option<Observation>) -> Vec<PropertyCard> {
+    if let Some((card, observation)) = properties.iter_mut().find(|card| card.name == HANDLERS_BEHAVE).zip(observation)
+    {
+        card.about = format!("{}; {}", card.about, observation.clause());
+    }
+    properties
+}
+
+/// The settings that must match for a checkpoint to be resumed.
+fn identity(check: &Check, entry: &dyn Entry, properties: &[PropertyCard]) -> Json {
+    let properties: Vec<String> = properties.iter().map(|card| format!("{} ({:?})", card.name, card.kind)).collect();
+    let mut identity = json!({ "instance": check.instance, "properties": properties });
+    identity["instance"]["protocol"] = original_name(entry).into();
+    if !check.reductions.is_none() {
+        identity["reductions"] = check.reductions.words().into();
+    }
+    identity
+}

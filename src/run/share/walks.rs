@@ -1,0 +1,54 @@
+//! The walks of a check as data, so that other processes can take some of them.
+
+use serde::{Deserialize, Serialize};
+
+use super::record::CheckDef;
+use crate::cluster::Entry;
+use crate::engine::Limits;
+use crate::run::runner::Runner;
+use crate::run::walks::{ReportOptions, Simulated, conclude_walks};
+use crate::simulate::Settings;
+use crate::simulate::tally::{self, SettingsDef, Tally};
+use crate::spec::Check;
+
+/// Some walks of a check.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct WalkJob {
+    #[serde(with = "CheckDef")]
+    pub(crate) check: Check,
+    #[serde(with = "SettingsDef")]
+    pub(crate) settings: Settings,
+}
+
+/// The result of a job, or the reason why its instance is refused.
+pub(crate) type Answer = Result<Tally, String>;
+
+impl WalkJob {
+    /// The limits of the check and of the run bound the walks.
+    pub(crate) fn new(mut check: Check, settings: &Settings, runner: Runner<'_>) -> Self {
+        let Limits { depth, time: time_max, memory_bytes, .. } = runner.limits(check.limits);
+        check.limits.memory_bytes = memory_bytes;
+        let steps_max = depth.map_or(settings.steps_max, |depth| depth.min(settings.steps_max)).max(1);
+        Self { check, settings: Settings { steps_max, time_max, ..settings.clone() } }
+    }
+
+    /// Combines the answers for consecutive ranges of walks.
+    pub(crate) fn conclude(&self, entry: &dyn Entry, answers: Vec<Answer>, reporting: ReportOptions) -> Simulated {
+        let conclude = |tallies: Vec<Tally>| {
+            let system = entry.build(&self.check.instance)?;
+            let simulation = tally::combine(&*system, &self.settings, &tallies)
+                .ok_or("a walk cannot be repeated: the protocol has changed, or it is not deterministic")?;
+            Ok(conclude_walks(self.check.clone(), entry, &*system, simulation, &[], reporting))
+        };
+        let simulated = answers.into_iter().collect::<Result<_, _>>().and_then(conclude);
+        simulated.unwrap_or_else(|reason| Simulated { check: self.check.clone(), walked: Err(reason) })
+    }
+
+    /// The part of worker `ix`, from 0.
+    pub(crate) fn part(&self, ix: u16, count: u16) -> Self {
+        let mut part = Self { check: self.check.clone(), settings: tally::range(&self.settings, ix, count) };
+        part.settings.threads = self.settings.threads.div_ceil(count.into());
+        part.check.limits.memory_bytes = self.check.limits.memory_bytes.map(|all| all / u64::from(count));
+        part
+    }
+}

@@ -1,0 +1,189 @@
+//! What a finished check has not tested: properties, deviations and assumptions.
+//!
+//! A deviation that breaks nothing does not prove the safeguard unnecessary, because the instance may never reach the
+//! affected code. So the protocol is searched again without the deviation. If the two searches are identical, the
+//! verdicts did not test it. The second search ends at the first level whose size differs.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use super::checked::{Checked, Conclusion, Outcome};
+use super::judge::Failure;
+use super::search::{Hardware, RunOptions, search_with};
+use super::warning::{Warning, may_be_the_claim};
+use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
+use crate::engine::{
+    Ended, Frontier, Limits, Paths, Progress, Settings, Statistics, StopReason, StopWhen, Verdict, explore,
+};
+use crate::spec::Check;
+
+/// The calls of handlers are compared in the first levels, up to this many states, because all must be kept in memory.
+const COMPARED_STATES: u64 = 1 << 20;
+
+impl Checked {
+    /// What the check has not tested. [`search`](super::search) finds the properties that had nothing to judge.
+    /// [`Runner::of`](super::Runner::of) also finds unused deviations and assumptions.
+    pub fn warnings(&self) -> Vec<Warning> {
+        self.check.warnings()
+    }
+
+    /// Why a property that holds is not tested, if it is not.
+    pub fn not_tested(&self, property_ix: usize) -> Option<String> {
+        let outcome = self.outcome().filter(|outcome| outcome.verdict(property_ix) == Verdict::Holds)?;
+        self.warnings().into_iter().find_map(|warning| match warning {
+            Warning::NotTested { property, reason } => {
+                (property == outcome.properties[property_ix].name).then(|| reason.to_string())
+            }
+            Warning::NeverActed { .. } => Some("the deviation never acted".to_owned()),
+            Warning::UnusedAssumption { .. } | Warning::Retransmission { .. } => None,
+        })
+    }
+
+    /// Whether the protocol claims something here, and none of it is tested.
+    pub(crate) fn tests_nothing(&self) -> bool {
+        let cards = self.outcome().into_iter().flat_map(|outcome| &outcome.properties).enumerate();
+        let mut claims = cards.filter(|(_, card)| !card.kind.is_witness() && card.name != HANDLERS_BEHAVE).peekable();
+        claims.peek().is_some() && claims.all(|(ix, _)| self.not_tested(ix).is_some())
+    }
+
+    /// Makes a check without a spec undecided if it has not tested what the user asked for: its deviations, a property
+    /// that was selected by name, or any property.
+    pub(crate) fn require_tests(&mut self, are_selected: bool) {
+        let (warnings, tests_nothing) = (self.warnings(), self.tests_nothing());
+        let (Conclusion::Searched(outcome), false) = (&mut self.conclusion, self.check.undecided_allowed) else {
+            return;
+        };
+        let failure = |warning| match warning {
+            Warning::NeverActed { deviations } => Some(Failure::NeverActed { deviations }),
+            Warning::NotTested { property, reason } => {
+                let property_ix = outcome.properties.iter().position(|card| card.name == property)?;
+                let is_empty = tests_nothing && !may_be_the_claim(reason, outcome.properties[property_ix].kind);
+                (are_selected || is_empty).then_some(Failure::Undecided { property_ix, cut: StopReason::Refused })
+            }
+            Warning::UnusedAssumption { .. } | Warning::Retransmission { .. } => None,
+        };
+        let failures: Vec<Failure> = warnings.into_iter().filter_map(failure).collect();
+        outcome.failures.extend(failures);
+    }
+}
+
+/// Searches a finished check again, without parts of its instance.
+pub(super) struct Repetition<'a> {
+    pub(crate) entry: &'a dyn Entry,
+    pub(crate) threads: usize,
+    /// The limits of each search.
+    pub(crate) limits: Limits,
+    pub(crate) hardware: Hardware<'a>,
+    pub(crate) progress: &'a dyn Progress,
+}
+
+impl Repetition<'_> {
+    /// Adds a warning if the deviations of a check never acted, and one for each assumption that removed nothing.
+    pub(crate) fn warn_of_unused(&self, checked: &mut Checked) {
+        let Checked { check, conclusion: Conclusion::Searched(outcome) } = checked else { return };
+        if outcome.exploration.ended != Ended::Complete || outcome.exploration.refused.is_some() {
+            return;
+        }
+        let (mut warnings, deviations) = (check.warnings(), check.instance.deviations.clone());
+        if !deviations.is_empty() && outcome.fingerprint.is_some() {
+            let correct = Instance { deviations: Vec::new(), ..check.instance.clone() };
+            let looks_same =
+                self.search(check, correct.clone(), outcome).is_some_and(|other| other.is_same_run(outcome));
+            if looks_same && self.calls_agree(check, &correct, outcome) {
+                warnings.push(Warning::NeverActed { deviations });
+            }
+        }
+        let assumptions = check.instance.environment.protocol_assumptions();
+        let none_acted = outcome.exploration.statistics.ruled_out.iter().all(|steps| *steps == 0);
+        for assumption in &assumptions {
+            // The statistics do not say which of several assumptions ruled out a step.
+            if none_acted || assumptions.len() > 1 && self.is_same_without(assumption, check, outcome) {
+                warnings.push(Warning::UnusedAssumption { assumption: assumption.clone() });
+            }
+        }
+        check.set_warnings(&warnings);
+    }
+
+    /// Whether no handler gives another result in the `correct` instance. Equal values and counts do not show that: a
+    /// deviation may send a message twice that is ignored the second time.
+    fn calls_agree(&self, check: &Check, correct: &Instance, outcome: &Outcome) -> bool {
+        let totals = outcome.exploration.statistics.widths.iter().scan(0, |total, width| {
+            *total += width;
+            Some(*total)
+        });
+        let depth = totals.take_while(|total| *total <= COMPARED_STATES).count() as u32;
+        let settings = Settings {
+            threads: self.threads,
+            limits: Limits { depth: Some(depth), ..self.limits },
+            paths: Paths::None,
+            remember_all: true,
+            ..Settings::default()
+        };
+        let calls = |instance: &Instance| {
+            let system = self.entry.build_reduced(instance, check.reductions).ok()?;
+            let ended = explore(&*system, &settings, self.progress).ended;
+            matches!(ended, Ended::Complete | Ended::Cut(StopReason::Depth)).then(|| system.hashed_calls())
+        };
+        let Some((deviant, correct)) = calls(&check.instance).zip(calls(correct)) else { return false };
+        let inputs: BTreeSet<u64> = correct.iter().map(|(input, _)| *input).collect();
+        let correct: BTreeSet<(u64, u64)> = correct.into_iter().collect();
+        deviant.iter().all(|call| correct.contains(call) || !inputs.contains(&call.0))
+    }
+
+    /// Without an assumption the graph can only grow, so it is the same if it has the same size.
+    fn is_same_without(&self, assumption: &str, check: &Check, outcome: &Outcome) -> bool {
+        let mut instance = check.instance.clone();
+        instance.environment.assume.retain(|name| name != assumption);
+        let size = |outcome: &Outcome| {
+            let Statistics { distinct, generated, .. } = outcome.exploration.statistics;
+            (outcome.exploration.ended, distinct, generated)
+        };
+        self.search(check, instance, outcome).is_some_and(|other| size(&other) == size(outcome))
+    }
+
+    /// Searches another instance for as long as its levels have the sizes of those of `first`.
+    fn search(&self, check: &Check, instance: Instance, first: &Outcome) -> Option<Box<Outcome>> {
+        let Statistics { depth, widths, .. } = &first.exploration.statistics;
+        let check = Check { instance, limits: Limits { depth: Some(depth + 1), ..self.limits }, ..check.clone() };
+        let options =
+            RunOptions { threads: self.threads, paths: Paths::None, stop_when: Some(StopWhen::Never), audit: false };
+        let watch = LevelWatch {
+            widths,
+            progress: self.progress,
+            differs: AtomicBool::new(false),
+            is_over: AtomicBool::new(false),
+        };
+        match search_with(check, self.entry, options, None, self.hardware, &watch).conclusion {
+            Conclusion::Searched(outcome) => Some(outcome),
+            Conclusion::Refused(_) | Conclusion::Skipped | Conclusion::OutOfTime => None,
+        }
+    }
+}
+
+/// Interrupts a search once a level has another size than expected.
+struct LevelWatch<'a> {
+    widths: &'a [u64],
+    progress: &'a dyn Progress,
+    differs: AtomicBool,
+    /// Whether the last expected level was reached. The analyses that follow have levels of their own.
+    is_over: AtomicBool,
+}
+
+impl Progress for LevelWatch<'_> {
+    fn tick(&self, statistics: &Statistics, queued: u64) {
+        let depth = statistics.depth as usize;
+        if !self.is_over.load(Ordering::Relaxed) {
+            self.differs.fetch_or(statistics.widths.get(depth) != self.widths.get(depth), Ordering::Relaxed);
+            self.is_over.store(depth + 1 >= self.widths.len(), Ordering::Relaxed);
+        }
+        self.progress.tick(statistics, queued);
+    }
+
+    fn frontier(&self, frontier: Frontier) {
+        self.progress.frontier(frontier);
+    }
+
+    fn interrupted(&self) -> bool {
+        self.differs.load(Ordering::Relaxed) || self.progress.interrupted()
+    }
+}

@@ -1,0 +1,245 @@
+//! Runs a check by random walks.
+
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::{Entry, Instance};
+use crate::engine::Path;
+use crate::exit::Exit;
+use crate::simulate::{Meeting, Progress, Quantity, Settings, Simulation, Stopped, simulate_within};
+use crate::sort::Arrange;
+use crate::spec::{Check, Expected, nearest};
+use crate::system::{ActionKind, Explain, PropertyCard, ShowsIn};
+use crate::trace::{Code, Trace, analysed, canonical, minimise};
+
+/// The depth of PCT that finds most of the library's deviations: `docs/simulate.md` has the figures.
+pub(crate) const PCT_DEPTH: u32 = 5;
+
+/// How violations are reported.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReportOptions {
+    /// Whether paths are minimised first.
+    pub minimise: bool,
+    /// Whether every violation is reported, once for each canonical form. Otherwise it is the first of each property.
+    pub all: bool,
+}
+
+/// A check and the result of its walks.
+#[derive(Clone, Debug)]
+pub struct Simulated {
+    /// The check.
+    pub check: Check,
+    /// The result, or the reason why the instance cannot be built.
+    pub walked: Result<Walked, String>,
+}
+
+/// The result of the walks of a check. Lists are indexed by property.
+#[derive(Clone, Debug)]
+pub struct Walked {
+    /// The properties, including those that every cluster has.
+    pub properties: Vec<PropertyCard>,
+    /// The expected verdicts.
+    pub expected: Vec<Expected>,
+    /// What the walks found.
+    pub simulation: Simulation,
+    /// The names of the estimated quantities.
+    pub quantities: Vec<String>,
+    /// The reported violations, by property, then by the walk that found it first.
+    pub told: Vec<WalkFinding>,
+}
+
+/// A violation that a walk found.
+#[derive(Clone, Debug)]
+pub struct WalkFinding {
+    /// The index of the property.
+    pub property_ix: usize,
+    /// The walk that found it first, from 0.
+    pub walk: u64,
+    /// How many of the kept violations have the same canonical form.
+    pub times: u64,
+    /// Steps of the walk up to the violation.
+    pub walk_steps: usize,
+    /// The counterexample.
+    pub trace: Trace,
+    /// The counterexample as a code for `quorate replay`.
+    pub code: String,
+}
+
+/// Runs random walks on the instance of a check. `quantities` are the names of the quantities to estimate.
+///
+/// # Errors
+/// If there is no quantity of that name; the message has the known names.
+pub fn run_walks(
+    check: Check,
+    entry: &dyn Entry,
+    settings: &Settings,
+    quantities: &[String],
+    reporting: ReportOptions,
+    progress: &dyn Progress,
+) -> Result<Simulated, String> {
+    let system = match entry.build(&check.instance) {
+        Ok(system) => system,
+        Err(sentence) => return Ok(Simulated { check, walked: Err(sentence) }),
+    };
+    let read = quantities.iter().map(|name| quantity(&*system, name)).collect::<Result<_, _>>()?;
+    let settings = Settings { quantities: read, ..settings.clone() };
+    let simulation = simulate_within(&*system, &settings, check.limits, progress);
+    Ok(conclude_walks(check, entry, &*system, simulation, quantities, reporting))
+}
+
+/// Turns the findings of walks through `system` into counterexamples.
+pub(crate) fn conclude_walks(
+    check: Check,
+    entry: &dyn Entry,
+    system: &dyn Explain,
+    simulation: Simulation,
+    quantities: &[String],
+    reporting: ReportOptions,
+) -> Simulated {
+    let properties = system.properties().to_vec();
+    let found = report_violations(system, &simulation, &check.instance, reporting);
+    if let Some(sentence) = found.iter().find_map(|(_, path)| system.confirm_path(&path.states, &path.steps).err()) {
+        return Simulated { check, walked: Err(sentence) };
+    }
+    let walked = Walked {
+        expected: properties.iter().map(|property| check.expected(property)).collect(),
+        told: analyse(found, system, entry),
+        quantities: quantities.to_vec(),
+        simulation,
+        properties,
+    };
+    Simulated { check, walked: Ok(walked) }
+}
+
+/// The quantity of this name: `steps`, a kind of action, an observable or a property.
+fn quantity(system: &dyn Explain, name: &str) -> Result<Quantity, String> {
+    let kinds = ActionKind::ALL;
+    let kind = kinds.into_iter().find(|kind| kind.word() == name);
+    let observable = system.observables().iter().position(|card| card.name == name);
+    let property = system.properties().iter().position(|card| card.name == name);
+    match (name, observable, property, kind) {
+        ("steps", ..) => Ok(Quantity::Steps),
+        (_, Some(observable_ix), ..) => Ok(Quantity::Observable(observable_ix)),
+        (_, _, Some(property_ix), _) => Ok(Quantity::Property(property_ix)),
+        (_, _, _, Some(kind)) => Ok(Quantity::Actions(kind)),
+        _ => {
+            let observables = system.observables().iter().map(|card| card.name.as_str());
+            let properties = system.properties().iter().map(|card| card.name.as_str());
+            let names: Vec<&str> =
+                observables.chain(properties).chain(kinds.map(ActionKind::word)).chain(["steps"]).collect();
+            let near = nearest(name, names.iter().copied());
+            let hint = near
+                .map_or_else(|| format!("; known: {}", names.join(", ")), |near| format!("; did you mean `{near}`?"));
+            Err(format!("unknown quantity `{name}`{hint}"))
+        }
+    }
+}
+
+/// State limit of the search for a point of no return. It is low because walks are used on systems too large to search.
+const NO_RETURN_STATES_MAX: usize = 20_000;
+
+fn analyse(reported: Vec<(WalkFinding, Path)>, system: &dyn Explain, entry: &dyn Entry) -> Vec<WalkFinding> {
+    let analyse = |(reported, shown): (WalkFinding, Path)| {
+        let trace = analysed(reported.trace, system, &shown, Some(entry), NO_RETURN_STATES_MAX);
+        WalkFinding { trace, ..reported }
+    };
+    reported.into_iter().map(analyse).collect()
+}
+
+/// The reported violations, each with its path.
+fn report_violations(
+    system: &dyn Explain,
+    simulation: &Simulation,
+    instance: &Instance,
+    reporting: ReportOptions,
+) -> Vec<(WalkFinding, Path)> {
+    let is_violation = |property_ix: usize| !system.properties()[property_ix].kind.is_witness();
+    let mut reported: Vec<(WalkFinding, Path)> = Vec::new();
+    for meeting in simulation.meetings.iter().filter(|meeting| is_violation(meeting.property_ix)) {
+        let is_first = reported.iter().all(|(other, _)| other.property_ix != meeting.property_ix);
+        if !is_first && !reporting.all {
+            continue;
+        }
+        let one = report_violation(system, meeting, instance, reporting.minimise);
+        let same = |(other, _): &&mut (WalkFinding, Path)| {
+            let actions = |reported: &WalkFinding| {
+                reported.trace.steps.iter().map(|step| step.action.clone()).collect::<Vec<_>>()
+            };
+            other.property_ix == one.0.property_ix && actions(other) == actions(&one.0)
+        };
+        match reported.iter_mut().find(same) {
+            Some((other, _)) => other.times += 1,
+            None => reported.push(one),
+        }
+    }
+    reported.arrange_by_key(|(reported, _)| (reported.property_ix, reported.walk));
+    reported
+}
+
+fn report_violation(system: &dyn Explain, meeting: &Meeting, instance: &Instance, small: bool) -> (WalkFinding, Path) {
+    let Meeting { property_ix, walk, ref path } = *meeting;
+    let shown = if small {
+        minimise(system, path, instance, property_ix)
+    } else {
+        canonical(system, path, instance, property_ix)
+    };
+    let name = &system.properties()[property_ix].name;
+    let reported = WalkFinding {
+        property_ix,
+        walk,
+        times: 1,
+        walk_steps: path.steps.len(),
+        code: Code::of(system, &shown, instance, name).text(),
+        trace: Trace::of(system, &shown, instance, property_ix),
+    };
+    (reported, shown)
+}
+
+impl Simulated {
+    /// The exit code for this check. Walks cannot prove absence: an expected finding that no walk hit is undecided, and
+    /// an expected absence passes.
+    ///
+    /// Reaching a state or memory limit makes the run undecided, as in a search, because fewer walks ran than
+    /// requested. A time limit is the usual way to size a simulation, so it counts only if no walk ran.
+    pub fn exit(&self) -> Exit {
+        match self.walked.as_ref().map(Walked::exit) {
+            Err(_) => Exit::Usage,
+            Ok(Exit::Undecided) if self.check.undecided_allowed => Exit::Expected,
+            Ok(exit) => exit,
+        }
+    }
+}
+
+impl Walked {
+    fn exit(&self) -> Exit {
+        let start = match self.simulation.stopped {
+            Stopped::Interrupted => Exit::Interrupted,
+            Stopped::States | Stopped::Memory => Exit::Undecided,
+            Stopped::Time if self.simulation.walks == 0 => Exit::Undecided,
+            Stopped::Time | Stopped::Count | Stopped::Violation | Stopped::Precision => Exit::Expected,
+        };
+        (0..self.properties.len()).fold(start, |exit, ix| exit.and(self.exit_of(ix)))
+    }
+
+    /// The exit code for one property.
+    pub fn exit_of(&self, property_ix: usize) -> Exit {
+        let met = self.simulation.met[property_ix] > 0;
+        // A run that stops at a violation may not have reached its witnesses yet.
+        let stopped = self.simulation.stopped == Stopped::Violation;
+        let is_witness = self.properties[property_ix].kind.is_witness();
+        match (self.expected[property_ix], met) {
+            (Expected::Anything, _) | (Expected::Undecided, false) => Exit::Expected,
+            (Expected::Violated { .. } | Expected::Reachable, true) => Exit::Expected,
+            (Expected::Violated { .. }, false) => Exit::Undecided,
+            (Expected::Reachable, false) if stopped => Exit::Expected,
+            (Expected::Reachable, false) => Exit::Undecided,
+            (Expected::Holds | Expected::NotSeen | Expected::Unreachable, false) => Exit::Expected,
+            (Expected::NotSeen, true) if is_witness => Exit::Expected,
+            (Expected::Holds | Expected::NotSeen | Expected::Unreachable | Expected::Undecided, true) => Exit::Differs,
+        }
+    }
+
+    /// Whether walks can evaluate a property. They cannot if it is about infinite runs.
+    pub fn is_asked(&self, property_ix: usize) -> bool {
+        self.properties[property_ix].kind.shows_in() != ShowsIn::Graph
+    }
+}

@@ -1,0 +1,139 @@
+//! What a check that passes has not tested, or has assumed.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::Entry;
+use crate::engine::{Exploration, Limits, Paths, Progress, Settings, StopWhen, Verdict, explore};
+use crate::spec::Check;
+use crate::system::{Explain, PropertyKind, PropertySet, ShowsIn, Vacuity};
+
+/// If the search with a deviation needs more states than this, the property counts as tested.
+const DEVIANT_STATES_MAX: u64 = 1 << 20;
+
+/// Something that a complete search has not tested. It does not fail a check of a spec.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Warning {
+    /// A property holds, but it had nothing to judge.
+    NotTested {
+        /// Its name.
+        property: String,
+        /// What it lacked.
+        reason: Vacuity,
+    },
+    /// The search is the same without the deviations.
+    NeverActed {
+        /// Their names.
+        deviations: Vec<String>,
+    },
+    /// The search is the same without an assumption.
+    UnusedAssumption {
+        /// Its name.
+        assumption: String,
+    },
+    /// A property holds if messages are [retransmitted](crate::model::Retransmission) as the protocol declares.
+    Retransmission {
+        /// Its name.
+        property: String,
+        /// The declaration.
+        assumption: String,
+    },
+}
+
+impl Warning {
+    /// The keyword used in reports.
+    pub fn word(&self) -> &'static str {
+        match self {
+            Self::NotTested { .. } => "not-tested",
+            Self::NeverActed { .. } => "never-acted",
+            Self::UnusedAssumption { .. } => "unused-assumption",
+            Self::Retransmission { .. } => "retransmission",
+        }
+    }
+
+    /// Whether it is only a note, which needs no action.
+    pub fn is_note(&self) -> bool {
+        matches!(self, Self::UnusedAssumption { .. } | Self::Retransmission { .. })
+    }
+
+    /// `note` or `warning`.
+    pub fn level(&self) -> &'static str {
+        if self.is_note() { "note" } else { "warning" }
+    }
+
+    /// The affected property, if it is one alone.
+    pub fn property(&self) -> Option<&str> {
+        match self {
+            Self::NotTested { property, .. } | Self::Retransmission { property, .. } => Some(property),
+            Self::NeverActed { .. } | Self::UnusedAssumption { .. } => None,
+        }
+    }
+}
+
+impl fmt::Display for Warning {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NotTested { property, reason } => write!(f, "{property} is not tested: {reason}"),
+            Self::NeverActed { deviations } => {
+                write!(f, "{} never acted: the run without it is the same", deviations.join(" and "))
+            }
+            Self::UnusedAssumption { assumption } => {
+                write!(f, "assumption {assumption} removed nothing: the run without it is the same")
+            }
+            Self::Retransmission { property, assumption } => write!(f, "{property} holds assuming that {assumption}"),
+        }
+    }
+}
+
+/// Whether the property may claim just that: a history that records only mistakes never changes in a correct protocol.
+pub(super) fn may_be_the_claim(reason: Vacuity, kind: PropertyKind) -> bool {
+    matches!(reason, Vacuity::HistoryUnchanged | Vacuity::NoStep) || kind == PropertyKind::NoDeadlock
+}
+
+/// The warnings about the properties that hold in a search of `system`.
+pub(super) fn warnings_of(
+    check: &Check,
+    entry: &dyn Entry,
+    system: &dyn Explain,
+    exploration: &Exploration,
+    progress: &dyn Progress,
+) -> Vec<Warning> {
+    let retransmission = entry.retransmission().filter(|_| check.instance.environment.keeps_delivered());
+    let mut warnings = Vec::new();
+    let cards = system.properties().iter().enumerate();
+    for (ix, card) in cards.filter(|(ix, card)| exploration.verdict(*ix, card.kind) == Verdict::Holds) {
+        let is_certain = |reason: &Vacuity| {
+            !may_be_the_claim(*reason, card.kind) || no_deviation_breaks(check, &card.name, entry, progress)
+        };
+        if let Some(reason) = system.vacuity(ix).filter(is_certain) {
+            warnings.push(Warning::NotTested { property: card.name.clone(), reason });
+        } else if let (Some(about), ShowsIn::Deadlock | ShowsIn::Graph) = (retransmission, card.kind.shows_in()) {
+            warnings.push(Warning::Retransmission { property: card.name.clone(), assumption: about.to_owned() });
+        }
+    }
+    warnings
+}
+
+/// Whether a property holds in this instance with each of the deviations that are meant to break it.
+fn no_deviation_breaks(check: &Check, property: &str, entry: &dyn Entry, progress: &dyn Progress) -> bool {
+    let aimed = entry.deviations().iter().filter(|card| card.breaks == Some(property));
+    aimed.filter(|card| check.instance.deviations.iter().all(|name| name != card.name)).all(|card| {
+        let mut instance = check.instance.clone();
+        instance.deviations.push(card.name.to_owned());
+        // A deviation may need a parameter that this instance does not have.
+        let Ok(system) = entry.build_for(&[property.to_owned()], &instance, check.reductions) else { return true };
+        let cards = system.properties();
+        let Some(ix) = cards.iter().position(|card| card.name == property) else { return false };
+        let settings = Settings {
+            threads: 1,
+            limits: Limits { states: Some(DEVIANT_STATES_MAX), depth: None, ..check.limits },
+            stop_when: StopWhen::AllFound(PropertySet::EMPTY.with(ix)),
+            paths: Paths::None,
+            fairness: check.fairness,
+            remember_all: false,
+        };
+        explore(&*system, &settings, progress).verdict(ix, cards[ix].kind) == Verdict::Holds
+    })
+}
