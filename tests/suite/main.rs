@@ -10,7 +10,7 @@
 //! | `explorer` | the explorer over HTTP and in a real browser |
 //! | `imports` | import cycles |
 //! | `manifests` | spec parsing and its error messages |
-//! | `schema` | validators for JSON Schema and XML Schema |
+//! | `schema` | validation against JSON Schema and XML Schema |
 //! | `structure` | the size of folders, and where types have their methods |
 //! | `turnstile` | a protocol of one page, for tests that need one |
 

@@ -1,12 +1,13 @@
 //! Every report format, against the schemas and limits of its readers.
 
 use quorate::exit::Exit;
+use quorate::model::FAULTS;
 use quorate::report::schema::SCHEMAS;
 use serde_json::Value as Json;
 
 use super::specs::EVERY_OUTCOME;
 use super::{Project, stable};
-use crate::schema::{JUNIT, SARIF, violations, xml_violations};
+use crate::schema::{SARIF, junit_violations, violations};
 
 const NONE: [String; 0] = [];
 
@@ -56,7 +57,7 @@ fn statistics_match_their_schema() {
 #[test]
 fn junit_matches_its_schema() {
     let text = suite("format-junit", "junit");
-    assert_eq!(xml_violations(JUNIT, &text), NONE);
+    assert_eq!(junit_violations(&text), NONE);
     let head: String = text.lines().filter(|line| line.contains('<')).map(|line| format!("{line}\n")).collect();
     insta::assert_snapshot!(without_times(&head));
 }
@@ -72,7 +73,7 @@ fn without_times(text: &str) -> String {
 fn junit_escapes_names() {
     let project = Project::with_spec("format-xml", "[[check]]\nname = \"a < b & \\\"c\\\" \\u0007\"\n");
     let ran = project.run(&["check", "--output", "junit"]);
-    assert_eq!(xml_violations(JUNIT, &ran.out), NONE);
+    assert_eq!(junit_violations(&ran.out), NONE);
     assert!(ran.out.contains("name=\"a &lt; b &amp; &quot;c&quot; \u{fffd}\""), "{}", ran.out);
 }
 
@@ -198,6 +199,20 @@ fn the_keys_of_the_schemas_are_those_that_are_read() {
     assert_eq!(sorted(of_schema), sorted(check));
     let profile = known("[profile.default]\nzzz = 3\n", "quorate.toml");
     assert_eq!(sorted(keys(&schema("project")["definitions"]["profile"]["properties"])), sorted(profile));
+}
+
+#[test]
+fn every_fault_of_the_table_is_in_the_schema_and_has_a_flag() {
+    let project = Project::new("schema-faults");
+    let schema = schema("manifest");
+    let faults = schema["definitions"]["check"]["properties"]["faults"]["properties"].as_object().unwrap();
+    let described = faults.iter().map(|(key, fault)| (key.as_str(), fault["description"].as_str().unwrap()));
+    assert_eq!(described.collect::<Vec<_>>(), FAULTS.map(|fault| (fault.key, fault.about)));
+    for fault in FAULTS {
+        let flag = format!("--{}=oops", fault.key.replace('_', "-"));
+        let ran = project.run(&["trace", "template", "turnstile", &flag]);
+        assert!(ran.err.contains(&format!("faults.{} = \"oops\"", fault.key)), "{}", ran.err);
+    }
 }
 
 fn sorted(mut names: Vec<String>) -> Vec<String> {
