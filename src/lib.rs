@@ -37,11 +37,12 @@
 //! | [`spec`] | parsing specs |
 //! | [`logs`] | whether a protocol allows the log of a running system |
 //! | [`engine`], [`mod@simulate`], [`trace`] | the search, in memory, on disk or on several machines; random walks and estimates; counterexamples as data |
-//! | [`cluster`], [`foreign`] | actors, network, faults and time as a transition system, with the exact rules; any other stateright model |
+//! | [`cluster`], [`foreign`] | actors, network, faults and time as a transition system, with the exact rules, in six layers; any other stateright model |
 //! | `behaviour` | a protocol's code behind numbers, so that the cluster is compiled once |
 //! | [`machine`] | production code in the place of a model: nodes of real crates |
 //! | [`model`] | what the author of a protocol uses |
 //! | [`system`] | the interface between models and searches: a state is a vector of integers |
+//! | `store` | interners, tables and memos that all threads read without a lock |
 //!
 //! Every module may use [`exit`] (exit codes), `parallel` (loops on the thread pool), `memory` (the size of the
 //! process), `running` (which handlers run now), `nearest` ("did you mean"), `sort` and `wrap`.

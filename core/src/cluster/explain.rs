@@ -29,8 +29,8 @@ pub(super) fn action(steps: &Steps, state: &[Word], index: usize) -> Action {
 pub(super) fn snapshot(words: &Words, state: &[Word]) -> Snapshot {
     let (graphs, rules) = (words.graphs(), words.rules());
     let mut network = Vec::new();
-    for node in 0..rules.node_count() {
-        let flights = words.inbox(node, state[node]).iter();
+    for (node, &word) in state[..rules.node_count()].iter().enumerate() {
+        let flights = words.inbox(node, word).iter();
         network
             .extend(flights.map(|flight| (in_flight(graphs, node, message_of(*flight)), rules.inbox().ticks(*flight))));
     }

@@ -10,7 +10,7 @@
 //! | `space` | the states that one process has found |
 //! | `expand`, `outbox` | computing successors, and their keys |
 //! | `packing`, `deposit`, `key` | state vectors as keys of a few limbs; mixing and sorting keys |
-//! | `cells`, `store`, `visited` | the set of seen states: the cells of a shard, one shard, all shards |
+//! | `visited` | the set of seen states: the cells of a shard, one shard, all shards |
 //! | `level`, `block` | the states at one distance, sorted and compressed |
 //! | `disk`, `sieve` | blocks in files; finding new states without the set |
 //! | `distributed`, `dictionary` | one search on several processes |
@@ -18,11 +18,9 @@
 //! | `confirm` | verifying reductions |
 //! | `retrace` | reconstructing the path to a finding |
 //! | `checkpoint` | saving and resuming a search |
-//! | `shown` | a path of the second search, in the system that traces belong to |
 //! | `liveness` | liveness checking on the full graph |
 
 mod block;
-mod cells;
 mod checkpoint;
 mod confirm;
 mod deposit;
@@ -39,10 +37,8 @@ mod outbox;
 mod packing;
 mod retrace;
 mod search;
-mod shown;
 mod sieve;
 mod space;
-mod store;
 #[cfg(test)]
 mod tests;
 mod visited;

@@ -138,7 +138,7 @@ impl NodeGraphs {
                 self.take(call, &mut after);
             }
             NodeEvent::Crash | NodeEvent::LoseSave(_) | NodeEvent::TearSave(_) => {
-                after = self.crashed(&call.before, call.event)
+                after = self.crashed(&call.before, call.event);
             }
             NodeEvent::Interrupted(_) => unreachable!("a part of a step is carried out by itself"),
             NodeEvent::Pause => after.pace = Pace::Paused { left: self.rules.longest_pause() },

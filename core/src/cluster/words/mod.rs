@@ -166,9 +166,9 @@ impl Words {
             history: self.history_of(state),
             in_flight: Vec::with_capacity(32),
         };
-        for node in 0..self.rules().node_count() {
-            world.nodes.push(self.state(node, state[node]).view());
-            let flights = self.inbox(node, state[node]).iter();
+        for (node, &word) in state[..self.nodes.len()].iter().enumerate() {
+            world.nodes.push(self.state(node, word).view());
+            let flights = self.inbox(node, word).iter();
             world.in_flight.extend(flights.map(|flight| self.graphs.message(node, message_of(*flight)).message));
         }
         world

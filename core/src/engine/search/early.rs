@@ -5,49 +5,11 @@
 use super::super::exploration::{Finding, Paths, Phase, StopReason};
 use super::super::liveness;
 use super::Search;
+use super::looks::Looks;
 use crate::system::{PropertySet, ShowsIn};
 
-/// The states grow by this factor between two looks, so all looks together cost little more than the last.
-const FACTOR: u64 = 8;
 /// After the limit on time, the last looks may take this fraction of it.
 const OVERTIME_DIVISOR: u32 = 4;
-
-/// After which levels a search looks. It depends only on their widths, so a resumed search looks after the same ones.
-pub(super) struct Looks {
-    /// The number of states at which the next look is due.
-    due: u64,
-    /// Whether to wait while the levels shrink, because the search is then near its end.
-    awaits_end: bool,
-    level_count: usize,
-    state_count: u64,
-}
-
-impl Looks {
-    /// A small search completes instead, and has the shortest counterexamples.
-    pub(super) fn of_first_search() -> Self {
-        Self { due: 1 << 15, awaits_end: true, level_count: 0, state_count: 0 }
-    }
-
-    /// Where messages are missed there is often a short violation, and a huge graph.
-    pub(super) fn of_second_search() -> Self {
-        Self { due: 16, awaits_end: false, ..Self::of_first_search() }
-    }
-
-    /// Whether a look is due after the last of these levels.
-    fn is_due(&mut self, widths: &[u64]) -> bool {
-        let mut is_due = false;
-        for level in self.level_count..widths.len() {
-            self.state_count += widths[level];
-            let waits = self.awaits_end && level > 0 && widths[level] < widths[level - 1];
-            is_due = self.state_count >= if waits { self.due.saturating_mul(FACTOR) } else { self.due };
-            if is_due {
-                self.due = self.state_count.saturating_mul(FACTOR);
-            }
-        }
-        self.level_count = widths.len();
-        is_due
-    }
-}
 
 impl Search<'_> {
     /// Looks among the states so far, if that is due.
@@ -108,20 +70,5 @@ impl Search<'_> {
         }
         self.early = early;
         Ok(())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_resumed_search_looks_after_the_same_levels() {
-        let widths: Vec<u64> = (0..30).map(|level| 1 << level.min(40 - level)).collect();
-        let mut looks = Looks::of_first_search();
-        let due: Vec<usize> = (1..=30).filter(|count| looks.is_due(&widths[..*count])).collect();
-        assert_eq!(due, [16, 20]);
-        let resumed = (1..=30).filter(|count| Looks::of_first_search().is_due(&widths[..*count]));
-        assert_eq!(resumed.collect::<Vec<_>>(), due);
     }
 }

@@ -4,9 +4,9 @@ use super::super::exploration::{
     Ended, Exploration, Finding, FutureSearch, Limits, Paths, Phase, Settings, StopReason, StopWhen,
 };
 use super::super::liveness::{self, Graph, Watch};
-use super::super::shown::shown_path;
 use super::Search;
-use super::early::Looks;
+use super::looks::Looks;
+use super::shown::shown_path;
 use crate::system::{Explain, Future, FutureSystems, PropertySet, Word};
 
 /// After a smaller search, a [sample](Future::sample) would save little, and could make the counterexample longer.

@@ -13,14 +13,16 @@ mod conclusion;
 mod deadlocks;
 mod early;
 mod expansion;
+mod looks;
 mod missed;
 mod resume;
+mod shown;
 
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use self::early::Looks;
+use self::looks::Looks;
 use super::block::Block;
 use super::checkpoint::{CheckpointError, Checkpoints, Keeper, Kernel};
 use super::disk::{ScratchFile, reading};

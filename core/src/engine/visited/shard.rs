@@ -6,7 +6,7 @@
 use std::slice::ChunksExact;
 
 use super::cells::{Cells, LARGE, Probe, Put, Widths};
-use super::key::{Key, padded, unmix};
+use crate::engine::key::{Key, padded, unmix};
 
 /// Number of lookups whose cache misses overlap.
 const BATCH: usize = 64;
@@ -123,9 +123,9 @@ mod tests {
     use proptest::prelude::*;
 
     use super::super::cells::widths;
-    use super::super::key::{mix, shard_of};
-    use super::super::packing::{MARK, Packing};
     use super::*;
+    use crate::engine::key::{mix, shard_of};
+    use crate::engine::packing::{MARK, Packing};
     use crate::system::Word;
 
     impl<const N: usize> Shard<N> {

@@ -4,7 +4,7 @@
 //! of a message whose arrival was not tracked, and change nothing else. Fairness requires them too, so the end of an
 //! endless run gets each of them.
 
-use super::exploration::{Ending, Path};
+use super::super::exploration::{Ending, Path};
 use crate::system::{Action, Explain, FairInstance, FairInstances, Fairness, Level, Successors, Word};
 
 /// The same run in `shown`, or `None` if `shown` lacks one of its steps.

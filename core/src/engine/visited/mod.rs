@@ -1,17 +1,20 @@
 //! The visited set and the keys that wait for insertion, for any key width.
 
+mod cells;
+mod shard;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use self::cells::widths;
+use self::shard::Shard;
 use super::block::{Block, sorted_blocks};
-use super::cells::widths;
 use super::deposit::Deposit;
 use super::dictionary::Dictionary;
 use super::expand::{Expander, Open, Tally};
 use super::key::{Key, SHARD_COUNT, Share, for_limb_count, is_less, mix, padded, shard_of, sort};
 use super::outbox::Outbox;
 use super::packing::{MARK, Packing};
-use super::store::Shard;
 use crate::memory::Meter;
 use crate::parallel;
 use crate::system::{TransitionSystem, Word};

@@ -7,8 +7,8 @@
 //! The first byte of a cell is its *tag*, and the others are its *tail*. A bucket has its eight tails, and then its
 //! eight tags, which are compared at once as one number. Cells are filled in order and never move.
 
-use super::key::{INDEX_BITS, Key, first_limb, place_of, rest_of};
-use super::packing::Packing;
+use crate::engine::key::{INDEX_BITS, Key, first_limb, place_of, rest_of};
+use crate::engine::packing::Packing;
 
 /// From this many cells on, a table saves memory rather than time: it grows in small steps, and has narrow cells.
 pub(super) const LARGE: usize = 1 << 17;
