@@ -5,12 +5,10 @@ use std::path::Path;
 
 use clap::{ArgMatches, CommandFactory};
 
-use super::Session;
 use super::args::Cli;
-use super::terminal::Streams;
+use super::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::program::subcommands;
-use crate::project::Error;
 use crate::subcommand::{Invocation, Subcommand};
 
 /// The whole command line. An added subcommand replaces a built-in one of the same name, so that a new built-in command

@@ -5,12 +5,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use super::Session;
 use super::args::HardwareArgs;
-use super::terminal::Streams;
+use super::{Error, Session, Streams};
 use crate::engine::Link;
 use crate::network::{Dialer, Mesh, Secret, hosts};
-use crate::project::Error;
 use crate::run::{Hardware, Runner};
 
 /// A worker prints this, and its address.
@@ -25,7 +23,8 @@ pub(crate) struct Acquired {
     children: Vec<LocalWorker>,
 }
 
-struct LocalWorker(Child);
+/// A child process. Dropping it ends the process.
+pub(super) struct LocalWorker(pub(super) Child);
 
 impl Drop for LocalWorker {
     fn drop(&mut self) {
@@ -106,8 +105,6 @@ impl Acquired {
 /// Creates the folder of `--disk`, and checks that it takes files.
 pub(crate) fn disk_folder(session: &Session<'_>, given: &Path) -> Result<PathBuf, Error> {
     let folder = session.folder.join(given);
-    match std::fs::create_dir_all(&folder).and_then(|()| tempfile::tempfile_in(&folder)) {
-        Ok(_) => Ok(folder),
-        Err(error) => Err(Error::Usage(format!("--disk {}: cannot write to this folder: {error}", given.display()))),
-    }
+    let failed = |error| Error::Usage(format!("--disk {}: cannot write to this folder: {error}", given.display()));
+    crate::project::files::prepare_folder(&folder).map(|()| folder).map_err(failed)
 }

@@ -7,8 +7,7 @@ use std::path::Path;
 use flate2::bufread::MultiGzDecoder;
 use ruzstd::decoding::{FrameDecoder, StreamingDecoder};
 
-use super::Session;
-use crate::project::Error;
+use super::{Error, Session};
 use crate::project::text::{Text, is_utf_16};
 
 /// Formats that are recognised but not read, by their first bytes, with a command that unpacks them.

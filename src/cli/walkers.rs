@@ -4,15 +4,15 @@
 //! input is closed, so it does not outlive its parent.
 
 use std::io::{self, Read, Seek, Write};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use super::Session;
+use super::hardware::LocalWorker;
 use super::terminal::{Streams, signals};
+use super::{Error, Session};
 use crate::exit::Exit;
-use crate::project::Error;
 use crate::run::share::{Answer, WalkJob};
 use crate::simulate::tally::Tally;
 use crate::simulate::{Progress, Stopped, simulate_within};
@@ -31,7 +31,7 @@ pub(crate) fn run(session: &Session<'_>, job: &WalkJob, count: u16) -> Result<Ve
         std::thread::park_timeout(POLL_INTERVAL);
         for (ix, worker) in workers.iter_mut().enumerate() {
             if session.is_interrupted() {
-                worker.child.stdin = None;
+                worker.child.0.stdin = None;
             }
             if let Err(error) = worker.poll() {
                 let error = failed(ix, error);
@@ -47,9 +47,8 @@ pub(crate) fn run(session: &Session<'_>, job: &WalkJob, count: u16) -> Result<Ve
     Ok(workers.iter_mut().filter_map(|worker| worker.answer.take()).collect())
 }
 
-/// A child process. Dropping it ends the process.
 struct Worker {
-    child: Child,
+    child: LocalWorker,
     /// Its standard output. Unlike a pipe, a file needs no thread that reads it.
     output: std::fs::File,
     answer: Option<Answer>,
@@ -67,18 +66,18 @@ impl Worker {
         let output = tempfile::tempfile()?;
         let mut command = Command::new(std::env::current_exe()?);
         command.args(CHILD_ARGS).stdin(Stdio::piped()).stdout(output.try_clone()?);
-        let mut worker = Self { child: command.spawn()?, output, answer: None };
-        writeln!(worker.child.stdin.as_mut().expect("it is piped"), "{}", serde_json::to_string(job)?)?;
+        let mut worker = Self { child: LocalWorker(command.spawn()?), output, answer: None };
+        writeln!(worker.child.0.stdin.as_mut().expect("it is piped"), "{}", serde_json::to_string(job)?)?;
         Ok(worker)
     }
 
     fn has_panicked(&mut self) -> bool {
-        matches!(self.child.try_wait(), Ok(Some(status)) if status.code() == Some(Exit::Internal.code().into()))
+        matches!(self.child.0.try_wait(), Ok(Some(status)) if status.code() == Some(Exit::Internal.code().into()))
     }
 
     /// Reads the answer if the process has ended.
     fn poll(&mut self) -> io::Result<()> {
-        let Some(status) = self.child.try_wait()?.filter(|_| self.answer.is_none()) else { return Ok(()) };
+        let Some(status) = self.child.0.try_wait()?.filter(|_| self.answer.is_none()) else { return Ok(()) };
         if !status.success() {
             return Err(io::Error::other(status.to_string()));
         }
@@ -88,13 +87,6 @@ impl Worker {
         // The program may have printed other lines before.
         self.answer = Some(serde_json::from_str(text.lines().next_back().unwrap_or_default())?);
         Ok(())
-    }
-}
-
-impl Drop for Worker {
-    fn drop(&mut self) {
-        let _ = self.child.kill();
-        let _ = self.child.wait();
     }
 }
 

@@ -181,15 +181,8 @@ impl<'c> Runs<'c> {
         if path.states.is_empty() {
             return Err(HttpError::bad("the system has no initial state"));
         }
-        let run = Run {
-            system,
-            instance: code.instance,
-            path,
-            wanted: code.property,
-            goal: None,
-            astray,
-            no_return: OnceLock::new(),
-        };
+        let Code { instance, property: wanted, .. } = code;
+        let run = Run { system, instance, path, wanted, goal: None, astray, no_return: OnceLock::new() };
         Ok(self.keep(text, run.with_goal()))
     }
 

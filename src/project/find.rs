@@ -9,7 +9,7 @@ use crate::program;
 use crate::sort::Arrange;
 use crate::spec::{self, Check, Incident, Manifest, Project, Size, Source, named, nearest};
 
-pub(super) const SPECS: &str = "specs";
+const SPECS: &str = "specs";
 const INCIDENTS: &str = "incidents";
 const PROJECT: &str = "quorate.toml";
 
@@ -262,6 +262,10 @@ pub(crate) fn all_specs(workspace: Workspace<'_>) -> Result<Vec<PathBuf>, Error>
 
 /// The checks that describe the protocols: those of [`all_specs`], except incidents.
 pub(crate) fn checks(workspace: Workspace<'_>) -> Result<Vec<Check>, Error> {
-    let specs = read_specs(workspace, &all_specs(workspace)?)?.into_iter();
+    checks_in(workspace, &all_specs(workspace)?)
+}
+
+pub(super) fn checks_in(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Vec<Check>, Error> {
+    let specs = read_specs(workspace, files)?.into_iter();
     Ok(specs.filter(|spec| spec.incident.is_none()).flat_map(|spec| spec.manifest.checks).collect())
 }

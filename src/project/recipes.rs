@@ -4,6 +4,8 @@
 //! built-in ones record what is needed. A recipe is a check with a single deviation that expects its property to be
 //! violated.
 
+use std::path::PathBuf;
+
 use super::error::Error;
 use super::find;
 use super::options::ModelOptions;
@@ -30,11 +32,10 @@ impl<'s> Recipes<'s> {
         Self::in_files(workspace, entry, &files)
     }
 
-    fn in_files(workspace: Workspace<'s>, entry: &'s dyn Entry, files: &[std::path::PathBuf]) -> Result<Self, Error> {
-        let protocol = entry.card().name;
-        let specs = find::read_specs(workspace, files)?.into_iter();
-        let checks = specs.filter(|spec| spec.incident.is_none()).flat_map(|spec| spec.manifest.checks);
-        Ok(Self { workspace, entry, checks: checks.filter(|check| check.instance.protocol == protocol).collect() })
+    fn in_files(workspace: Workspace<'s>, entry: &'s dyn Entry, files: &[PathBuf]) -> Result<Self, Error> {
+        let mut checks = find::checks_in(workspace, files)?;
+        checks.retain(|check| check.instance.protocol == entry.card().name);
+        Ok(Self { workspace, entry, checks })
     }
 
     /// Like [`of`](Self::of), but has only the built-in recipes if a spec is invalid. Checking that spec reports the error.

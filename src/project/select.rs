@@ -186,11 +186,8 @@ impl Selection {
             return Err(Error::Usage("--update-lock cannot change built-in specs; name a file or a folder".to_owned()));
         }
         if self.targets.is_empty() && find::are_shipped(&files) {
-            note(&format!(
-                "no `{}` folder here or above: these are the {} specs inside this program",
-                find::SPECS,
-                files.len()
-            ));
+            let count = files.len();
+            note(&format!("no `specs` folder here or above: these are the {count} specs inside this program"));
         }
         Ok(files)
     }

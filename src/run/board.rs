@@ -205,32 +205,29 @@ pub(crate) struct Watcher<'b> {
     check_ix: usize,
 }
 
+impl Watcher<'_> {
+    fn with_live<T>(&self, change: impl FnOnce(&mut Live) -> T) -> Option<T> {
+        self.board.with_live(|all| all.iter_mut().find(|live| live.check_ix == self.check_ix).map(change))
+    }
+}
+
 impl Progress for Watcher<'_> {
     fn tick(&self, statistics: &Statistics, queued: u64) {
-        self.board.with_live(|all| {
-            if let Some(live) = all.iter_mut().find(|live| live.check_ix == self.check_ix) {
-                // Copying the widths at every level would be quadratic in the depth.
-                if statistics.depth > DEEP && live.heard.elapsed() < DEEP_EVERY {
-                    return;
-                }
-                live.queued = queued;
-                live.heard = Instant::now();
+        self.with_live(|live| {
+            // Copying the widths at every level would be quadratic in the depth.
+            if statistics.depth <= DEEP || live.heard.elapsed() >= DEEP_EVERY {
+                (live.queued, live.heard) = (queued, Instant::now());
                 live.statistics.clone_from(statistics);
             }
         });
     }
 
     fn frontier(&self, frontier: Frontier) {
-        self.board.with_live(|all| {
-            all.iter_mut().filter(|live| live.check_ix == self.check_ix).for_each(|live| live.frontier = frontier);
-        });
+        self.with_live(|live| live.frontier = frontier);
     }
 
     fn note(&self, sentence: String) {
-        let name = self.board.with_live(|all| {
-            all.iter().find(|live| live.check_ix == self.check_ix).map(|live| format!("{}: ", live.name))
-        });
-        self.board.put_note(name.unwrap_or_default() + &sentence);
+        self.board.put_note(self.with_live(|live| format!("{}: ", live.name)).unwrap_or_default() + &sentence);
     }
 
     fn interrupted(&self) -> bool {

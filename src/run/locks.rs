@@ -20,8 +20,7 @@ pub(crate) fn write(workspace: Workspace<'_>, checked: &[Checked], log: &mut dyn
             let name = visible(&checked.check.name);
             let _ = writeln!(log, "{file}: not locked: `{name}` is not as expected");
         }
-        let written = write_file(workspace, &file, &locks)?;
-        if written {
+        if write_file(workspace, &file, &locks)? {
             let _ = writeln!(log, "{file}: locks written");
         }
     }

@@ -81,7 +81,7 @@ pub(crate) fn search_with(
         checkpoints.map(|checkpoints| Checkpoints { identity: identity(&check, entry, &properties), ..checkpoints });
     let job = worker::describe(&check, &properties);
     let resources = Resources { disk: hardware.disk, workers: hardware.link.map(|link| Workers { link, job: &job }) };
-    let exploration = match explore_with(&*system, &settings, progress, checkpoints.as_ref(), resources) {
+    let mut exploration = match explore_with(&*system, &settings, progress, checkpoints.as_ref(), resources) {
         Ok(exploration) => exploration,
         Err(sentence) => return Checked { check, conclusion: Conclusion::Refused(sentence) },
     };
@@ -156,7 +156,6 @@ pub(crate) fn search_with(
     if check.undecided_allowed {
         failures.retain(|failure| failure.exit() != Exit::Undecided);
     }
-    let mut exploration = exploration;
     for (finding, path) in exploration.findings.iter_mut().zip(&paths) {
         if let (Some(Finding { depth, path: Some(_) }), Some(path)) = (finding, path) {
             *depth = path.steps.len() as u32;

@@ -100,9 +100,13 @@ pub(crate) fn conclude_walks(
     if let Some(sentence) = found.iter().find_map(|(_, path)| system.confirm_path(&path.states, &path.steps).err()) {
         return Simulated { check, walked: Err(sentence) };
     }
+    let analysed_finding = |(found, path): (WalkFinding, Path)| {
+        let trace = analysed(found.trace, system, &path, Some(entry), NO_RETURN_STATES_MAX);
+        WalkFinding { trace, ..found }
+    };
     let walked = Walked {
         expected: properties.iter().map(|property| check.expected(property)).collect(),
-        told: analyse(found, system, entry),
+        told: found.into_iter().map(analysed_finding).collect(),
         quantities: quantities.to_vec(),
         simulation,
         properties,
@@ -136,14 +140,6 @@ fn quantity(system: &dyn Explain, name: &str) -> Result<Quantity, String> {
 
 /// State limit of the search for a point of no return. It is low because walks are used on systems too large to search.
 const NO_RETURN_STATES_MAX: usize = 20_000;
-
-fn analyse(reported: Vec<(WalkFinding, Path)>, system: &dyn Explain, entry: &dyn Entry) -> Vec<WalkFinding> {
-    let analyse = |(reported, shown): (WalkFinding, Path)| {
-        let trace = analysed(reported.trace, system, &shown, Some(entry), NO_RETURN_STATES_MAX);
-        WalkFinding { trace, ..reported }
-    };
-    reported.into_iter().map(analyse).collect()
-}
 
 /// The reported violations, each with its path.
 fn report_violations(

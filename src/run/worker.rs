@@ -11,22 +11,19 @@ use crate::system::{Explain, PropertyCard};
 #[derive(Debug, Serialize, Deserialize)]
 struct Job {
     instance: Instance,
-    symmetry: bool,
-    stale_messages: bool,
+    reductions: Reductions,
     properties: Vec<String>,
 }
 
 pub(super) fn describe(check: &Check, properties: &[PropertyCard]) -> String {
-    let Reductions { symmetry, stale_messages } = check.reductions;
     let properties = properties.iter().map(|card| card.name.clone()).collect();
-    let job = Job { instance: check.instance.clone(), symmetry, stale_messages, properties };
+    let job = Job { instance: check.instance.clone(), reductions: check.reductions, properties };
     serde_json::to_string(&job).expect("a job is plain data")
 }
 
 /// Builds the system that [`describe`] has described.
 pub(crate) fn build(catalogue: &[&dyn Entry], job: &str) -> Result<Box<dyn Explain>, String> {
-    let Job { instance, symmetry, stale_messages, properties } =
-        serde_json::from_str(job).map_err(|error| error.to_string())?;
+    let Job { instance, reductions, properties } = serde_json::from_str(job).map_err(|error| error.to_string())?;
     let entry = find_entry(catalogue, &instance.protocol).ok_or("the protocol is unknown")?;
-    SelectedProperties::new(entry, properties).build_reduced(&instance, Reductions { symmetry, stale_messages })
+    SelectedProperties::new(entry, properties).build_reduced(&instance, reductions)
 }

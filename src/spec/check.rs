@@ -80,10 +80,15 @@ impl Check {
         // Liveness is decided only after a complete search.
         let needs_all = |(expected, card): (&Expected, &PropertyCard)| {
             let by_graph = card.kind.shows_in() == ShowsIn::Graph;
-            expected.needs_all() || by_graph && matches!(expected, Expected::Violated { .. })
+            match expected {
+                Expected::Holds | Expected::Unreachable | Expected::Undecided => true,
+                Expected::Violated { .. } => by_graph,
+                Expected::Reachable | Expected::NotSeen | Expected::Anything => false,
+            }
         };
         if violation && !expect.iter().zip(properties).any(needs_all) {
-            StopWhen::AllFound(PropertySet::of(expect.len(), |ix| expect[ix].is_found()))
+            let is_sought = |ix: usize| matches!(expect[ix], Expected::Violated { .. } | Expected::Reachable);
+            StopWhen::AllFound(PropertySet::of(expect.len(), is_sought))
         } else {
             StopWhen::Never
         }
@@ -169,28 +174,7 @@ impl Expected {
 
     /// The maximum length of the expected counterexample.
     pub fn at_most_steps(self) -> Option<u32> {
-        match self {
-            Self::Violated { at_most_steps } => at_most_steps,
-            Self::Holds | Self::Reachable | Self::Unreachable | Self::Undecided | Self::NotSeen | Self::Anything => {
-                None
-            }
-        }
-    }
-
-    /// Whether a single finding confirms it.
-    fn is_found(self) -> bool {
-        match self {
-            Self::Violated { .. } | Self::Reachable => true,
-            Self::Holds | Self::Unreachable | Self::Undecided | Self::NotSeen | Self::Anything => false,
-        }
-    }
-
-    /// Whether confirming it needs a complete search.
-    fn needs_all(self) -> bool {
-        match self {
-            Self::Holds | Self::Unreachable | Self::Undecided => true,
-            Self::Violated { .. } | Self::Reachable | Self::NotSeen | Self::Anything => false,
-        }
+        if let Self::Violated { at_most_steps } = self { at_most_steps } else { None }
     }
 }
 

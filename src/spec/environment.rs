@@ -66,7 +66,9 @@ pub(super) fn read(
     for fault in FAULTS {
         let Some(node) = faults.get(fault.key) else { continue };
         fault.change(&mut environment, |setting| match setting {
-            FaultSetting::Messages(setting) | FaultSetting::Saves(setting) => *setting = losses(reader, node, roles),
+            FaultSetting::Messages(setting) | FaultSetting::Saves(setting) => {
+                *setting = budgeted(reader, node, LOSS_KEYS, roles)
+            }
             FaultSetting::Crashes(setting) => *setting = crashes(reader, node, roles),
             FaultSetting::Pauses(setting) => *setting = pauses(reader, node, roles),
             FaultSetting::Partitions(setting) => *setting = partitions(reader, node, roles),
@@ -82,78 +84,45 @@ pub(super) fn read(
     })
 }
 
-fn losses(reader: &mut Reader, node: &Node, roles: Option<&[&'static str]>) -> Losses {
+/// Reads a budget, or a table with `total`, `of` and other `keys`.
+fn budgeted(reader: &mut Reader, node: &Node, keys: &'static [&str], roles: Option<&[&'static str]>) -> Losses {
     if !matches!(node.form, Form::Section(_)) {
         return Losses { total: budget(reader, node).unwrap_or_default(), of_roles: Vec::new() };
     }
-    let Some(section) = reader.section(node, LOSS_KEYS) else { return Losses::default() };
-    Losses { total: total(reader, &section), of_roles: of_roles(reader, &section, roles) }
+    let Some(section) = reader.section(node, keys) else { return Losses::default() };
+    let total = section.required(reader, "total", "this budget").and_then(|node| budget(reader, node));
+    Losses { total: total.unwrap_or_default(), of_roles: of_roles(reader, &section, roles) }
 }
 
 fn crashes(reader: &mut Reader, node: &Node, roles: Option<&[&'static str]>) -> Crashes {
-    let mut crashes = Crashes::default();
-    if !matches!(node.form, Form::Section(_)) {
-        crashes.total = budget(reader, node).unwrap_or_default();
-        return crashes;
-    }
-    let Some(section) = reader.section(node, CRASH_KEYS) else { return crashes };
-    crashes.total = total(reader, &section);
-    crashes.of_roles = of_roles(reader, &section, roles);
-    if let Some(at_once) = section.get("at_once").and_then(|node| budget(reader, node)) {
-        crashes.at_once = at_once;
-    }
-    if let Some(restart) = section.get("restart").and_then(|node| reader.flag(node)) {
-        crashes.restart = restart;
-    }
-    if let Some(in_flight) =
-        section.get("in_flight").and_then(|node| reader.word(node, "value of `in_flight`:", IN_FLIGHT))
-    {
-        crashes.in_flight = in_flight;
-    }
-    crashes
+    let Losses { total, of_roles } = budgeted(reader, node, CRASH_KEYS, roles);
+    let at_once = node.entry("at_once").and_then(|node| budget(reader, node)).unwrap_or(Budget::Unlimited);
+    let restart = node.entry("restart").and_then(|node| reader.flag(node)).unwrap_or(true);
+    let in_flight = node.entry("in_flight").and_then(|node| reader.word(node, "value of `in_flight`:", IN_FLIGHT));
+    Crashes { total, at_once, of_roles, restart, in_flight: in_flight.unwrap_or_default() }
 }
 
 fn pauses(reader: &mut Reader, node: &Node, roles: Option<&[&'static str]>) -> Pauses {
-    let mut pauses = Pauses::default();
-    if !matches!(node.form, Form::Section(_)) {
-        pauses.total = budget(reader, node).unwrap_or_default();
-        return pauses;
-    }
-    let Some(section) = reader.section(node, PAUSE_KEYS) else { return pauses };
-    pauses.total = total(reader, &section);
-    pauses.of_roles = of_roles(reader, &section, roles);
-    if let Some(resume) = section.get("resume").and_then(|node| reader.flag(node)) {
-        pauses.resume = resume;
-    }
-    pauses.longest = section.get("longest").and_then(|node| ticks(reader, node, 0, u32::MAX));
-    pauses
+    let Losses { total, of_roles } = budgeted(reader, node, PAUSE_KEYS, roles);
+    let resume = node.entry("resume").and_then(|node| reader.flag(node)).unwrap_or(true);
+    Pauses { total, of_roles, resume, longest: node.entry("longest").and_then(|node| ticks(reader, node, 0, u32::MAX)) }
 }
 
 fn partitions(reader: &mut Reader, node: &Node, roles: Option<&[&'static str]>) -> Partitions {
-    let mut partitions = Partitions::default();
-    if !matches!(node.form, Form::Section(_)) {
-        partitions.total = budget(reader, node).unwrap_or_default();
-        return partitions;
+    let Losses { total, of_roles } = budgeted(reader, node, PARTITION_KEYS, roles);
+    let sides = node.entry("sides").and_then(|node| Some((reader.count(node, u8::MAX.into())? as u8, &node.span)));
+    if let Some((sides @ ..2, span)) = sides {
+        reader.wrong(span, format!("{sides} is out of bounds"), "2 or more sides");
     }
-    let Some(section) = reader.section(node, PARTITION_KEYS) else { return partitions };
-    partitions.total = total(reader, &section);
-    partitions.of_roles = of_roles(reader, &section, roles);
-    if let Some(node) = section.get("sides") {
-        match reader.count(node, u64::from(u8::MAX)) {
-            Some(sides @ 2..) => partitions.sides = sides as u8,
-            Some(sides) => reader.wrong(&node.span, format!("{sides} is out of bounds"), "2 or more sides"),
-            None => {}
-        }
+    let heal = node.entry("heal").and_then(|node| reader.flag(node)).unwrap_or(true);
+    let in_flight = node.entry("in_flight").and_then(|node| reader.word(node, "value of `in_flight`:", ACROSS_SIDES));
+    Partitions {
+        total,
+        of_roles,
+        sides: sides.map_or(2, |(sides, _)| sides),
+        heal,
+        in_flight: in_flight.unwrap_or_default(),
     }
-    if let Some(heal) = section.get("heal").and_then(|node| reader.flag(node)) {
-        partitions.heal = heal;
-    }
-    if let Some(in_flight) =
-        section.get("in_flight").and_then(|node| reader.word(node, "value of `in_flight`:", ACROSS_SIDES))
-    {
-        partitions.in_flight = in_flight;
-    }
-    partitions
 }
 
 /// Reads the time mode: a keyword or a table.
@@ -215,10 +184,6 @@ fn ticks(reader: &mut Reader, node: &Node, least: u32, most: u32) -> Option<u32>
         reader.wrong(&node.span, format!("{count} is out of bounds"), format!("{least} or more"));
     }
     (count >= least).then_some(count)
-}
-
-fn total(reader: &mut Reader, section: &Section<'_>) -> Budget {
-    section.required(reader, "total", "this budget").and_then(|node| budget(reader, node)).unwrap_or_default()
 }
 
 fn budget(reader: &mut Reader, node: &Node) -> Option<Budget> {

@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 
 use super::incident::{self, Incident};
 use super::names::Names;
-use super::reader::{Form, Node, Reader, Words};
+use super::reader::{Node, Reader, Words};
 use super::sweep::{self, Cell};
 use super::{Check, Lock, Manifest, Mistakes, Size, Source, environment, expect, fairness, instance, named, quantity};
 use crate::cluster::{Entry, Instance, accepted_names, find_entry};
@@ -208,12 +208,8 @@ impl<'c> SpecContext<'_, 'c> {
 
 /// Reads a keyword or a list of keywords.
 fn reductions(reader: &mut Reader, node: &Node) -> Reductions {
-    let nodes = if let Form::List(nodes) = &node.form { nodes.iter().collect() } else { vec![node] };
-    let mut reductions = Reductions::NONE;
-    for node in nodes {
-        reductions = reductions.and(reader.word(node, "reduction", REDUCTIONS).unwrap_or_default());
-    }
-    reductions
+    let each = node.one_or_more().iter().filter_map(|node| reader.word(node, "reduction", REDUCTIONS));
+    each.fold(Reductions::NONE, Reductions::and)
 }
 
 fn tags(reader: &mut Reader, node: &Node) -> Vec<String> {

@@ -157,15 +157,9 @@ fn texts(reader: &mut Reader, node: &Node) -> Vec<String> {
 }
 
 fn sizes(reader: &mut Reader, node: &Node) -> Vec<Size> {
-    let all = Size::WORDS.map(|(_, size)| size).to_vec();
-    let [small, standard, stress] = Size::WORDS.map(|(word, size)| (word, vec![size]));
-    let mut sizes = Vec::new();
-    for node in one_or_more(reader, node) {
-        let words = [&small, &standard, &stress].map(|(word, sizes)| (*word, &sizes[..]));
-        let words = [&words[..], &[("all", &all[..])]].concat();
-        sizes.extend(reader.word(node, "size", &words).into_iter().flatten());
-    }
-    sizes
+    let all = Size::WORDS.map(|(_, size)| size);
+    let words: Vec<_> = all.chunks(1).map(|one| (one[0].word(), one)).chain([("all", &all[..])]).collect();
+    one_or_more(reader, node).iter().filter_map(|node| reader.word(node, "size", &words)).flatten().copied().collect()
 }
 
 fn threads(reader: &mut Reader, node: &Node) -> Option<usize> {

@@ -18,6 +18,11 @@ pub(super) struct Node {
 }
 
 impl Node {
+    /// The values of a list, or else this value alone.
+    pub(super) fn one_or_more(&self) -> &[Node] {
+        if let Form::List(nodes) = &self.form { nodes } else { std::slice::from_ref(self) }
+    }
+
     /// The value of a key, if this is a table that has it.
     pub(super) fn entry(&self, key: &str) -> Option<&Node> {
         let Form::Section(entries) = &self.form else { return None };
@@ -86,8 +91,7 @@ impl Reader {
                         unique.push(mistake);
                     }
                 }
-                self.mistakes = unique;
-                Err(Mistakes { source: self.source, mistakes: self.mistakes })
+                Err(Mistakes { source: self.source, mistakes: unique })
             }
         }
     }
@@ -98,7 +102,8 @@ impl Reader {
 
     /// Records an error.
     pub(super) fn wrong(&mut self, span: &Range<usize>, wrong: impl Into<String>, expected: impl Into<String>) {
-        self.note(span, wrong.into(), expected.into(), None);
+        let (span, wrong, expected) = (span.clone(), wrong.into(), expected.into());
+        self.mistakes.push(Mistake { span, wrong, expected, nearest: None });
     }
 
     /// Records that `name` is not one of `known`.
@@ -114,12 +119,13 @@ impl Reader {
             [] => "there are none".to_owned(),
             known => format!("known: {}", backticked(known)),
         };
-        let near = nearest(name, known).map(str::to_owned);
-        self.note(span, format!("unknown {noun} `{name}`"), expected, near);
-    }
-
-    fn note(&mut self, span: &Range<usize>, wrong: String, expected: String, nearest: Option<String>) {
-        self.mistakes.push(Mistake { span: span.clone(), wrong, expected, nearest });
+        let nearest = nearest(name, known).map(str::to_owned);
+        self.mistakes.push(Mistake {
+            span: span.clone(),
+            wrong: format!("unknown {noun} `{name}`"),
+            expected,
+            nearest,
+        });
     }
 
     pub(super) fn wrong_type(&mut self, node: &Node, expected: &str) {

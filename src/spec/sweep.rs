@@ -98,12 +98,12 @@ pub(super) fn cells<'c>(
     declared.dedup_by_key(|names| names.entry.card().name);
     for ((mut written, cell), names) in all.into_iter().zip(&all_names) {
         let scope = CheckScope { check: &written, names: names.as_ref(), declared: &declared, protocols };
-        if !section.get("assume").is_none_or(|assume| all_true(reader, &conditions(assume), &scope)) {
+        if !section.get("assume").is_none_or(|assume| all_true(reader, conditions(assume), &scope)) {
             continue;
         }
         for case in &mut cases {
             let scope = CheckScope { check: &written, names: names.as_ref(), declared: &declared, protocols };
-            if case.conditions.is_some_and(|node| all_true(reader, &one_or_more(node), &scope)) {
+            if case.conditions.is_some_and(|node| all_true(reader, node.one_or_more(), &scope)) {
                 case.covers_any = true;
                 case.expect.into_iter().for_each(|expect| override_expectations(&mut written, expect));
             }
@@ -258,18 +258,11 @@ fn cases<'n>(reader: &mut Reader, section: &Section<'n>) -> Vec<Case<'n>> {
 
 /// The conditions in `assume`. The list also names the protocol's assumptions, but only conditions contain spaces.
 fn conditions(assume: &Node) -> Vec<&Node> {
-    one_or_more(assume).into_iter().filter(|node| is_condition(node)).collect()
+    assume.one_or_more().iter().filter(|node| is_condition(node)).collect()
 }
 
 fn is_condition(node: &Node) -> bool {
     matches!(&node.form, Form::Text(text) if text.contains(' '))
-}
-
-fn one_or_more(node: &Node) -> Vec<&Node> {
-    match &node.form {
-        Form::List(nodes) => nodes.iter().collect(),
-        Form::Text(_) | Form::Whole(_) | Form::Flag(_) | Form::Section(_) | Form::Other(_) => vec![node],
-    }
 }
 
 /// Removes the sweep's conditions from `assume`.
@@ -283,7 +276,11 @@ fn without_conditions(entries: &mut Vec<Entry>) {
 }
 
 /// Whether all conditions are true. An invalid one is reported and skipped.
-fn all_true(reader: &mut Reader, conditions: &[&Node], scope: &CheckScope<'_, '_>) -> bool {
+fn all_true<'n>(
+    reader: &mut Reader,
+    conditions: impl IntoIterator<Item = &'n Node>,
+    scope: &CheckScope<'_, '_>,
+) -> bool {
     let mut all = true;
     for node in conditions {
         let Some(text) = reader.text(node) else { continue };

@@ -41,7 +41,7 @@ impl Default for Settings {
 }
 
 /// The limits of a search. A search stopped by one never reports that a property holds.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Limits {
     /// Maximum number of distinct states.
     pub states: Option<u64>,

@@ -2,7 +2,7 @@
 
 /// The reductions of a search. The protocol declares what they need, and the search confirms the declaration at its
 /// end: see [`cluster`](crate::cluster).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, serde::Serialize, serde::Deserialize)]
 pub struct Reductions {
     /// Explore only one of the states that differ just in the names of interchangeable members.
     pub symmetry: bool,

@@ -1,10 +1,8 @@
 //! `quorate audit`: how much a green spec proves.
 
-use crate::cli::Session;
 use crate::cli::args::{AuditArgs, FormatArg};
-use crate::cli::terminal::Streams;
+use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
-use crate::project::Error;
 use crate::report::audit::{json, text};
 use crate::run::audit::Audit;
 

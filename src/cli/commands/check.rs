@@ -3,14 +3,13 @@
 use std::path::Path;
 use std::time::Instant;
 
-use crate::cli::Session;
 use crate::cli::args::CheckArgs;
 use crate::cli::hardware::Acquired;
 use crate::cli::output::finish::{Report, print_failure};
 use crate::cli::output::{Outputs, artifacts};
 use crate::cli::saved::timings;
-use crate::cli::terminal::Streams;
 use crate::cli::terminal::progress::shown;
+use crate::cli::{Session, Streams};
 use crate::engine::Paths;
 use crate::exit::Exit;
 use crate::project::{Error, Selected};

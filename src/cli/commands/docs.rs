@@ -1,10 +1,9 @@
 //! `quorate docs`: a website with a page for every protocol.
 
-use crate::cli::Session;
 use crate::cli::args::DocsArgs;
 use crate::cli::output::artifacts;
-use crate::cli::terminal::Streams;
 use crate::cli::terminal::progress::shown;
+use crate::cli::{Session, Streams};
 use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::project::{Error, find};
@@ -29,7 +28,18 @@ pub(super) fn docs(session: &Session<'_>, args: &DocsArgs, streams: &mut Streams
     let documented: Vec<Documented<'_>> =
         session.catalogue.iter().map(|entry| (*entry, of_protocol(entry.card().name))).collect();
     artifacts::prepare(session, &args.folder)?;
-    let checked = run(session, &documented, args.threads, streams);
+    // Only checks whose counterexamples are shown need to run.
+    let jobs = documented.iter().flat_map(|(entry, checks)| {
+        let shown = checks.iter().filter(|check| pages::shown_property(*entry, check).is_some());
+        shown.map(|check| Job::new(check.clone(), *entry))
+    });
+    let jobs: Vec<Job<'_>> = jobs.collect();
+    let run = |listen: Listener<'_>| session.runner().threads(args.threads).run(&jobs, listen);
+    let checked = shown(session, streams, run, |update, _, streams| {
+        if let Update::Abandoned(_) = update {
+            streams.leave(Exit::Interrupted);
+        }
+    });
     let exit = checked.iter().fold(Exit::Expected, |exit, checked| exit.and(checked.exit()));
     for checked in &checked {
         write!(streams.err, "{}", failures(checked))?;
@@ -60,24 +70,4 @@ fn counterexample<'c>(entry: &dyn Entry, checked: &'c Checked) -> Option<(&'c Ch
     let wanted = pages::shown_property(entry, &checked.check)?;
     let trace = checked.traces().find(|trace| trace.property == wanted.name)?;
     Some((&checked.check, trace))
-}
-
-/// Runs the checks whose counterexamples are shown.
-fn run(
-    session: &Session<'_>,
-    documented: &[Documented<'_>],
-    threads: Option<u16>,
-    streams: &mut Streams<'_>,
-) -> Vec<Checked> {
-    let jobs = documented.iter().flat_map(|(entry, checks)| {
-        let shown = checks.iter().filter(|check| pages::shown_property(*entry, check).is_some());
-        shown.map(|check| Job::new(check.clone(), *entry))
-    });
-    let jobs: Vec<Job<'_>> = jobs.collect();
-    let run = |listen: Listener<'_>| session.runner().threads(threads).run(&jobs, listen);
-    shown(session, streams, run, |update, _, streams| {
-        if let Update::Abandoned(_) = update {
-            streams.leave(Exit::Interrupted);
-        }
-    })
 }

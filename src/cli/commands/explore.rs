@@ -2,10 +2,9 @@
 
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 
-use crate::cli::Session;
 use crate::cli::args::ExploreArgs;
 use crate::cli::saved::{Saved, code_in, load_one};
-use crate::cli::terminal::Streams;
+use crate::cli::{Session, Streams};
 use crate::exit::Exit;
 use crate::explorer::{Contents, serve, token};
 use crate::project::{Error, find, recipes};

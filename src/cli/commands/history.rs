@@ -2,15 +2,13 @@
 
 use super::explore;
 use super::logs::{bounded, usage};
-use crate::cli::Session;
 use crate::cli::args::logs::{HistoryArgs, HistoryModel};
 use crate::cli::args::{ExploreArgs, FormatArg};
 use crate::cli::stream::Stream;
-use crate::cli::terminal::Streams;
+use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::explorer::Contents;
 use crate::logs::history::{self, History, Object};
-use crate::project::Error;
 use crate::report;
 
 pub(super) fn check(session: &Session<'_>, args: &HistoryArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {

@@ -1,8 +1,7 @@
 //! `quorate incidents`: the bug reports that specs reproduce.
 
-use crate::cli::Session;
 use crate::cli::args::{FormatArg, ListArgs};
-use crate::cli::terminal::Streams;
+use crate::cli::{Session, Streams};
 use crate::exit::Exit;
 use crate::project::{Error, find};
 use crate::report::incidents::{Summary, json, list};
@@ -11,10 +10,6 @@ pub(super) fn incidents(session: &Session<'_>, args: &ListArgs, streams: &mut St
     let files: Vec<_> = find::incidents(session.workspace())?.into_values().collect();
     let summaries: Vec<Summary> =
         find::read_specs(session.workspace(), &files)?.iter().filter_map(Summary::of).collect();
-    let text = match args.output {
-        FormatArg::Text => list(&summaries),
-        FormatArg::Json => json(&summaries),
-    };
-    write!(streams.out, "{text}")?;
+    write!(streams.out, "{}", if args.output == FormatArg::Json { json(&summaries) } else { list(&summaries) })?;
     Ok(Exit::Expected)
 }

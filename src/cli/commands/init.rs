@@ -3,9 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::cli::Session;
 use crate::cli::args::InitArgs;
-use crate::cli::terminal::Streams;
+use crate::cli::{Session, Streams};
 use crate::cluster::Entry;
 use crate::engine::{Limits, Paths, StopWhen, Verdict};
 use crate::exit::Exit;

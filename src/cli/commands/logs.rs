@@ -4,15 +4,13 @@ use std::io::BufRead;
 use std::time::{Duration, Instant};
 
 use super::explore;
-use crate::cli::Session;
 use crate::cli::args::logs::{CheckArgs, CompareArgs, LimitArgs, Output, SharedArgs, TemplateArgs};
 use crate::cli::args::{ExploreArgs, InstanceArgs, WithInstance};
 use crate::cli::stream::Stream;
-use crate::cli::terminal::Streams;
+use crate::cli::{Error, Session, Streams};
 use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::logs::{self, Log, LogError, Mapping, Model, Place, Verdict};
-use crate::project::Error;
 use crate::report::style::{DOUBTFUL, FAINT, paint};
 use crate::report::{self, cut, visible};
 use crate::spec::{Source, named, read_mapping};

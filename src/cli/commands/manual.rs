@@ -1,13 +1,10 @@
 //! `quorate completions` and `quorate man`: both are generated from the clap definition.
 
-use std::path::Path;
-
-use crate::cli::Session;
 use crate::cli::added::command_line;
 use crate::cli::args::{CompletionsArgs, ManArgs};
-use crate::cli::terminal::Streams;
+use crate::cli::{Session, Streams};
 use crate::exit::Exit;
-use crate::project::{Error, files};
+use crate::project::Error;
 
 pub(super) fn completions(_: &Session<'_>, args: &CompletionsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let mut script = Vec::new();
@@ -24,13 +21,10 @@ pub(super) fn man(session: &Session<'_>, args: &ManArgs, streams: &mut Streams<'
         streams.out.write_all(&page(command)?)?;
         return Ok(Exit::Expected);
     };
-    let failed = |path: &Path, error| Error::File { verb: "write", path: path.to_owned(), error };
-    std::fs::create_dir_all(session.folder.join(folder)).map_err(|error| failed(folder, error))?;
     let below = command.get_subcommands().filter(|one| one.get_name() != "help").cloned();
     for command in below.chain([command.clone()]) {
         let file = folder.join(format!("{}.1", command.get_display_name().unwrap_or(command.get_name())));
-        let page = page(command)?;
-        files::write(&session.folder.join(&file), page).map_err(|error| failed(&file, error))?;
+        session.workspace().write(&file, page(command)?)?;
         writeln!(streams.err, "{}", file.display())?;
     }
     Ok(Exit::Expected)

@@ -2,13 +2,11 @@
 
 use std::time::Instant;
 
-use crate::cli::Session;
 use crate::cli::args::{CheckArgs, MergeArgs};
 use crate::cli::output::finish::{Report, print_failure};
 use crate::cli::output::{Documents, Outputs, artifacts};
-use crate::cli::terminal::Streams;
+use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
-use crate::project::Error;
 use crate::report::simulation;
 use crate::run::Simulated;
 use crate::run::share::{self, Merged};

@@ -19,12 +19,10 @@ mod trace;
 mod variants;
 mod worker;
 
-use crate::cli::Session;
 use crate::cli::args::logs::HistoryCommand;
 use crate::cli::args::{CheckArgs, Cli, Command, ReportCommand};
-use crate::cli::terminal::Streams;
+use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
-use crate::project::Error;
 
 /// Runs a command. `command` is the whole command line, for reports.
 pub(super) fn run(session: &Session<'_>, cli: Cli, command: String, streams: &mut Streams<'_>) -> Result<Exit, Error> {

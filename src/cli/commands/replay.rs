@@ -1,11 +1,9 @@
 //! `quorate replay`: replays traces, and reports whether they still apply.
 
-use crate::cli::Session;
 use crate::cli::args::ReplayArgs;
 use crate::cli::saved::{Found, Saved, check_steps, load, system};
-use crate::cli::terminal::Streams;
+use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
-use crate::project::Error;
 use crate::report::style::{BAD, FAINT, GOOD, STRONG, paint};
 use crate::trace::{self, Code, Replay, Trace, lenient};
 

@@ -1,10 +1,8 @@
 //! `quorate schema`: the JSON Schemas of input and output files.
 
-use crate::cli::Session;
 use crate::cli::args::SchemaArgs;
-use crate::cli::terminal::Streams;
+use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
-use crate::project::Error;
 use crate::report::schema::SCHEMAS;
 use crate::spec::suggestion;
 

@@ -1,8 +1,7 @@
 //! `quorate show`: a protocol in full.
 
-use crate::cli::Session;
 use crate::cli::args::{FormatArg, ShowArgs};
-use crate::cli::terminal::Streams;
+use crate::cli::{Session, Streams};
 use crate::exit::Exit;
 use crate::project::recipes::Recipes;
 use crate::project::{Error, find};

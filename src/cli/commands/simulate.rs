@@ -2,10 +2,8 @@
 
 use crate::cli::args::SimulateArgs;
 use crate::cli::output::{Documents, artifacts};
-use crate::cli::terminal::Streams;
-use crate::cli::{Session, walkers};
+use crate::cli::{Error, Session, Streams, walkers};
 use crate::exit::Exit;
-use crate::project::Error;
 use crate::report::simulation;
 use crate::run::share::WalkJob;
 use crate::run::share::file::{Header, Results, Share, Walks};

@@ -3,20 +3,18 @@
 use std::path::Path;
 
 use super::logs;
-use crate::cli::Session;
 use crate::cli::args::logs::LimitArgs;
 use crate::cli::args::{
     TraceArgs, TraceCommand, TraceConvertArgs, TraceDiffArgs, TraceMinimiseArgs, TraceShowArgs, TraceToTestArgs,
 };
 use crate::cli::saved::{Replayed, read_one, take};
-use crate::cli::terminal::Streams;
+use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::program;
-use crate::project::Error;
 use crate::report::comparison;
 use crate::report::style::{FAINT, paint};
 use crate::report::traces::Retold;
-use crate::trace::{Bounds, Code, NO_RETURN_STATES_MAX, Trace, analysed_within, minimise_within, story, test_source};
+use crate::trace::{Code, NO_RETURN_STATES_MAX, Trace, analysed_within, minimise_within, story, test_source};
 
 pub(super) fn trace(session: &Session<'_>, args: &TraceArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     match &args.command {
@@ -53,14 +51,9 @@ fn show(session: &Session<'_>, args: &TraceShowArgs, streams: &mut Streams<'_>) 
 /// The trace with its point of no return, and its contrast to the correct protocol.
 fn in_full(session: &Session<'_>, taken: &Replayed, states_max: usize) -> Trace {
     let entry = session.workspace().entry(&taken.trace.instance.protocol);
-    bounded(session, |bounds| {
+    logs::bounded(session, &LimitArgs::default(), |bounds| {
         analysed_within(taken.trace.clone(), &*taken.system, &taken.path, entry, states_max, bounds)
     })
-}
-
-/// Ctrl-C ends the analysis; the results so far are written.
-fn bounded<T>(session: &Session<'_>, search: impl FnOnce(&Bounds<'_>) -> T) -> T {
-    logs::bounded(session, &LimitArgs::default(), search)
 }
 
 fn code(taken: &Replayed) -> String {
@@ -78,7 +71,9 @@ fn diff(session: &Session<'_>, args: &TraceDiffArgs, streams: &mut Streams<'_>) 
 
 fn minimise(session: &Session<'_>, args: &TraceMinimiseArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let Replayed { system, property_ix, trace, path } = take(session, &args.trace)?;
-    let small = bounded(session, |bounds| minimise_within(&*system, &path, &trace.instance, property_ix, bounds));
+    let small = logs::bounded(session, &LimitArgs::default(), |bounds| {
+        minimise_within(&*system, &path, &trace.instance, property_ix, bounds)
+    });
     let minimised = Trace::of(&*system, &small, &trace.instance, property_ix);
     writeln!(streams.err, "minimised from {} to {} steps", path.steps.len(), small.steps.len())?;
     put(session, args.out.as_deref(), &minimised.to_json(), streams)

@@ -1,12 +1,10 @@
 //! `quorate variants`: runs a protocol with and without each deviation, and prints which verdicts differ.
 
-use crate::cli::Session;
 use crate::cli::args::{FormatArg, VariantsArgs};
-use crate::cli::terminal::Streams;
 use crate::cli::terminal::progress::shown;
+use crate::cli::{Error, Session, Streams};
 use crate::engine::Limits;
 use crate::exit::Exit;
-use crate::project::Error;
 use crate::report::variants::{json, text};
 use crate::run::variants::{Variants, compare};
 use crate::run::{Listener, Update};

@@ -2,14 +2,12 @@
 
 use std::net::TcpListener;
 
-use crate::cli::Session;
 use crate::cli::args::WorkerArgs;
 use crate::cli::hardware::{LISTENING, disk_folder};
-use crate::cli::terminal::Streams;
+use crate::cli::{Error, Session, Streams};
 use crate::engine::{Allowance, serve};
 use crate::exit::Exit;
 use crate::network::{Dialer, Secret, hosts};
-use crate::project::Error;
 use crate::running;
 
 pub(super) fn worker(session: &Session<'_>, args: &WorkerArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {

@@ -3,9 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use crate::cli::Session;
-use crate::cli::terminal::Streams;
-use crate::project::Error;
+use crate::cli::{Error, Session, Streams};
 use crate::project::files::{self, free_name, slug};
 use crate::report::style::{FAINT, paint};
 use crate::report::{Artifact, Run, failing_traces, page, trace_page};

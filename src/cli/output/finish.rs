@@ -4,10 +4,9 @@ use std::path::Path;
 use std::time::Instant;
 
 use super::{Outputs, artifacts, github, repository};
-use crate::cli::Session;
 use crate::cli::args::CheckArgs;
 use crate::cli::hardware::Acquired;
-use crate::cli::terminal::Streams;
+use crate::cli::{Session, Streams};
 use crate::exit::Exit;
 use crate::project::Selected;
 use crate::report::incidents::{Summary, story};

@@ -4,9 +4,7 @@ use std::fs::OpenOptions;
 use std::io::Write;
 
 use super::{Destination, Outputs};
-use crate::cli::Session;
-use crate::cli::terminal::Streams;
-use crate::project::Error;
+use crate::cli::{Error, Session, Streams};
 use crate::report::{Artifact, Run, format, report_with_artifacts};
 
 /// GitHub accepts at most 1 MiB from each step. Earlier commands of the step count too.

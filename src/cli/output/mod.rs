@@ -12,8 +12,7 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
-use crate::cli::Session;
-use crate::cli::terminal::Streams;
+use crate::cli::{Session, Streams};
 use crate::exit::Exit;
 use crate::project::{Error, files};
 use crate::report::{self, FORMATS, Format, Run};

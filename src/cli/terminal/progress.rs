@@ -3,9 +3,8 @@
 use std::io::Write;
 use std::time::{Duration, Instant};
 
-use super::Streams;
 use super::forecast::{Forecast, forecast};
-use crate::cli::Session;
+use crate::cli::{Session, Streams};
 use crate::engine::Statistics;
 use crate::report::numbers::{bytes, count};
 use crate::report::{cut, width as width_of};

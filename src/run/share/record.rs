@@ -4,7 +4,6 @@
 //! version of quorate that wrote a record can read it.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
@@ -29,34 +28,16 @@ pub(crate) struct CheckDef {
     size: Size,
     tags: Vec<String>,
     instance: Instance,
-    #[serde(with = "LimitsDef")]
     limits: Limits,
     /// A record has the resulting fairness of each property instead.
     #[serde(skip)]
     fairness: FairnessOverride,
-    #[serde(with = "ReductionsDef")]
     reductions: Reductions,
     undecided_allowed: bool,
     expect: IndexMap<String, Expected>,
     shapes: IndexMap<String, Vec<String>>,
     lock: Option<Lock>,
     source: Option<String>,
-}
-
-#[derive(Serialize, Deserialize)]
-#[serde(remote = "Limits")]
-struct LimitsDef {
-    states: Option<u64>,
-    depth: Option<u32>,
-    time: Option<Duration>,
-    memory_bytes: Option<u64>,
-}
-
-#[derive(Serialize, Deserialize)]
-#[serde(remote = "Reductions")]
-struct ReductionsDef {
-    symmetry: bool,
-    stale_messages: bool,
 }
 
 #[derive(Serialize, Deserialize)]
