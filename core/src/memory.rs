@@ -15,6 +15,11 @@ const SAMPLE_INTERVAL: Duration = Duration::from_millis(5);
 /// The sum of the limits of all meters. No limit counts as `u64::MAX`.
 static RESERVED_BYTES: Mutex<u128> = Mutex::new(0);
 
+/// The size of the process that the current [`Ceiling`] allows.
+static CEILING_BYTES: Mutex<Option<u64>> = Mutex::new(None);
+/// Above a ceiling a search may still add this much, so that small ones can run in what the allocator has kept.
+const SLACK_BYTES: u64 = 1 << 20;
+
 /// The memory of the process at some moment, in bytes, if it is known.
 #[derive(Clone, Copy, Debug)]
 pub struct Resident(Option<u64>);
@@ -22,6 +27,33 @@ pub struct Resident(Option<u64>);
 impl Resident {
     pub fn now() -> Self {
         Self(std::fs::read_to_string("/proc/self/status").ok().as_deref().and_then(anonymous_bytes))
+    }
+
+    /// How much the process has grown since.
+    pub fn grown_bytes(self) -> u64 {
+        self.0.zip(Self::now().0).map_or(0, |(start, now)| now.saturating_sub(start))
+    }
+}
+
+/// Limits the growth of the process for all searches together, until it is dropped.
+///
+/// The allocator keeps the memory of a search that has ended. The next one reuses that, and may then grow by its whole
+/// limit again.
+#[derive(Debug)]
+pub struct Ceiling(());
+
+impl Ceiling {
+    /// `None` if the size of the process is unknown, the limit is too small to watch, or there is a ceiling already.
+    pub fn new(limit_bytes: Option<u64>) -> Option<Self> {
+        let bytes = Resident::now().0?.saturating_add(limit_bytes.filter(|limit| *limit >= LIMIT_BYTES_MIN)?);
+        let mut ceiling = lock(&CEILING_BYTES);
+        ceiling.is_none().then(|| *ceiling = Some(bytes)).map(Self)
+    }
+}
+
+impl Drop for Ceiling {
+    fn drop(&mut self) {
+        *lock(&CEILING_BYTES) = None;
     }
 }
 
@@ -54,7 +86,7 @@ impl Meter {
 
     /// Limits the growth since `start`.
     pub fn since(start: Resident, limit_bytes: Option<u64>) -> Self {
-        let start = if limit_bytes.is_some_and(|limit| limit >= LIMIT_BYTES_MIN) { start } else { Resident(None) };
+        let start = if limit_bytes.is_some() { start } else { Resident(None) };
         let limit_bytes = limit_bytes.unwrap_or(u64::MAX);
         let mut reserved = lock(&RESERVED_BYTES);
         *reserved += u128::from(limit_bytes);
@@ -73,8 +105,10 @@ impl Meter {
         let mut sample = lock(&self.sample);
         if sample.taken.elapsed() >= SAMPLE_INTERVAL {
             let allowed_bytes = sample.allowed_bytes.max(*lock(&RESERVED_BYTES));
-            let grown = Resident::now().0.map_or(0, |now| now.saturating_sub(start));
-            *sample = Sample { taken: Instant::now(), allowed_bytes, is_exhausted: u128::from(grown) > allowed_bytes };
+            let grown = self.start.grown_bytes();
+            let is_outgrown = self.limit_bytes >= LIMIT_BYTES_MIN && u128::from(grown) > allowed_bytes;
+            let is_above = grown > SLACK_BYTES && lock(&CEILING_BYTES).is_some_and(|ceiling| start + grown > ceiling);
+            *sample = Sample { taken: Instant::now(), allowed_bytes, is_exhausted: is_outgrown || is_above };
         }
         sample.is_exhausted
     }

@@ -37,7 +37,7 @@ pub(crate) fn with_threads<T: Send>(count: usize, work: impl FnOnce() -> T + Sen
 }
 
 /// The number of threads that loops use.
-pub(crate) fn thread_count() -> usize {
+pub fn thread_count() -> usize {
     if IS_ALONE.get() { 1 } else { rayon::current_num_threads() }
 }
 

@@ -11,12 +11,14 @@
 //! | `terminal/` | the streams, the progress line and signals |
 //! | `output/` | reports and their destinations; artifacts |
 //! | `saved`, `stream` | traces, reports and codes as input; logs and histories as input |
+//! | `bounded` | the limits of the commands that read them |
 //! | `hardware`, `walkers` | the disk and the workers of a search; random walks in child processes |
 //! | `assert` | a spec as a test |
 
 mod added;
 mod args;
 mod assert;
+mod bounded;
 mod commands;
 mod hardware;
 mod output;

@@ -38,7 +38,9 @@ use std::{io, thread};
 
 #[allow(deprecated)]
 pub use crate::deprecated::Shelf;
+use crate::memory::Ceiling;
 use crate::report::viewer::served;
+use crate::run::Runner;
 pub use contents::Contents;
 use guard::Guard;
 use http::{Connection, POLL};
@@ -59,39 +61,72 @@ pub fn token() -> String {
 /// # Errors
 /// If the listener is not on the loopback interface, or cannot be used.
 pub fn serve(listener: TcpListener, contents: &Contents<'_>, token: &str, ended: &AtomicBool) -> io::Result<()> {
-    let address = listener.local_addr()?;
-    if !address.ip().is_loopback() {
-        return Err(io::Error::new(io::ErrorKind::InvalidInput, "the explorer serves on the loopback interface only"));
+    Server::new(contents).serve(listener, token, ended)
+}
+
+/// The explorer with its options.
+#[derive(Clone, Copy, Debug)]
+#[must_use]
+pub struct Server<'c> {
+    contents: &'c Contents<'c>,
+    memory_bytes: Option<u64>,
+}
+
+impl<'c> Server<'c> {
+    /// An explorer of these protocols and checks.
+    pub fn new(contents: &'c Contents<'c>) -> Self {
+        Self { contents, memory_bytes: None }
     }
-    listener.set_nonblocking(false)?;
-    let (page, policy) = served();
-    let router = &Router::new(contents, Guard::new(address.port(), token), page, ended);
-    let connections = Semaphore::new(CONNECTIONS_MAX);
-    thread::scope(|scope| {
-        scope.spawn(|| {
-            while !ended.load(Ordering::Relaxed) {
-                thread::park_timeout(POLL);
-            }
-            // Wakes `accept`, which has no timeout.
-            let _ = TcpStream::connect_timeout(&address, 10 * POLL);
-        });
-        while !ended.load(Ordering::Relaxed) {
-            let permit = connections.acquire();
-            let accepted = listener.accept().and_then(|(stream, _)| {
-                let mut connection = Connection::new(stream, &policy, ended)?;
-                thread::Builder::new().spawn_scoped(scope, move || {
-                    // An error means that the client has left.
-                    let _ = router.handle(&mut connection, scope);
-                    connection.close();
-                    drop(permit);
-                })
-            });
-            if accepted.is_err() {
-                // The process may be out of files or threads until a connection closes.
-                thread::park_timeout(POLL);
-            }
+
+    /// Limits the memory of searches, and of showing a run. The default is three quarters of the free memory.
+    pub fn memory(self, memory_bytes: Option<u64>) -> Self {
+        Self { memory_bytes, ..self }
+    }
+
+    /// Like [`serve`], with these options.
+    ///
+    /// # Errors
+    /// As [`serve`].
+    pub fn serve(self, listener: TcpListener, token: &str, ended: &AtomicBool) -> io::Result<()> {
+        let address = listener.local_addr()?;
+        if !address.ip().is_loopback() {
+            return Err(io::Error::new(
+                io::ErrorKind::InvalidInput,
+                "the explorer serves on the loopback interface only",
+            ));
         }
-    });
-    drop(listener);
-    Ok(())
+        listener.set_nonblocking(false)?;
+        let (page, policy) = served();
+        let _ceiling = Ceiling::new(self.memory_bytes);
+        let memory_bytes = Runner::default().memory(self.memory_bytes).allowance().memory_bytes.unwrap_or(u64::MAX);
+        let router = &Router::new(self.contents, memory_bytes, Guard::new(address.port(), token), page, ended);
+        let connections = Semaphore::new(CONNECTIONS_MAX);
+        thread::scope(|scope| {
+            scope.spawn(|| {
+                while !ended.load(Ordering::Relaxed) {
+                    thread::park_timeout(POLL);
+                }
+                // Wakes `accept`, which has no timeout.
+                let _ = TcpStream::connect_timeout(&address, 10 * POLL);
+            });
+            while !ended.load(Ordering::Relaxed) {
+                let permit = connections.acquire();
+                let accepted = listener.accept().and_then(|(stream, _)| {
+                    let mut connection = Connection::new(stream, &policy, ended)?;
+                    thread::Builder::new().spawn_scoped(scope, move || {
+                        // An error means that the client has left.
+                        let _ = router.handle(&mut connection, scope);
+                        connection.close();
+                        drop(permit);
+                    })
+                });
+                if accepted.is_err() {
+                    // The process may be out of files or threads until a connection closes.
+                    thread::park_timeout(POLL);
+                }
+            }
+        });
+        drop(listener);
+        Ok(())
+    }
 }

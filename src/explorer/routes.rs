@@ -57,8 +57,14 @@ pub(super) struct Router<'c> {
 }
 
 impl<'c> Router<'c> {
-    pub(super) fn new(contents: &'c Contents<'c>, guard: Guard, page: String, stopping: &'c AtomicBool) -> Self {
-        let (runs, replays) = (Runs::new(contents.catalogue), Semaphore::new(REPLAYS_MAX));
+    pub(super) fn new(
+        contents: &'c Contents<'c>,
+        memory_bytes: u64,
+        guard: Guard,
+        page: String,
+        stopping: &'c AtomicBool,
+    ) -> Self {
+        let (runs, replays) = (Runs::new(contents.catalogue, memory_bytes), Semaphore::new(REPLAYS_MAX));
         Self { contents, guard, page, stopping, runs, searches: Searches::default(), replays }
     }
 
@@ -132,7 +138,7 @@ impl<'c> Router<'c> {
         let _permit = self.replays.acquire();
         let run = self.runs.open(&request.code)?;
         let entry = self.runs.entry(&run.instance.protocol)?;
-        let check = request.check(&run.instance, &self.contents.checks);
+        let check = request.check(&run.instance, &self.contents.checks, self.runs.memory_bytes);
         let (id, search) = self.searches.add()?;
         scope.spawn(move || search.run(&self.runs, entry, check, request.first, self.stopping));
         Response::json(&json!({ "check": id }))

@@ -7,9 +7,11 @@ use serde::Serialize;
 use super::response::HttpError;
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::engine::{Ending, Path};
+use crate::memory::{Meter, Resident};
+use crate::report::numbers::bytes;
 use crate::report::viewer::{Explanation, RunView};
 use crate::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
-use crate::trace::{Astray, Code, NoReturn, Trace, analysed, contrast, retake, settled};
+use crate::trace::{Astray, Bounds, Code, NoReturn, Trace, analysed_within, contrast, retake, settled};
 
 const RUNS_KEPT: usize = 64;
 /// Systems are cached because they memoise their handlers.
@@ -18,6 +20,8 @@ const SYSTEMS_KEPT: usize = 6;
 const STEPS_MAX: usize = 20_000;
 /// States that are searched for the step that makes a violation unavoidable.
 const NO_RETURN_STATES_MAX: usize = 20_000;
+/// Showing a run holds all its states several times. With logs of etcd that took up to this multiple of their JSON text.
+const BYTES_PER_JSON_BYTE: u64 = 24;
 
 /// A run through a system.
 #[derive(Clone)]
@@ -94,13 +98,15 @@ impl Run {
 /// A cache of recent runs and systems.
 pub(super) struct Runs<'c> {
     catalogue: &'c [&'c dyn Entry],
+    /// The memory limit of the server.
+    pub(super) memory_bytes: u64,
     runs: Mutex<Vec<(String, Arc<Run>)>>,
     systems: Mutex<Vec<(Instance, Arc<dyn Explain>)>>,
 }
 
 impl<'c> Runs<'c> {
-    pub(super) fn new(catalogue: &'c [&'c dyn Entry]) -> Self {
-        Self { catalogue, runs: Mutex::default(), systems: Mutex::default() }
+    pub(super) fn new(catalogue: &'c [&'c dyn Entry], memory_bytes: u64) -> Self {
+        Self { catalogue, memory_bytes, runs: Mutex::default(), systems: Mutex::default() }
     }
 
     pub(super) fn entry(&self, protocol: &str) -> Result<&'c dyn Entry, HttpError> {
@@ -133,7 +139,11 @@ impl<'c> Runs<'c> {
     /// The trace with the step that makes its violation unavoidable. This takes a search.
     pub(super) fn analysed(&self, run: &Run) -> Option<Trace> {
         let (trace, entry) = (self.trace(run)?, self.entry(&run.instance.protocol).ok());
-        let search = || analysed(trace.clone(), &*run.system, &run.path, entry, NO_RETURN_STATES_MAX).no_return;
+        let search = || {
+            let meter = Meter::since(Resident::now(), Some(self.memory_bytes));
+            let bounds = Bounds { go_on: &|| !meter.is_exhausted(), memory_bytes: Some(self.memory_bytes) };
+            analysed_within(trace.clone(), &*run.system, &run.path, entry, NO_RETURN_STATES_MAX, &bounds).no_return
+        };
         Some(Trace { no_return: *run.no_return.get_or_init(search), ..trace })
     }
 
@@ -181,6 +191,13 @@ impl<'c> Runs<'c> {
         if path.states.is_empty() {
             return Err(HttpError::bad("the system has no initial state"));
         }
+        let needed = bytes_to_show(&*system, &path);
+        if needed > self.memory_bytes {
+            let (needed, left) = (bytes(needed), bytes(self.memory_bytes));
+            let message =
+                format!("showing this run takes about {needed} of memory, and {left} are allowed; raise --memory");
+            return Err(HttpError::new(507, message));
+        }
         let Code { instance, property: wanted, .. } = code;
         let run = Run { system, instance, path, wanted, goal: None, astray, no_return: OnceLock::new() };
         Ok(self.keep(text, run.with_goal()))
@@ -224,4 +241,12 @@ impl<'c> Runs<'c> {
         let kept = self.runs.lock().unwrap_or_else(PoisonError::into_inner);
         kept.iter().find(|(other, _)| other == code).map(|(_, run)| Arc::clone(run))
     }
+}
+
+/// Estimates the memory for showing a run, from some of its states.
+fn bytes_to_show(system: &dyn Explain, path: &Path) -> u64 {
+    let json_bytes = |state: &[Word]| serde_json::to_vec(&system.snapshot(state)).map_or(0, |json| json.len());
+    let stretches = path.states.chunks(path.states.len().div_ceil(16));
+    BYTES_PER_JSON_BYTE
+        * stretches.map(|states| states.len() * json_bytes(&states[states.len() / 2])).sum::<usize>() as u64
 }

@@ -42,7 +42,7 @@ pub(super) struct SearchRequest {
 
 impl SearchRequest {
     /// The check to run. An index from an old address is ignored if it now belongs to another instance.
-    pub(super) fn check(&self, instance: &Instance, known: &[Check]) -> Check {
+    pub(super) fn check(&self, instance: &Instance, known: &[Check], memory_bytes: u64) -> Check {
         let known = self.check.and_then(|ix| known.get(ix)).filter(|check| check.instance == *instance);
         Check {
             name: String::new(),
@@ -55,7 +55,7 @@ impl SearchRequest {
                 states: Some(self.states.unwrap_or(2_000_000).min(STATES_MAX)),
                 depth: known.and_then(|check| check.limits.depth),
                 time: Some(Duration::from_secs(self.seconds.unwrap_or(60).min(SECONDS_MAX))),
-                memory_bytes: Some(MEMORY_BYTES_MAX),
+                memory_bytes: Some(MEMORY_BYTES_MAX.min(memory_bytes / RUNNING_MAX as u64)),
             },
             fairness: known.map_or_else(FairnessOverride::default, |check| check.fairness),
             reductions: known.map_or(Reductions::NONE, |check| check.reductions),

@@ -26,6 +26,9 @@ pub enum Error {
     /// Nothing is left to do.
     #[error("{0}")]
     NothingSelected(String),
+    /// A limit was reached before there was any result.
+    #[error("{0}")]
+    Undecided(String),
     /// A panic has ended a search or another process.
     #[error("{0}")]
     Internal(String),
@@ -49,6 +52,7 @@ impl Error {
     pub fn exit(&self) -> Exit {
         match self {
             Self::Usage(_) | Self::Mistakes(_) | Self::Trace(_) | Self::File { .. } => Exit::Usage,
+            Self::Undecided(_) => Exit::Undecided,
             Self::Gone(_) => Exit::Differs,
             Self::Internal(_) => Exit::Internal,
             Self::NothingSelected(_) => Exit::NothingSelected,

@@ -59,6 +59,11 @@ impl<'s> Protocols<'s> {
         !self.selected.is_empty()
     }
 
+    /// The properties that were selected by name for a check.
+    pub(super) fn named(&self, check: &Check) -> &[String] {
+        self.selected.get(&check.instance.protocol).map_or(&[], |selected| &selected.names)
+    }
+
     /// The protocol of a check.
     pub(super) fn entry(&self, check: &Check) -> &dyn Entry {
         match self.selected.get(&check.instance.protocol) {

@@ -60,6 +60,10 @@ impl Selected<'_> {
         self.protocols.entry(check)
     }
 
+    pub(crate) fn named_properties(&self, check: &Check) -> &[String] {
+        self.protocols.named(check)
+    }
+
     pub(crate) fn are_properties_named(&self) -> bool {
         self.protocols.are_restricted()
     }

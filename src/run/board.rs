@@ -18,17 +18,23 @@ pub struct Job<'c> {
     pub(super) check: Check,
     pub(super) entry: &'c dyn Entry,
     pub(super) checkpoints: Option<Checkpoints>,
+    /// The properties that were selected by name.
+    pub(super) named: &'c [String],
 }
 
 impl<'c> Job<'c> {
     /// A check of the protocol of `entry`.
     pub fn new(check: Check, entry: &'c dyn Entry) -> Self {
-        Self { check, entry, checkpoints: None }
+        Self { check, entry, checkpoints: None, named: &[] }
     }
 
     /// A job for each selected check.
     pub fn all(selected: &'c Selected<'_>) -> Vec<Self> {
-        selected.checks.iter().map(|check| Self::new(check.clone(), selected.entry(check))).collect()
+        let job = |check: &Check| Self {
+            named: selected.named_properties(check),
+            ..Self::new(check.clone(), selected.entry(check))
+        };
+        selected.checks.iter().map(job).collect()
     }
 
     /// Writes or resumes checkpoints. Their identity is derived from the check.

@@ -31,7 +31,7 @@ pub(crate) fn assign(
         return Err(Error::Usage(format!("--resume {}: the folder does not exist", folder.display())));
     }
     let mut taken = BTreeSet::new();
-    for Job { check, entry, checkpoints } in jobs {
+    for Job { check, entry, checkpoints, .. } in jobs {
         let stem = format!("{}.{}", slug(original_name(*entry)), slug(check.original_name()));
         let name = free_name(&stem, "checkpoint", &mut taken);
         let resume = from.as_ref().map(|from| from.join(&name)).filter(|folder| Checkpoints::is_kept(folder));

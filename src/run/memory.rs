@@ -1,37 +1,73 @@
 //! Detects the available memory.
 
-use std::fs;
+use std::path::{Path, PathBuf};
+
+/// A version of control groups: its folder, the files with the limit and the usage, and the prefix of its statistics.
+type Hierarchy = [&'static str; 4];
+
+const V1: Hierarchy = ["/sys/fs/cgroup/memory", "memory.limit_in_bytes", "memory.usage_in_bytes", "total_"];
+const V2: Hierarchy = ["/sys/fs/cgroup", "memory.max", "memory.current", ""];
 
 /// The default memory limit for all searches: three quarters of the free memory, if that is known. The rest keeps the
 /// machine usable and covers underestimated tables.
 pub(super) fn memory_share() -> Option<u64> {
-    let free = free_bytes(&fs::read_to_string("/proc/meminfo").ok()?)?;
-    let read = |file: &str| fs::read_to_string(format!("/sys/fs/cgroup/{file}")).unwrap_or_default();
-    let left = left_bytes(&read("memory.max"), &read("memory.current"));
-    Some(left.map_or(free, |left| left.min(free)) / 4 * 3)
+    Some(free_bytes(&|file| std::fs::read_to_string(file).unwrap_or_default())? / 4 * 3)
 }
 
-/// Parses `MemAvailable`.
-fn free_bytes(meminfo: &str) -> Option<u64> {
-    let line = meminfo.lines().find_map(|line| line.strip_prefix("MemAvailable:"))?;
-    line.trim().strip_suffix("kB")?.trim().parse::<u64>().ok()?.checked_mul(1024)
+/// The least of the machine's free memory, and of what is left in each control group of the process and those above it.
+fn free_bytes(read: &dyn Fn(PathBuf) -> String) -> Option<u64> {
+    let mut free = number(&read("/proc/meminfo".into()), "MemAvailable:")?.checked_mul(1024)?;
+    for line in read("/proc/self/cgroup".into()).lines() {
+        let ([root, limit, usage, prefix], group) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
+            [_, "", group] => (V2, group),
+            [_, controllers, group] if controllers.split(',').any(|name| name == "memory") => (V1, group),
+            _ => continue,
+        };
+        // A container may see its own group at the root, and no folder of that name.
+        for folder in Path::new(group.trim_start_matches('/')).ancestors().map(|group| Path::new(root).join(group)) {
+            let bytes = |file: &str| read(folder.join(file)).trim().parse::<u64>().ok();
+            let Some((limit, usage)) = bytes(limit).zip(bytes(usage)) else { continue };
+            // The kernel drops cached files when it needs room.
+            let statistics = read(folder.join("memory.stat"));
+            let cached = ["active_file", "inactive_file"].map(|key| number(&statistics, &format!("{prefix}{key}")));
+            free = free.min(limit.saturating_sub(usage.saturating_sub(cached.into_iter().flatten().sum())));
+        }
+    }
+    Some(free)
 }
 
-/// The memory left in a control group, if it has a limit.
-fn left_bytes(max: &str, current: &str) -> Option<u64> {
-    let number = |text: &str| text.trim().parse::<u64>().ok();
-    Some(number(max)?.saturating_sub(number(current)?))
+/// The number in the line that starts with the word `key`.
+fn number(text: &str, key: &str) -> Option<u64> {
+    let mut lines = text.lines().map(str::split_whitespace);
+    lines.find_map(|mut words| (words.next()? == key).then(|| words.next()?.parse().ok())?)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn free(groups: &str, files: &[(&str, &str)]) -> Option<u64> {
+        let machine =
+            [("/proc/meminfo", "MemTotal:  100 kB\nMemAvailable:     24 kB\n"), ("/proc/self/cgroup", groups)];
+        let all = || machine.iter().chain(files).map(|(name, text)| (Path::new("/sys/fs/cgroup").join(name), text));
+        free_bytes(&|file| {
+            all().find(|(name, _)| *name == file).map(|(_, text)| (*text).to_owned()).unwrap_or_default()
+        })
+    }
+
     #[test]
-    fn free_memory_is_read() {
-        assert_eq!(free_bytes("MemTotal:  100 kB\nMemAvailable:     24 kB\n"), Some(24 << 10));
-        assert_eq!(free_bytes("MemTotal:  100 kB\n"), None);
-        assert_eq!(left_bytes("max\n", "17\n"), None);
-        assert_eq!(left_bytes("100\n", "17\n"), Some(83));
+    fn the_tightest_group_above_the_process_counts_without_its_cache() {
+        assert_eq!(free("", &[]), Some(24 << 10));
+        let nested = [
+            ("job/step/memory.max", "max\n"),
+            ("job/step/memory.current", "10\n"),
+            ("job/memory.max", "1000\n"),
+            ("job/memory.current", "900\n"),
+            ("job/memory.stat", "anon 200\ninactive_file 400\nactive_file 300\n"),
+        ];
+        assert_eq!(free("0::/job/step\n", &nested), Some(800));
+        assert_eq!(free("0::/other\n", &nested), Some(24 << 10));
+        let container = [("memory/memory.limit_in_bytes", "100\n"), ("memory/memory.usage_in_bytes", "17\n")];
+        assert_eq!(free("5:cpu:/a\n4:memory:/docker/abc\n0::/\n", &container), Some(83));
     }
 }

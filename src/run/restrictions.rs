@@ -2,7 +2,10 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use super::checked::{Checked, Conclusion};
+use super::search::unfinished;
 use crate::cluster::Entry;
+use crate::engine::{Statistics, StopReason};
 use crate::spec::Check;
 use crate::system::{ActionKind, Explain, Snapshot, Successors};
 
@@ -42,6 +45,22 @@ pub fn restrictions(check: &Check, entry: &dyn Entry) -> Vec<String> {
         }
     }
     found
+}
+
+/// The result of a check without a search, if properties are `named` and its reductions preserve none of them.
+pub(super) fn undecidable(check: &Check, entry: &dyn Entry, named: &[String]) -> Option<Checked> {
+    if named.is_empty() || check.reductions.is_none() {
+        return None;
+    }
+    let system = entry.build_reduced(&check.instance, check.reductions).ok()?;
+    let cards = || system.properties().iter().enumerate().filter(|(_, card)| named.contains(&card.name));
+    if cards().any(|(ix, _)| system.preserves(ix)) {
+        return None;
+    }
+    let cards = cards().map(|(_, card)| card.clone()).collect();
+    let mut outcome = unfinished(check, cards, Statistics::default(), StopReason::Reduced);
+    outcome.failures.retain(|_| !check.undecided_allowed);
+    Some(Checked { check: check.clone(), conclusion: Conclusion::Searched(Box::new(outcome)) })
 }
 
 /// The features used in states near the start.

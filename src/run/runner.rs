@@ -10,6 +10,7 @@ use super::board::{Board, Job};
 use super::checked::{Checked, Conclusion};
 use super::interrupt::{Hurry, Interrupt};
 use super::memory::memory_share;
+use super::restrictions::undecidable;
 use super::search::{Hardware, RunOptions, left_behind, search_with};
 use super::untested::Repetition;
 use crate::engine::{Allowance, Limits, Paths, Progress, Statistics, StopReason, StopWhen};
@@ -167,13 +168,17 @@ impl<'a> Runner<'a> {
         let run = || {
             let mut checked = search_with(check.clone(), entry, options, job.checkpoints.clone(), hardware, progress);
             if self.finds_unused && self.has_time() {
-                let limits = self.limits(check.limits);
+                let (limits, started) = (self.limits(check.limits), Instant::now());
                 Repetition { entry, threads: options.threads, limits, hardware, progress }.warn_of_unused(&mut checked);
+                if let Conclusion::Searched(outcome) = &mut checked.conclusion {
+                    outcome.exploration.statistics.elapsed_us += started.elapsed().as_micros() as u64;
+                }
             }
             self.requires_tests.into_iter().for_each(|are_named| checked.require_tests(are_named));
             checked
         };
-        running::caught(run).unwrap_or_else(|panic| Checked { check, conclusion: Conclusion::of_panic(&panic) })
+        let caught = running::caught(|| undecidable(&check, entry, job.named).unwrap_or_else(run));
+        caught.unwrap_or_else(|panic| Checked { check, conclusion: Conclusion::of_panic(&panic) })
     }
 
     /// Runs the checks, and returns their results in order.

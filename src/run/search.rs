@@ -79,12 +79,14 @@ pub(crate) fn search_with(
     };
     let checkpoints =
         checkpoints.map(|checkpoints| Checkpoints { identity: identity(&check, entry, &properties), ..checkpoints });
+    let building = started.elapsed();
     let job = worker::describe(&check, &properties);
     let resources = Resources { disk: hardware.disk, workers: hardware.link.map(|link| Workers { link, job: &job }) };
     let mut exploration = match explore_with(&*system, &settings, progress, checkpoints.as_ref(), resources) {
         Ok(exploration) => exploration,
         Err(sentence) => return Checked { check, conclusion: Conclusion::Refused(sentence) },
     };
+    let searched_at = Instant::now();
     let warnings = warnings_of(&check, entry, &*system, &exploration, progress);
     check.set_warnings(&warnings);
     let is_violated = |ix: usize| !properties[ix].kind.is_witness() && exploration.findings[ix].is_some();
@@ -161,6 +163,7 @@ pub(crate) fn search_with(
             *depth = path.steps.len() as u32;
         }
     }
+    exploration.statistics.elapsed_us += (building + searched_at.elapsed()).as_micros() as u64;
     let outcome = Outcome { properties, expected, exploration, traces, failures, fingerprint };
     Checked { check, conclusion: Conclusion::Searched(Box::new(outcome)) }
 }
@@ -173,7 +176,19 @@ pub fn left_behind(
     cut: StopReason,
     sentence: Option<String>,
 ) -> Checked {
-    let properties: Vec<PropertyCard> = entry.properties().into_iter().chain([handlers_behave()]).collect();
+    let properties = entry.properties().into_iter().chain([handlers_behave()]).collect();
+    let mut outcome = unfinished(&check, properties, statistics, cut);
+    outcome.failures.splice(..0, sentence.map(|sentence| Failure::NoReturn { cut, sentence }));
+    Checked { check, conclusion: Conclusion::Searched(Box::new(outcome)) }
+}
+
+/// The outcome of a search that has decided nothing.
+pub(super) fn unfinished(
+    check: &Check,
+    properties: Vec<PropertyCard>,
+    statistics: Statistics,
+    cut: StopReason,
+) -> Outcome {
     let expected: Vec<Expected> = properties.iter().map(|property| check.expected(property)).collect();
     let exploration = Exploration {
         ended: Ended::Cut(cut),
@@ -185,11 +200,8 @@ pub fn left_behind(
         statistics,
         effort: Effort::default(),
     };
-    let mut failures: Vec<Failure> = sentence.into_iter().map(|sentence| Failure::NoReturn { cut, sentence }).collect();
-    failures.extend(judge(&properties, &expected, None, &exploration));
-    let traces = vec![None; properties.len()];
-    let outcome = Outcome { properties, expected, exploration, traces, failures, fingerprint: None };
-    Checked { check, conclusion: Conclusion::Searched(Box::new(outcome)) }
+    let (failures, traces) = (judge(&properties, &expected, None, &exploration), vec![None; properties.len()]);
+    Outcome { properties, expected, exploration, traces, failures, fingerprint: None }
 }
 
 /// The same instance with ignored messages consumed. Deadlock and liveness traces use it.

@@ -8,10 +8,11 @@ use super::runner::{Listener, Runner};
 use crate::cluster::Entry;
 use crate::engine::{Limits, Paths, StopWhen, Verdict};
 use crate::exit::Exit;
+use crate::memory::Ceiling;
 use crate::model::DeviationCard;
 use crate::project::recipes::Recipes;
 use crate::project::{Error, ModelOptions, Workspace};
-use crate::spec::Check;
+use crate::spec::{Check, Size};
 
 /// Number of instances to try for a deviation, looking for one in which the correct protocol holds.
 const INSTANCES_MAX: usize = 3;
@@ -45,7 +46,8 @@ impl Variants {
     }
 }
 
-/// Runs each deviation of a protocol within `limits`: in the instance of `model`, or else in those of the specs.
+/// Runs each deviation of a protocol within `limits`: in the instance of `model`, or else in those of the specs. The
+/// limit on memory is for all runs together.
 ///
 /// # Errors
 /// If the protocol is unknown or has no deviations, or if `model` or a spec is invalid.
@@ -74,6 +76,7 @@ pub fn compare(
         };
     let instances: Vec<Vec<&Check>> = cards.iter().map(instances).collect();
     let mut found: Vec<Option<Pair>> = cards.iter().map(|_| None).collect();
+    let _ceiling = Ceiling::new(limits.memory_bytes);
     let runner = runner.paths(Paths::None).stop_when(StopWhen::Never);
     for round in 0..INSTANCES_MAX {
         let is_open = |ix: usize| found[ix].as_ref().is_none_or(|pair| is_unfair(&cards[ix], pair));
@@ -113,6 +116,10 @@ fn pair(card: &DeviationCard, check: &Check, given: Limits) -> [Check; 2] {
     limits.depth = given.depth.or(limits.depth);
     limits.time = given.time.or(limits.time);
     limits.memory_bytes = given.memory_bytes.or(limits.memory_bytes);
+    if given.memory_bytes.is_some() {
+        // Larger checks run one at a time, so each can have the whole limit.
+        check.size = Size::Standard;
+    }
     let mut plain = check.clone();
     plain.instance.deviations.clear();
     check.instance.deviations = vec![card.name.to_owned()];

@@ -169,3 +169,14 @@ fn a_liveness_violation_behind_a_missed_message_has_a_run() {
         "primary-backup -p failovers=2 -p reads=0 -p start=overtaken --deviation keep-own-log --property converges";
     assert_check(words, 1, &["converges is violated after"]);
 }
+
+#[test]
+fn a_search_that_can_decide_no_selected_property_does_not_start() {
+    let empty = Empty::new("undecidable");
+    let check =
+        |properties| empty.run(&["check", "two-phase-commit", "--reduce=symmetry", "--max-states=99", properties]);
+    let (code, out, err) = check("--property=all-decide");
+    assert_eq!((code, &err[..]), (Some(3), "note: symmetry leaves these properties undecided: all-decide\n"));
+    assert!(out.contains(" 0 distinct states"), "{out}");
+    assert!(!check("--property=all-decide,handlers-behave").1.contains(" 0 distinct states"));
+}

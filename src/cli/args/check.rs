@@ -245,7 +245,7 @@ pub(crate) struct VariantsArgs {
     /// Time limit for all runs together; the remaining deviations are undecided
     #[arg(long = "total-time", alias = "time-in-all", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time_in_all: Option<Duration>,
-    /// Memory limit for each run: `512M`, `2G` [default: a share of the free memory]
+    /// Memory limit for all runs together: `512M`, `2G` [default: three quarters of the free memory]
     #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]
     pub(crate) memory: Option<u64>,
     /// Undecided deviations end the run with exit code 3 (refused), or are ignored (allowed) [default: refused]
@@ -272,6 +272,9 @@ pub(crate) struct AuditArgs {
     /// Time limit for each run: `10s`, `5m`
     #[arg(long, value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
+    /// Memory limit for all runs together: `512M`, `2G` [default: three quarters of the free memory]
+    #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]
+    pub(crate) memory: Option<u64>,
     /// Audit only checks whose name contains this text; `*` and `?` are wildcards [repeatable]
     #[arg(long = "name", value_name = "PATTERN")]
     pub(crate) names: Vec<String>,

@@ -16,6 +16,8 @@ pub(crate) use self::trace::{
     TraceArgs, TraceCommand, TraceConvertArgs, TraceDiffArgs, TraceMinimiseArgs, TraceShowArgs, TraceToTestArgs,
 };
 pub(crate) use self::values::FormatArg;
+use self::values::expected;
+use crate::spec;
 
 use std::path::PathBuf;
 
@@ -126,6 +128,9 @@ pub(crate) struct ExploreArgs {
     /// Port on the loopback interface; 0 chooses a free one
     #[arg(long, value_name = "PORT", default_value_t = 0)]
     pub(crate) port: u16,
+    /// Memory limit for searches and for showing a run: `512M`, `2G` [default: three quarters of the free memory]
+    #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]
+    pub(crate) memory: Option<u64>,
     /// A failure that the run leads up to, for the heading of the page.
     #[arg(skip)]
     pub(crate) failure: Option<String>,

@@ -10,7 +10,7 @@ pub(super) fn audit(session: &Session<'_>, args: &AuditArgs, streams: &mut Strea
     let audit =
         Audit::new(args.targets.clone(), args.max_states, args.time).only(args.sizes.clone(), args.names.clone());
     let mut documents = Vec::new();
-    let exit = audit.beyond(args.beyond.then_some(args.walks)).run(
+    let exit = audit.memory(args.memory).beyond(args.beyond.then_some(args.walks)).run(
         session.workspace(),
         session.runner(),
         &mut |name, result| {

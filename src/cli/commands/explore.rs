@@ -6,7 +6,7 @@ use crate::cli::args::ExploreArgs;
 use crate::cli::saved::{Saved, code_in, load_one};
 use crate::cli::{Session, Streams};
 use crate::exit::Exit;
-use crate::explorer::{Contents, serve, token};
+use crate::explorer::{Contents, Server, token};
 use crate::project::{Error, find, recipes};
 use crate::report::style::{FAINT, STRONG, paint};
 use crate::spec::{Check, Expected};
@@ -47,7 +47,7 @@ pub(super) fn show(
         paint(FAINT, "open this address in a browser on this machine; Ctrl-C stops the explorer")
     )?;
     streams.out.flush()?;
-    serve(listener, contents, &token, &session.interrupted)?;
+    Server::new(contents).memory(args.memory).serve(listener, &token, &session.interrupted)?;
     writeln!(streams.err, "{}", paint(STRONG, "the explorer has stopped"))?;
     Ok(Exit::Expected)
 }

@@ -1,9 +1,10 @@
 //! `quorate history check`.
 
 use super::explore;
-use super::logs::{bounded, usage};
+use super::logs::usage;
 use crate::cli::args::logs::{HistoryArgs, HistoryModel};
 use crate::cli::args::{ExploreArgs, FormatArg};
+use crate::cli::bounded::Bounded;
 use crate::cli::stream::Stream;
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
@@ -18,10 +19,13 @@ pub(super) fn check(session: &Session<'_>, args: &HistoryArgs, streams: &mut Str
         HistoryModel::Kv => Object::KeyValue,
         HistoryModel::Lock => Object::Lock,
     };
-    let Stream { name, mut text, .. } = Stream::open(session, &args.file)?;
-    let history = History::read(object, &mut *text).map_err(|error| usage(&format!("{name}: {error}")))?;
+    let bounded = Bounded::new(session, &args.limits);
+    let Stream { name, text, .. } = Stream::open(session, &args.file)?;
+    let history = History::read(object, &mut bounded.input(text));
+    let history = history.map_err(|error| bounded.unreadable(usage(&format!("{name}: {error}"))))?;
     let history = history.with_initial(&args.initial);
-    let outcome = bounded(session, &args.limits, |bounds| history::check(&history, args.limits.max_states, bounds));
+    let mut outcome = bounded.search(|bounds| history::check(&history, args.limits.max_states, bounds));
+    bounded.explain(&mut outcome.verdict);
     match args.output {
         FormatArg::Text => write!(streams.out, "{}", report::history::checked(&outcome, &history, &name))?,
         FormatArg::Json => writeln!(streams.out, "{:#}", report::history::checked_json(&outcome, &history))?,
@@ -32,7 +36,13 @@ pub(super) fn check(session: &Session<'_>, args: &HistoryArgs, streams: &mut Str
     if let Some(unexplained) = outcome.unexplained.as_ref().filter(|_| args.explore) {
         let code = unexplained.replay.code().map_err(Error::Usage)?;
         let contents = Contents { catalogue: &[&unexplained.replay], checks: Vec::new() };
-        explore::show(session, &contents, &code, &ExploreArgs::default(), streams)?;
+        explore::show(
+            session,
+            &contents,
+            &code,
+            &ExploreArgs { memory: bounded.into_rest(), ..ExploreArgs::default() },
+            streams,
+        )?;
     }
     Ok(outcome.verdict.exit())
 }

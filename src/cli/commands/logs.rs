@@ -1,11 +1,12 @@
 //! `quorate trace check`, `trace template` and `trace compare`.
 
 use std::io::BufRead;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use super::explore;
-use crate::cli::args::logs::{CheckArgs, CompareArgs, LimitArgs, Output, SharedArgs, TemplateArgs};
+use crate::cli::args::logs::{CheckArgs, CompareArgs, Output, SharedArgs, TemplateArgs};
 use crate::cli::args::{ExploreArgs, InstanceArgs, WithInstance};
+use crate::cli::bounded::Bounded;
 use crate::cli::stream::Stream;
 use crate::cli::{Error, Session, Streams};
 use crate::cluster::Entry;
@@ -14,7 +15,6 @@ use crate::logs::{self, Log, LogError, Mapping, Model, Place, Verdict};
 use crate::report::style::{DOUBTFUL, FAINT, paint};
 use crate::report::{self, cut, visible};
 use crate::spec::{Source, named, read_mapping};
-use crate::trace::Bounds;
 
 /// Longer error messages are cut: they may quote a line of any length.
 const ERROR_COLUMNS_MAX: usize = 1_000;
@@ -27,15 +27,16 @@ pub(super) fn check(
     let CheckArgs { logs: paths, protocol, shared, .. } = &args.own;
     let entry = session.workspace().protocol(protocol)?;
     let model = model(session, entry, &args.instance, mapping(session, shared)?.unwrap_or_default())?;
+    let bounded = Bounded::new(session, &shared.limits);
     let mut files = paths.iter().map(|path| Stream::open(session, path)).collect::<Result<Vec<_>, _>>()?;
-    let log = read(&model, &mut files, &args.own)?;
+    let log = read(&model, &mut files, &args.own, &bounded).map_err(|error| bounded.unreadable(error))?;
     let at = |place: &Place| format!("{}: line {}", place.file().unwrap_or_default().1, place.line());
     let damage = log.first_skipped().and_then(|one| Some(format!("{}: {}", at(&one.place), one.damage.as_ref()?)));
     warn(&[damage.into_iter().collect(), unused(log.unused_rules(), log.missing_fields())].concat(), shared, streams)?;
     let states_max = shared.limits.max_states;
-    let outcome = bounded(session, &shared.limits, |bounds| logs::check(&model, &log, states_max, bounds));
-    let advice =
-        bounded(session, &shared.limits, |bounds| logs::advice(entry, &model, &log, &outcome, states_max, bounds));
+    let mut outcome = bounded.search(|bounds| logs::check(&model, &log, states_max, bounds));
+    bounded.explain(&mut outcome.verdict);
+    let advice = bounded.search(|bounds| logs::advice(entry, &model, &log, &outcome, states_max, bounds));
     if let (Some(problem), Some(mismatch), []) = (&outcome.misspelling, &outcome.mismatch, &advice[..]) {
         return Err(usage(&format!("{}: {problem}", at(&mismatch.place))));
     }
@@ -59,14 +60,15 @@ pub(super) fn check(
     }
     let rejected = outcome.mismatch.as_ref().filter(|_| outcome.verdict.exit() == Exit::Differs);
     let failure = rejected.map(|mismatch| format!("No next step explains line {} of the log", mismatch.line));
-    finish(session, &outcome.verdict, shared.explore.then(|| outcome.code(&model)), failure, streams)
+    finish(session, &outcome.verdict, shared.explore.then(|| outcome.code(&model)), failure, bounded, streams)
 }
 
-fn read(model: &Model, files: &mut [Stream], args: &CheckArgs) -> Result<Log, Error> {
+fn read(model: &Model, files: &mut [Stream], args: &CheckArgs, bounded: &Bounded<'_>) -> Result<Log, Error> {
     let skew = args.skew.or((files.len() > 1).then_some(Duration::ZERO));
-    let log = Log::read(model, files.iter_mut().map(|file| (file.name.as_str(), &mut file.text as &mut dyn BufRead)));
+    let mut inputs: Vec<_> = files.iter_mut().map(|file| (file.name.as_str(), bounded.input(&mut file.text))).collect();
+    let log = Log::read(model, inputs.iter_mut().map(|(name, text)| (*name, text as &mut dyn BufRead)));
     let log = log.and_then(|log| skew.into_iter().try_fold(log, Log::with_skew)).map_err(|error| match error {
-        LogError::Empty => usage(&format!("{}: {error}", files[0].name)),
+        LogError::Empty => usage(&format!("{}: {error}", inputs[0].0)),
         _ => usage(&error.to_string()),
     })?;
     Ok(if args.midway { log.midway() } else { log })
@@ -93,10 +95,10 @@ pub(super) fn compare(
     let implementation = model(session, entries[0], &args.instance, Mapping::default())?;
     let mapping = mapping(session, shared)?.unwrap_or_else(Mapping::complete);
     let model = model(session, entries[1], &options_of_model(args, entries[1]), mapping)?;
-    let comparison = bounded(session, &shared.limits, |bounds| {
-        logs::compare(&implementation, &model, shared.limits.max_states, bounds)
-    });
-    let comparison = comparison.map_err(|error| usage(&error.to_string()))?;
+    let bounded = Bounded::new(session, &shared.limits);
+    let comparison = bounded.search(|bounds| logs::compare(&implementation, &model, shared.limits.max_states, bounds));
+    let mut comparison = comparison.map_err(|error| usage(&error.to_string()))?;
+    bounded.explain(&mut comparison.verdict);
     if comparison.verdict == Verdict::Accepted {
         warn(&unused(&comparison.unused_rules, &comparison.missing_fields), shared, streams)?;
     }
@@ -109,7 +111,7 @@ pub(super) fn compare(
     }
     let failure =
         (comparison.verdict.exit() == Exit::Differs).then(|| "The model does not allow the last step".to_owned());
-    finish(session, &comparison.verdict, comparison.code.filter(|_| shared.explore), failure, streams)
+    finish(session, &comparison.verdict, comparison.code.filter(|_| shared.explore), failure, bounded, streams)
 }
 
 /// The model has the faults of the implementation and the parameters that both share, but no deviation or assumption.
@@ -141,12 +143,6 @@ fn mapping(session: &Session<'_>, args: &SharedArgs) -> Result<Option<Mapping>, 
     Ok(Some(read_mapping(source)?))
 }
 
-pub(super) fn bounded<T>(session: &Session<'_>, args: &LimitArgs, search: impl FnOnce(&Bounds<'_>) -> T) -> T {
-    let start = Instant::now();
-    let go_on = || !session.is_interrupted() && args.time.is_none_or(|time| start.elapsed() < time);
-    search(&Bounds { go_on: &go_on, memory_bytes: session.runner().memory(args.memory).allowance().memory_bytes })
-}
-
 /// The parts of a mapping that checked nothing.
 fn unused(rules: &[String], fields: &[String]) -> Vec<String> {
     let fields = fields.iter().map(|field| format!("a rule asks for `${field}`, but none of its lines has that field"));
@@ -169,13 +165,18 @@ fn finish(
     verdict: &Verdict,
     code: Option<String>,
     failure: Option<String>,
+    bounded: Bounded<'_>,
     streams: &mut Streams<'_>,
 ) -> Result<Exit, Error> {
     if session.is_interrupted() {
         return Ok(Exit::Interrupted);
     }
     if code.is_some() {
-        explore::explore(session, &ExploreArgs { target: code, failure, ..ExploreArgs::default() }, streams)?;
+        explore::explore(
+            session,
+            &ExploreArgs { target: code, failure, memory: bounded.into_rest(), ..ExploreArgs::default() },
+            streams,
+        )?;
     }
     Ok(verdict.exit())
 }

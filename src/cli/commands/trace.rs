@@ -7,6 +7,7 @@ use crate::cli::args::logs::LimitArgs;
 use crate::cli::args::{
     TraceArgs, TraceCommand, TraceConvertArgs, TraceDiffArgs, TraceMinimiseArgs, TraceShowArgs, TraceToTestArgs,
 };
+use crate::cli::bounded::Bounded;
 use crate::cli::saved::{Replayed, read_one, take};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
@@ -51,9 +52,8 @@ fn show(session: &Session<'_>, args: &TraceShowArgs, streams: &mut Streams<'_>) 
 /// The trace with its point of no return, and its contrast to the correct protocol.
 fn in_full(session: &Session<'_>, taken: &Replayed, states_max: usize) -> Trace {
     let entry = session.workspace().entry(&taken.trace.instance.protocol);
-    logs::bounded(session, &LimitArgs::default(), |bounds| {
-        analysed_within(taken.trace.clone(), &*taken.system, &taken.path, entry, states_max, bounds)
-    })
+    Bounded::new(session, &LimitArgs::default())
+        .search(|bounds| analysed_within(taken.trace.clone(), &*taken.system, &taken.path, entry, states_max, bounds))
 }
 
 fn code(taken: &Replayed) -> String {
@@ -71,9 +71,8 @@ fn diff(session: &Session<'_>, args: &TraceDiffArgs, streams: &mut Streams<'_>) 
 
 fn minimise(session: &Session<'_>, args: &TraceMinimiseArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let Replayed { system, property_ix, trace, path } = take(session, &args.trace)?;
-    let small = logs::bounded(session, &LimitArgs::default(), |bounds| {
-        minimise_within(&*system, &path, &trace.instance, property_ix, bounds)
-    });
+    let small = Bounded::new(session, &LimitArgs::default())
+        .search(|bounds| minimise_within(&*system, &path, &trace.instance, property_ix, bounds));
     let minimised = Trace::of(&*system, &small, &trace.instance, property_ix);
     writeln!(streams.err, "minimised from {} to {} steps", path.steps.len(), small.steps.len())?;
     put(session, args.out.as_deref(), &minimised.to_json(), streams)

@@ -51,7 +51,9 @@ pub(crate) fn listen(interrupted: &Arc<AtomicBool>) {
 
 #[cfg(unix)]
 fn on_signal(mut hear: impl FnMut() + Send + 'static) {
-    use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
+    use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM, SIGXFSZ};
+    // With a handler, a write beyond the limit on file size fails as on a full disk, and does not kill the process.
+    let _ = signal_hook::flag::register(SIGXFSZ, Arc::default());
     // Under `nohup`, SIGHUP must stay ignored.
     let all = [SIGINT, SIGTERM, SIGHUP].into_iter().filter(|signal| *signal != SIGHUP || !ignores_hang_up());
     if let Ok(mut signals) = signal_hook::iterator::Signals::new(all) {

@@ -135,3 +135,19 @@ fn lines_are_written_as_checks_end() {
     assert_eq!(lines.lines().count(), 3, "{lines}");
     assert!(lines.lines().all(|line| line.starts_with('{') && line.ends_with('}')));
 }
+
+/// The search stops after some hundred states. Explaining the violation visits thousands.
+#[test]
+fn the_time_of_a_check_includes_explaining_its_violation() {
+    let ran = Project::new(GREEN).run(&[
+        "check",
+        "counters",
+        "-pnodes=5",
+        "-plimit=5",
+        "--deviation=overshoot",
+        "--output=json",
+    ]);
+    let report: serde_json::Value = serde_json::from_str(&ran.out).unwrap();
+    let [run, check] = [&report, &report["checks"][0]["statistics"]].map(|part| part["elapsed_us"].as_u64().unwrap());
+    assert!(2 * check > run, "{check} of {run} microseconds");
+}

@@ -33,7 +33,7 @@ fn start(project: &Project, args: &[&str]) -> Running {
 /// Starts a run whose writes fail as on a full disk once a file has this many blocks.
 fn start_with_full_disk(project: &Project, args: &[&str], blocks: u32) -> Running {
     let mut shell = Command::new("sh");
-    shell.args(["-c", &format!("trap '' XFSZ; ulimit -f {blocks}; exec \"$@\""), "sh"]);
+    shell.args(["-c", &format!("ulimit -f {blocks}; exec \"$@\""), "sh"]);
     shell.arg(std::env::current_exe().unwrap());
     spawn(shell, project, args)
 }
@@ -198,6 +198,31 @@ fn the_memory_limit_counts_what_protocol_code_allocates() {
     assert_eq!(report["checks"][0]["ended"], "cut-memory");
     let megabytes = 2 * report["checks"][0]["statistics"]["distinct"].as_u64().unwrap();
     assert!((30..200).contains(&megabytes), "{megabytes}");
+}
+
+#[test]
+fn a_limit_on_file_size_ends_a_search_on_disk_with_a_report() {
+    let project = Project::new(LONG);
+    let args = ["check", "--name=long", "--memory=1M", "--disk=states", "--output=text=/dev/stderr"];
+    let (code, err) = start_with_full_disk(&project, &args, 1).end();
+    assert_eq!(code, Some(3), "{err}");
+    assert!(err.contains("cannot write states") && err.contains("undecided"), "{err}");
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn the_memory_limit_holds_for_logs_histories_and_audits() {
+    let project = Project::new("[[check]]\nname = \"wide\"\nparams = { nodes = 4, limit = 1000 }\n");
+    project.write("log", "{\"node\": \"counter0\", \"event\": \"timeout\"}\n".repeat(200_000));
+    let call = "{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read}\n";
+    project.write("history", call.repeat(200_000));
+    for command in ["trace check log --protocol=counters", "history check history --model=register"] {
+        let args: Vec<&str> = command.split(' ').chain(["--memory=16M"]).collect();
+        let (code, err) = start(&project, &args).end();
+        assert!(code == Some(3) && err.contains("memory was reached before the end"), "{command}: {code:?} {err}");
+    }
+    let ran = project.run(&["audit", "--max-states=1000000000", "--memory=256K"]);
+    assert!(ran.exit == Exit::Undecided && ran.out.contains("undecided in 1 more"), "{ran:?}");
 }
 
 /// `QUORATE_TEST_DISRUPTIONS=1000` is the long form.

@@ -17,6 +17,8 @@ use std::time::Duration;
 
 use self::probe::Probe;
 use crate::exit::Exit;
+use crate::memory::Ceiling;
+use crate::parallel;
 use crate::project::{Error, Workspace, find};
 use crate::run::runner::Runner;
 use crate::spec::{Check, Size};
@@ -30,6 +32,7 @@ pub struct Audit {
     names: Vec<String>,
     max_states: u64,
     time: Option<Duration>,
+    memory_bytes: Option<u64>,
     walks_beyond: Option<u64>,
 }
 
@@ -62,12 +65,17 @@ impl AuditResult {
 impl Audit {
     /// Audits specs, folders and protocols, or the whole project, with limits for each search.
     pub fn new(targets: Vec<String>, max_states: u64, time: Option<Duration>) -> Self {
-        Self { targets, sizes: Vec::new(), names: Vec::new(), max_states, time, walks_beyond: None }
+        Self { targets, sizes: Vec::new(), names: Vec::new(), max_states, time, memory_bytes: None, walks_beyond: None }
     }
 
     /// Only checks of these sizes (by default the small ones), and with names that match a pattern, if there is any.
     pub fn only(self, sizes: Vec<Size>, names: Vec<String>) -> Self {
         Self { sizes, names, ..self }
+    }
+
+    /// Limits the memory of all searches together, instead of the runner's default.
+    pub fn memory(self, memory_bytes: Option<u64>) -> Self {
+        Self { memory_bytes, ..self }
     }
 
     /// Looks beyond the bounds instead, with this many walks through each instance that is too large to search.
@@ -94,6 +102,9 @@ impl Audit {
         if !checks.iter().any(|check| is_selected(&check)) {
             return Err(Error::NothingSelected("no check of a protocol without deviations is selected".to_owned()));
         }
+        let _ceiling = Ceiling::new(self.memory_bytes);
+        // Each thread of the pool runs a search.
+        let runner = runner.memory(self.memory_bytes).divided(parallel::thread_count());
         let mut exit = Exit::Expected;
         for &entry in workspace.catalogue {
             let name = entry.card().name;

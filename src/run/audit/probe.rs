@@ -40,9 +40,15 @@ impl Probe<'_> {
         let system = self.entry.build_for(properties, &check.instance, check.reductions).ok()?;
         let cards = system.properties();
         let wanted = PropertySet::of(cards.len(), |ix| properties.contains(&cards[ix].name));
+        let memory_bytes = check.limits.memory_bytes.into_iter().chain(self.runner.allowance().memory_bytes).min();
         let settings = engine::Settings {
             threads: 1,
-            limits: Limits { states: Some(self.max_states), time: self.time.or(check.limits.time), ..check.limits },
+            limits: Limits {
+                states: Some(self.max_states),
+                time: self.time.or(check.limits.time),
+                memory_bytes,
+                ..check.limits
+            },
             stop_when: StopWhen::AllFound(wanted),
             paths: Paths::None,
             fairness: check.fairness,
@@ -71,7 +77,8 @@ impl Probe<'_> {
             walk_on: true,
             ..Default::default()
         };
-        let meetings = simulate::simulate(&*system, &settings, &self.runner.interrupt()).meetings;
+        let limits = self.runner.limits(Limits::default());
+        let meetings = simulate::simulate_within(&*system, &settings, limits, &self.runner.interrupt()).meetings;
         let shortest = |property: &String| {
             let found = meetings.iter().filter(|found| system.properties()[found.property_ix].name == *property);
             let steps = found.map(|found| found.path.steps.len() as u32).min()?;

@@ -213,3 +213,28 @@ fn a_third_concurrent_search_is_rejected() {
     let statuses = [(); 3].map(|()| server.post(&format!("/api/checks?token={TOKEN}"), &request).status);
     assert_eq!(statuses, [200, 200, 429]);
 }
+
+#[test]
+fn a_run_that_needs_more_memory_than_allowed_is_refused() {
+    let server = Server::within(CATALOGUE, Vec::new(), Some(64 << 10));
+    assert_eq!(server.get(&format!("/api/run?code={}", Code::of_start(&instance(3, 4)))).status, 200);
+    let refused = server.get(&format!("/api/run?code={}", everything_code()));
+    assert!(refused.status == 507 && refused.body.contains("64.0 KiB are allowed"), "{refused:?}");
+}
+
+#[test]
+fn every_fault_has_a_budget_in_the_settings() {
+    let (server, code) = start();
+    let reconfigure = |totals: Json| {
+        let mut submitted = json!(instance(3, 4));
+        submitted["totals"] = totals;
+        let escaped: String = submitted.to_string().bytes().map(|byte| format!("%{byte:02x}")).collect();
+        server.get(&format!("/api/reconfigure?code={code}&instance={escaped}"))
+    };
+    let changed = reconfigure(json!({ "loss": "unlimited", "failed_saves": 2 }));
+    let changed: Json = serde_json::from_str(&changed.body).unwrap();
+    let faults = &server.json(&format!("/api/settings?code={}", changed["code"].as_str().unwrap()))["faults"];
+    assert!(faults.as_object().unwrap().keys().eq(quorate::model::FAULTS.map(|fault| fault.key)));
+    assert_eq!([&faults["loss"]["total"], &faults["failed_saves"]["total"]], [&json!("unlimited"), &json!(2)]);
+    assert_eq!(reconfigure(json!({ "floods": 1 })).status, 400);
+}
