@@ -60,7 +60,10 @@ pub(super) fn check(
     }
     let rejected = outcome.mismatch.as_ref().filter(|_| outcome.verdict.exit() == Exit::Differs);
     let failure = rejected.map(|mismatch| format!("No next step explains line {} of the log", mismatch.line));
-    finish(session, &outcome.verdict, shared.explore.then(|| outcome.code(&model)), failure, bounded, streams)
+    let code = shared.explore.then(|| outcome.code(&model));
+    // The explorer needs their memory.
+    drop((model, log));
+    finish(session, &outcome.verdict, code, failure, bounded, streams)
 }
 
 fn read(model: &Model, files: &mut [Stream], args: &CheckArgs, bounded: &Bounded<'_>) -> Result<Log, Error> {
