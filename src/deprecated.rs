@@ -4,6 +4,7 @@ use crate::cluster::Entry;
 use crate::engine::{Checkpoints, Progress};
 use crate::run::{Checked, Hardware, ReportOptions, RunOptions, WalkFinding, search_with};
 use crate::spec::Check;
+use crate::system::PropertyCard;
 
 /// The former name of [`simulate`](mod@crate::simulate).
 #[deprecated(note = "use `simulate`")]
@@ -38,4 +39,34 @@ pub fn run_keeping(
     progress: &dyn Progress,
 ) -> Checked {
     search_with(check, entry, options, checkpoints, Hardware::default(), progress)
+}
+
+/// The former name of [`shown_property`](crate::report::pages::shown_property).
+#[deprecated(note = "use `shown_property`")]
+pub fn told(entry: &dyn Entry, check: &Check) -> Option<PropertyCard> {
+    crate::report::pages::shown_property(entry, check)
+}
+
+pub(crate) mod viewer {
+    use crate::report::viewer::{ChangeView, ContrastView, RunView, StateView, StepView};
+
+    /// The former name of [`RunView`].
+    #[deprecated(note = "use `RunView`")]
+    pub type Telling = RunView;
+
+    /// The former name of [`ChangeView`].
+    #[deprecated(note = "use `ChangeView`")]
+    pub type ChangeTold = ChangeView;
+
+    /// The former name of [`ContrastView`].
+    #[deprecated(note = "use `ContrastView`")]
+    pub type ContrastTold = ContrastView;
+
+    /// The former name of [`StateView`].
+    #[deprecated(note = "use `StateView`")]
+    pub type StateTold = StateView;
+
+    /// The former name of [`StepView`].
+    #[deprecated(note = "use `StepView`")]
+    pub type StepTold = StepView;
 }

@@ -45,7 +45,7 @@
 //! | `store` | interners, tables and memos that all threads read without a lock |
 //!
 //! Every module may use [`exit`] (exit codes), `parallel` (loops on the thread pool), `memory` (the size of the
-//! process), `running` (which handlers run now), `nearest` ("did you mean"), `sort` and `wrap`.
+//! process), `running` (which handlers run now), `nearest` ("did you mean"), `sort`, `wrap` and `text` (formatting and escaping).
 //!
 //! The crate `quorate-models` in `models/` contains the protocol library and the binary. It uses only the public interface of this crate.
 //!
@@ -87,6 +87,7 @@ pub mod run;
 pub mod spec;
 #[cfg(feature = "cli")]
 mod subcommand;
+mod text;
 
 #[cfg(not(feature = "cli"))]
 #[doc(hidden)]

@@ -14,9 +14,9 @@ use crate::model::{
     Choosing, Clocks, Crashes, Delay, Environment, FAULTS, Fault, FaultOptions, FaultSetting, Partitions, Timing,
     WithinSteps,
 };
-use crate::report::command_line;
 use crate::spec::{self, Check, Source};
 use crate::system::{FairClass, Fairness, FairnessOverride, Level};
+use crate::text::shell::command_line;
 
 /// The options that choose an instance of a protocol without a spec.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -17,7 +17,6 @@
 //! | `schema` | JSON Schemas of inputs and outputs |
 //! | `mistakes` | errors in a spec |
 //! | `catalogue/` | descriptions of protocols: on a terminal, as Markdown and as a site; a spec to start from |
-//! | `text/` | formatting and escaping |
 
 mod assurance;
 pub mod audit;
@@ -37,7 +36,6 @@ pub mod schema;
 pub mod simulation;
 pub mod statistics;
 mod terminal;
-mod text;
 pub mod traces;
 pub mod variants;
 mod verdicts;
@@ -57,11 +55,9 @@ pub use mistakes::mistakes;
 pub use run::Run;
 pub use terminal::detail::Detail;
 pub(crate) use terminal::failures::notes;
-pub use terminal::failures::{command_line, failures, failures_in, unused_faults};
+pub use terminal::failures::{failures, failures_in, unused_faults};
 pub use terminal::single::{single, single_in};
 pub use terminal::table::{Table, status, total};
-pub use text::visible::{cut, padded, visible, width};
-pub use text::{numbers, style};
 pub use warnings::warnings;
 #[cfg(feature = "cli")]
 pub(crate) use {
@@ -73,6 +69,11 @@ pub(crate) use {
     terminal::single::single_report,
     terminal::summary::summary,
 };
+
+use crate::text;
+pub use crate::text::shell::command_line;
+pub use crate::text::visible::{cut, padded, visible, width};
+pub use crate::text::{numbers, style};
 
 /// Strips colours.
 pub(crate) fn plain(text: &str) -> String {

@@ -8,10 +8,10 @@ use super::interrupt::Interrupt;
 use crate::cluster::Entry;
 use crate::engine::{Checkpoints, Frontier, Progress, Statistics};
 use crate::project::Selected;
-use crate::report::numbers::{counted, elapsed};
-use crate::report::visible;
 use crate::running::{self, Call};
 use crate::spec::Check;
+use crate::text::numbers::{counted, elapsed};
+use crate::text::visible::visible;
 
 /// A check and its protocol.
 pub struct Job<'c> {

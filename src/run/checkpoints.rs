@@ -12,7 +12,7 @@ use crate::cluster::original_name;
 use crate::engine::{CheckpointError, Checkpoints};
 use crate::project::files::{free_name, slug};
 use crate::project::{Error, Workspace};
-use crate::report::visible;
+use crate::text::visible::visible;
 
 /// The default checkpoint interval.
 const EVERY: Duration = Duration::from_secs(300);

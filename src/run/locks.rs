@@ -6,8 +6,8 @@ use std::path::Path;
 
 use super::checked::Checked;
 use crate::project::{Error, Workspace, files};
-use crate::report::visible;
 use crate::spec::{self, Counted};
+use crate::text::visible::visible;
 
 /// Writes the counts of the checks that are as expected into their specs.
 pub(crate) fn write(workspace: Workspace<'_>, checked: &[Checked], log: &mut dyn Write) -> Result<(), Error> {

@@ -67,7 +67,7 @@ pub(super) fn read(
         let Some(node) = faults.get(fault.key) else { continue };
         fault.change(&mut environment, |setting| match setting {
             FaultSetting::Messages(setting) | FaultSetting::Saves(setting) => {
-                *setting = budgeted(reader, node, LOSS_KEYS, roles)
+                *setting = budgeted(reader, node, LOSS_KEYS, roles);
             }
             FaultSetting::Crashes(setting) => *setting = crashes(reader, node, roles),
             FaultSetting::Pauses(setting) => *setting = pauses(reader, node, roles),

@@ -8,7 +8,7 @@ mod simulate;
 mod trace;
 mod values;
 
-pub(crate) use self::check::{AuditArgs, CheckArgs, HardwareArgs, VariantsArgs, WorkerArgs};
+pub(crate) use self::check::{AuditArgs, CheckArgs, HardwareArgs, UndecidedArg, VariantsArgs, WorkerArgs};
 pub(crate) use self::model::{InstanceArgs, WithInstance};
 pub(crate) use self::share::{MergeArgs, ReportCommand};
 pub(crate) use self::simulate::SimulateArgs;

@@ -1,6 +1,6 @@
 //! `quorate variants`: runs a protocol with and without each deviation, and prints which verdicts differ.
 
-use crate::cli::args::{FormatArg, VariantsArgs};
+use crate::cli::args::{FormatArg, UndecidedArg, VariantsArgs};
 use crate::cli::terminal::progress::shown;
 use crate::cli::{Error, Session, Streams};
 use crate::engine::Limits;
@@ -30,5 +30,5 @@ fn print(found: &Variants, args: &VariantsArgs, streams: &mut Streams<'_>) -> Re
         FormatArg::Text => write!(streams.out, "{}", text(&found.list()))?,
         FormatArg::Json => write!(streams.out, "{}", json(&found.list()))?,
     }
-    Ok(found.exit(args.undecided.is_some_and(|undecided| undecided.is_allowed())))
+    Ok(found.exit(args.undecided.is_some_and(UndecidedArg::is_allowed)))
 }

@@ -94,7 +94,7 @@ fn start_long(project: &Project) -> Running {
     running
 }
 
-fn is_told(project: &Project) {
+fn is_reported(project: &Project) {
     let report: serde_json::Value = serde_json::from_str(&project.read("report.json")).unwrap();
     assert_eq!((&report["exit"]["code"], &report["checks"][0]["exit"]), (&130.into(), &"expected".into()));
     assert_eq!(report["checks"][1]["ended"], "cut-interrupted");
@@ -110,7 +110,7 @@ fn interrupted_run_writes_its_results() {
         signals.iter().for_each(|signal| running.signal(signal));
         let (code, err) = running.end();
         assert_eq!(code, Some(130), "{signals:?}: {err}");
-        is_told(&project);
+        is_reported(&project);
         let resumed = project.run(&["check", "--resume", "kept", "--max-states", "1", "--name", "long"]);
         assert_eq!((resumed.exit, &resumed.err[..]), (Exit::Undecided, ""), "{}", resumed.out);
     }
@@ -147,7 +147,7 @@ fn a_second_run_in_a_checkpoint_folder_is_refused() {
     }
     running.signal("TERM");
     assert_eq!(running.end().0, Some(130));
-    is_told(&project);
+    is_reported(&project);
 }
 
 const HANGS: &str = "[[check]]\nname = \"small\"\n\n[[check]]\nname = \"hangs\"\ndeviations = [\"hang\"]\n";

@@ -6,6 +6,8 @@
 use std::fmt::Write;
 
 use crate::cluster::Entry;
+#[allow(deprecated)]
+pub use crate::deprecated::told;
 use crate::model::{Domain, Parameter};
 use crate::report::numbers::count;
 use crate::report::text::visible::visible;
@@ -63,12 +65,6 @@ fn spec_file(protocol: &str, check: Option<&Check>) -> String {
     // The path is printed between backticks.
     let is_plain = |path: &&str| path.chars().all(|char| char.is_alphanumeric() || "-_./".contains(char));
     below_specs.filter(is_plain).map_or_else(|| format!("specs/{protocol}.toml"), |path| format!("specs/{path}"))
-}
-
-/// The former name of [`shown_property`].
-#[deprecated(note = "use `shown_property`")]
-pub fn told(entry: &dyn Entry, check: &Check) -> Option<PropertyCard> {
-    shown_property(entry, check)
 }
 
 /// The property whose counterexample the pages show for this check: the one that its deviation breaks, or else the first

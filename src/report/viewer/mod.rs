@@ -35,22 +35,5 @@ pub use options::{Impossible, Options, Possible, options};
 pub use run_view::{ChangeView, ContrastView, Goal, RunView, StateView, StepView, TELLING_VERSION};
 pub use svg::svg;
 
-/// The former name of [`RunView`].
-#[deprecated(note = "use `RunView`")]
-pub type Telling = RunView;
-
-/// The former name of [`ChangeView`].
-#[deprecated(note = "use `ChangeView`")]
-pub type ChangeTold = ChangeView;
-
-/// The former name of [`ContrastView`].
-#[deprecated(note = "use `ContrastView`")]
-pub type ContrastTold = ContrastView;
-
-/// The former name of [`StateView`].
-#[deprecated(note = "use `StateView`")]
-pub type StateTold = StateView;
-
-/// The former name of [`StepView`].
-#[deprecated(note = "use `StepView`")]
-pub type StepTold = StepView;
+#[allow(deprecated)]
+pub use crate::deprecated::viewer::*;

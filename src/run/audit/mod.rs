@@ -49,7 +49,7 @@ impl AuditResult {
     /// The exit code for this protocol.
     pub fn exit(&self) -> Exit {
         match self {
-            Self::Vacuity(audit) => audit.rows().values().map(|row| row.exit()).fold(Exit::Expected, Exit::and),
+            Self::Vacuity(audit) => audit.rows().values().map(vacuity::Row::exit).fold(Exit::Expected, Exit::and),
             Self::Beyond(audit) => {
                 let mut violations = audit.neighbours.iter().flat_map(|neighbour| &neighbour.violations);
                 if violations.all(|violation| violation.documented_by.is_some()) {

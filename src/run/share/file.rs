@@ -15,10 +15,10 @@ use super::record::Record;
 use super::walks::WalkJob;
 use crate::engine::Limits;
 use crate::project::{Error, Workspace};
-use crate::report::visible;
 use crate::run::walks::ReportOptions;
 use crate::simulate::tally::Tally;
 use crate::spec::Check;
+use crate::text::visible::visible;
 
 /// More runners than a CI system starts for one job.
 const SHARES_MAX: u16 = 1024;

@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use super::file::{Results, Searches, Walks, read_all};
 use crate::cluster::Entry;
 use crate::project::{Error, Workspace};
-use crate::report::visible;
 use crate::run::checked::Checked;
 use crate::run::walks::Simulated;
 use crate::simulate::Settings;
 use crate::sort::Arrange;
 use crate::spec::Check;
+use crate::text::visible::visible;
 
 /// The results of all shares of a run, in its order.
 #[non_exhaustive]

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 /// Indented JSON with a final newline.
-pub(in crate::report) fn text(document: &impl Serialize) -> String {
+pub(crate) fn text(document: &impl Serialize) -> String {
     let mut text = serde_json::to_string_pretty(document).expect("reports are made of words, numbers and lists");
     text.push('\n');
     text

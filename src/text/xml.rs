@@ -1,7 +1,7 @@
 //! Escaping for XML and HTML.
 
 /// Escapes text content. Characters that XML 1.0 forbids become the replacement character.
-pub(in crate::report) fn escaped(text: &str) -> String {
+pub(crate) fn escaped(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for letter in text.chars() {
         match letter {
@@ -18,6 +18,6 @@ pub(in crate::report) fn escaped(text: &str) -> String {
 }
 
 /// The value of an attribute, with its quotation marks.
-pub(in crate::report) fn quoted(text: &str) -> String {
+pub(crate) fn quoted(text: &str) -> String {
     format!("\"{}\"", escaped(text).replace('"', "&quot;").replace('\n', "&#10;"))
 }

@@ -3,11 +3,11 @@
 use crate::wrap::wrap;
 
 /// The most characters of a line.
-pub(in crate::report) const WIDTH: usize = 100;
+pub(crate) const WIDTH: usize = 100;
 
 /// Wraps `text` at column `indent`, with `label` before the first line. Only blank lines force a break. `label_width`
 /// is the width of the label without its colours.
-pub(in crate::report) fn wrapped(label: &str, label_width: usize, indent: usize, text: &str) -> String {
+pub(crate) fn wrapped(label: &str, label_width: usize, indent: usize, text: &str) -> String {
     let (mut margin, mut taken) =
         (label.to_owned() + &" ".repeat(indent.saturating_sub(label_width)), label_width.max(indent));
     let (lines, mut wrapped): (Vec<&str>, _) = (text.lines().collect(), String::new());
