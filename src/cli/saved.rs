@@ -144,7 +144,7 @@ pub(crate) fn system(
 }
 
 /// Replays a trace, and fails if it no longer applies.
-pub(crate) fn take(session: &Session<'_>, source: &str) -> Result<Replayed, Error> {
+pub(crate) fn replay_saved(session: &Session<'_>, source: &str) -> Result<Replayed, Error> {
     let Found { trace, place } = read_one(session, source)?;
     let (system, property_ix) = system(session, &trace.instance, &trace.property, &place)?;
     match retake(&*system, &trace, property_ix) {

@@ -81,13 +81,13 @@ impl<'s> Recipes<'s> {
 
     /// The options for the smallest known instance that reveals a deviation. `None` if options cannot express any.
     pub(crate) fn options(&self, card: &DeviationCard) -> Option<ModelOptions> {
-        let is_same = |made: &Check, check: &Check| {
-            (&made.instance, made.fairness, made.reductions) == (&check.instance, check.fairness, check.reductions)
+        let is_same = |built: &Check, check: &Check| {
+            (&built.instance, built.fairness, built.reductions) == (&check.instance, check.fairness, check.reductions)
         };
         self.checks(card).into_iter().find_map(|check| {
             let args = ModelOptions::of(check, self.entry);
-            let made = args.check(self.workspace, &check.instance.protocol).ok()?;
-            is_same(&made, check).then_some(args)
+            let built = args.check(self.workspace, &check.instance.protocol).ok()?;
+            is_same(&built, check).then_some(args)
         })
     }
 

@@ -8,7 +8,7 @@ use crate::cli::args::{
     TraceArgs, TraceCommand, TraceConvertArgs, TraceDiffArgs, TraceMinimiseArgs, TraceShowArgs, TraceToTestArgs,
 };
 use crate::cli::bounded::Bounded;
-use crate::cli::saved::{Replayed, read_one, take};
+use crate::cli::saved::{Replayed, read_one, replay_saved};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::program;
@@ -32,11 +32,11 @@ pub(super) fn trace(session: &Session<'_>, args: &TraceArgs, streams: &mut Strea
 
 /// A trace that no longer applies is printed as it was recorded, with the reason.
 fn show(session: &Session<'_>, args: &TraceShowArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    match take(session, &args.trace) {
-        Ok(taken) => {
-            let trace = in_full(session, &taken, args.max_states);
+    match replay_saved(session, &args.trace) {
+        Ok(replayed) => {
+            let trace = in_full(session, &replayed, args.max_states);
             write!(streams.out, "{}", story(&trace))?;
-            writeln!(streams.out, "{} {} replay {}", paint(FAINT, "again:"), program::name(), code(&taken))?;
+            writeln!(streams.out, "{} {} replay {}", paint(FAINT, "again:"), program::name(), code(&replayed))?;
             Ok(Exit::Expected)
         }
         Err(Error::Gone(why)) => {
@@ -50,14 +50,15 @@ fn show(session: &Session<'_>, args: &TraceShowArgs, streams: &mut Streams<'_>) 
 }
 
 /// The trace with its point of no return, and its contrast to the correct protocol.
-fn in_full(session: &Session<'_>, taken: &Replayed, states_max: usize) -> Trace {
-    let entry = session.workspace().entry(&taken.trace.instance.protocol);
-    Bounded::new(session, &LimitArgs::default())
-        .search(|bounds| analysed_within(taken.trace.clone(), &*taken.system, &taken.path, entry, states_max, bounds))
+fn in_full(session: &Session<'_>, replayed: &Replayed, states_max: usize) -> Trace {
+    let entry = session.workspace().entry(&replayed.trace.instance.protocol);
+    Bounded::new(session, &LimitArgs::default()).search(|bounds| {
+        analysed_within(replayed.trace.clone(), &*replayed.system, &replayed.path, entry, states_max, bounds)
+    })
 }
 
-fn code(taken: &Replayed) -> String {
-    Code::of(&*taken.system, &taken.path, &taken.trace.instance, &taken.trace.property).text()
+fn code(replayed: &Replayed) -> String {
+    Code::of(&*replayed.system, &replayed.path, &replayed.trace.instance, &replayed.trace.property).text()
 }
 
 fn diff(session: &Session<'_>, args: &TraceDiffArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
@@ -70,7 +71,7 @@ fn diff(session: &Session<'_>, args: &TraceDiffArgs, streams: &mut Streams<'_>) 
 }
 
 fn minimise(session: &Session<'_>, args: &TraceMinimiseArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    let Replayed { system, property_ix, trace, path } = take(session, &args.trace)?;
+    let Replayed { system, property_ix, trace, path } = replay_saved(session, &args.trace)?;
     let small = Bounded::new(session, &LimitArgs::default())
         .search(|bounds| minimise_within(&*system, &path, &trace.instance, property_ix, bounds));
     let minimised = Trace::of(&*system, &small, &trace.instance, property_ix);
@@ -79,17 +80,22 @@ fn minimise(session: &Session<'_>, args: &TraceMinimiseArgs, streams: &mut Strea
 }
 
 fn convert(session: &Session<'_>, args: &TraceConvertArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    let taken = take(session, &args.trace)?;
-    let trace = in_full(session, &taken, NO_RETURN_STATES_MAX);
-    let states: Vec<_> = taken.path.states.iter().map(|state| taken.system.snapshot(state)).collect();
-    let retold =
-        Retold { trace: &trace, states: &states, code: &code(&taken), system: &*taken.system, path: &taken.path };
+    let replayed = replay_saved(session, &args.trace)?;
+    let trace = in_full(session, &replayed, NO_RETURN_STATES_MAX);
+    let states: Vec<_> = replayed.path.states.iter().map(|state| replayed.system.snapshot(state)).collect();
+    let retold = Retold {
+        trace: &trace,
+        states: &states,
+        code: &code(&replayed),
+        system: &*replayed.system,
+        path: &replayed.path,
+    };
     put(session, args.out.as_deref(), &(args.to.write)(retold), streams)
 }
 
 fn to_test(session: &Session<'_>, args: &TraceToTestArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    let taken = take(session, &args.trace)?;
-    write!(streams.out, "{}", test_source(&taken.trace, &code(&taken), &args.catalogue))?;
+    let replayed = replay_saved(session, &args.trace)?;
+    write!(streams.out, "{}", test_source(&replayed.trace, &code(&replayed), &args.catalogue))?;
     Ok(Exit::Expected)
 }
 
