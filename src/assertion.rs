@@ -34,13 +34,14 @@ pub fn assert_spec(folder: &str, file: &str, catalogue: &[&dyn Entry]) {
     // The harness would hide the output of `eprintln!` in a test that passes.
     let mut print = |line: &str| drop(writeln!(std::io::stderr(), "{file}: {line}"));
     let selection = Selection::default().targets(vec![file.to_owned()]);
+    let layout = report::Layout::new(report::Detail::Full, None, catalogue, None);
     let (exit, text) = match selection.load(Workspace::new(catalogue, folder.as_ref()), &mut print) {
         Ok(selected) => {
             let checked = Runner::of(&selected).run(&Job::all(&selected), &mut |_, _| {});
             report::plain(&report::notes(&checked)).lines().for_each(print);
             (
                 checked.iter().map(Checked::exit).fold(Exit::Expected, Exit::and),
-                checked.iter().map(report::failures).collect(),
+                checked.iter().map(|checked| report::failure_report(checked, layout)).collect(),
             )
         }
         Err(Error::Mistakes(mistakes)) => (Exit::Usage, mistakes.iter().map(report::mistakes).collect()),

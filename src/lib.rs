@@ -95,7 +95,7 @@ pub use assertion::assert_spec;
 #[allow(deprecated)]
 pub use deprecated::walk;
 #[doc(inline)]
-pub use quorate_core::{choice_param, deviations, params, rename, roles};
+pub use quorate_core::{choice_param, deviations, labels, params, rename, roles};
 #[doc(inline)]
 pub use quorate_core::{cluster, engine, exit, foreign, logs, machine, model, simulate, system, trace};
 use quorate_core::{memory, parallel, running, sort, wrap};

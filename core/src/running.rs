@@ -76,11 +76,19 @@ pub fn caught<T>(run: impl FnOnce() -> T) -> Result<T, String> {
     let before = IS_CAUGHT.replace(true);
     let outcome = catch_unwind(AssertUnwindSafe(run));
     IS_CAUGHT.set(before);
-    outcome.map_err(|panic| {
-        let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
-        text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "with no message".to_owned())
-    })
+    outcome.map_err(|panic| message(&*panic))
 }
+
+fn message(panic: &dyn std::any::Any) -> String {
+    let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
+    text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "with no message".to_owned())
+}
+
+/// The messages of caught panics, each with its place in the code. The place is no part of a state or a trace, which
+/// would otherwise change with every edit.
+static PANICS: Mutex<BTreeSet<(String, String)>> = Mutex::new(BTreeSet::new());
+/// Messages may contain values. When there are more, all are forgotten: a report replays its panic.
+const PANICS_MAX: usize = 10_000;
 
 /// From now on a panic that becomes a verdict is printed once for each place in the code. The same code panics in many states.
 pub fn print_caught_panics_once() {
@@ -88,11 +96,26 @@ pub fn print_caught_panics_once() {
     let print = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         let place = panic.location().map(ToString::to_string).unwrap_or_default();
+        if IS_CAUGHT.get() {
+            let mut panics = PANICS.lock().unwrap_or_else(PoisonError::into_inner);
+            if panics.len() >= PANICS_MAX {
+                panics.clear();
+            }
+            panics.insert((message(panic.payload()), place.clone()));
+        }
         let is_new = || PRINTED.lock().unwrap_or_else(PoisonError::into_inner).insert(place);
         if !IS_CAUGHT.get() || is_new() {
             print(panic);
         }
     }));
+}
+
+/// The places in the code that have panicked with the message at the end of `evidence`, since
+/// [`print_caught_panics_once`].
+pub fn places_of_panic(evidence: &str) -> Vec<String> {
+    let panics = PANICS.lock().unwrap_or_else(PoisonError::into_inner);
+    let is_it = |message: &str| evidence.contains("panic") && evidence.ends_with(&format!(": {message}"));
+    panics.iter().filter(|(message, _)| is_it(message)).map(|(_, place)| place.clone()).collect()
 }
 
 /// That a handler runs.
@@ -161,6 +184,15 @@ mod tests {
 
     fn mine() -> Option<Call> {
         calls().into_iter().find(|call| call.protocol == key("running-test"))
+    }
+
+    #[test]
+    fn a_caught_panic_has_its_place() {
+        print_caught_panics_once();
+        let (message, line) = (caught(|| panic!("a message of this test")).unwrap_err(), line!());
+        let places = places_of_panic(&format!("n0 panicked: {message}"));
+        assert!(places.len() == 1 && places[0].contains(&format!("running.rs:{line}:")), "{places:?}");
+        assert!(places_of_panic("n0 panicked: another message").is_empty());
     }
 
     #[test]

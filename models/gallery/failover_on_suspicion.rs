@@ -227,6 +227,16 @@ impl Protocol for FailoverOnSuspicion {
             Condition::by_nodes(state, |it: &Self, states| states[0].as_ref().and_then(|_| taken_over(it, states)));
         vec![Assumption::new("accurate-detection", about, condition)]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Copy(writes) => "replicate the writes of {writes:?}",
+            Msg::Copied(writes) => "has the writes of {writes:?}",
+        }
+        timer {
+            Suspect => "suspects the main node",
+        }
+    }
 }
 
 fn state(_: &FailoverOnSuspicion, node: &Node<'_, Member>) -> Option<State> {

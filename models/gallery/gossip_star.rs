@@ -129,6 +129,15 @@ impl Protocol for GossipStar {
             }),
         )]
     }
+
+    quorate::labels! {
+        message {
+            message => "{message}",
+        }
+        timer {
+            timer => "{timer}",
+        }
+    }
 }
 
 fn knows(node: &Node<'_, Replica<Database>>, item: Id) -> bool {

@@ -399,4 +399,19 @@ impl Protocol for OptimisticNoValidation {
             }),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Request(request) => "{request}",
+            Msg::Answer(answer) => "{answer}",
+        }
+        timer {
+            Timer::Start => "wants the lock",
+            Timer::Wake => "tries again",
+            Timer::Leave => "has done its work",
+        }
+        note {
+            (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
+        }
+    }
 }

@@ -280,4 +280,14 @@ impl Protocol for PaxosAcceptUnconditional {
             Property::sometimes("decided", "a value is applied").by_history(|_, it: &Decisions<_>| it.decision()),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Prepare(ballot) => "Prepare {ballot}",
+            Msg::Promise(ballot, None) => "Promise {ballot}",
+            Msg::Promise(ballot, Some(vote)) => ("Promise {ballot}, voted {}", vote.value),
+            Msg::Accept(Vote { ballot, value }) => "Accept {value} in {ballot}",
+            Msg::Accepted(Vote { ballot, value }) => "Accepted {value} in {ballot}",
+        }
+    }
 }

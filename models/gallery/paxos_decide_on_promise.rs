@@ -218,4 +218,14 @@ impl Protocol for PaxosDecideOnPromise {
             Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Prepare(ballot) => "Prepare {ballot}",
+            Msg::Promise(ballot) => "Promise {ballot}",
+        }
+        timer {
+            InVain => "promises are overdue",
+        }
+    }
 }

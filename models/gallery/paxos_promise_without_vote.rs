@@ -376,4 +376,19 @@ impl Protocol for PaxosPromiseWithoutVote {
             Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Prepare(number) => "Prepare {number}",
+            Msg::Promise(number, None) => "Promise {number}",
+            Msg::Promise(number, Some(Accepted { number: voted, value })) =>
+                "Promise {number}, voted {value} in {voted}",
+            Msg::Accept(Accepted { number, value }) => "Accept {value} in {number}",
+            Msg::Accepted(Accepted { number, value }) => "Accepted {value} in {number}",
+        }
+        choice {
+            Choice::Acceptors(acceptors) => "asks {acceptors:?}",
+            Choice::Value(value) => "proposes {value}",
+        }
+    }
 }

@@ -257,4 +257,16 @@ impl Protocol for PaxosRandomId {
             ),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Proposal(id, value) => "proposal {id}: {value}",
+            Msg::Vote(id, value) => "vote {id}: {value}",
+            Msg::Promise(id, value) => "promise {id}: {value}",
+            Msg::Confirm(id, value) => "confirm {id}: {value}",
+        }
+        choice {
+            ProposalId(id) => "draws the proposal id {id}",
+        }
+    }
 }

@@ -238,6 +238,18 @@ impl Protocol for PaxosVoteForAll {
             confirmed(),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::VoteRequest => "vote for me",
+            Msg::VoteReply => "vote granted",
+            Msg::Promise(value) => "the decision is {value}",
+            Msg::Confirm => "agreed",
+        }
+        timer {
+            Stand => "stands for election",
+        }
+    }
 }
 
 fn confirmed() -> Property<PaxosVoteForAll> {

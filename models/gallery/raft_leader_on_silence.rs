@@ -227,4 +227,14 @@ impl Protocol for RaftLeaderOnSilence {
                 .by_history(|_, elections: &Elections| elections.leader()),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::VoteRequest(term) => "RequestVote term {term}",
+            Msg::VoteResponse(term) => "vote granted, term {term}",
+        }
+        timer {
+            ElectionTimeout => "election timeout",
+        }
+    }
 }

@@ -310,6 +310,21 @@ impl Protocol for RaftNoTerms {
             ),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::RequestVote(attempt) => "RequestVote, attempt {attempt}",
+            Msg::VoteReply(attempt) => "vote granted, attempt {attempt}",
+            Msg::Copy(log) => "replicate the log {log:?}",
+            Msg::AppendEntries(length) => "agreed to a log of {length}",
+        }
+        timer {
+            LeaderTimeout => "election timeout",
+        }
+        choice {
+            Request(value) => "a client proposes {value}",
+        }
+    }
 }
 
 fn one_leader() -> Property<RaftNoTerms> {

@@ -446,6 +446,26 @@ impl Protocol for ThreePhaseTimeoutAbort {
             all("all-abort", "All participants abort", Outcome::Abort),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Answer(true) => "vote Yes",
+            Msg::Answer(false) => "vote No",
+            Msg::Checked(true) => "the check succeeded",
+            Msg::Checked(false) => "the check failed",
+            Msg::Down => "the sender has crashed",
+        }
+        timer {
+            TooLate => "stops waiting",
+        }
+        choice {
+            Pick::SendTo(to) => "sends next to {to:?}",
+            Pick::Answer(true) => "votes Yes",
+            Pick::Answer(false) => "votes No",
+            Pick::Check(true) => "its check succeeds",
+            Pick::Check(false) => "its check fails",
+        }
+    }
 }
 
 impl Deciding for ThreePhaseTimeoutAbort {

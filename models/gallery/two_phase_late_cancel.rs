@@ -343,6 +343,22 @@ impl Protocol for TwoPhaseLateCancel {
             all_end("cancels", "all participants cancel a transaction", Stage::Cancelled),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Prepare(number) => "prepare transaction {number}",
+            Msg::Executed(number, true, own) => "transaction {number} succeeded, own number {own}",
+            Msg::Executed(number, false, own) => "transaction {number} failed, own number {own}",
+            Msg::Commit(number) => "commit transaction {number}",
+            Msg::Committed(number, own) => "transaction {number} committed, own number {own}",
+            Msg::Cancel(number) => "cancel transaction {number}",
+        }
+        choice {
+            Pick::SendTo(to) => "sends next to {to:?}",
+            Pick::Execute(number, true) => "transaction {number} succeeds",
+            Pick::Execute(number, false) => "transaction {number} fails",
+        }
+    }
 }
 
 /// The transactions of a participant; `None` for a coordinator.

@@ -344,6 +344,17 @@ impl Protocol for TwoPhaseStaleVotes {
     fn properties() -> Vec<Property<Self>> {
         vec![commit_validity(), termination(), commits(), rolls_back()]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Prepared(true) => "vote Yes",
+            Msg::Prepared(false) => "vote No",
+        }
+        choice {
+            true => "votes Yes",
+            false => "votes No",
+        }
+    }
 }
 
 fn commit_validity() -> Property<TwoPhaseStaleVotes> {

@@ -47,7 +47,7 @@ use stateright::actor::model_timeout;
 
 use crate::locks::properties::{Lock, Stance, StateOf, all_done, handover, mutual_exclusion};
 use crate::locks::zookeeper::properties::{self, ZookeeperClients};
-use crate::locks::zookeeper::{Fact, Ledger, Line, LockClient, Member, Outlook, Saved, Timer, ledger, mark};
+use crate::locks::zookeeper::{Fact, Ledger, Line, LockClient, Member, Outlook, Saved, State, Timer, ledger, mark};
 use crate::stores::Numbering;
 use crate::stores::zookeeper::{Call, Command, Ensemble, FromEnsemble, NewPath, Path, Reply};
 
@@ -276,5 +276,17 @@ impl Protocol for ZookeeperBlindDelete {
 
     fn assumptions() -> Vec<Assumption<Self>> {
         vec![properties::timely_sessions()]
+    }
+
+    quorate::labels! {
+        message {
+            message => "{message}",
+        }
+        timer {
+            timer => "{timer}",
+        }
+        note {
+            (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
+        }
     }
 }

@@ -167,6 +167,15 @@ impl Protocol for CrdtCounter {
     fn properties() -> Vec<Property<Self>> {
         vec![converges(), adds_up(), no_overcount(), monotone(), divergence(), counted()]
     }
+
+    quorate::labels! {
+        message {
+            message => "{message}",
+        }
+        timer {
+            timer => "{timer}",
+        }
+    }
 }
 
 fn vector(node: &Node<'_, Replica<GCounter>>) -> Option<Vector> {

@@ -193,3 +193,23 @@ fn apart<V: PartialEq>(held: &[Option<V>]) -> Option<Evidence> {
     let (other, _) = up.find(|(_, others)| *others != own)?;
     Some(Evidence::new(format!("{first:?} and {other:?} have different values")))
 }
+
+impl<V: Serialize> std::fmt::Display for Msg<V> {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let plain = quorate::system::Value::of::<V>;
+        match self {
+            Self::Ask => f.write_str("pull"),
+            Self::Tell(value) => write!(f, "push {}", plain(value)),
+            Self::Compare(value) => write!(f, "push-pull {}", plain(value)),
+        }
+    }
+}
+
+impl std::fmt::Display for Timer {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Exchange(peer) => write!(f, "starts an exchange with {peer:?}"),
+            Self::Write => f.write_str("a client writes"),
+        }
+    }
+}

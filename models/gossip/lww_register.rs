@@ -35,7 +35,7 @@ use quorate::system::Evidence;
 use quorate::{Id, deviations, params};
 use serde::Serialize;
 
-use super::exchange::{Exchange, Replica, Replicated, converges, is_write, others};
+use super::exchange::{Exchange, Msg, Replica, Replicated, converges, is_write, others};
 
 params! {
     /// The replicas, and the number of writes.
@@ -77,6 +77,15 @@ pub struct Register {
     pub stamp: Option<Stamp>,
     /// What was written.
     pub number: u8,
+}
+
+impl std::fmt::Display for Register {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.stamp {
+            Some(Stamp { clock, replica }) => write!(f, "write {} of {replica:?}, clock {clock}", self.number),
+            None => f.write_str("no value"),
+        }
+    }
 }
 
 /// The rules of the register.
@@ -185,6 +194,17 @@ impl Protocol for LwwRegister {
 
     fn properties() -> Vec<Property<Self>> {
         vec![converges(), no_lost_update(), monotone(), write_visible(), divergence(), soft_state()]
+    }
+
+    quorate::labels! {
+        message {
+            Msg::Tell(value) => "push {value}",
+            Msg::Compare(value) => "push-pull {value}",
+            Msg::Ask => "pull",
+        }
+        timer {
+            timer => "{timer}",
+        }
     }
 }
 

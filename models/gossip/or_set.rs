@@ -32,7 +32,7 @@ use quorate::system::Evidence;
 use quorate::{Id, deviations, params};
 use serde::Serialize;
 
-use super::exchange::{Exchange, Replica, Replicated, converges, divergence, is_write, others};
+use super::exchange::{Exchange, Msg, Replica, Replicated, converges, divergence, is_write, others};
 
 params! {
     /// The replicas, and what their clients do.
@@ -83,6 +83,12 @@ pub struct Tags {
     pub removed: BTreeSet<Tag>,
     /// Deviation: the element itself was removed.
     pub gone: bool,
+}
+
+impl std::fmt::Display for Tags {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} added, {} removed{}", self.added.len(), self.removed.len(), if self.gone { ", gone" } else { "" })
+    }
 }
 
 impl Tags {
@@ -251,6 +257,17 @@ impl Protocol for OrSet {
 
     fn properties() -> Vec<Property<Self>> {
         vec![converges(), add_wins(), stays_removed(), divergence(), outlived(), emptied()]
+    }
+
+    quorate::labels! {
+        message {
+            Msg::Tell(value) => "push {value}",
+            Msg::Compare(value) => "push-pull {value}",
+            Msg::Ask => "pull",
+        }
+        timer {
+            timer => "{timer}",
+        }
     }
 }
 

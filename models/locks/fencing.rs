@@ -184,6 +184,18 @@ impl Grants {
     }
 }
 
+impl std::fmt::Display for Write {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "write with token {}", self.token)
+    }
+}
+
+impl std::fmt::Display for Written {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(if self.accepted { "write accepted" } else { "write rejected" })
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -481,6 +481,23 @@ impl Protocol for SharedNothing {
             ),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Write { version, number } => "write {number}, by map {version}",
+            Msg::Written { number } => "write {number} is done",
+            Msg::Refused { number, .. } => "write {number} is refused: old map",
+            Msg::Freeze { version } => "freeze the key for map {version}",
+            Msg::Copy { version, writes } => ("data for map {version}: {} written", writes.len()),
+            Msg::Install { version, writes } => ("install for map {version}: {} written", writes.len()),
+            Msg::Installed { version } => "installed for map {version}",
+            Msg::Map { version } => "map {version}",
+        }
+        timer {
+            Timer::Begin => "starts to move the key",
+            Timer::Announce => "announces its map",
+        }
+    }
 }
 
 /// The first node with a reading, and that reading.

@@ -377,6 +377,27 @@ impl Protocol for HalfMessage {
             }),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Half(event) => "half message {event}",
+            Msg::Kept(event) => "half message {event} is stored",
+            Msg::End(event, outcome) => "transaction {event} is {outcome:?}",
+            Msg::Check(event) => "check transaction {event}",
+            Msg::Show(event) => "message {event}",
+            Msg::Seen(event) => "ack {event}",
+        }
+        timer {
+            Timer::Request => "starts a transaction",
+            Timer::Again(event) => "resends half message {event}",
+            Timer::Tell(event) => "reports the end of transaction {event}",
+            Timer::Check(event) => "checks transaction {event}",
+            Timer::Show(event) => "delivers message {event}",
+        }
+        choice {
+            Turn(event, outcome) => "transaction {event} is {outcome:?}",
+        }
+    }
 }
 
 /// The state of a member, or its disk while it is down.

@@ -238,6 +238,18 @@ impl Protocol for Outbox {
             }),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Event(number) => "event {number}",
+        }
+        timer {
+            Timer::Request(number) => "gets request {number}",
+            Timer::Commit(number) => "commits event {number}",
+            Timer::Publish(number) => "the relay publishes event {number}",
+            Timer::Mark(number) => "the relay marks event {number} as sent",
+        }
+    }
 }
 
 /// The state of a member, or its disk while it is down.

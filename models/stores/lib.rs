@@ -3,6 +3,7 @@
 //! A store is independent of its clients. `quorate conform` compares each with the real server.
 
 pub mod etcd;
+mod labels;
 pub mod redis;
 pub mod zookeeper;
 

@@ -215,7 +215,7 @@ impl Connection {
 /// The keys of a server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
 pub struct RedisStore {
-    entries: BTreeMap<Key, Entry>,
+    pub(crate) entries: BTreeMap<Key, Entry>,
     /// For each connection and watched key, whether the key was written since the `WATCH`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     watches: BTreeMap<(Connection, Key), bool>,

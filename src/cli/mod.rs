@@ -52,6 +52,7 @@ pub use crate::program::Program;
 use crate::project::profile::variable;
 use crate::project::{Error, Selected, Selection, Workspace};
 use crate::report;
+use crate::report::{Detail, Layout};
 use crate::run::Runner;
 use crate::running::print_caught_panics_once;
 pub use crate::subcommand::{Invocation, Subcommand};
@@ -193,6 +194,12 @@ impl<'c> Session<'c> {
 
     fn runner(&self) -> Runner<'_> {
         self.attach(Runner::default())
+    }
+
+    /// How counterexamples are printed here.
+    fn layout(&self, detail: Detail) -> Layout<'_> {
+        let columns = self.variable("COLUMNS").and_then(|columns| columns.parse().ok());
+        Layout::new(detail, columns.or(self.live_width), self.catalogue, Some(&self.folder))
     }
 
     /// Whether the run was interrupted.

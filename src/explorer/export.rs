@@ -37,13 +37,13 @@ fn export_trace(runs: &Runs<'_>, run: &Run, trace: &Trace, name: &str) -> Result
 
 /// Exports any other run.
 fn export_steps(runs: &Runs<'_>, run: &Run, name: &str) -> Result<(&'static str, String), HttpError> {
-    let (view, title) = (run.view(), setting(&run.instance));
+    let (view, title) = (run.view(runs.labels(run)), setting(&run.instance));
     let exports = vec![
         Export { name: "svg", extension: "svg", text: svg(&view.diagram, &title) },
         Export { name: "code", extension: "q1", text: format!("{}\n", view.code) },
     ];
     if name == "html" {
-        let options = all_options(&*run.system, &run.path, &run.instance.environment);
+        let options = all_options(&*run.system, &run.path, &run.instance.environment, runs.labels(run));
         let explanation = Explanation::of(&run.instance, None, runs.entry(&run.instance.protocol).ok());
         let run = OfflineRun { title, telling: view, options, exports };
         return Ok(("html", Page::of(PageRun { run, explanation }).html()));

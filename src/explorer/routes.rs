@@ -35,7 +35,7 @@ use super::searches::{Search, SearchRequest, Searches};
 use super::semaphore::Semaphore;
 use super::settings::{reconfigure, settings};
 use crate::report::cause::Cause;
-use crate::report::viewer::{ASSETS, options};
+use crate::report::viewer::{ASSETS, labelled_options};
 
 /// Requests that run protocol code at the same time. With several, a slow one does not block the page.
 const REPLAYS_MAX: usize = 3;
@@ -116,7 +116,8 @@ impl<'c> Router<'c> {
             ("run", ..) => Err(HttpError::bad("`at` and `take` must be given together")),
             ("options", at, _) => {
                 let run = run()?;
-                Response::json(&options(&*run.system, run.state(at.unwrap_or(0))?, &run.instance.environment))
+                let state = run.state(at.unwrap_or(0))?;
+                Response::json(&labelled_options(&*run.system, state, &run.instance.environment, runs.labels(&run)))
             }
             ("insight", ..) => {
                 let trace = runs.analysed(&*run()?);

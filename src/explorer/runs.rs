@@ -11,7 +11,7 @@ use crate::memory::{Meter, Resident};
 use crate::report::numbers::bytes;
 use crate::report::viewer::{Explanation, RunView};
 use crate::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
-use crate::trace::{Astray, Bounds, Code, NoReturn, Trace, analysed_within, contrast, retake, settled};
+use crate::trace::{Astray, Bounds, Code, Labels, NoReturn, Trace, analysed_within, contrast, retake, settled};
 
 const RUNS_KEPT: usize = 64;
 /// Systems are cached because they memoise their handlers.
@@ -37,6 +37,7 @@ pub(super) struct Run {
     astray: Option<Astray>,
     /// Computed on first use.
     no_return: OnceLock<Option<NoReturn>>,
+    labels: OnceLock<Arc<Labels>>,
 }
 
 /// A run as the page receives it.
@@ -63,8 +64,8 @@ impl Run {
         Code::of(&*self.system, &self.path, &self.instance, property).text()
     }
 
-    pub(super) fn view(&self) -> RunView {
-        RunView::of(&*self.system, &self.path, &self.instance, self.code())
+    pub(super) fn view(&self, labels: &Labels) -> RunView {
+        RunView::labelled(&*self.system, &self.path, &self.instance, self.code(), labels)
     }
 
     /// The state after `at` steps.
@@ -116,7 +117,7 @@ impl<'c> Runs<'c> {
 
     pub(super) fn view(&self, run: &Run) -> RunReply {
         let trace = self.trace(run);
-        let view = trace.iter().fold(run.view(), RunView::shown);
+        let view = trace.iter().fold(run.view(self.labels(run)), RunView::shown);
         let explanation = Explanation::of(&run.instance, trace.as_ref(), self.entry(&run.instance.protocol).ok());
         let astray = run.astray.as_ref().map(|astray| ImpossibleStep {
             step: astray.step,
@@ -124,6 +125,12 @@ impl<'c> Runs<'c> {
             possible: astray.enabled.iter().map(ToString::to_string).collect(),
         });
         RunReply { view, explanation, wanted: run.wanted.clone(), astray }
+    }
+
+    pub(super) fn labels<'r>(&self, run: &'r Run) -> &'r Labels {
+        let of_path = || Labels::of_path(&*run.system, &run.path, &run.instance);
+        let of_trace = |trace| Labels::of(&trace, self.catalogue);
+        run.labels.get_or_init(|| Arc::new(self.trace(run).map_or_else(of_path, of_trace)))
     }
 
     /// The trace of a counterexample or witness, compared with the correct protocol.
@@ -153,7 +160,16 @@ impl<'c> Runs<'c> {
         let goal = system.properties().iter().position(|card| card.name == trace.property);
         let path = retake(&*system, trace, goal?).1?;
         let (instance, wanted) = (trace.instance.clone(), trace.property.clone());
-        let run = Run { system, instance, path, wanted, goal, astray: None, no_return: OnceLock::new() };
+        let run = Run {
+            system,
+            instance,
+            path,
+            wanted,
+            goal,
+            astray: None,
+            no_return: OnceLock::new(),
+            labels: OnceLock::new(),
+        };
         let code = run.code();
         self.keep(&code, run);
         Some(code)
@@ -199,7 +215,16 @@ impl<'c> Runs<'c> {
             return Err(HttpError::new(507, message));
         }
         let Code { instance, property: wanted, .. } = code;
-        let run = Run { system, instance, path, wanted, goal: None, astray, no_return: OnceLock::new() };
+        let run = Run {
+            system,
+            instance,
+            path,
+            wanted,
+            goal: None,
+            astray,
+            no_return: OnceLock::new(),
+            labels: OnceLock::new(),
+        };
         Ok(self.keep(text, run.with_goal()))
     }
 
@@ -221,7 +246,9 @@ impl<'c> Runs<'c> {
         path.states.push(next);
         path.steps.push(index);
         path.ending = Ending::Found;
-        let run = Run { path, goal: None, astray: None, no_return: OnceLock::new(), ..run.clone() }.with_goal();
+        let run =
+            Run { path, goal: None, astray: None, no_return: OnceLock::new(), labels: OnceLock::new(), ..run.clone() }
+                .with_goal();
         let code = run.code();
         Ok(self.keep(&code, run))
     }

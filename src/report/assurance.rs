@@ -10,6 +10,9 @@ use crate::spec::{Checked, Outcome};
 use crate::system::{ActionKind, Observation};
 use crate::trace;
 
+const SYMMETRY: &str = "symmetric states count as one";
+const STALE_MESSAGES: &str = "stale messages are discarded";
+
 /// The record of one check.
 #[derive(Serialize)]
 pub(super) struct Assurance<'a> {
@@ -44,11 +47,7 @@ pub(super) struct Assurance<'a> {
 fn reductions(checked: &Checked) -> Vec<&'static str> {
     let Reductions { symmetry, stale_messages } = checked.check.reductions;
     let waits = !checked.check.instance.environment.consumes_no_ops();
-    let reductions = [
-        (waits, "no-op deliveries are skipped"),
-        (symmetry, "symmetric states count as one"),
-        (stale_messages, "stale messages are discarded"),
-    ];
+    let reductions = [(waits, "no-op deliveries are skipped"), (symmetry, SYMMETRY), (stale_messages, STALE_MESSAGES)];
     reductions.into_iter().filter(|(in_force, _)| *in_force).map(|(_, words)| words).collect()
 }
 
@@ -79,22 +78,21 @@ impl<'a> Assurance<'a> {
                 .collect(),
         }
     }
+}
 
-    /// The facts that the rest of the text report omits.
-    pub(super) fn sentence(&self) -> String {
-        let mut parts =
-            vec![self.observation.map_or("states are stored exactly, not as hashes", Observation::clause).to_owned()];
-        parts.push(self.time.clone());
-        parts.extend(self.reductions.iter().map(|reduction| (*reduction).to_owned()));
-        if let Some(states) = self.future_states {
-            let states = super::numbers::count(states);
-            parts.push(format!("deadlocks and liveness took a second search of {states} states"));
-        }
-        if !self.assumptions.is_empty() {
-            parts.push(format!("assuming {}", self.assumptions.join(", ")));
-        }
-        parts.join("; ")
-    }
+/// What the verdicts of this check rest on, unlike those of most checks; `None` if there is nothing.
+pub(super) fn footer(checked: &Checked, outcome: &Outcome) -> Option<String> {
+    let environment = &checked.check.instance.environment;
+    let Reductions { symmetry, stale_messages } = checked.check.reductions;
+    let assumptions = environment.reported_assumptions();
+    let parts = [
+        outcome.observation().map(|observation| observation.clause().to_owned()),
+        environment.timing().map(|_| trace::time(environment)),
+        symmetry.then(|| SYMMETRY.to_owned()),
+        stale_messages.then(|| STALE_MESSAGES.to_owned()),
+        (!assumptions.is_empty()).then(|| format!("assuming {}", assumptions.join(", "))),
+    ];
+    Some(parts.into_iter().flatten().collect::<Vec<_>>().join("; ")).filter(|line| !line.is_empty())
 }
 
 /// For a report of several checks: a sentence for each protocol whose verdicts rest on the observation of real nodes.

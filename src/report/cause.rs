@@ -10,9 +10,9 @@ use super::numbers::counted;
 use super::text::visible::{cut, visible};
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::model::{Environment, WithinSteps};
-use crate::sort::Arrange;
+use crate::running::places_of_panic;
 use crate::system::Action;
-use crate::trace::{Contrast, Ending, NoReturn, Outcome, Replay, Step, Trace, outcome, replay};
+use crate::trace::{Contrast, Ending, Labels, NoReturn, Outcome, Replay, Step, Trace, replay};
 
 /// Faults that are named; the others are counted.
 const FAULTS_MAX: usize = 3;
@@ -31,10 +31,18 @@ pub(crate) struct Cause {
 impl Cause {
     /// The cause of a counterexample; `None` for a witness. It says less if its protocol is not in the catalogue.
     pub(crate) fn of(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<Self> {
+        Self::labelled(trace, &Labels::of(trace, catalogue), catalogue)
+    }
+
+    /// Like [`of`](Self::of), with the labels of the trace.
+    pub(crate) fn labelled(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<Self> {
         if trace.verdict != Outcome::Violated {
             return None;
         }
-        let mut clauses: Vec<String> = deviation(trace, catalogue).into_iter().chain(faults(&trace.steps)).collect();
+        let places = Some(places_of_panic(&trace.evidence)).filter(|places| !places.is_empty());
+        let panic = places.map(|places| format!("the code panics at {}", quote(&places.join(" or "))));
+        let clauses = [panic, deviation(trace, labels, catalogue), faults(&trace.steps, labels)];
+        let mut clauses: Vec<String> = clauses.into_iter().flatten().collect();
         let is_schedule_only = clauses.is_empty();
         if is_schedule_only {
             clauses.push("the protocol itself allows this run, with no injected fault".to_owned());
@@ -45,25 +53,35 @@ impl Cause {
         };
         clauses.extend(unavoidable.map(|step| match step.checked_sub(1) {
             Some(_) if !is_schedule_only => format!("the violation is unavoidable after step {step}"),
-            Some(ix) => format!("the violation is unavoidable after step {step}, {}", quote(&trace.steps[ix].action)),
+            Some(ix) => format!(
+                "the violation is unavoidable after step {step}, {}",
+                quote(&labels.action(&trace.steps[ix].action))
+            ),
             None => "the violation is unavoidable from the start".to_owned(),
         }));
-        let diverges = match trace.contrast {
-            Some(Contrast::Otherwise { step, .. } | Contrast::NotPossible { step, .. }) => Some(step),
+        let diverges = match labels.contrast() {
+            Some(Contrast::Otherwise { step, .. } | Contrast::NotPossible { step, .. }) => Some(*step),
             _ => None,
         };
         Some(Self { sentence: clauses.join("; ") + ".", diverges, unavoidable })
     }
 }
 
-fn deviation(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<String> {
+/// The name and the description of each deviation of an instance.
+pub(super) fn deviations(instance: &Instance, entry: Option<&dyn Entry>) -> Vec<(&'static str, &'static str)> {
+    let cards = entry.map(Entry::deviations).unwrap_or_default().iter();
+    let enabled = cards.filter(|card| instance.deviations.iter().any(|name| name == card.name));
+    enabled.map(|card| (card.name, card.about)).collect()
+}
+
+fn deviation(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<String> {
     let name = Some(trace.instance.deviations.join(" + ")).filter(|name| !name.is_empty())?;
     let environment = &trace.instance.environment;
-    let first = |step: usize, correct: String| {
+    let first = |step: usize, difference: String| {
         let verb = if steps_show_everything(environment) { "acts" } else { "shows" };
-        format!("{name} first {verb} at step {step}, where the correct protocol {correct}")
+        format!("{name} first {verb} at step {step}, where {difference}")
     };
-    Some(match &trace.contrast {
+    Some(match labels.contrast() {
         None => format!("the protocol has the deviation {name}"),
         Some(Contrast::Never) => match violates_correct_protocol(trace, catalogue) {
             Some(true) => format!("{name} changes no step of this run, and the correct protocol has the violation too"),
@@ -75,18 +93,28 @@ fn deviation(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<String> {
             }
             None => format!("{name} changes no step of this run"),
         },
-        Some(Contrast::AtStart) => format!("{name} changes the initial state"),
+        Some(Contrast::AtStart) => match labels.starts(trace) {
+            Some([here, there]) => {
+                format!("{name} changes the initial state, where {}", difference(&here, &there, labels))
+            }
+            None => format!("{name} changes the initial state"),
+        },
         Some(Contrast::StillPossible { action }) => {
-            format!("{name} ends the run where the correct protocol continues with {}", quote(action))
+            format!("{name} ends the run where the correct protocol continues with {}", quote(&labels.action(action)))
         }
         Some(Contrast::NotPossible { step, action: action @ Action::Deliver { .. }, .. })
             if only_ignored_messages_wait(environment) =>
         {
-            first(*step, format!("ignores {}", quote(&action.subject())))
+            first(*step, format!("the correct protocol ignores {}", quote(&labels.action(action).subject())))
         }
-        Some(Contrast::NotPossible { step, action, .. }) => first(*step, format!("does not allow {}", quote(action))),
+        Some(Contrast::NotPossible { step, action: Action::TearSave { .. }, .. }) => {
+            first(*step, "the correct protocol cannot lose this data".to_owned())
+        }
+        Some(Contrast::NotPossible { step, action, .. }) => {
+            first(*step, format!("the correct protocol does not allow {}", quote(&labels.action(action))))
+        }
         Some(Contrast::Otherwise { step, there }) => {
-            first(*step, difference(trace.steps.get(step.checked_sub(1)?)?, there))
+            first(*step, difference(trace.steps.get(step.checked_sub(1)?)?, there, labels))
         }
     })
 }
@@ -121,36 +149,24 @@ fn only_ignored_messages_wait(environment: &Environment) -> bool {
         && environment.timing().is_none_or(|timing| timing.delay.at_least == 0)
 }
 
-/// What the `correct` step does that the `actual` one does not, or the reverse.
-fn difference(actual: &Step, correct: &Step) -> String {
-    let (actual, correct) = (effects(actual), effects(correct));
-    let missing = correct.iter().find(|effect| !actual.contains(effect));
-    let mut extra = actual.iter().filter(|effect| !correct.contains(effect));
-    let Some(missing) = missing else {
-        return extra.next().map_or("behaves differently".to_owned(), |extra| format!("does not do {}", quote(extra)));
-    };
-    // The effect with the longest common start concerns the same field or message.
-    let common = |effect: &&String| effect.chars().zip(missing.chars()).take_while(|(a, b)| a == b).count();
-    match extra.rev().max_by_key(common) {
-        Some(extra) => format!("does {} instead of {}", quote_against(missing, extra), quote_against(extra, missing)),
-        None => format!("also does {}", quote(missing)),
+/// What the `actual` step does that the `correct` one does not, or the reverse.
+fn difference(actual: &Step, correct: &Step, labels: &Labels) -> String {
+    let node = actual.action.place().unwrap_or("the network");
+    match labels.difference(actual, correct) {
+        [Some(extra), Some(missing)] => {
+            format!("{node} {} and the correct protocol {}", effect(&extra, &missing), effect(&missing, &extra))
+        }
+        [Some(extra), None] => format!("{node} {} and the correct protocol does not", effect(&extra, "")),
+        [None, Some(missing)] => format!("the correct protocol also {}", effect(&missing, "")),
+        [None, None] => format!("the correct protocol takes {} differently", quote(&labels.action(&actual.action))),
     }
 }
 
-/// The effects of a step. The history comes last, because it only records what the nodes do.
-fn effects(step: &Step) -> Vec<String> {
-    if step.changes.is_empty() && step.sent.is_empty() && step.lost.is_empty() {
-        return Vec::new();
-    }
-    let mut effects = outcome(step);
-    effects.arrange_by_key(|effect| effect.starts_with("history"));
-    effects
-}
-
-fn faults(steps: &[Step]) -> Option<String> {
+fn faults(steps: &[Step], labels: &Labels) -> Option<String> {
     let mut faults = steps.iter().zip(1..).filter(|(step, _)| step.action.kind().is_fault());
     let named = faults.by_ref().take(FAULTS_MAX);
-    let mut parts: Vec<String> = named.map(|(step, at)| format!("{} at step {at}", fault(&step.action))).collect();
+    let mut parts: Vec<String> =
+        named.map(|(step, at)| format!("{} at step {at}", fault(&labels.action(&step.action)))).collect();
     let others = faults.count() as u64;
     parts.extend((others > 0).then(|| format!("and the run has {}", counted(others, "more fault"))));
     (!parts.is_empty()).then(|| parts.join(", "))
@@ -176,15 +192,20 @@ fn quote(text: &dyn std::fmt::Display) -> String {
     format!("`{}`", cut(&visible(&text.to_string()).replace('`', "'"), QUOTE_WIDTH_MAX))
 }
 
-/// Quotes an effect without most of the start that it shares with `other`, so that the difference is not cut off.
-fn quote_against(effect: &str, other: &str) -> String {
-    // The node and the field, and the word before the difference.
-    const HEAD: usize = 2;
-    const CONTEXT: usize = 1;
-    let words: Vec<&str> = effect.split(' ').collect();
-    let shared = words.iter().zip(other.split(' ')).take_while(|(word, other)| *word == other).count();
-    if effect.len().max(other.len()) <= QUOTE_WIDTH_MAX || shared <= HEAD + CONTEXT {
-        return quote(&effect);
-    }
-    quote(&format!("{} … {}", words[..HEAD].join(" "), words[shared - CONTEXT..].join(" ")))
+/// An effect with its object in quotes: ``sends `Vote` to server1``. If it is long, most of the start that it shares with
+/// `other` is left out, so that the difference is not cut off.
+fn effect(effect: &str, other: &str) -> String {
+    let long = ["sets the timer", "clears the timer", "may choose", "gives up the choice", "starts as", "panics with"];
+    let long = long.into_iter().find_map(|verb| Some((verb, effect.strip_prefix(verb)?.trim_start())));
+    let (verb, object) = long.or(effect.split_once(' ')).unwrap_or((effect, ""));
+    let tail = if matches!(verb, "sends" | "loses") { object.rfind(" to ") } else { object.rfind(" on disk") };
+    let (object, tail) = object.split_at(tail.unwrap_or(object.len()));
+    let words: Vec<&str> = object.split(' ').collect();
+    let shared = words.iter().zip(other.split(' ').skip(1)).take_while(|(word, other)| *word == other).count();
+    let object = match effect.len().max(other.len()) <= QUOTE_WIDTH_MAX || shared <= 2 {
+        true => quote(&object),
+        // The field, and the word before the difference.
+        false => quote(&format!("{} … {}", words[0], words[shared - 1..].join(" "))),
+    };
+    format!("{verb} {object}{}", visible(tail).replace('`', "'"))
 }

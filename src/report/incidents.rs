@@ -7,14 +7,14 @@ use serde_json::json;
 use super::numbers::counted;
 use super::run::Run;
 use super::style::{DOUBTFUL, FAINT, GOOD, NAME, STRONG, paint};
-use super::terminal::detail::Detail;
+use super::terminal::detail::Layout;
 use super::terminal::table::status;
 use super::text::visible::visible;
 use super::text::wrap::wrapped;
 use crate::engine::{Ended, Verdict};
 use crate::exit::Exit;
 use crate::project::find::Spec;
-use crate::spec::{Checked, Expected, Incident, Outcome};
+use crate::spec::{Check, Checked, Expected, Incident, Outcome};
 
 /// An incident with its name and protocol.
 #[derive(Serialize)]
@@ -55,7 +55,7 @@ pub(crate) fn json(summaries: &[Summary]) -> String {
 }
 
 /// The checks of one incident. The reasons for a failed check are printed elsewhere.
-pub(crate) fn story(summary: &Summary, run: &Run<'_>, detail: Detail) -> String {
+pub(crate) fn story(summary: &Summary, run: &Run<'_>, layout: Layout<'_>) -> String {
     let prefix = format!("{}: ", summary.name);
     let broken: Vec<&str> = run.checks.iter().flat_map(expected_violations).collect();
     let mut text = summary.heading();
@@ -71,7 +71,9 @@ pub(crate) fn story(summary: &Summary, run: &Run<'_>, detail: Detail) -> String 
         let shown: Vec<_> = checked.traces().filter(|trace| broken.contains(&trace.property.as_str())).collect();
         text += &match checked.outcome().filter(|_| checked.exit() == Exit::Expected) {
             None => format!("  {}\n", status(checked)),
-            Some(_) if name == "bug" && !shown.is_empty() => detail.stories(&shown, run.catalogue).join("\n"),
+            Some(_) if name == "bug" && !shown.is_empty() => {
+                parameters(&checked.check) + &layout.stories(&shown).join("\n")
+            }
             Some(outcome) => verdicts(outcome, &broken),
         };
     }
@@ -80,6 +82,15 @@ pub(crate) fn story(summary: &Summary, run: &Run<'_>, detail: Detail) -> String 
         text += &paragraph("model", differs);
     }
     text
+}
+
+/// The parameters of a check: an incident may be a mistake of configuration, and have no deviation.
+fn parameters(check: &Check) -> String {
+    let parameters: Vec<String> = check.instance.params.iter().map(|(name, value)| format!("{name}={value}")).collect();
+    if parameters.is_empty() {
+        return String::new();
+    }
+    wrapped(&paint(FAINT, "given:"), 6, 7, &visible(&parameters.join(" ")))
 }
 
 fn paragraph(label: &str, text: &str) -> String {

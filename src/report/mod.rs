@@ -53,8 +53,9 @@ pub use formats::markdown::page;
 pub use grid::sweeps;
 pub use mistakes::mistakes;
 pub use run::Run;
-pub use terminal::detail::Detail;
-pub(crate) use terminal::failures::notes;
+pub(crate) use terminal::detail::Layout;
+pub use terminal::detail::{Detail, counterexample};
+pub(crate) use terminal::failures::{failure_report, notes};
 pub use terminal::failures::{failures, failures_in, unused_faults};
 pub use terminal::single::{single, single_in};
 pub use terminal::table::{Table, status, total};
@@ -62,10 +63,9 @@ pub use warnings::warnings;
 #[cfg(feature = "cli")]
 pub(crate) use {
     formats::html::trace_page,
-    formats::markdown::{Artifact, report_with_artifacts},
+    formats::markdown::{Artifact, labelled_page, report_with_artifacts},
     grid::sweeps_within,
     problem::failing_traces,
-    terminal::failures::failure_report,
     terminal::single::single_report,
     terminal::summary::summary,
 };

@@ -6,7 +6,7 @@ use crate::exit::Exit;
 use crate::program;
 use crate::sort::Arrange;
 use crate::spec::{Checked, Conclusion, Failure, Outcome};
-use crate::trace::{Code, Trace};
+use crate::trace::{Code, Labels, Trace};
 
 pub(super) const OUT_OF_TIME: &str = "the time limit of the whole run was reached";
 
@@ -81,8 +81,8 @@ pub(super) fn open_command(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<St
 }
 
 /// The evidence of a trace, its cause, and the command that opens it: a line each.
-pub(super) fn explanation(trace: &Trace, catalogue: &[&dyn Entry]) -> Vec<String> {
-    let cause = Cause::of(trace, catalogue).map(|cause| format!("Cause: {}", cause.sentence));
+pub(super) fn explanation(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Vec<String> {
+    let cause = Cause::labelled(trace, labels, catalogue).map(|cause| format!("Cause: {}", cause.sentence));
     let open = open_command(trace, catalogue).map(|command| format!("Open: {command}"));
     [Some(trace.evidence.clone()), cause, open].into_iter().flatten().collect()
 }

@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use super::numbers::{count, counted};
 use super::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
+use super::terminal::detail::{Detail, Layout};
 use super::text::document::text;
 use super::verdicts::kind_width;
 use crate::cluster::Instance;
@@ -17,7 +18,7 @@ use crate::program;
 use crate::simulate::{Bound, Covered, Estimate, Freshness, Settings, Simulation, Stopped};
 use crate::spec::{Simulated, WalkFinding, Walked};
 use crate::system::{ActionKind, PropertyCard, PropertyKind, ShowsIn};
-use crate::trace::{Trace, story};
+use crate::trace::{Labels, Trace, story_labelled};
 
 /// The value of the member `format` of a report.
 pub const FORMAT: &str = "quorate-simulation";
@@ -26,11 +27,16 @@ pub const VERSION: u32 = 1;
 
 /// The walks of one check, as text.
 pub fn people(simulated: &Simulated, settings: &Settings) -> String {
+    walks_report(simulated, settings, Layout::of(Detail::Full))
+}
+
+/// Like [`people`], with labels and short commands.
+pub(crate) fn walks_report(simulated: &Simulated, settings: &Settings, layout: Layout<'_>) -> String {
     let title = format!("{}  {}", paint(STRONG, &simulated.check.instance.protocol), simulated.check.name);
     match &simulated.walked {
         Err(sentence) => format!("{title}\n{}: {sentence}\n", paint(BAD, "error")),
         Ok(walked) => {
-            let stories: String = walked.told.iter().map(|told| finding(told, walked)).collect();
+            let stories: String = walked.told.iter().map(|told| finding(told, walked, layout)).collect();
             format!(
                 "{}\n\n{}{}\n{}{stories}",
                 title.trim_end(),
@@ -172,7 +178,7 @@ fn numbers(simulation: &Simulation, settings: &Settings) -> String {
     text + "  random walks do not show that a property holds; `quorate check` does\n"
 }
 
-fn finding(told: &WalkFinding, walked: &Walked) -> String {
+fn finding(told: &WalkFinding, walked: &Walked, layout: Layout<'_>) -> String {
     let name = &walked.properties[told.property_ix].name;
     let times = if told.times > 1 { format!(", found {} times", count(told.times)) } else { String::new() };
     let from = match (told.walk_steps, told.trace.steps.len()) {
@@ -183,10 +189,10 @@ fn finding(told: &WalkFinding, walked: &Walked) -> String {
         "\n{} walk {}{from}{times}\n{}  {} {} replay {}\n",
         paint(STRONG, format!("{name}:")),
         count(told.walk),
-        story(&told.trace),
+        story_labelled(&told.trace, &Labels::of(&told.trace, layout.catalogue)),
         paint(FAINT, "replay:"),
         program::name(),
-        told.code
+        layout.short_name(&told.code)
     )
 }
 

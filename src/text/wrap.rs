@@ -8,11 +8,16 @@ pub(crate) const WIDTH: usize = 100;
 /// Wraps `text` at column `indent`, with `label` before the first line. Only blank lines force a break. `label_width`
 /// is the width of the label without its colours.
 pub(crate) fn wrapped(label: &str, label_width: usize, indent: usize, text: &str) -> String {
+    wrapped_within(WIDTH, label, label_width, indent, text)
+}
+
+/// Like [`wrapped`], for lines of `columns` characters.
+pub(crate) fn wrapped_within(columns: usize, label: &str, label_width: usize, indent: usize, text: &str) -> String {
     let (mut margin, mut taken) =
         (label.to_owned() + &" ".repeat(indent.saturating_sub(label_width)), label_width.max(indent));
     let (lines, mut wrapped): (Vec<&str>, _) = (text.lines().collect(), String::new());
     for paragraph in lines.split(|line| line.trim().is_empty()).filter(|lines| !lines.is_empty()) {
-        let rooms = [std::mem::replace(&mut taken, indent), indent].map(|taken| WIDTH.saturating_sub(taken));
+        let rooms = [std::mem::replace(&mut taken, indent), indent].map(|taken| columns.saturating_sub(taken));
         for line in wrap(paragraph.iter().flat_map(|line| line.split_whitespace()), rooms) {
             wrapped += &format!("{}{line}\n", std::mem::replace(&mut margin, " ".repeat(indent)));
         }

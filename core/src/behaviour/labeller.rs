@@ -63,6 +63,19 @@ impl Lookup<'_> {
         Some(NodeView { state: number(Kind::State, &node.state)?, storage: number(Kind::Storage, &node.storage)? })
     }
 
+    fn step_note(&self, node: usize, reason: Reason, before: NodeView, after: NodeView) -> Option<String> {
+        self.text(|| {
+            let commands = match reason {
+                Reason::Input(input) => self.behaviour.react(node, before.state?, input).commands,
+                Reason::Start | Reason::Restart => self.behaviour.start(node, before.storage).commands,
+                Reason::Crash => Vec::new(),
+            };
+            let message = |command| if let Command::Send { message, .. } = command { Some(message) } else { None };
+            let sent: Vec<u32> = commands.into_iter().filter_map(message).collect();
+            self.behaviour.note(&StepView { node, reason, before, after, sent: &sent })
+        })
+    }
+
     fn reason(&self, action: &Action) -> Option<Reason> {
         let (what, value) = match action {
             Action::Deliver { message, .. }
@@ -93,16 +106,11 @@ impl Labeller for Lookup<'_> {
     fn note(&self, action: &Action, before: &NodeSnapshot, after: &NodeSnapshot) -> Option<String> {
         let (node, reason) = (self.node(&before.name)?, self.reason(action)?);
         let (before, after) = (self.view(before)?, self.view(after)?);
-        self.text(|| {
-            let commands = match reason {
-                Reason::Input(input) => self.behaviour.react(node, before.state?, input).commands,
-                Reason::Start | Reason::Restart => self.behaviour.start(node, before.storage).commands,
-                Reason::Crash => Vec::new(),
-            };
-            let message = |command| if let Command::Send { message, .. } = command { Some(message) } else { None };
-            let sent: Vec<u32> = commands.into_iter().filter_map(message).collect();
-            self.behaviour.note(&StepView { node, reason, before, after, sent: &sent })
-        })
+        self.step_note(node, reason, before, after)
+    }
+
+    fn start_note(&self, node: &NodeSnapshot) -> Option<String> {
+        self.step_note(self.node(&node.name)?, Reason::Start, NodeView { state: None, storage: None }, self.view(node)?)
     }
 
     fn reading(&self, property: &str, node: &NodeSnapshot) -> Option<u32> {

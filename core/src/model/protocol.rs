@@ -163,6 +163,7 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// and reports put the names of the nodes in their place. Without a label, reports abbreviate the value.
     ///
     /// Labels and notes are computed when a run is shown. They are no part of states or trace files.
+    /// [`labels!`](crate::labels) implements these methods by a table.
     fn message_label(&self, message: &<Self::Actor as Actor>::Msg) -> Option<String> {
         None
     }
@@ -178,7 +179,7 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     }
 
     /// The effect of a step in a few words, such as `created at revision 3`. Without a note, reports pick one of the
-    /// step's changes. An empty note shows nothing.
+    /// step's changes. An empty note shows nothing. A note on [`Cause::Start`] describes an unusual initial state.
     fn step_note(&self, step: &Step<'_, Self::Actor>) -> Option<String> {
         None
     }

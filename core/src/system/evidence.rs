@@ -37,7 +37,11 @@ impl Evidence {
         while let Some(start) = rest.find("Id(") {
             let digits = &rest[start + 3..];
             let end = digits.find(|c: char| !c.is_ascii_digit()).unwrap_or(digits.len());
-            let named = digits[end..].starts_with(')').then(|| digits[..end].parse().ok().and_then(&name)).flatten();
+            // `NodeId(2)` is another type.
+            let is_word = !rest[..start].ends_with(|c: char| c.is_alphanumeric() || c == '_');
+            let named = (is_word && digits[end..].starts_with(')'))
+                .then(|| digits[..end].parse().ok().and_then(&name))
+                .flatten();
             let (text, length) = match named {
                 Some(text) => (text, 3 + end + 1),
                 None => ("Id(".to_owned(), 3),
@@ -58,7 +62,7 @@ mod tests {
     #[test]
     fn ids_become_names_and_the_rest_stays() {
         let name = |ix| (ix < 2).then(|| format!("n{ix}"));
-        let named = Evidence::new("Id(0) and Id(1), not Id(7), Id(x or Grid(2)").with_names(name);
-        assert_eq!(named.sentence, "n0 and n1, not Id(7), Id(x or Grid(2)");
+        let named = Evidence::new("Id(0) and Id(1), not Id(7), Id(x or NodeId(1)").with_names(name);
+        assert_eq!(named.sentence, "n0 and n1, not Id(7), Id(x or NodeId(1)");
     }
 }

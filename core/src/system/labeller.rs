@@ -21,6 +21,9 @@ pub trait Labeller {
     /// The note on a step of a node.
     fn note(&self, action: &Action, before: &NodeSnapshot, after: &NodeSnapshot) -> Option<String>;
 
+    /// The note on the initial state of a node.
+    fn start_note(&self, node: &NodeSnapshot) -> Option<String>;
+
     /// A number for what a property reads of a node; `None` if the property does not read the nodes one by one.
     fn reading(&self, property: &str, node: &NodeSnapshot) -> Option<u32>;
 }

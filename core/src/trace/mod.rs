@@ -19,6 +19,7 @@
 //! | `code`, `confirm` | a short code to paste; a test that confirms it |
 //! | `causes` | dependencies between steps |
 //! | `whole` | mapping a path of a reduced system to the full one |
+//! | `labels/` | short texts for messages, timers, choices and steps |
 //! | `text/` | the numbered story, in full and in about ten lines; the instance in one sentence |
 //! | `analysis/` | minimisation, the canonical order, the point of no return and the contrast |
 
@@ -29,6 +30,7 @@ mod confirm;
 mod difference;
 mod endless;
 mod format;
+mod labels;
 mod lenient;
 mod read;
 mod record;
@@ -52,12 +54,13 @@ pub use code::{Astray, Code, CodeError, PREFIX as CODE_PREFIX};
 pub use confirm::{confirm, test_source};
 pub use endless::settled;
 pub use format::{Change, Contrast, Ending, FORMAT, How, Kept, Outcome, Part, Step, Trace, VERSION, as_written};
+pub use labels::Labels;
 pub use lenient::{Detour, Lenient, lenient};
 pub use read::TraceError;
 pub use record::steps;
 pub use replay::{Replay, replay, retake};
-pub use text::brief::brief;
+pub use text::brief::{brief, brief_labelled, outline_labelled};
 pub use text::setting::{setting, time};
-pub use text::story::{outcome, outline, story};
+pub use text::story::{outcome, outline, story, story_labelled};
 pub use whole::{in_whole, until_stuck};
 pub use written::Written;

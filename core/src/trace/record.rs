@@ -113,7 +113,12 @@ fn node_changes(before: &NodeSnapshot, after: &NodeSnapshot, changes: &mut Vec<C
     changes.extend(part_changes(node, Part::Choices, Some(&choices(before)), Some(&choices(after))));
 }
 
-fn part_changes(node: Option<&str>, part: Part, before: Option<&Value>, after: Option<&Value>) -> Vec<Change> {
+pub(super) fn part_changes(
+    node: Option<&str>,
+    part: Part,
+    before: Option<&Value>,
+    after: Option<&Value>,
+) -> Vec<Change> {
     match (before, after) {
         (Some(before), Some(after)) => difference(before, after)
             .into_iter()

@@ -256,4 +256,13 @@ impl Protocol for Bracha {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg { kind, value } => "{kind:?} {value}",
+        }
+        choice {
+            Lie { said: Msg { kind, value }, voices } => "receives {kind:?} {value} from {voices} faulty",
+        }
+    }
 }

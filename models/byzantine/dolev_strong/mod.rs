@@ -312,4 +312,23 @@ impl Protocol for DolevStrong {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg { round, chains } => ("round {round}: {}", signed(chains)),
+        }
+        timer {
+            Resend => "resends",
+        }
+        choice {
+            chains => ("forged: {}", signed(chains)),
+        }
+    }
+}
+
+/// Values with their signers, for labels.
+fn signed(chains: &BTreeSet<Chain>) -> String {
+    let chains: Vec<String> =
+        chains.iter().map(|chain| format!("{} signed by {:?}", chain.value, chain.signers)).collect();
+    if chains.is_empty() { "nothing".to_owned() } else { chains.join(", ") }
 }

@@ -277,4 +277,16 @@ impl Protocol for OralMessages {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg { path, orders } => "{orders:?} by way of {path:?}",
+        }
+        timer {
+            Resend => "resends",
+        }
+        choice {
+            orders => "a traitor says {orders:?}",
+        }
+    }
 }

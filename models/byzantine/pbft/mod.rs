@@ -270,4 +270,33 @@ impl Protocol for Pbft {
     fn properties() -> Vec<Property<Self>> {
         properties::all().into_iter().chain(witnesses::all()).collect()
     }
+
+    quorate::labels! {
+        message {
+            Msg::PrePrepare(Certificate { seq, view, request }) => "PRE-PREPARE view {view}, n {seq}: {request}",
+            Msg::Prepare(Certificate { seq, view, request }) => "PREPARE view {view}, n {seq}: {request}",
+            Msg::Commit(Certificate { seq, view, request }) => "COMMIT view {view}, n {seq}: {request}",
+            Msg::Checkpoint(executed) => "CHECKPOINT {executed:?}",
+            Msg::ViewChange { view, proof } => ("VIEW-CHANGE view {view}, {} prepared", proof.prepared.len()),
+            Msg::NewView { view, .. } => "NEW-VIEW view {view}",
+            Msg::Reply(seq) => "REPLY n {seq}",
+            Msg::Stable(executed) => "stable checkpoint {executed:?}",
+        }
+        timer {
+            Timer::ViewChange => "suspects the primary",
+            Timer::Resend => "resends",
+        }
+        choice {
+            Lie::PrePrepare(seq, request) => "the faulty send PRE-PREPARE n {seq}: {request}",
+            Lie::Prepare(seq) => "the faulty send PREPARE n {seq}",
+            Lie::Commit(seq) => "the faulty send COMMIT n {seq}",
+            Lie::Checkpoint(seq) => "the faulty send CHECKPOINT n {seq}",
+            Lie::ViewChange(None) => "the faulty send VIEW-CHANGE, none prepared",
+            Lie::ViewChange(Some(Certificate { seq, request, .. })) =>
+                "the faulty send VIEW-CHANGE, n {seq}: {request}",
+            Lie::NewView(None, with) => "the faulty send NEW-VIEW with {with:?}",
+            Lie::NewView(Some(Certificate { seq, request, .. }), _) => "the faulty send NEW-VIEW, n {seq}: {request}",
+            Lie::Reply(seq) => "the faulty send REPLY n {seq}",
+        }
+    }
 }

@@ -74,3 +74,19 @@ pub enum Timer {
     /// Repeat all messages.
     Gossip,
 }
+
+impl std::fmt::Display for Msg {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let or_nil = |block: &Option<Block>| block.map_or("nil".to_owned(), |block| format!("{block:?}"));
+        match self {
+            Self::Proposal { round, block, valid_round: None } => write!(f, "PROPOSAL round {round}: {block:?}"),
+            Self::Proposal { round, block, valid_round: Some(valid) } => {
+                write!(f, "PROPOSAL round {round}: {block:?}, valid in {valid}")
+            }
+            Self::Prevote(round, block) => write!(f, "PREVOTE round {round}: {}", or_nil(block)),
+            Self::Precommit(round, block) => write!(f, "PRECOMMIT round {round}: {}", or_nil(block)),
+            Self::RoundOver(round) => write!(f, "a quorum of precommits of round {round}"),
+            Self::Commit(block) => write!(f, "a quorum of precommits for {block:?}"),
+        }
+    }
+}

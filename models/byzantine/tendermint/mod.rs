@@ -219,4 +219,19 @@ impl Protocol for Tendermint {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            message => "{message}",
+        }
+        timer {
+            Timer::Propose => "timeoutPropose",
+            Timer::Prevote => "timeoutPrevote",
+            Timer::Precommit => "timeoutPrecommit",
+            Timer::Gossip => "gossips its messages",
+        }
+        choice {
+            message => "the faulty send {message}",
+        }
+    }
 }

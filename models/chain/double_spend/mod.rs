@@ -174,4 +174,12 @@ impl Protocol for DoubleSpend {
             Cause::Start | Cause::Deliver { .. } | Cause::Timeout(()) | Cause::Crash | Cause::Restart => 1.0,
         }
     }
+
+    quorate::labels! {
+        choice {
+            Next::Honest => "an honest miner finds a block",
+            Next::Attacker => "the attacker finds a block",
+            Next::Found(blocks) => "the attacker finds {blocks} while the payee waits",
+        }
+    }
 }

@@ -280,4 +280,16 @@ impl Protocol for ProofOfWork {
         let about = "The deepest reorganisation at an honest node, in blocks";
         vec![Measure::new("deepest-reorganisation", about).at_end(deepest)]
     }
+
+    quorate::labels! {
+        message {
+            chain => "chain {chain}",
+        }
+        timer {
+            Timer::Mine => "mines a block",
+            Timer::Fork => "forks the public chain in secret",
+            Timer::Forge => "mines an invalid block",
+            Timer::Publish => "publishes its secret chain",
+        }
+    }
 }

@@ -213,4 +213,22 @@ impl Protocol for QuorumCommit {
     fn properties() -> Vec<Property<Self>> {
         properties::properties()
     }
+
+    quorate::labels! {
+        message {
+            Msg::CanCommit => "can commit?",
+            Msg::Vote(vote) => "vote {vote:?}",
+            Msg::Elect(number) => "join election {number}",
+            Msg::Joined(record) => ("joined: {:?}, last attempt {}", record.phase, record.attempted),
+            Msg::Prepare(number, outcome) => "Pre{outcome:?}, election {number}",
+            Msg::Prepared(number) => "Ack, election {number}",
+            Msg::Decide(outcome) => "{outcome:?}",
+        }
+        timer {
+            _ => "the outcome is overdue",
+        }
+        choice {
+            vote => "votes {vote:?}",
+        }
+    }
 }

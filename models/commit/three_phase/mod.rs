@@ -464,4 +464,22 @@ impl Protocol for ThreePhase {
     fn properties() -> Vec<Property<Self>> {
         properties::properties()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Yes => "vote Yes",
+            Msg::No => "vote No",
+            Msg::StateReq => "what is your state?",
+            Msg::StateIs(phase) => "state {phase:?}",
+            Msg::Down => "the sender has crashed",
+            Msg::Gone(node) => "{node:?} has timed out",
+        }
+        timer {
+            Overdue(node) => "stops waiting for {node:?}",
+        }
+        choice {
+            Pick::SendTo(to) => "sends next to {to:?}",
+            Pick::Vote(vote) => "votes {vote:?}",
+        }
+    }
 }

@@ -379,4 +379,23 @@ impl Protocol for TwoPhase {
     fn properties() -> Vec<Property<Self>> {
         properties::properties()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Yes => "vote Yes",
+            Msg::No => "vote No",
+            Msg::Query => "what is the outcome?",
+            Msg::Undecided => "no outcome yet",
+        }
+        timer {
+            Overdue::Prepare => "Prepare is overdue",
+            Overdue::Outcome => "the outcome is overdue",
+            Overdue::Votes => "votes are overdue",
+            Overdue::Acks => "acknowledgements are overdue",
+        }
+        choice {
+            Pick::SendTo(to) => "sends next to {to:?}",
+            Pick::Vote(vote) => "votes {vote:?}",
+        }
+    }
 }

@@ -121,6 +121,23 @@ impl Protocol for EtcdElection {
             Property::sometimes("elected", "A server becomes leader").by_history(elected),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Term { term } => "any message of term {term}",
+            Msg::PreVote { term } => "MsgPreVote term {term}",
+            Msg::PreVoteResp { term } => "MsgPreVoteResp term {term}",
+            Msg::Vote { term } => "MsgVote term {term}",
+            Msg::VoteResp { term } => "MsgVoteResp term {term}",
+            Msg::Heartbeat { term } => "MsgHeartbeat term {term}",
+        }
+        timer {
+            Timer::PreCampaign => "asks for pre-votes",
+            Timer::Campaign => "starts an election",
+            Timer::GiveUp => "a majority has refused",
+            Timer::NoQuorum => "has not heard from a majority",
+        }
+    }
 }
 
 fn two_leaders(_: &EtcdElection, history: &History) -> Option<Evidence> {

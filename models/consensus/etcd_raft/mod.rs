@@ -146,4 +146,26 @@ impl Protocol for EtcdRaft {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Vote { term, index, log_term } => "MsgVote term {term}, log ends at {index} in term {log_term}",
+            Msg::VoteResp { term, reject: false } => "MsgVoteResp term {term}, granted",
+            Msg::VoteResp { term, reject: true } => "MsgVoteResp term {term}, rejected",
+            Msg::App { term, index, entries, commit, .. } =>
+                ("MsgApp term {term}, {} after {index}, commit {commit}", entries.len()),
+            Msg::AppResp { term, index, reject: false, .. } => "MsgAppResp term {term}, up to {index}",
+            Msg::AppResp { term, index, hint, .. } => "MsgAppResp term {term}, lacks {index}, hint {hint}",
+            Msg::Heartbeat { term, commit } => "MsgHeartbeat term {term}, commit {commit}",
+            Msg::HeartbeatResp { term } => "MsgHeartbeatResp term {term}",
+        }
+        timer {
+            Timer::Election => "election timeout",
+            Timer::Beat => "sends heartbeats",
+            Timer::Propose => "a client proposes an entry",
+            Timer::Add(server) => "add the voter {server:?}",
+            Timer::Remove(server) => "remove the voter {server:?}",
+            Timer::Apply => "applies a change of membership",
+        }
+    }
 }

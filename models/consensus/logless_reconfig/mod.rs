@@ -164,4 +164,24 @@ impl Protocol for LoglessReconfig {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::RequestVote(term, config, last) =>
+                ("RequestVote term {term}, config {} of term {}, index {}", config.version, config.term, last.index),
+            Msg::Vote(term) => "vote granted, term {term}",
+            Msg::Heartbeat(term, config) =>
+                ("heartbeat term {term}, config {} of term {}", config.version, config.term),
+            Msg::Installed(_, config) => ("has config {} of term {}", config.version, config.term),
+            Msg::Oplog(term, terms) => "oplog term {term}, entries of terms {terms:?}",
+            Msg::UpdatePosition(term, last) => ("updatePosition term {term}, index {}", last.index),
+        }
+        timer {
+            Timer::Election => "runs for election",
+            Timer::Write => "writes an entry",
+        }
+        choice {
+            members => "reconfig to {members:?}",
+        }
+    }
 }

@@ -293,4 +293,22 @@ impl Protocol for MultiPaxos {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Request { number, reads: true } => "request {number}: read",
+            Msg::Request { number, reads: false } => "request {number}: write",
+            Msg::Reply { number, answer } => "reply to {number}: {answer}",
+            Msg::Prepare(ballot) => "Prepare {ballot}",
+            Msg::Promise { ballot, votes } if votes.is_empty() => "Promise {ballot}, no votes",
+            Msg::Promise { ballot, votes } => ("Promise {ballot}, voted in {:?}", votes.keys()),
+            Msg::Accept(slot, vote) => ("Accept slot {slot}, ballot {}: {}", vote.ballot.round, vote.command),
+            Msg::Accepted(slot, ballot) => "Accepted slot {slot}, {ballot}",
+            Msg::Commit(slot, ballot) => "Commit up to slot {slot}, {ballot}",
+        }
+        timer {
+            Timer::Lead => "tries to become leader",
+            Timer::Resend => "resends",
+        }
+    }
 }

@@ -222,4 +222,26 @@ impl Protocol for Paxos {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Prepare { ballot } => "Prepare {ballot}",
+            Msg::Promise { ballot, vote: None } => ("Promise ballot {}, no vote yet", ballot.round),
+            Msg::Promise { ballot, vote: Some(vote) } =>
+                ("Promise ballot {}, voted {} in {}", ballot.round, vote.value, vote.ballot),
+            Msg::Accept(Vote { ballot, value }) => "Accept {value} in {ballot}",
+            Msg::Accepted(Vote { ballot, value }) => "Accepted {value} in {ballot}",
+        }
+        timer {
+            Retry => "starts another ballot",
+        }
+        note {
+            (State::Acceptor(before), State::Acceptor(AcceptorState { vote: Some(vote), .. })) if before.vote != Some(*vote) =>
+                Some(format!("votes for {}", vote.value)),
+            (State::Acceptor(before), State::Acceptor(after)) if before != after => Some("promises".to_owned()),
+            (State::Proposer(before), State::Proposer(ProposerState { phase: Phase::Preparing(promises), .. }))
+                if before.phase != Phase::Preparing(promises.clone()) && !promises.is_empty() =>
+                Some("counts the promise".to_owned()),
+        }
+    }
 }

@@ -156,3 +156,13 @@ impl Log {
         self.0.truncate(index);
     }
 }
+
+/// As the end of a log.
+impl std::fmt::Display for Position {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.index {
+            0 => f.write_str("empty log"),
+            index => write!(f, "log ends at {index} in term {}", self.term),
+        }
+    }
+}

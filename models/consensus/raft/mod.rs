@@ -91,6 +91,7 @@ mod lease;
 mod log;
 mod membership;
 mod message;
+mod notes;
 mod params;
 mod properties;
 mod reading;
@@ -105,8 +106,8 @@ mod transfer;
 use std::collections::BTreeMap;
 
 use quorate::model::{
-    Deviations, Facts, LogInvariant, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Roster, Step,
-    Symmetry,
+    Cause, Deviations, Facts, LogInvariant, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Roster,
+    Step, Symmetry,
 };
 use quorate::system::Linearization;
 use quorate::{Envelope, Id};
@@ -290,5 +291,55 @@ impl Protocol for Raft {
 
     fn properties() -> Vec<Property<Self>> {
         properties::all().into_iter().chain(extension_properties::all()).collect()
+    }
+
+    quorate::labels! {
+        message {
+            Msg::RequestVote { term, by_transfer: true, .. } => "RequestVote term {term}, by transfer",
+            Msg::RequestVote { term, end, .. } => "RequestVote term {term}, {end}",
+            Msg::Vote { term } => "vote granted, term {term}",
+            Msg::RequestPreVote { term, end } => "PreVote term {term}, {end}",
+            Msg::PreVote { term } => "pre-vote granted, term {term}",
+            Msg::Behind { term } => "refused: the term is {term}",
+            Msg::Append { term, prev, entries, commit } => ("AppendEntries term {term}, {}{}", match entries.len() {
+                0 => format!("none after {}", prev.index),
+                1 => format!("entry {}", prev.index + 1),
+                count => format!("entries {}-{}", prev.index + 1, prev.index + count),
+            }, if *commit > 0 { format!(", commit {commit}") } else { String::new() }),
+            Msg::InstallSnapshot { term, snapshot } => ("InstallSnapshot term {term}, up to {}", snapshot.len()),
+            Msg::Appended { term, matched } => "appended up to {matched}, term {term}",
+            Msg::NotAppended { term, hint: None } => "append refused, term {term}",
+            Msg::NotAppended { term, hint: Some(hint) } => ("append refused, term {term}, hint {}", hint.index),
+            Msg::Confirm { term } => "heartbeat for a read, term {term}",
+            Msg::Confirmed { term } => "leader confirmed, term {term}",
+            Msg::RequestLease { term, round } => "heartbeat {round} for a lease, term {term}",
+            Msg::LeaseAck { term, round } => "lease {round} granted, term {term}",
+            Msg::RequestReadIndex { term } => "ReadIndex? term {term}",
+            Msg::ReadIndex { term, index } => "ReadIndex {index}, term {term}",
+            Msg::TimeoutNow { term } => "TimeoutNow term {term}",
+        }
+        timer {
+            Timer::Election => "election timeout",
+            Timer::Request => "a client proposes an entry",
+            Timer::Change(members) => "change the members to {members:?}",
+            Timer::LeaveJoint => "leaves the joint configuration",
+            Timer::Compact => "takes a snapshot",
+            Timer::Read | Timer::FollowerRead => "a client reads",
+            Timer::Resend => "resends",
+            Timer::Write => "its disk has written the log",
+            Timer::Silence => "has not heard from a leader",
+            Timer::CheckQuorum => "checks its quorum",
+            Timer::Lease => "asks for a lease",
+            Timer::Transfer(to) => "transfer the leadership to {to:?}",
+            Timer::AbortTransfer => "the transfer times out",
+            Timer::Dispatch => "appends the accepted entry",
+        }
+    }
+
+    fn step_note(&self, step: &Step<'_, Server>) -> Option<String> {
+        match step.cause {
+            Cause::Start => notes::start(step.after?),
+            _ => notes::step(step.before?, step.after?),
+        }
     }
 }

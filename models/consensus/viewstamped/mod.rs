@@ -90,8 +90,8 @@ mod view_change;
 
 use quorate::Id;
 use quorate::model::{
-    Deviations, Facts, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Retransmission, Roster, Step,
-    Symmetry,
+    Cause, Deviations, Facts, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Retransmission, Roster,
+    Step, Symmetry,
 };
 use quorate::stateright::actor::Envelope;
 use quorate::system::Linearization;
@@ -310,6 +310,40 @@ impl Protocol for Viewstamped {
 
     fn properties() -> Vec<Property<Self>> {
         properties::all()
+    }
+
+    quorate::labels! {
+        message {
+            Msg::Request { request, reads: true } => "REQUEST {request}: read",
+            Msg::Request { request, reads: false } => "REQUEST {request}: write",
+            Msg::Reply { request, answer } => "REPLY to {request}: {answer}",
+            Msg::Prepare { view, op, entry, .. } => "PREPARE view {view}, op {op}: {entry}",
+            Msg::PrepareOk { view, op } => "PREPAREOK view {view}, op {op}",
+            Msg::Commit { view, commit } => "COMMIT view {view}, up to op {commit}",
+            Msg::StartViewChange { view } => "STARTVIEWCHANGE view {view}",
+            Msg::DoViewChange { view, vote } =>
+                ("DOVIEWCHANGE view {view}, op {} of view {}", vote.record.log.len(), vote.last_normal),
+            Msg::StartView { view, record } =>
+                ("STARTVIEW view {view}, op {}, commit {}", record.log.len(), record.commit),
+            Msg::Recovery { nonce } => "RECOVERY nonce {nonce}",
+            Msg::RecoveryResponse { nonce, response: Response { view, record: None } } =>
+                "RECOVERYRESPONSE nonce {nonce}, view {view}",
+            Msg::RecoveryResponse { nonce, response: Response { view, record: Some(record) } } =>
+                ("RECOVERYRESPONSE nonce {nonce}, view {view}, op {}", record.log.len()),
+            Msg::GetState { view, op } => "GETSTATE view {view}, after op {op}",
+            Msg::NewState { view, after, entries, .. } =>
+                ("NEWSTATE view {view}, op {after} to {}", after + entries.len()),
+        }
+        timer {
+            Timer::ViewChange => "suspects the primary",
+            Timer::Resend => "resends its request",
+        }
+    }
+
+    fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {
+        let (Cause::Start, Some(State::Replica(me))) = (&step.cause, step.after) else { return None };
+        (me.view > 0 || !me.record.log.is_empty())
+            .then(|| format!("{:?} in view {}, op {}", me.status, me.view, me.record.log.len()))
     }
 }
 

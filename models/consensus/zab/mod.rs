@@ -90,8 +90,8 @@ mod stored;
 
 use quorate::Id;
 use quorate::model::{
-    Deviations, Facts, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Retransmission, Roster, Step,
-    Symmetry,
+    Cause, Deviations, Facts, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Retransmission, Roster,
+    Step, Symmetry,
 };
 use quorate::stateright::actor::Envelope;
 use quorate::system::Linearization;
@@ -310,6 +310,42 @@ impl Protocol for Zab {
 
     fn properties() -> Vec<Property<Self>> {
         properties::all()
+    }
+
+    quorate::labels! {
+        message {
+            Msg::Request { request, reads: true } => "request {request}: read",
+            Msg::Request { request, reads: false } => "request {request}: write",
+            Msg::Reply { request, place } => "reply to {request}: position {place}",
+            Msg::Lead { attempt } => "connect to me, attempt {attempt}",
+            Msg::Notification { standing, round, vote } =>
+                ("{standing:?}, round {round}: vote for {:?}, epoch {}", vote.leader, vote.epoch),
+            Msg::Packet { body: Body::CEpoch(epoch), .. } => "CEPOCH {epoch}",
+            Msg::Packet { body: Body::NewEpoch(epoch), .. } => "NEWEPOCH {epoch}",
+            Msg::Packet { body: Body::AckEpoch { current, history, .. }, .. } =>
+                ("ACK-E epoch {current}, history of {}", history.len()),
+            Msg::Packet { body: Body::NewLeader { epoch, history }, .. } =>
+                ("NEWLEADER epoch {epoch}, history of {}", history.len()),
+            Msg::Packet { body: Body::AckLeader(length), .. } => "ACK-LD history of {length}",
+            Msg::Packet { body: Body::CommitLeader(length), .. } => "COMMIT-LD up to {length}",
+            Msg::Packet { body: Body::Propose(Txn { zxid, client, request }), .. } =>
+                ("PROPOSE {}.{}: request {request} of {client:?}", zxid.epoch, zxid.counter),
+            Msg::Packet { body: Body::Ack(position), .. } => "ACK up to {position}",
+            Msg::Packet { body: Body::Commit(position), .. } => "COMMIT up to {position}",
+        }
+        timer {
+            Timer::Lead => "tries to become leader",
+            Timer::Elect => "ends the election",
+            Timer::Leave => "gives up its connection",
+            Timer::Write => "its disk has written the history",
+            Timer::Resend => "resends its request",
+        }
+    }
+
+    fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {
+        let (Cause::Start, Some(State::Server(me))) = (&step.cause, step.after) else { return None };
+        (me.durable.accepted > 0)
+            .then(|| format!("epoch {}, history of {}", me.durable.current, me.durable.history.len()))
     }
 }
 

@@ -347,6 +347,21 @@ impl Protocol for PaxosNoQuorum {
             Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
         ]
     }
+
+    quorate::labels! {
+        message {
+            message => "{message}",
+        }
+        timer {
+            timeout => "{timeout}",
+        }
+        choice {
+            value => "picks the value {value}",
+        }
+        note {
+            (State::Server(before), State::Server(after)) => Some(after.changes_since(before)),
+        }
+    }
 }
 
 /// What a node has accepted, if it is an acceptor, and what it has decided.

@@ -239,6 +239,18 @@ impl Protocol for PaxosNumberVsValue {
             Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Call(_, Method::Promise(number, value)) => "promise({number}, {value})",
+            Msg::Call(_, Method::Accept(number, value)) => "accept({number}, {value})",
+            Msg::Return(_, Ok(object)) => "returns {object}",
+            Msg::Return(_, Err(exception)) => "raises {exception:?}",
+        }
+        timer {
+            _ => "its call times out",
+        }
+    }
 }
 
 fn exception(_: &PaxosNumberVsValue, node: &Node<'_, Member>) -> Option<(Id, Exception)> {

@@ -140,4 +140,22 @@ impl Protocol for RaftVoteIncrementsTerm {
     fn properties() -> Vec<Property<Self>> {
         properties::properties()
     }
+
+    quorate::labels! {
+        message {
+            Msg::RequestVote { candidate_term } => "request_vote term {candidate_term}",
+            Msg::Vote { term, granted: true } => "vote granted, term {term}",
+            Msg::Vote { term, granted: false } => "vote refused, term {term}",
+            Msg::AppendEntries { term, last_log_index, logs } =>
+                ("append_entries term {term}, {} after {last_log_index}", logs.len()),
+            Msg::Appended { term, length, success: true } => "appended up to {length}, term {term}",
+            Msg::Appended { term, success: false, .. } => "append refused, term {term}",
+        }
+        timer {
+            _ => "election timeout",
+        }
+        choice {
+            request => ("a client proposes {}", request.0),
+        }
+    }
 }

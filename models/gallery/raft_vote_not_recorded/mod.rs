@@ -319,4 +319,26 @@ impl Protocol for RaftVoteNotRecorded {
     fn properties() -> Vec<Property<Self>> {
         properties::properties()
     }
+
+    quorate::labels! {
+        message {
+            Msg::RequestVote => "request_vote()",
+            Msg::Voted(Ok(())) => "returns True",
+            Msg::TakeVote => "set voted_for",
+            Msg::Taken => "voted_for is set",
+            Msg::Append(call) =>
+                ("append_entries: {} after {}, commit {}", call.entries.len(), call.prev_log_index, call.leader_commit),
+            Msg::Appended(_, Ok(success)) => "returns success = {success}",
+            Msg::Voted(Err(exception)) | Msg::Appended(_, Err(exception)) =>
+                ("raises {}", exception.split(" required").next().unwrap_or(exception)),
+        }
+        timer {
+            Timer::Stand => "campaigns",
+            Timer::ElectionTimeout => "election timeout",
+        }
+        choice {
+            Pick::Call(follower) => "calls {follower:?}",
+            Pick::Append(value) => "a client proposes {value}",
+        }
+    }
 }

@@ -160,6 +160,23 @@ impl Protocol for RaftVoteWithoutTerm {
             ),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::RequestVote { term, last_log_index, last_log_term } =>
+                "requestVote term {term}, log ends at {last_log_index} in term {last_log_term}",
+            Msg::Granted(term) => "vote granted, term {term}",
+            Msg::AppendEntries { term, prev_log_index: after, entries, leader_commit: commit, .. } =>
+                ("appendEntries term {term}, {} after {after}, commit {commit}", entries.len()),
+            Msg::Appended(term, index) => "appended up to {index}, term {term}",
+        }
+        timer {
+            _ => "election timeout",
+        }
+        choice {
+            request => ("a client proposes {}", request.0),
+        }
+    }
 }
 
 fn log(_: &RaftVoteWithoutTerm, node: &Node<'_, Server>) -> Vec<Entry> {

@@ -295,4 +295,20 @@ impl Protocol for RedisSetnxNoOwner {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Request(request) => "{request}",
+            Msg::Answer(answer) => "{answer}",
+        }
+        timer {
+            Timer::Start => "wants the lock",
+            Timer::Wake => "tries again",
+            Timer::Leave => "has done its work",
+            Timer::NoReply => "its command times out",
+        }
+        note {
+            (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
+        }
+    }
 }

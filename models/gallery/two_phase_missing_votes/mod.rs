@@ -212,4 +212,16 @@ impl Protocol for TwoPhaseMissingVotes {
     fn properties() -> Vec<Property<Self>> {
         properties::properties()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Prepare(id, value) => "prepare({id}, {value})",
+            Msg::Prepared(id, value) => "prepared {value} for {id}",
+            Msg::Commit(id, values) => "commit({id}, {values:?})",
+            Msg::Committed(result) => "commit returns {result}",
+        }
+        timer {
+            _ => "its call times out",
+        }
+    }
 }

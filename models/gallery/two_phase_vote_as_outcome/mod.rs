@@ -274,4 +274,21 @@ impl Protocol for TwoPhaseVoteAsOutcome {
     fn properties() -> Vec<Property<Self>> {
         properties::properties()
     }
+
+    quorate::labels! {
+        message {
+            message => "{message}",
+        }
+        timer {
+            timeout => "{timeout}",
+        }
+        choice {
+            Pick::Call(method) => "calls {method:?}",
+            Pick::Execute(true) => "its transaction succeeds",
+            Pick::Execute(false) => "its transaction fails",
+        }
+        note {
+            (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
+        }
+    }
 }

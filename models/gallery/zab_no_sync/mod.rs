@@ -116,4 +116,20 @@ impl Protocol for ZabNoSync {
     fn properties() -> Vec<Property<Self>> {
         properties::properties()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Stand(session) => "follow me, session {session}",
+            Msg::Follow(session, (_, log)) => "follows in session {session}, with the log {log:?}",
+            Msg::Transaction(session, number, value) => "transaction {session}.{number}: {value}",
+            Msg::Synchronise(session, log) => "take the log {log:?}, session {session}",
+            Msg::Ack(session, from, to) => "ack {from} to {to}, session {session}",
+        }
+        timer {
+            _ => "suspects the leader",
+        }
+        choice {
+            request => ("a client proposes {}", request.0),
+        }
+    }
 }

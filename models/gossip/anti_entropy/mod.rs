@@ -132,4 +132,13 @@ impl Protocol for AntiEntropy {
     fn assumptions() -> Vec<Assumption<Self>> {
         vec![properties::informed_survives()]
     }
+
+    quorate::labels! {
+        message {
+            message => "{message}",
+        }
+        timer {
+            timer => "{timer}",
+        }
+    }
 }

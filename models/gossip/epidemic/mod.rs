@@ -195,4 +195,13 @@ impl Protocol for Epidemic {
             Cause::Start | Cause::Deliver { .. } | Cause::Timeout(()) | Cause::Crash | Cause::Restart => 1.0,
         }
     }
+
+    quorate::labels! {
+        choice {
+            Contact { answer: Answer::Nothing, .. } => "a contact without the rumour",
+            Contact { answer: Answer::Finds, .. } => "a site finds one that spreads the rumour",
+            Contact { answer: Answer::Told(told), .. } =>
+                ("the rumour reaches a {:?} site{}", told.reached, if told.loses { "; stops" } else { "" }),
+        }
+    }
 }

@@ -150,4 +150,26 @@ impl Protocol for RumourMongering {
             _ => 1.0,
         }
     }
+
+    quorate::labels! {
+        message {
+            Msg::Rumour => "the rumour",
+            Msg::Feedback { necessary: true } => "it was news",
+            Msg::Feedback { necessary: false } => "it was known",
+            Msg::Ask { necessary: true } => "pull; knows no rumour",
+            Msg::Ask { necessary: false } => "pull; knows the rumour",
+            Msg::Nothing => "no hot rumour",
+            Msg::Compare => "compare",
+            Msg::Compared { known: true } => "knows the rumour",
+            Msg::Compared { known: false } => "knows no rumour",
+        }
+        timer {
+            Due(site) => "its turn with {site:?} is due",
+        }
+        choice {
+            Pick::Partner(site) => "contacts {site:?}",
+            Pick::Loses => "loses interest",
+            Pick::Stays => "stays interested",
+        }
+    }
 }

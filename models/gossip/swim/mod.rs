@@ -132,4 +132,17 @@ impl Protocol for Swim {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg { says: Says::Ping { by }, .. } => "ping for {by:?}",
+            Msg { says: Says::PingReq { target }, .. } => "ping-req {target:?}",
+            Msg { says: Says::Ack { target, .. }, .. } => "ack of {target:?}",
+        }
+        timer {
+            Timer::Period => "a protocol period begins",
+            Timer::Unanswered => "no ack has arrived",
+            Timer::Confirm(member) => "the suspicion of {member:?} expires",
+        }
+    }
 }

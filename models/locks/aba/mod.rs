@@ -277,4 +277,27 @@ impl Protocol for Aba {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::ReadHead => "read head",
+            Msg::Head(head) => ("head = {}, tag {}", name(head.cell), head.tag),
+            Msg::ReadNext(cell) => ("read {}.next", name(Some(*cell))),
+            Msg::Next(next) => ("next = {}", name(*next)),
+            Msg::Link { cell, next } => ("set {}.next = {}", name(Some(*cell)), name(*next)),
+            Msg::Linked => "ok",
+            Msg::Swing { from, to } => ("CAS head from {} to {}", name(from.cell), name(*to)),
+            Msg::Swung(true) => "CAS succeeded",
+            Msg::Swung(false) => "CAS failed",
+        }
+        timer {
+            Timer::Pop => "pop",
+            Timer::Push(cell) => ("push {}", name(Some(*cell))),
+        }
+    }
+}
+
+/// A pointer, for labels.
+fn name(cell: Option<Cell>) -> String {
+    cell.map_or("null".to_owned(), |Cell(number)| format!("cell{number}"))
 }

@@ -76,3 +76,12 @@ pub enum Stored {
     /// The store's record.
     Record(Record),
 }
+
+impl std::fmt::Display for Record {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self.holder {
+            Some(holder) => write!(f, "holder {holder:?}, version {}", self.version),
+            None => write!(f, "no holder, version {}", self.version),
+        }
+    }
+}

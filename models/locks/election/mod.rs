@@ -141,4 +141,28 @@ impl Protocol for LeaseElection {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Request(_, Request::Get) => "get the lease",
+            Msg::Request(_, Request::Update(record)) => "update to {record}",
+            Msg::Reply(_, Reply::Found(record)) => "found {record}",
+            Msg::Reply(_, Reply::Updated(record)) => "updated to {record}",
+            Msg::Reply(_, Reply::Conflict) => "conflict",
+        }
+        timer {
+            Timer::Retry => "tries to acquire or renew",
+            Timer::NoReply => "its request times out",
+            Timer::LeaseExpires => "the record is unchanged for a whole lease",
+            Timer::Deadline => "the renew deadline passes",
+        }
+        note {
+            (State::Candidate(before), State::Candidate(after)) => Some(match (&before.phase, &after.phase) {
+                (Phase::Leader { .. }, Phase::Leader { .. }) => String::new(),
+                (_, Phase::Leader { .. }) => "becomes the leader".to_owned(),
+                (Phase::Leader { .. }, _) => "gives up the leadership".to_owned(),
+                _ => String::new(),
+            }),
+        }
+    }
 }

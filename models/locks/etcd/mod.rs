@@ -387,4 +387,27 @@ impl Protocol for EtcdLock {
     fn assumptions() -> Vec<Assumption<Self>> {
         vec![properties::holders_are_heard()]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Request(request) => "{request}",
+            Msg::Answer(answer) => "{answer}",
+            Msg::Write(write) => "{write}",
+            Msg::Written(written) => "{written}",
+        }
+        timer {
+            Timer::Start => "wants the lock",
+            Timer::Work => "is ready to write",
+            Timer::NoReply => "its request times out",
+            Timer::KeepAlive => "a keep-alive is due",
+            Timer::SessionDone => "no keep-alive was answered in time",
+            Timer::Impatient => "stops waiting for the lock",
+            Timer::LeaseOver(over) => "{over}",
+            Timer::Heartbeat(_) => "the leader runs",
+        }
+        note {
+            (State::Cluster(before), State::Cluster(after)) => Some(after.changes_since(before)),
+            (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
+        }
+    }
 }

@@ -162,6 +162,22 @@ impl Protocol for ExpiringFailover {
         let timely = Assumption::new("ttl-outlasts-owners", about, Condition::by_world(outlasted));
         vec![properties::only_the_dead_are_replaced(), timely]
     }
+
+    fn message_label(&self, message: &super::Msg) -> Option<String> {
+        self.0.message_label(message)
+    }
+
+    fn timer_label(&self, timer: &super::Timer) -> Option<String> {
+        self.0.timer_label(timer)
+    }
+
+    fn choice_label(&self, choice: &()) -> Option<String> {
+        self.0.choice_label(choice)
+    }
+
+    fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {
+        self.0.step_note(step)
+    }
 }
 
 fn outlasted(_: &ExpiringFailover, world: &World<'_, ExpiringFailover>) -> Option<Evidence> {

@@ -366,4 +366,35 @@ impl Protocol for RedisFailover {
     fn assumptions() -> Vec<Assumption<Self>> {
         vec![properties::only_the_dead_are_replaced()]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Request(request) => "{request}",
+            Msg::Answer(answer) => "{answer}",
+            Msg::Wait { replicas, same_connection: true, .. } => "WAIT {replicas}",
+            Msg::Wait { replicas, .. } => "WAIT {replicas}, on another connection",
+            Msg::Waited { replicas, .. } => "WAIT returns {replicas}",
+            Msg::Replicate { offset, .. } => "replicate up to offset {offset}",
+            Msg::Ack { offset, .. } => "REPLCONF ACK {offset}",
+            Msg::Poll => "INFO replication",
+            Msg::Offset(offset) => "offset {offset}",
+            Msg::Promote => "REPLICAOF NO ONE",
+            Msg::Serving => "I am the primary now",
+        }
+        timer {
+            Timer::Start => "wants the lock",
+            Timer::Work => "has done its work",
+            Timer::WaitOver { client, .. } => "the WAIT of {client:?} times out",
+            Timer::Lags(replica) => "{replica:?} lags behind",
+            Timer::Suspect => "suspects the primary",
+            Timer::PollOver => "stops waiting for replicas",
+        }
+        note {
+            (State::Server(before), State::Server(after)) if before.store != after.store =>
+                Some(after.store.changes_since(&before.store)),
+        }
+        choice {
+            () => "lock expires",
+        }
+    }
 }

@@ -11,7 +11,7 @@ use super::{Deviation, LOCK, Member, Msg, Timer};
 use crate::locks::ownership::Grant;
 use crate::stores::redis::{Answer, Call, RedisStore, Reply, Request, Value};
 
-/// The name of the choice that expires the key. Its only value is printed as `none`.
+/// The name of the choice that expires the key.
 const EXPIRE: &str = "key after its expiry";
 
 /// The state of a server.

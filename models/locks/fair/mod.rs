@@ -154,4 +154,35 @@ impl Protocol for FairLock {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Request(_, Request::Lock) => "lock, or join the queue",
+            Msg::Request(_, Request::Unlock) => "unlock, or leave the queue",
+            Msg::Request(_, Request::Subscribe) => "SUBSCRIBE",
+            Msg::Request(_, Request::Renew) => "renew the lock",
+            Msg::Reply(_, Reply::Available) => "PUBLISH: the lock is free",
+            Msg::Reply(_, reply) => "{reply:?}",
+        }
+        timer {
+            Timer::Lock => "calls lock()",
+            Timer::Unlock => "calls unlock()",
+            Timer::Poll => "tries again",
+            Timer::WaitOver => "the waiting time of try_lock ends",
+            Timer::Interrupt => "its thread is interrupted",
+            Timer::NoReply => "its call times out",
+            Timer::Renew => "the watchdog renews",
+            Timer::HoldExpires(owner) => ("the lock of {:?} expires", owner.client),
+            Timer::PlaceExpires(owner) => ("the place of {:?} in the queue expires", owner.client),
+        }
+        note {
+            (State::Server(before), State::Server(after)) if (&before.holds, &before.queue) != (&after.holds, &after.queue) => {
+                let holders: Vec<_> = after.holds.iter().map(|hold| hold.owner.client).collect();
+                let queue: Vec<_> = after.queue.iter().map(|owner| owner.client).collect();
+                Some(format!("held by {holders:?}, queue {queue:?}"))
+            },
+            (State::Client(before), State::Client(after)) if before.phase != after.phase && after.phase == Phase::Working =>
+                Some(format!("holds the lock; watchdog {:?}", after.watchdog)),
+        }
+    }
 }

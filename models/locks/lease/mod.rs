@@ -351,6 +351,28 @@ impl Protocol for LeaseLock {
         properties.extend(properties::witnesses());
         properties
     }
+
+    quorate::labels! {
+        message {
+            Msg::Ask { .. } => "acquire",
+            Msg::Granted { token, .. } => "granted, token {token}",
+            Msg::Taken { .. } => "the lock is taken",
+            Msg::Release { .. } => "release",
+            Msg::Write(write) => "{write}",
+            Msg::Written(written) => "{written}",
+        }
+        timer {
+            Timer::Start => "wants the lock",
+            Timer::Wake => "tries again",
+            Timer::Work => "is ready to write",
+            Timer::Send => "sends its write",
+            Timer::NoReply => "its request times out",
+            Timer::Over => "the lease expires",
+        }
+        note {
+            (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
+        }
+    }
 }
 
 /// No operation is half done.

@@ -320,4 +320,17 @@ impl Protocol for Optimistic {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Request(request) => "{request}",
+            Msg::Answer(answer) => "{answer}",
+        }
+        timer {
+            Timer::Start => "wants to add one",
+        }
+        note {
+            (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
+        }
+    }
 }

@@ -475,4 +475,26 @@ impl Protocol for RedisLock {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Request(request) => "{request}",
+            Msg::Answer(answer) => "{answer}",
+            Msg::Write(write) => ("write with token {}", write.token),
+            Msg::Written { accepted: true, .. } => "write accepted",
+            Msg::Written { accepted: false, .. } => "write rejected",
+        }
+        timer {
+            Timer::Start => "wants the lock",
+            Timer::Wake => "tries again",
+            Timer::Work => "is ready to write",
+            Timer::Renew => "a renewal is due",
+            Timer::NoReply => "its command times out",
+            Timer::Expire(expire) => "{expire}",
+            Timer::Sync => "fsync",
+        }
+        note {
+            (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
+        }
+    }
 }

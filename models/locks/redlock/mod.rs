@@ -350,6 +350,26 @@ impl Protocol for Redlock {
     fn assumptions() -> Vec<Assumption<Self>> {
         properties::assumptions()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Request(request) => "{request}",
+            Msg::Answer(answer) => "{answer}",
+            Msg::Write(write) => "{write}",
+            Msg::Written(written) => "{written}",
+        }
+        timer {
+            Timer::Start => "wants the lock",
+            Timer::Work => "is ready to write",
+            Timer::Send => "sends its write",
+            Timer::NoReply => "its command times out",
+            Timer::Expire(expire) => "{expire}",
+        }
+        note {
+            (State::Master(before), State::Master(after)) => Some(after.changes_since(before)),
+            (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
+        }
+    }
 }
 
 #[cfg(test)]

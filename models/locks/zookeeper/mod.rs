@@ -320,3 +320,29 @@ fn numbering(rounds: usize, clients: usize) -> Numbering {
 pub(crate) fn mark(client: Id, round: u8) -> Mark {
     Mark { client, round }
 }
+
+impl std::fmt::Display for Msg {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Request(request) => request.fmt(f),
+            Self::FromEnsemble(message) => message.fmt(f),
+            Self::Write(write) => write!(f, "write with token {}", write.token),
+            Self::Written { accepted, .. } => f.write_str(if *accepted { "write accepted" } else { "write rejected" }),
+        }
+    }
+}
+
+impl std::fmt::Display for Timer {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(match self {
+            Self::Session(timeout) => return timeout.fmt(f),
+            Self::Start => "wants the lock",
+            Self::Wake => "tries again",
+            Self::Work => "has done its work",
+            Self::NoReply => "its request times out",
+            Self::Ping => "a ping is due",
+            Self::Suspended => "the connection is suspended",
+            Self::Heartbeat => "the leader runs",
+        })
+    }
+}

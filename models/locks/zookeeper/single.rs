@@ -461,4 +461,17 @@ impl Protocol for ZookeeperLock {
         };
         vec![properties::timely_sessions(), properties::patient_clients(calls)]
     }
+
+    quorate::labels! {
+        message {
+            message => "{message}",
+        }
+        timer {
+            timer => "{timer}",
+        }
+        note {
+            (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
+            (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
+        }
+    }
 }

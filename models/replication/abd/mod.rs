@@ -171,4 +171,16 @@ impl Protocol for Abd {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Query { number } => "query {number}",
+            Msg::Report { number, has } => ("reply to {number}: value {}, timestamp {}", has.value, has.tag.count),
+            Msg::Store { tagged, .. } => ("store value {}, timestamp {}", tagged.value, tagged.tag.count),
+            Msg::Stored { number } => "stored, for {number}",
+        }
+        timer {
+            _ => "starts an operation",
+        }
+    }
 }

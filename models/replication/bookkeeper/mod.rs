@@ -141,4 +141,20 @@ impl Protocol for Bookkeeper {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Add { entry, confirmed } => "add entry {entry}, last confirmed {confirmed}",
+            Msg::WriteBack(entry) => "recovery add of entry {entry}",
+            Msg::Added(entry) => "entry {entry} is stored",
+            Msg::Fence => "fence the ledger",
+            Msg::Fenced(entry) => "fenced, last confirmed {entry}",
+            Msg::Read(entry) => "recovery read of entry {entry}",
+            Msg::Found(entry) => "has entry {entry}",
+            Msg::Missing(entry) => "no such entry {entry}",
+        }
+        note {
+            (State::Reader(_), State::Reader(Recovery::Closed(last))) => Some(format!("closes the ledger at entry {last}")),
+        }
+    }
 }

@@ -136,4 +136,19 @@ impl Protocol for CapRegister {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Forward { number, operation } => "request {number}: {operation}",
+            Msg::Served { number, value } => "reply to {number}: {value}",
+            Msg::Update(copy) => ("update to {}, version {}", copy.value, copy.version.count),
+            Msg::Updated(version) => ("has version {}", version.count),
+            Msg::Answer(value) => "answer {value}",
+        }
+        timer {
+            Timer::Ask => "its user makes a request",
+            Timer::InVain => "the home has not answered",
+            Timer::Repeat => "resends",
+        }
+    }
 }

@@ -54,7 +54,8 @@ mod writes;
 
 use quorate::Id;
 use quorate::model::{
-    Assumption, CallFact, Deviations, Facts, NetworkKind, Operations, Property, Protocol, ProtocolInfo, Roster, Step,
+    Assumption, CallFact, Cause, Deviations, Facts, NetworkKind, Operations, Property, Protocol, ProtocolInfo, Roster,
+    Step,
 };
 
 pub use client::Client;
@@ -234,5 +235,30 @@ impl Protocol for PrimaryBackup {
 
     fn assumptions() -> Vec<Assumption<Self>> {
         properties::assumptions()
+    }
+
+    quorate::labels! {
+        message {
+            Msg::Request { number, reads: true, .. } => "request {number}: read",
+            Msg::Request { number, reads: false, .. } => "request {number}: write",
+            Msg::Reply { number, answer } => "reply to {number}: writes {answer}",
+            Msg::Copy { epoch, log } => ("replicate a log of {}, epoch {epoch}", log.len()),
+            Msg::Have { epoch, length } => "has a log of {length}, epoch {epoch}",
+            Msg::Inquire { epoch } => "report your log, epoch {epoch}",
+            Msg::Report { position, .. } => ("has a log of {} from epoch {}", position.length, position.epoch),
+            Msg::Promote { epoch } => "promote, epoch {epoch}",
+        }
+        timer {
+            Timer::Suspect => "suspects the primary",
+            Timer::FallBack => "stops waiting for a backup",
+            Timer::Again => "resends",
+        }
+    }
+
+    fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {
+        let (Cause::Start, Some(State::Server(me))) = (&step.cause, step.after) else { return None };
+        (me.durable.epoch > 1 || !me.durable.log.is_empty()).then(|| {
+            format!("epoch {}, log of {} from epoch {}", me.durable.epoch, me.durable.log.len(), me.durable.log_epoch)
+        })
     }
 }

@@ -152,4 +152,32 @@ impl Protocol for CacheAside {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Get(_) => "get",
+            Msg::Hit { version, .. } => "hit: version {version}",
+            Msg::Miss { token: 0, .. } => "miss",
+            Msg::Miss { token, .. } => "miss, lease {token}",
+            Msg::Fill { version, token: 0 } => "fill with version {version}",
+            Msg::Fill { version, token } => "fill with version {version}, lease {token}",
+            Msg::Delete { version, .. } => "delete, after version {version}",
+            Msg::Set { version, .. } => "set version {version}",
+            Msg::Seen(_) => "ok",
+            Msg::Query(_) => "SELECT",
+            Msg::Row { version, .. } => "row: version {version}",
+            Msg::Write(_) => "UPDATE",
+            Msg::Written { version, .. } => "updated to version {version}",
+        }
+        timer {
+            Timer::Expire => "the key expires",
+            Timer::Again => "retries",
+            Timer::Later => "the second delete is due",
+        }
+        note {
+            (State::Cache(before), State::Cache(after)) if before.entry != after.entry =>
+                Some(after.entry.map_or("evicts the key".to_owned(), |version| format!("caches version {version}"))),
+            (State::Database(_), State::Database(_)) | (State::Reader(_), State::Reader(_)) => Some(String::new()),
+        }
+    }
 }

@@ -131,6 +131,17 @@ impl Protocol for Checksum {
             }),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Msg::Frame(frame) => ("data {:#b}, check {:#b}", frame.data, frame.check),
+            Msg::Received(number) => "ACK {number}",
+            Msg::Again => "NAK",
+        }
+        choice {
+            data => "sends the data {data:#b}",
+        }
+    }
 }
 
 /// The payloads that were sent, or delivered.

@@ -102,4 +102,20 @@ impl Protocol for CircuitBreaker {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Call(number) => "call {number}",
+            Msg::Answer { number, is_well: true } => "call {number} succeeded",
+            Msg::Answer { number, is_well: false } => "call {number} failed",
+        }
+        timer {
+            Timer::Call(number) => "wants to make call {number}",
+            Timer::HalfOpen => "the open period ends",
+        }
+        choice {
+            Health::Well => "calls succeed from now on",
+            Health::Sick => "calls fail from now on",
+        }
+    }
 }

@@ -136,4 +136,19 @@ impl Protocol for ClientRequest {
     fn assumptions() -> Vec<Assumption<Self>> {
         properties::assumptions()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Request(id) => ("request {}, attempt {}", id.number, id.attempt),
+            Msg::Reply { number } | Msg::Executed { number, .. } => "request {number} is done",
+            Msg::Execute { id, .. } => ("execute request {}, attempt {}", id.number, id.attempt),
+            Msg::Write { number, .. } => "write the effect of request {number}",
+        }
+        timer {
+            _ => "no reply; retries",
+        }
+        choice {
+            server => "sends its request to {server:?}",
+        }
+    }
 }

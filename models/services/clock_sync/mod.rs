@@ -133,4 +133,15 @@ impl Protocol for ClockSync {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Request { asked } => "request, t1 = {asked}",
+            Msg::Answer { asked, received, answered } => "reply, t1 = {asked}, t2 = {received}, t3 = {answered}",
+        }
+        timer {
+            Timer::AskAgain => "asks again",
+            Timer::Answer(asked) => "answers the request with t1 = {asked}",
+        }
+    }
 }

@@ -133,4 +133,20 @@ impl Protocol for OutboxCursor {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Select { after } => "SELECT the first row after {after}",
+            Msg::Selected { row: None, .. } => "no row",
+            Msg::Selected { row: Some(row), .. } => ("row {} of transaction {}", row.position, row.transaction),
+        }
+        timer {
+            Timer::Begin => "BEGIN",
+            Timer::Insert(id) => "transaction {id}: INSERT",
+            Timer::Commit(id) => "transaction {id}: COMMIT",
+            Timer::Rollback(id) => "transaction {id}: ROLLBACK",
+            Timer::Poll => "polls the table",
+            Timer::GapTimeout => "stops waiting for a missing row",
+        }
+    }
 }

@@ -127,4 +127,22 @@ impl Protocol for RateLimiter {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Take => "EVAL: INCR if there is room",
+            Msg::Look => "GET counter",
+            Msg::Count => "INCR counter",
+            Msg::Expire => "EXPIRE counter",
+            Msg::Taken { is_first: true } => "ok, the first of its window",
+            Msg::Taken { is_first: false } => "ok",
+            Msg::Seen { has_room: true } => "there is room",
+            Msg::Seen { has_room: false } => "the limit is reached",
+        }
+        timer {
+            Timer::Request => "a request arrives",
+            Timer::Window => "the counter expires",
+            Timer::Token => "the bucket gains a token",
+        }
+    }
 }

@@ -151,4 +151,26 @@ impl Protocol for Saga {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Do => "execute the step",
+            Msg::Undo => "compensate the step",
+            Msg::Release => "the saga is done",
+            Msg::Answer(Answer::Done) => "executed",
+            Msg::Answer(Answer::Refused) => "refused",
+            Msg::Answer(Answer::Undone) => "compensated",
+            Msg::Read => "read",
+            Msg::Value(true) => "the step is in effect",
+            Msg::Value(false) => "the step is not in effect",
+        }
+        timer {
+            Timer::Again => "retries",
+            Timer::GiveUp => "gives the saga up",
+        }
+        choice {
+            true => "can execute the step",
+            false => "cannot execute the step",
+        }
+    }
 }

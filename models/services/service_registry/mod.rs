@@ -118,4 +118,24 @@ impl Protocol for ServiceRegistry {
     fn properties() -> Vec<Property<Self>> {
         properties::all()
     }
+
+    quorate::labels! {
+        message {
+            Msg::Register => "register",
+            Msg::Heartbeat => "heartbeat",
+            Msg::Lookup => "list the instances",
+            Msg::List(instances) => "instances {instances:?}",
+            Msg::Call => "call",
+            Msg::Answer => "result",
+        }
+        timer {
+            Timer::Beat => "a heartbeat is due",
+            Timer::Expire(instance) => "the entry of {instance:?} expires",
+            Timer::Refresh => "refreshes its list",
+            Timer::GiveUp => "its call times out",
+        }
+        choice {
+            instance => "calls {instance:?}",
+        }
+    }
 }

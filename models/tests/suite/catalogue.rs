@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use quorate::cluster::Entry;
 use quorate::engine::{Paths, Silent, Statistics};
 use quorate::model::{Deviations, NetworkKind, Params, Protocol};
+use quorate::report::{Detail, counterexample};
 use quorate::spec::{self, Check, Checked, Expected, Manifest, RunOptions, Size};
-use quorate::system::{PropertyKind, PropertySet};
-use quorate::trace::{Code, Replay, Trace, confirm, replay};
+use quorate::system::{Action, PropertyKind, PropertySet};
+use quorate::trace::{Code, Labels, Outcome, Replay, Trace, confirm, outline_labelled, replay};
 use quorate_models::CATALOGUE;
 use quorate_models::services::Checksum;
 use quorate_test_support::root;
@@ -170,12 +171,42 @@ fn take_again(entry: &dyn Entry, checked: &Checked, name: &str) {
             let code = Code::of_trace(&read, CATALOGUE).unwrap();
             assert_eq!(confirm(CATALOGUE, &code).as_ref(), Ok(&trace.evidence), "{name} {}", trace.property);
         }
+        if trace.verdict == Outcome::Violated {
+            reads_well(&read, name);
+        }
         let replayed = replay(&*system, &read, property_ix);
         assert!(
             matches!(&replayed, Replay::Confirmed { steps, .. } if *steps == trace.steps.len()),
             "{name} {}: {replayed}",
             trace.property
         );
+    }
+}
+
+/// At 100 columns each step has its whole label on one line, and the cause says more than the name of a deviation.
+fn reads_well(trace: &Trace, name: &str) {
+    let labels = Labels::of(trace, CATALOGUE);
+    let steps = outline_labelled(trace, &labels, 100);
+    let text = counterexample(trace, Detail::Brief, 100, CATALOGUE);
+    // A crash within a step lists all that the step has done, and may take more lines.
+    for step in
+        trace.steps.iter().filter(|step| !matches!(step.action, Action::CrashWithin { .. } | Action::TearSave { .. }))
+    {
+        let subject = labels.action(&step.action).subject();
+        let label = match &step.action {
+            Action::Deliver { message, .. } | Action::Drop { message, .. } | Action::Duplicate { message, .. } => {
+                labels.message(message)
+            }
+            Action::Timeout { .. } | Action::Choose { .. } if !step.action.is_failed_save() => subject,
+            _ => continue,
+        };
+        assert!(steps.lines().any(|line| line.contains(&label)), "{name}: `{label}` is not on one line\n{text}");
+    }
+    assert!(steps.lines().all(|line| line.chars().count() <= 100) && !steps.contains('…'), "{name}\n{text}");
+    let cause = text.split_once("cause:").unwrap().1.split_whitespace().collect::<Vec<_>>().join(" ");
+    for empty in ["has the deviation", "` differently", "changes the initial state;", "changes the initial state.", "…"]
+    {
+        assert!(!cause.contains(empty), "{name}: the cause says nothing\n{text}");
     }
 }
 

@@ -27,9 +27,9 @@ fn the_write_of_pulsar_5218_fails_before_the_retry_is_acknowledged() {
     assert_in_order(
         &report,
         &[
-            "LOST database -> database: Write",
-            "client -> server: Request",
-            "server -> client: Reply",
+            "LOST database -> database: write the effect",
+            "client -> server: request 1",
+            "server -> client: request 1 is done",
             "answer-means-effect holds",
         ],
     );
@@ -42,10 +42,10 @@ fn pg_auto_failover_726_shows_one_counterexample_which_the_fix_removes() {
     assert_in_order(
         &report,
         &[
-            "server1 -> client1: Reply",
+            "server1 -> client1: reply",
             "CRASH server1",
-            "server2 -> monitor: Report",
-            "monitor -> server0: Promote",
+            "server2 -> monitor: has a log",
+            "monitor -> server0: promote",
             "no-lost-write holds",
         ],
     );
@@ -54,7 +54,10 @@ fn pg_auto_failover_726_shows_one_counterexample_which_the_fix_removes() {
 #[test]
 fn the_restarted_follower_of_tikv_15035_votes_for_another_server() {
     let report = report("tikv-15035", Some("bug"));
-    assert_in_order(&report, &["server1 -> server0: LeaseAck", "restart server1", "server1 -> server2: Vote"]);
+    assert_in_order(
+        &report,
+        &["server1 -> server0: lease 1 granted", "restart server1", "server1 -> server2: vote granted"],
+    );
 }
 
 #[test]

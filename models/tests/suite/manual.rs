@@ -177,7 +177,7 @@ fn run_block(place: &Place, block: &str) -> String {
         let (command, now) = example.split_once('\n').unwrap_or((example, ""));
         // Only a process of its own knows the name of the program.
         let program = if command.starts_with("cargo run") { "counter" } else { "quorate" };
-        let printed = place.run(command).replace("quorate explore q1:", &format!("{program} explore q1:"));
+        let printed = place.run(command).replace("open:  quorate ", &format!("open:  {program} "));
         after += &format!("$ {command}\n{}", shown(&printed, now));
     }
     after

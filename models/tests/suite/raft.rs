@@ -188,3 +188,15 @@ fn contradictory_parameters_are_refused() {
     assert!(error(Params { start: Start::Promoted, ..defaults() }).contains("`members=2`"));
     assert!(error(Params { clients: true, fast_heartbeats: true, ..defaults() }).contains("`fast_heartbeats`"));
 }
+
+/// The step also changes the term, the role and the vote.
+#[test]
+fn the_erased_entries_are_the_effect_and_the_cause_of_a_rollback() {
+    let command = "check raft --deviation leader-rollback -p start=removed -p terms=3 -p requests=0 --output json";
+    let folder = crate::binary::Empty::new("rollback");
+    let (_, report, text) = folder.run(&command.split(' ').collect::<Vec<_>>());
+    assert!(text.contains("erases entries 1-2") && text.contains("server1 removes `2 entries from log`"), "{text}");
+    let (_, trace) = quorate::report::json::traces_in(&report).unwrap().unwrap().remove(0);
+    let trace = quorate::trace::Trace::parse(&trace, "report").unwrap();
+    assert_eq!(quorate::trace::Labels::of(&trace, &[]).note(5), "removes 2 entries from log");
+}

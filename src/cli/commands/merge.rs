@@ -7,7 +7,7 @@ use crate::cli::output::finish::{Report, print_failure};
 use crate::cli::output::{Documents, Outputs, artifacts};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
-use crate::report::simulation;
+use crate::report::{Detail, simulation};
 use crate::run::Simulated;
 use crate::run::share::{self, Merged};
 use crate::simulate::Settings;
@@ -32,8 +32,10 @@ pub(super) fn merge(
         }
     };
     let mut outputs = Documents::open(session, &args.output, &args.files)?;
-    let texts: Vec<String> =
-        simulated.iter().map(|(simulated, settings)| simulation::people(simulated, settings)).collect();
+    let texts: Vec<String> = simulated
+        .iter()
+        .map(|(simulated, settings)| simulation::walks_report(simulated, settings, session.layout(Detail::Full)))
+        .collect();
     outputs.text.write(streams, &texts.join("\n"))?;
     if !is_complete {
         writeln!(streams.err, "a share was interrupted, so some walks are missing")?;

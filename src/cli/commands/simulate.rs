@@ -4,7 +4,7 @@ use crate::cli::args::SimulateArgs;
 use crate::cli::output::{Documents, artifacts};
 use crate::cli::{Error, Session, Streams, walkers};
 use crate::exit::Exit;
-use crate::report::simulation;
+use crate::report::{Detail, simulation};
 use crate::run::share::WalkJob;
 use crate::run::share::file::{Header, Results, Share, Walks};
 use crate::run::{ReportOptions, Runner, run_walks};
@@ -36,7 +36,10 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
                 .map_err(Error::Usage)?,
         };
         let gap = if all.is_empty() { "" } else { "\n" };
-        outputs.text.write(streams, &format!("{gap}{}", simulation::people(&simulated, &job.settings)))?;
+        outputs.text.write(
+            streams,
+            &format!("{gap}{}", simulation::walks_report(&simulated, &job.settings, session.layout(Detail::Full))),
+        )?;
         let tally = simulated.walked.as_ref().map(|walked| Tally::of(&walked.simulation));
         results.push((job, tally.map_err(String::clone)));
         all.push(simulated);

@@ -15,7 +15,9 @@ use crate::program;
 use crate::report::comparison;
 use crate::report::style::{FAINT, paint};
 use crate::report::traces::Retold;
-use crate::trace::{Code, NO_RETURN_STATES_MAX, Trace, analysed_within, minimise_within, story, test_source};
+use crate::trace::{
+    Code, Labels, NO_RETURN_STATES_MAX, Trace, analysed_within, minimise_within, story, story_labelled, test_source,
+};
 
 pub(super) fn trace(session: &Session<'_>, args: &TraceArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     match &args.command {
@@ -35,7 +37,7 @@ fn show(session: &Session<'_>, args: &TraceShowArgs, streams: &mut Streams<'_>) 
     match replay_saved(session, &args.trace) {
         Ok(replayed) => {
             let trace = in_full(session, &replayed, args.max_states);
-            write!(streams.out, "{}", story(&trace))?;
+            write!(streams.out, "{}", story_labelled(&trace, &Labels::in_system(&trace, &*replayed.system)))?;
             writeln!(streams.out, "{} {} replay {}", paint(FAINT, "again:"), program::name(), code(&replayed))?;
             Ok(Exit::Expected)
         }

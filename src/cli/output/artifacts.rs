@@ -6,7 +6,7 @@ use std::path::Path;
 use crate::cli::{Error, Session, Streams};
 use crate::project::files::{self, free_name, slug};
 use crate::report::style::{FAINT, paint};
-use crate::report::{Artifact, Run, failing_traces, page, trace_page};
+use crate::report::{Artifact, Run, failing_traces, labelled_page, trace_page};
 use crate::run::{Checked, Simulated};
 use crate::spec::Check;
 use crate::trace::{Outcome, Trace};
@@ -38,7 +38,7 @@ pub(crate) fn write_artifacts<'r>(
     for (check, trace) in traces(run.checks).filter(|(_, trace)| trace.verdict == Outcome::Violated) {
         let title = format!("{}: {}", check.instance.protocol, check.name);
         folder.write(check, trace, "json", &trace.to_json())?;
-        folder.write(check, trace, "md", &page(trace, &title))?;
+        folder.write(check, trace, "md", &labelled_page(trace, &title, run.catalogue))?;
     }
     for checked in run.checks {
         for trace in failing_traces(checked) {

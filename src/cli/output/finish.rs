@@ -99,23 +99,23 @@ impl Report<'_> {
     }
 
     fn text(&self, run: &Run<'_>, outputs: &Outputs) -> String {
-        let detail = if self.args.verbose { Detail::Full } else { Detail::Brief };
+        let layout = self.session.layout(if self.args.verbose { Detail::Full } else { Detail::Brief });
         let selected = self.local.map(|(selected, _)| selected);
         let incident = selected.and_then(|selected| Summary::of(selected.incident.as_ref()?));
         let text = match run.checks {
             [one] if selected.is_some_and(|selected| selected.model.is_some()) => {
-                report::single_report(one, detail, run.catalogue) + &report::unused_faults(run.checks)
+                report::single_report(one, layout) + &report::unused_faults(run.checks)
             }
             checks if self.args.verbose => {
                 let mut text = report::total(checks, run.elapsed_us);
-                text.extend(checks.iter().map(|checked| report::failure_report(checked, detail, run.catalogue)));
+                text.extend(checks.iter().map(|checked| report::failure_report(checked, layout)));
                 text + &report::sweeps_within(checks, self.width(), &|_| true) + &report::notes(checks)
             }
             checks if incident.is_some() => report::total(checks, run.elapsed_us) + &report::notes(checks),
             _ => report::summary(run, self.width()),
         };
         let statistics = if outputs.statistics_text { statistics::text(run.checks) } else { String::new() };
-        let story = incident.map(|incident| story(&incident, run, detail)).unwrap_or_default();
+        let story = incident.map(|incident| story(&incident, run, layout)).unwrap_or_default();
         format!("{story}{text}{statistics}")
     }
 }
@@ -131,7 +131,7 @@ pub(crate) fn print_failure(
     outputs: &mut Outputs,
     streams: &mut Streams<'_>,
 ) {
-    let failure = report::failure_report(checked, Detail::Brief, session.catalogue);
+    let failure = report::failure_report(checked, session.layout(Detail::Brief));
     if !failure.is_empty() {
         outputs.text(streams, &format!("{}\n", failure.trim_start()));
     }

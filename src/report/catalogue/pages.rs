@@ -10,11 +10,12 @@ use crate::cluster::Entry;
 pub use crate::deprecated::told;
 use crate::model::{Domain, Parameter};
 use crate::report::numbers::count;
-use crate::report::text::visible::visible;
 use crate::sort::Arrange;
 use crate::spec::{Check, Expected, Size};
 use crate::system::{PropertyCard, ShowsIn};
-use crate::trace::{Trace, outline, setting};
+use crate::text::visible::visible;
+use crate::text::wrap::WIDTH;
+use crate::trace::{Labels, Trace, outline_labelled, setting};
 
 /// A protocol and its checks.
 pub type Documented<'a> = (&'a dyn Entry, Vec<Check>);
@@ -101,7 +102,7 @@ pub fn counterexamples(entry: &dyn Entry, found: &[(&Check, &Trace)]) -> String 
         let (name, claim, evidence) = (line(&check.name), line(&trace.claim), line(&trace.evidence));
         push(&mut page, format_args!("\n## {name}\n\n{}.\n\n", line(&setting(&check.instance))));
         push(&mut page, format_args!("{} is violated: {claim}. {evidence}.\n\n", code(&trace.property)));
-        page += &fenced(&outline(trace));
+        page += &fenced(&outline_labelled(trace, &Labels::of(trace, &[entry]), WIDTH));
     }
     page
 }

@@ -7,10 +7,10 @@ use crate::cluster::{Entry, Instance};
 use crate::model::{DeviationCard, Domain, Environment, NetworkKind, ParamValue, Parameter};
 use crate::report::numbers::count;
 use crate::report::style::{BAD, FAINT, NAME, STRONG, paint};
-use crate::report::text::visible::visible;
-use crate::report::text::wrap::wrapped;
 use crate::spec::Check;
 use crate::system::{PropertyCard, PropertyKind};
+use crate::text::visible::visible;
+use crate::text::wrap::wrapped;
 
 const LIST_FORMAT: &str = "quorate-protocols";
 const SHOW_FORMAT: &str = "quorate-protocol";
@@ -223,7 +223,7 @@ pub fn list_json(catalogue: &[&dyn Entry]) -> String {
         }
     };
     let protocols = catalogue.iter().map(line).collect();
-    crate::report::text::document::text(&List {
+    crate::text::document::text(&List {
         format: LIST_FORMAT,
         version: VERSION,
         quorate: env!("CARGO_PKG_VERSION"),
@@ -237,7 +237,7 @@ pub fn show_json(entry: &dyn Entry) -> String {
     let (network, roles) = shape(entry).map(|(network, roles)| (Some(network), roles)).unwrap_or_default();
     let deviation = |card: &DeviationCard| DeviationRow { name: card.name, about: card.about, breaks: card.breaks };
     let property = |card: PropertyCard| PropertyRow { name: card.name, kind: card.kind, about: card.about };
-    crate::report::text::document::text(&Show {
+    crate::text::document::text(&Show {
         format: SHOW_FORMAT,
         version: VERSION,
         quorate: env!("CARGO_PKG_VERSION"),

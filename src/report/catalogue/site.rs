@@ -3,7 +3,7 @@
 use pulldown_cmark::{CowStr, Event, HeadingLevel, Options, Parser, Tag, html};
 
 use super::pages::anchor;
-use crate::report::text::xml::escaped;
+use crate::text::xml::escaped;
 
 const STYLE: &str = include_str!("site.css");
 

@@ -7,10 +7,11 @@ use crate::report::numbers::counted;
 use crate::report::plain;
 use crate::report::problem::{explanation, failing_traces, failures_first, reasons};
 use crate::report::run::Run;
-use crate::report::text::visible::{cut, visible};
 use crate::report::warnings::{Shared, shared};
 use crate::spec::{Check, Checked, Conclusion};
-use crate::trace::brief;
+use crate::text::visible::{cut, visible};
+use crate::text::wrap::WIDTH;
+use crate::trace::{Labels, brief_labelled};
 
 /// The runner keeps this many annotations of one level from each step.
 const ANNOTATIONS_MAX: usize = 10;
@@ -46,12 +47,13 @@ fn place(check: &Check) -> String {
 }
 
 fn annotation(run: &Run<'_>, checked: &Checked) -> String {
-    let traces = failing_traces(checked);
+    let traces = failing_traces(checked).into_iter().map(|trace| (trace, Labels::of(trace, run.catalogue)));
+    let traces: Vec<_> = traces.collect();
     let mut lines: Vec<String> = reasons(checked).iter().map(|reason| cut(&reason.text, 500).into_owned()).collect();
-    lines.extend(traces.iter().flat_map(|trace| explanation(trace, run.catalogue)));
-    for trace in traces {
+    lines.extend(traces.iter().flat_map(|(trace, labels)| explanation(trace, labels, run.catalogue)));
+    for (trace, labels) in traces {
         lines.push(String::new());
-        lines.extend(brief(trace).lines().map(str::to_owned));
+        lines.extend(brief_labelled(trace, &labels, WIDTH).lines().map(str::to_owned));
     }
     let (place, title) = (place(&checked.check), property(&title(checked)));
     format!("::{} {place}title={title}::{}\n", level(checked), message(&truncated(&lines)))

@@ -40,9 +40,9 @@ use crate::exit::Exit;
 use crate::report::assurance::Assurance;
 use crate::report::run::Run;
 use crate::report::simulation;
-use crate::report::text::document::text;
 use crate::spec::{Cell, Checked, Conclusion, Failure, Lock, Outcome, Size, Warning};
 use crate::system::{ActionKind, Fairness, PropertyKind};
+use crate::text::document::text;
 use crate::trace::Trace;
 
 /// The value of the member `format`.

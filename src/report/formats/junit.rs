@@ -10,9 +10,9 @@ use crate::exit::Exit;
 use crate::report::plain;
 use crate::report::problem::{explanation, failing_traces, failures_first, reasons};
 use crate::report::run::Run;
-use crate::report::text::xml::{escaped, quoted};
 use crate::spec::Checked;
-use crate::trace::story;
+use crate::text::xml::{escaped, quoted};
+use crate::trace::{Labels, story_labelled};
 
 pub(in crate::report) fn report(run: &Run<'_>) -> String {
     let mut protocols: Vec<&str> = Vec::new();
@@ -67,11 +67,13 @@ fn case(run: &Run<'_>, checked: &Checked, text: &mut String) {
             false => format!(">\n      <system-out>{}</system-out>\n    </testcase>\n", escaped(&warnings.join("\n"))),
         });
     };
-    let traces = failing_traces(checked);
-    let mut lines: Vec<String> = traces.iter().flat_map(|trace| explanation(trace, run.catalogue)).collect();
+    let traces = failing_traces(checked).into_iter().map(|trace| (trace, Labels::of(trace, run.catalogue)));
+    let traces: Vec<_> = traces.collect();
+    let mut lines: Vec<String> =
+        traces.iter().flat_map(|(trace, labels)| explanation(trace, labels, run.catalogue)).collect();
     lines.extend(reasons.iter().map(|reason| reason.text.clone()).chain(warnings));
     lines.extend(check.place.as_ref().map(|(file, line)| format!("{file}:{line}")));
-    lines.extend(traces.iter().map(|trace| format!("\n{}", story(trace))));
+    lines.extend(traces.iter().map(|(trace, labels)| format!("\n{}", story_labelled(trace, labels))));
     let element = if checked.exit() == Exit::Differs { "failure" } else { "error" };
     let (word, message, body) = (quoted(first.word), quoted(&first.text), escaped(&plain(&lines.join("\n"))));
     let _ = writeln!(text, ">\n      <{element} type={word} message={message}>{body}</{element}>\n    </testcase>");

@@ -9,12 +9,12 @@ use crate::report::grid::{Grid, grids, words};
 use crate::report::numbers::{count, elapsed};
 use crate::report::problem::{failing_traces, failures_first, open_command, reasons};
 use crate::report::run::Run;
-use crate::report::text::visible::visible;
 use crate::report::traces::mermaid;
 use crate::report::warnings::shared;
 use crate::report::{plain, status, verdicts};
 use crate::spec::Checked;
-use crate::trace::{Trace, story};
+use crate::text::visible::visible;
+use crate::trace::{Labels, Trace, story_labelled};
 
 /// The offline page of a failure among the artifacts of a CI job.
 #[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only the command line writes artifacts"))]
@@ -55,12 +55,17 @@ pub(crate) fn report_with_artifacts(run: &Run<'_>, artifacts: &[Artifact<'_>], u
 
 /// A counterexample on a page of its own.
 pub fn page(trace: &Trace, check: &str) -> String {
+    labelled_page(trace, check, &[])
+}
+
+/// Like [`page`], with the labels of the protocol.
+pub(crate) fn labelled_page(trace: &Trace, check: &str, catalogue: &[&dyn Entry]) -> String {
     format!(
         "# {}: {}\n\nCheck: {}\n\n{}",
         code(&trace.property),
         trace.verdict.word(),
         cell(check),
-        counterexample(trace, "", &[])
+        counterexample(trace, "", catalogue)
     )
 }
 
@@ -116,8 +121,8 @@ fn failure(checked: &Checked, links: &dyn Fn(&Trace) -> String, catalogue: &[&dy
 }
 
 /// The paragraph with the cause. What the sentence quotes in backticks stays code.
-fn cause(trace: &Trace, catalogue: &[&dyn Entry]) -> String {
-    let Some(cause) = Cause::of(trace, catalogue) else { return String::new() };
+fn cause(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> String {
+    let Some(cause) = Cause::labelled(trace, labels, catalogue) else { return String::new() };
     let parts =
         cause.sentence.split('`').enumerate().map(|(ix, part)| if ix % 2 == 0 { cell(part) } else { code(part) });
     format!("**Cause:** {}\n\n", parts.collect::<String>())
@@ -125,13 +130,14 @@ fn cause(trace: &Trace, catalogue: &[&dyn Entry]) -> String {
 
 /// The evidence, the cause, `links`, a diagram, and the folded steps.
 fn counterexample(trace: &Trace, links: &str, catalogue: &[&dyn Entry]) -> String {
-    let story = plain(&story(trace));
+    let labels = Labels::of(trace, catalogue);
+    let story = plain(&story_labelled(trace, &labels));
     let fence = "`".repeat(longest_run(&story, '`').max(2) + 1);
     format!(
         "{}\n\n{}{links}```mermaid\n{}```\n\n<details><summary>Step by step</summary>\n\n{fence}text\n{story}{fence}\n\n</details>\n",
         cell(&trace.evidence),
-        cause(trace, catalogue),
-        mermaid(trace)
+        cause(trace, &labels, catalogue),
+        mermaid(trace, &labels)
     )
 }
 

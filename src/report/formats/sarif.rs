@@ -9,7 +9,7 @@ use crate::exit::Exit;
 use crate::report::problem::{OUT_OF_TIME, explanation, failures_first, trace_of};
 use crate::report::run::Run;
 use crate::spec::{Check, Checked, Conclusion, Failure, Outcome, Warning};
-use crate::trace::Trace;
+use crate::trace::{Labels, Trace};
 
 const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
 
@@ -67,7 +67,7 @@ pub(in crate::report) fn report(run: &Run<'_>) -> String {
             "results": results,
         }],
     });
-    crate::report::text::document::text(&document)
+    crate::text::document::text(&document)
 }
 
 fn results(run: &Run<'_>, checked: &Checked, rules: &mut Rules) -> Vec<Json> {
@@ -107,7 +107,9 @@ fn of_failure(run: &Run<'_>, check: &Check, outcome: &Outcome, failure: &Failure
     let name = card.map(|card| format!("{}: ", card.name)).unwrap_or_default();
     let trace = trace_of(outcome, failure);
     let mut lines = vec![format!("{name}{failure}")];
-    lines.extend(trace.into_iter().flat_map(|trace| explanation(trace, run.catalogue)));
+    lines.extend(
+        trace.into_iter().flat_map(|trace| explanation(trace, &Labels::of(trace, run.catalogue), run.catalogue)),
+    );
     result(check, rules, rule, level, failure.word(), &lines.join("\n"), trace)
 }
 

@@ -1,11 +1,15 @@
 //! Counterexamples in short or in full.
 
-use crate::cluster::Entry;
-use crate::report::cause::Cause;
-use crate::report::problem::open_command;
+use std::path::Path;
+
+use super::code_file::save;
+use crate::cluster::{Entry, find_entry};
+use crate::program;
+use crate::report::cause::{Cause, deviations};
 use crate::report::style::{FAINT, paint};
-use crate::report::text::wrap::wrapped;
-use crate::trace::{Trace, brief, story};
+use crate::text::visible::visible;
+use crate::text::wrap::{WIDTH, wrapped_within};
+use crate::trace::{Code, Labels, Trace, brief_labelled, story_labelled};
 
 /// How much is printed of a counterexample.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -16,35 +20,84 @@ pub enum Detail {
     Full,
 }
 
-impl Detail {
+/// A counterexample as `quorate check` prints it in a terminal of `columns`, with its protocol's labels and its cause.
+pub fn counterexample(trace: &Trace, detail: Detail, columns: usize, catalogue: &[&dyn Entry]) -> String {
+    Layout::new(detail, Some(columns), catalogue, None).story(trace)
+}
+
+/// How counterexamples are printed.
+#[derive(Clone, Copy)]
+pub(crate) struct Layout<'a> {
+    detail: Detail,
+    /// In columns.
+    width: usize,
+    /// For labels, causes and codes.
+    pub(in crate::report) catalogue: &'a [&'a dyn Entry],
+    /// The working directory, if codes may be saved below it.
+    folder: Option<&'a Path>,
+}
+
+impl<'a> Layout<'a> {
+    /// `columns` is the width of the terminal, if that is known.
+    pub(crate) fn new(
+        detail: Detail,
+        columns: Option<usize>,
+        catalogue: &'a [&'a dyn Entry],
+        folder: Option<&'a Path>,
+    ) -> Self {
+        Self { detail, width: columns.map_or(WIDTH, |columns| columns.clamp(40, 1_000)), catalogue, folder }
+    }
+
+    /// The layout without a terminal, a catalogue or a folder.
+    pub(in crate::report) fn of(detail: Detail) -> Self {
+        Self::new(detail, None, &[], None)
+    }
+
+    /// The layout of a text that is indented by two columns.
+    pub(super) fn indented(self) -> Self {
+        Self { width: self.width - 2, ..self }
+    }
+
     /// The texts of these traces. In brief, traces with the same steps and evidence are printed once.
-    pub(in crate::report) fn stories(self, traces: &[&Trace], catalogue: &[&dyn Entry]) -> Vec<String> {
+    pub(in crate::report) fn stories(self, traces: &[&Trace]) -> Vec<String> {
         let mut distinct: Vec<&Trace> = Vec::new();
         for trace in traces {
             let is_same = |other: &&Trace| (&other.steps, &other.evidence) == (&trace.steps, &trace.evidence);
-            if self == Self::Full || !distinct.iter().any(is_same) {
+            if self.detail == Detail::Full || !distinct.iter().any(is_same) {
                 distinct.push(trace);
             }
         }
-        let mut texts: Vec<String> = distinct.into_iter().map(|trace| self.story(trace, catalogue)).collect();
-        if let (Self::Brief, Some(last)) = (self, texts.last_mut()) {
-            *last += &format!("{}\n", paint(FAINT, "`--verbose` shows every change of state"));
+        let mut texts: Vec<String> = distinct.into_iter().map(|trace| self.story(trace)).collect();
+        if let (Detail::Brief, Some(last)) = (self.detail, texts.last_mut()) {
+            *last += &format!("{}\n", paint(FAINT, "`--verbose` shows every value and every change of state"));
         }
         texts
     }
 
-    fn story(self, trace: &Trace, catalogue: &[&dyn Entry]) -> String {
-        let mut text = match self {
-            // The cause includes the contrast.
-            Self::Brief => brief(&Trace { contrast: None, ..trace.clone() }),
-            Self::Full => story(trace),
+    fn story(self, trace: &Trace) -> String {
+        let labels = Labels::of(trace, self.catalogue);
+        let mut text = match self.detail {
+            Detail::Brief => brief_labelled(trace, &labels, self.width),
+            Detail::Full => story_labelled(trace, &labels),
         };
-        if let Some(cause) = Cause::of(trace, catalogue) {
-            text += &wrapped(&paint(FAINT, "cause:"), 6, 7, &cause.sentence);
+        let paragraph =
+            |label: &str, text: &str| wrapped_within(self.width, &paint(FAINT, label), label.len(), 7, text);
+        let deviations = deviations(&trace.instance, find_entry(self.catalogue, &trace.instance.protocol));
+        for (name, about) in deviations.into_iter().filter(|(_, about)| !about.is_empty()) {
+            text += &paragraph("with:", &visible(&format!("{name}: {}", about.replace('\n', " "))));
         }
-        if let Some(command) = open_command(trace, catalogue) {
-            text += &format!("{}  {command}\n", paint(FAINT, "open:"));
+        if let Some(cause) = Cause::labelled(trace, &labels, self.catalogue) {
+            text += &paragraph("cause:", &cause.sentence);
+        }
+        if let Ok(code) = Code::of_trace(trace, self.catalogue) {
+            let run = if self.detail == Detail::Brief { self.short_name(&code) } else { code };
+            text += &format!("{}  {} explore {run}\n", paint(FAINT, "open:"), program::name());
         }
         text
+    }
+
+    /// The name of a file with this code, or the code itself if no file can be written.
+    pub(in crate::report) fn short_name(self, code: &str) -> String {
+        self.folder.and_then(|folder| save(folder, code).ok()).unwrap_or_else(|| code.to_owned())
     }
 }

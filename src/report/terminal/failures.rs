@@ -1,17 +1,16 @@
 //! The text report of a check that did not pass: reasons and counterexamples.
 
-use super::detail::Detail;
+use super::detail::{Detail, Layout};
 use super::table::status;
-use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::program;
 use crate::report::problem::{OUT_OF_TIME, failing_traces};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, STRONG, paint};
-use crate::report::text::visible::visible;
 use crate::report::verdicts::clear;
 use crate::report::warnings::warnings;
 use crate::spec::{Checked, Conclusion, Failure, Outcome, Size};
 use crate::text::shell::shell_word;
+use crate::text::visible::visible;
 
 /// Explains why a check did not pass; empty if it passed.
 pub fn failures(checked: &Checked) -> String {
@@ -20,11 +19,11 @@ pub fn failures(checked: &Checked) -> String {
 
 /// Like [`failures`], at the given level of detail.
 pub fn failures_in(checked: &Checked, detail: Detail) -> String {
-    failure_report(checked, detail, &[])
+    failure_report(checked, Layout::of(detail))
 }
 
-/// Like [`failures_in`], with the command that opens each trace.
-pub(crate) fn failure_report(checked: &Checked, detail: Detail, catalogue: &[&dyn Entry]) -> String {
+/// Like [`failures_in`], with labels and the command that opens each trace.
+pub(crate) fn failure_report(checked: &Checked, layout: Layout<'_>) -> String {
     match &checked.conclusion {
         Conclusion::Skipped => String::new(),
         Conclusion::OutOfTime => {
@@ -33,7 +32,7 @@ pub(crate) fn failure_report(checked: &Checked, detail: Detail, catalogue: &[&dy
         Conclusion::Refused(sentence) => format!("\n{}  {sentence}\n", heading(checked)),
         Conclusion::Searched(outcome) if outcome.failures.is_empty() => String::new(),
         Conclusion::Searched(outcome) => {
-            let stories = detail.stories(&failing_traces(checked), catalogue);
+            let stories = layout.indented().stories(&failing_traces(checked));
             let stories: String = stories.iter().map(|story| format!("\n{}", indented(story))).collect();
             format!("\n{}{}{}{stories}{}", heading(checked), reasons(outcome), origin(checked, outcome), again(checked))
         }

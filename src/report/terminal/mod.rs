@@ -1,5 +1,6 @@
 //! The results of checks on a terminal.
 
+mod code_file;
 pub(super) mod detail;
 pub(super) mod failures;
 pub(super) mod single;

@@ -1,15 +1,13 @@
 //! The text report of a single check: a line for each property, then the counterexamples.
 
-use super::detail::Detail;
-use crate::cluster::Entry;
+use super::detail::{Detail, Layout};
 use crate::engine::{Ended, Statistics, StopReason, Verdict};
-use crate::report::assurance::Assurance;
+use crate::report::assurance::footer;
 use crate::report::numbers::{bytes, count, counted, elapsed};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
-use crate::report::text::visible::visible;
-use crate::report::text::wrap::wrapped;
 use crate::report::verdicts::{clear, kind_width};
 use crate::spec::{Checked, Conclusion, Failure, Outcome, Warning};
+use crate::text::visible::visible;
 
 /// The report of a check that was given on the command line.
 pub fn single(checked: &Checked) -> String {
@@ -18,19 +16,19 @@ pub fn single(checked: &Checked) -> String {
 
 /// Like [`single`], at the given level of detail.
 pub fn single_in(checked: &Checked, detail: Detail) -> String {
-    single_report(checked, detail, &[])
+    single_report(checked, Layout::of(detail))
 }
 
-/// Like [`single_in`], with the command that opens each counterexample.
-pub(crate) fn single_report(checked: &Checked, detail: Detail, catalogue: &[&dyn Entry]) -> String {
+/// Like [`single_in`], with labels and the command that opens each counterexample.
+pub(crate) fn single_report(checked: &Checked, layout: Layout<'_>) -> String {
     let title = paint(STRONG, &checked.check.instance.protocol);
     let title = format!("{title}  {}", visible(&checked.check.name));
     match &checked.conclusion {
         Conclusion::Refused(sentence) => format!("{}: {sentence}\n", paint(BAD, "error")),
         Conclusion::Skipped | Conclusion::OutOfTime => format!("{}: {title}\n", paint(DOUBTFUL, "not run")),
         Conclusion::Searched(outcome) => {
-            let (properties, stories) = (properties(checked, outcome), stories(outcome, detail, catalogue));
-            let rests_on = wrapped("  ", 2, 2, &Assurance::of(checked, outcome).sentence());
+            let (properties, stories) = (properties(checked, outcome), stories(outcome, layout));
+            let rests_on = footer(checked, outcome).map(|line| format!("  {line}\n")).unwrap_or_default();
             let audit = audit(outcome) + &unused(checked);
             format!("{}\n\n{properties}\n{}{rests_on}{audit}{stories}", title.trim_end(), numbers(outcome))
         }
@@ -105,8 +103,8 @@ fn audit(outcome: &Outcome) -> String {
     unsound.map(|failure| format!("  {}\n", paint(BAD, failure))).collect()
 }
 
-fn stories(outcome: &Outcome, detail: Detail, catalogue: &[&dyn Entry]) -> String {
+fn stories(outcome: &Outcome, layout: Layout<'_>) -> String {
     let violated = (0..outcome.properties.len()).filter(|ix| outcome.verdict(*ix) == Verdict::Violated);
     let traces = violated.filter_map(|ix| outcome.traces[ix].as_ref());
-    detail.stories(&traces.collect::<Vec<_>>(), catalogue).iter().map(|story| format!("\n{story}")).collect()
+    layout.stories(&traces.collect::<Vec<_>>()).iter().map(|story| format!("\n{story}")).collect()
 }

@@ -12,10 +12,10 @@ use crate::report::numbers::{counted, elapsed};
 use crate::report::problem::failures_first;
 use crate::report::run::Run;
 use crate::report::style::{DOUBTFUL, FAINT, GOOD, paint};
-use crate::report::text::visible::{cut, visible, width as width_of};
 use crate::report::warnings::{Shared, shared};
 use crate::sort::Arrange;
 use crate::spec::Checked;
+use crate::text::visible::{cut, visible, width as width_of};
 
 /// The longest table that is printed without `--verbose`.
 const ROWS_MAX: usize = 20;

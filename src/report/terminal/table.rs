@@ -4,10 +4,10 @@ use crate::exit::Exit;
 use crate::report::assurance::observation_notes;
 use crate::report::numbers::{count, counted, elapsed};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
-use crate::report::text::visible::{cut, padded, visible, width as width_of};
 use crate::report::verdicts;
 use crate::spec::{Check, Checked, Conclusion};
 use crate::system::PropertyCard;
+use crate::text::visible::{cut, padded, visible, width as width_of};
 
 /// Longer verdicts are cut. The text of a failure and the JSON report have them in full.
 const VERDICT_WIDTH_MAX: usize = 36;

@@ -5,9 +5,11 @@ use crate::cluster::Entry;
 use crate::engine::Path;
 use crate::model::Environment;
 use crate::program::catalogue_path;
-use crate::report::viewer::{Diagram, Explanation, Export, OfflineRun, Options, Page, PageRun, RunView, options, svg};
+use crate::report::viewer::{
+    Diagram, Explanation, Export, OfflineRun, Options, Page, PageRun, RunView, labelled_options, svg,
+};
 use crate::system::{Explain, Word};
-use crate::trace::{Trace, setting, test_source};
+use crate::trace::{Labels, Trace, setting, test_source};
 
 /// The most enabled and disabled actions on one page. Later steps list none.
 const OPTIONS_MAX: usize = 20_000;
@@ -27,18 +29,18 @@ pub(crate) fn page_run(retold: Retold<'_>, entry: Option<&dyn Entry>) -> PageRun
 
 /// The trace as SVG.
 pub(super) fn picture(retold: Retold<'_>) -> String {
-    let telling = telling(retold);
-    picture_of(&telling.diagram, retold.trace)
+    picture_of(&view(retold, &retold.labels()).diagram, retold.trace)
 }
 
 /// The data of a trace on an offline page.
 pub fn run(retold: Retold<'_>, title: String) -> OfflineRun {
-    let telling = telling(retold);
+    let labels = retold.labels();
+    let telling = view(retold, &labels);
     let exports = exports(retold, &telling.diagram);
     OfflineRun {
         title,
         telling,
-        options: all_options(retold.system, retold.path, &retold.trace.instance.environment),
+        options: all_options(retold.system, retold.path, &retold.trace.instance.environment, &labels),
         exports,
     }
 }
@@ -47,8 +49,9 @@ fn title(trace: &Trace) -> String {
     format!("{}: {} {}", trace.instance.protocol, trace.property, trace.verdict.word())
 }
 
-fn telling(retold: Retold<'_>) -> RunView {
-    RunView::of(retold.system, retold.path, &retold.trace.instance, retold.code.to_owned()).shown(retold.trace)
+fn view(retold: Retold<'_>, labels: &Labels) -> RunView {
+    RunView::labelled(retold.system, retold.path, &retold.trace.instance, retold.code.to_owned(), labels)
+        .shown(retold.trace)
 }
 
 fn picture_of(diagram: &Diagram, trace: &Trace) -> String {
@@ -56,10 +59,15 @@ fn picture_of(diagram: &Diagram, trace: &Trace) -> String {
 }
 
 /// The actions after each step, up to [`OPTIONS_MAX`].
-pub(crate) fn all_options(system: &dyn Explain, path: &Path, environment: &Environment) -> Vec<Options> {
+pub(crate) fn all_options(
+    system: &dyn Explain,
+    path: &Path,
+    environment: &Environment,
+    labels: &Labels,
+) -> Vec<Options> {
     let mut room = OPTIONS_MAX;
     let mut fits = |state: &[Word]| {
-        let options = options(system, state, environment);
+        let options = labelled_options(system, state, environment, labels);
         room = room.checked_sub(options.possible.len() + options.impossible.len())?;
         Some(options)
     };

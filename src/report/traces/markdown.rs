@@ -4,26 +4,23 @@ use super::Retold;
 use super::mermaid::mermaid;
 use crate::program;
 use crate::report::cause::Cause;
-use crate::trace::{setting, story};
+use crate::trace::{Labels, setting, story_labelled};
 
 /// The most characters of a comment. GitHub accepts 65,536; the rest is left for the user's own text.
 pub const LIMIT_CHARS: usize = 60_000;
 
 /// The trace as a comment. If it is too long, the diagram is dropped first, then the middle of the steps.
 pub(super) fn markdown(retold: Retold<'_>) -> String {
-    let whole = compose(retold, Some(mermaid(retold.trace)), &story(retold.trace));
-    if whole.chars().count() <= LIMIT_CHARS {
-        return whole;
-    }
-    let without_diagram = compose(retold, None, &story(retold.trace));
-    if without_diagram.chars().count() <= LIMIT_CHARS {
-        return without_diagram;
-    }
-    let frame = compose(retold, None, "").chars().count();
-    compose(retold, None, &shortened(&story(retold.trace), LIMIT_CHARS.saturating_sub(frame)))
+    let labels = retold.labels();
+    let (story, diagram) = (story_labelled(retold.trace, &labels), mermaid(retold.trace, &labels));
+    let text = |diagram, story: &str| compose(retold, &labels, diagram, story);
+    let mut texts = [Some(diagram), None].into_iter().map(|diagram| text(diagram, &story));
+    texts
+        .find(|text| text.chars().count() <= LIMIT_CHARS)
+        .unwrap_or_else(|| text(None, &shortened(&story, LIMIT_CHARS.saturating_sub(text(None, "").chars().count()))))
 }
 
-fn compose(retold: Retold<'_>, diagram: Option<String>, story: &str) -> String {
+fn compose(retold: Retold<'_>, labels: &Labels, diagram: Option<String>, story: &str) -> String {
     let trace = retold.trace;
     let steps = trace.steps.len();
     let plural = if steps == 1 { "" } else { "s" };
@@ -35,7 +32,7 @@ fn compose(retold: Retold<'_>, diagram: Option<String>, story: &str) -> String {
         prose(&trace.claim),
         prose(&setting(&trace.instance)),
     );
-    if let Some(cause) = Cause::of(trace, &[]) {
+    if let Some(cause) = Cause::labelled(trace, labels, &[]) {
         text += &format!("- **Cause:** {}\n", prose(&cause.sentence));
     }
     if let Some(diagram) = diagram {

@@ -16,7 +16,7 @@ pub use markdown::LIMIT_CHARS as MARKDOWN_LIMIT_CHARS;
 
 use crate::engine::Path;
 use crate::system::{Explain, Snapshot};
-use crate::trace::{Trace, story};
+use crate::trace::{Labels, Trace, story_labelled};
 pub(super) use mermaid::mermaid;
 
 /// A replayed trace.
@@ -32,6 +32,12 @@ pub struct Retold<'a> {
     pub system: &'a dyn Explain,
     /// Its path there.
     pub path: &'a Path,
+}
+
+impl Retold<'_> {
+    fn labels(&self) -> Labels {
+        Labels::in_system(self.trace, self.system)
+    }
 }
 
 impl std::fmt::Debug for Retold<'_> {
@@ -61,12 +67,12 @@ impl std::fmt::Debug for TraceFormat {
 /// All export formats.
 #[rustfmt::skip]
 pub static TRACE_FORMATS: &[TraceFormat] = &[
-    TraceFormat { name: "text", extension: "txt", about: "the numbered steps", write: |retold| story(retold.trace) },
+    TraceFormat { name: "text", extension: "txt", about: "the numbered steps", write: |retold| story_labelled(retold.trace, &retold.labels()) },
     TraceFormat { name: "json", extension: "json", about: "the trace itself, as `replay` reads it", write: |retold| retold.trace.to_json() },
     TraceFormat { name: "itf", extension: "itf.json", about: "Informal Trace Format, for the viewers of Apalache and Quint", write: itf::itf },
-    TraceFormat { name: "mermaid", extension: "mmd", about: "a Mermaid sequence diagram", write: |retold| mermaid(retold.trace) },
+    TraceFormat { name: "mermaid", extension: "mmd", about: "a Mermaid sequence diagram", write: |retold| mermaid(retold.trace, &retold.labels()) },
     TraceFormat { name: "markdown", extension: "md", about: "a comment on a pull request", write: markdown::markdown },
-    TraceFormat { name: "shiviz", extension: "log", about: "a log with vector clocks, for ShiViz", write: |retold| shiviz::shiviz(retold.trace) },
+    TraceFormat { name: "shiviz", extension: "log", about: "a log with vector clocks, for ShiViz", write: |retold| shiviz::shiviz(retold.trace, &retold.labels()) },
     TraceFormat { name: "svg", extension: "svg", about: "the space-time diagram as a picture", write: html::picture },
     TraceFormat { name: "html", extension: "html", about: "an offline page", write: html::page },
     TraceFormat { name: "code", extension: "q1", about: "a short code that `replay` takes", write: |retold| format!("{}\n", retold.code) },

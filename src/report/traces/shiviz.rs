@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use crate::system::Action;
-use crate::trace::{Trace, causes};
+use crate::trace::{Labels, Trace, causes};
 
 /// The host at which lost messages are logged.
 const NETWORK: &str = "network";
@@ -15,7 +15,7 @@ const NETWORK: &str = "network";
 type Clock<'a> = BTreeMap<&'a str, u64>;
 
 /// The trace as a log.
-pub(super) fn shiviz(trace: &Trace) -> String {
+pub(super) fn shiviz(trace: &Trace, labels: &Labels) -> String {
     let mut clocks: Vec<Clock<'_>> = Vec::new();
     // The last event of each host: an event of the log each, the starts first.
     let mut last: BTreeMap<&str, Clock<'_>> = BTreeMap::new();
@@ -35,7 +35,7 @@ pub(super) fn shiviz(trace: &Trace) -> String {
             join(&mut clock, &Clock::from([(sender, 1)]));
         }
         *clock.entry(host).or_insert(0) += 1;
-        log += &event(host, &clock, &step.action.to_string());
+        log += &event(host, &clock, &labels.action(&step.action).to_string());
         last.insert(host, clock.clone());
         clocks.push(clock);
     }

@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::words::{cut, noted};
+use super::words::cut;
 use crate::sort::Arrange;
-use crate::system::{Action, ActionKind, CutLinks, InFlight, Snapshot};
-use crate::trace::{Part, Step};
+use crate::system::{Action, ActionKind, CutLinks, InFlight, Snapshot, Value};
+use crate::trace::{Labels, Part, Step};
 
 /// The most characters of a label.
 const LABEL_CHARS: usize = 72;
@@ -53,7 +53,7 @@ pub struct Event {
     pub lane: Option<usize>,
     /// Its label.
     pub label: String,
-    /// What changed in the node, in a few words.
+    /// The most important effect of the step.
     pub note: String,
     /// Whether the node saved something.
     pub saves: bool,
@@ -109,8 +109,20 @@ impl Diagram {
     /// Lays out a run. `causes` has the [causes](crate::trace::causes) of each step. `keeps` says whether delivered
     /// messages stay in flight.
     pub fn of(states: &[Snapshot], steps: &[Step], causes: &[Vec<usize>], keeps: bool, loop_to: Option<usize>) -> Self {
+        Self::labelled(states, steps, causes, keeps, loop_to, &Labels::of_steps(&states[0], steps, keeps))
+    }
+
+    pub(super) fn labelled(
+        states: &[Snapshot],
+        steps: &[Step],
+        causes: &[Vec<usize>],
+        keeps: bool,
+        loop_to: Option<usize>,
+        labels: &Labels,
+    ) -> Self {
         let lanes: Vec<String> = states[0].nodes.iter().map(|node| node.name.clone()).collect();
-        let mut drawing = Drawing { diagram: Self { lanes, loop_to, ..Self::default() }, last: BTreeMap::new() };
+        let mut drawing =
+            Drawing { diagram: Self { lanes, loop_to, ..Self::default() }, labels, last: BTreeMap::new() };
         for (ix, step) in steps.iter().enumerate() {
             drawing.event(ix + 1, step, &causes[ix]);
         }
@@ -121,8 +133,8 @@ impl Diagram {
     }
 }
 
-/// Sender, receiver and text of a message.
-type Flight = (String, String, String);
+/// Sender, receiver and payload of a message.
+type Flight = (String, String, Value);
 
 /// A message in flight.
 struct Flying {
@@ -132,13 +144,14 @@ struct Flying {
     is_read: bool,
 }
 
-struct Drawing {
+struct Drawing<'a> {
     diagram: Diagram,
+    labels: &'a Labels,
     /// The last row of each lane.
     last: BTreeMap<usize, usize>,
 }
 
-impl Drawing {
+impl Drawing<'_> {
     fn lane(&self, name: &str) -> Option<usize> {
         self.diagram.lanes.iter().position(|lane| lane == name)
     }
@@ -156,8 +169,8 @@ impl Drawing {
         self.diagram.events.push(Event {
             kind: if step.action.is_failed_save() { "failed-save" } else { step.action.kind().word() },
             lane,
-            label: cut(&label(&step.action), LABEL_CHARS),
-            note: cut(&noted(step, owner), LABEL_CHARS),
+            label: cut(&label(&self.labels.action(&step.action)), LABEL_CHARS),
+            note: cut(self.labels.note(row - 1), LABEL_CHARS),
             saves: step.changes.iter().any(|change| change.part == Part::Storage && change.node.as_deref() == owner),
             is_local: is_own && step.sent.is_empty(),
             after,
@@ -168,14 +181,13 @@ impl Drawing {
     /// stays in flight is not drawn again at the end.
     fn arrows(&mut self, start: &Snapshot, steps: &[Step], keeps: bool) {
         let mut flying: BTreeMap<Flight, Vec<Flying>> = BTreeMap::new();
-        let flight = |of: &InFlight| (of.from.clone(), of.to.clone(), of.message.to_string());
+        let flight = |of: &InFlight| (of.from.clone(), of.to.clone(), of.message.clone());
         for message in &start.network {
             flying.entry(flight(message)).or_default().push(Flying { sent: 0, is_read: false });
         }
         for (ix, step) in steps.iter().enumerate() {
             let row = ix + 1;
             if let Some((from, to, message)) = step.action.message() {
-                let message = message.to_string();
                 let waiting = flying.entry((from.to_owned(), to.to_owned(), message.clone())).or_default();
                 let stays = step.action.leaves_in_flight(keeps);
                 let sent = waiting.first().map_or(0, |first| first.sent);
@@ -185,12 +197,12 @@ impl Drawing {
                 if !stays && !waiting.is_empty() {
                     waiting.remove(0);
                 }
-                self.arrow((from, to), (sent, Some(row)), step.action.kind().word(), &message);
+                self.arrow((from, to), (sent, Some(row)), step.action.kind().word(), Some(message));
             }
             for gone in &step.lost {
                 let waiting = flying.entry(flight(gone)).or_default();
                 let sent = if waiting.is_empty() { 0 } else { waiting.remove(0).sent };
-                self.arrow((&gone.from, &gone.to), (sent, Some(row)), "lost", &gone.message.to_string());
+                self.arrow((&gone.from, &gone.to), (sent, Some(row)), "lost", Some(&gone.message));
             }
             for message in &step.sent {
                 flying.entry(flight(message)).or_default().push(Flying { sent: row, is_read: false });
@@ -198,14 +210,14 @@ impl Drawing {
         }
         for ((from, to, message), waiting) in flying {
             for one in waiting.iter().filter(|one| !one.is_read) {
-                self.arrow((&from, &to), (one.sent, None), "fly", &message);
+                self.arrow((&from, &to), (one.sent, None), "fly", Some(&message));
             }
         }
     }
 
-    fn arrow(&mut self, ends: (&str, &str), rows: (usize, Option<usize>), kind: &'static str, label: &str) {
+    fn arrow(&mut self, ends: (&str, &str), rows: (usize, Option<usize>), kind: &'static str, message: Option<&Value>) {
         let (Some(from), Some(to)) = (self.lane(ends.0), self.lane(ends.1)) else { return };
-        let label = cut(label, LABEL_CHARS);
+        let label = message.map(|message| cut(&self.labels.message(message), LABEL_CHARS)).unwrap_or_default();
         self.diagram.arrows.push(Arrow { from, to, sent: rows.0, ends: rows.1, kind, label });
     }
 
@@ -226,7 +238,7 @@ impl Drawing {
         for (from, to) in intervals(states, |state| !state.sides.is_empty()) {
             if let Some(cut) = CutLinks::of(&states[from].sides) {
                 for link in cut.links() {
-                    self.arrow(*link, (from, Some(from)), "cut", "");
+                    self.arrow(*link, (from, Some(from)), "cut", None);
                 }
                 self.diagram.bands.push(Band { from, to, sides: Vec::new() });
                 continue;
@@ -262,9 +274,9 @@ fn label(action: &Action) -> String {
         Action::Deliver { message, .. } | Action::Duplicate { message, .. } => message.to_string(),
         Action::Drop { message, .. } => format!("{message} is lost"),
         Action::Corrupt { arrives, .. } => format!("arrives as {arrives}"),
-        Action::Timeout { timer, .. } => format!("timeout {timer}"),
+        Action::Timeout { timer, .. } => format!("timeout: {timer}"),
         Action::Choose { choice, .. } if action.is_failed_save() => format!("save error: {choice}"),
-        Action::Choose { key, choice, .. } => format!("{key} = {choice}"),
+        Action::Choose { node, .. } => action.subject().split_off(node.len() + 2),
         Action::Restart { .. } => "restarts".to_owned(),
         Action::Resume { .. } => "resumes".to_owned(),
         Action::Heal => "the partition heals".to_owned(),

@@ -9,8 +9,8 @@ use serde::Serialize;
 use super::assets::{ASSETS, framed, import_map, sha256_base64};
 use super::{Options, RunView};
 use crate::cluster::{Entry, Instance};
-use crate::report::cause::Cause;
-use crate::trace::Trace;
+use crate::report::cause::{Cause, deviations};
+use crate::trace::{Labels, Trace};
 
 /// The start of the element that holds the data of a page.
 pub(crate) const PAGE_DATA_TAG: &str = "<script type=\"application/json\" id=\"runs\">";
@@ -67,17 +67,19 @@ pub(crate) struct Explanation {
     cause: Option<Cause>,
     /// The name and the description of each deviation of the run.
     deviations: Vec<(&'static str, &'static str)>,
+    /// The notes on the start.
+    start: Vec<String>,
     /// The title of the protocol, and what its model contains.
     protocol: Option<(&'static str, &'static str)>,
 }
 
 impl Explanation {
     pub(crate) fn of(instance: &Instance, trace: Option<&Trace>, entry: Option<&dyn Entry>) -> Self {
-        let cards = entry.map(Entry::deviations).unwrap_or_default().iter();
-        let enabled = cards.filter(|card| instance.deviations.iter().any(|name| name == card.name));
+        let labelled = trace.map(|trace| (trace, Labels::of(trace, entry.as_slice())));
         Self {
-            cause: trace.and_then(|trace| Cause::of(trace, entry.as_slice())),
-            deviations: enabled.map(|card| (card.name, card.about)).collect(),
+            cause: labelled.as_ref().and_then(|(trace, labels)| Cause::labelled(trace, labels, entry.as_slice())),
+            start: labelled.map(|(_, labels)| labels.start_notes()).unwrap_or_default(),
+            deviations: deviations(instance, entry),
             protocol: entry.map(|entry| (entry.card().title, entry.card().modelled)),
         }
     }

@@ -31,6 +31,7 @@ pub use findings::{Found, OrderTold, PropertyTold};
 pub(crate) use html::PAGE_DATA_TAG;
 pub use html::{CheckLine, Export, Offline, OfflineRun, html};
 pub(crate) use html::{Explanation, Page, PageCheck, PageRun};
+pub(crate) use options::labelled_options;
 pub use options::{Impossible, Options, Possible, options};
 pub use run_view::{ChangeView, ContrastView, Goal, RunView, StateView, StepView, TELLING_VERSION};
 pub use svg::svg;

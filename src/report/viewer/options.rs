@@ -10,7 +10,7 @@ use serde::Serialize;
 use super::words::cut;
 use crate::model::{Budget, Environment, NetworkKind, SAVE_KEY};
 use crate::system::{Action, ActionKind, CutLinks, Explain, InFlight, NodeSnapshot, Snapshot, Successors, Word};
-use crate::trace::Written;
+use crate::trace::{Labels, Written};
 
 /// The most disabled actions that are listed.
 const IMPOSSIBLE_MAX: usize = 60;
@@ -54,17 +54,27 @@ pub struct Impossible {
 
 /// The enabled and disabled actions of `state`.
 pub fn options(system: &dyn Explain, state: &[Word], environment: &Environment) -> Options {
+    labelled_options(system, state, environment, &Labels::default())
+}
+
+/// Like [`options`], with the labels of the run that has this state.
+pub(crate) fn labelled_options(
+    system: &dyn Explain,
+    state: &[Word],
+    environment: &Environment,
+    labels: &Labels,
+) -> Options {
     let mut successors = Successors::default();
     system.successors(state, &mut successors);
     let possible = (0..successors.len()).map(|index| {
         let action = system.action(state, index).written();
-        let (kind, text) = (action.kind(), action.subject());
+        let (kind, text) = (action.kind(), labels.action(&action).subject());
         Possible { index, kind: kind.word(), fault: kind.is_fault(), action, text }
     });
     let possible: Vec<Possible> = possible.collect();
     let taken: BTreeSet<(&str, String)> = possible.iter().map(|one| (one.kind, one.text.clone())).collect();
     let snapshot = system.snapshot(state).written();
-    let rules = Rules { snapshot: &snapshot, environment, ruled_out: successors.all_ruled_out().is_some() };
+    let rules = Rules { snapshot: &snapshot, environment, labels, ruled_out: successors.all_ruled_out().is_some() };
     let mut impossible: Vec<Impossible> = Vec::new();
     for (kind, text, why) in rules.all() {
         let is_possible = taken.contains(&(kind.word(), text.clone()));
@@ -82,6 +92,7 @@ type Candidate = (ActionKind, String, String);
 struct Rules<'a> {
     snapshot: &'a Snapshot,
     environment: &'a Environment,
+    labels: &'a Labels,
     /// Whether an assumption has ruled out some step here.
     ruled_out: bool,
 }
@@ -100,7 +111,7 @@ impl Rules<'_> {
     }
 
     fn of_message(&self, ix: usize, message: &InFlight, candidates: &mut Vec<Candidate>) {
-        let text = format!("{} -> {}: {}", message.from, message.to, message.message);
+        let text = format!("{} -> {}: {}", message.from, message.to, self.labels.message(&message.message));
         let blocked = self.blocked(ix, message);
         let why = blocked.clone().unwrap_or_else(|| self.otherwise("Delivery would have no effect"));
         candidates.push((ActionKind::Deliver, text.clone(), why));
@@ -160,23 +171,29 @@ impl Rules<'_> {
 
     fn of_node(&self, node: &NodeSnapshot, candidates: &mut Vec<Candidate>) {
         let name = &node.name;
+        let text = |action| self.labels.action(&action).subject();
+        let choose = |key: &str, choice| text(Action::Choose { node: name.clone(), key: key.to_owned(), choice });
         let still = || node.paused.then(|| format!("{name} is paused"));
         for (ix, timer) in node.timers.iter().enumerate() {
             let early = node.ticks.get(ix).filter(|(earliest, _)| *earliest > 0);
             let early = || early.map(|(earliest, _)| format!("Ticks until it may fire: {earliest}"));
             let why = still().or_else(early);
             let why = why.unwrap_or_else(|| self.otherwise("The timeout would have no effect"));
-            candidates.push((ActionKind::Timeout, format!("{name}: {timer}"), why));
+            candidates.push((
+                ActionKind::Timeout,
+                text(Action::Timeout { node: name.clone(), timer: timer.clone() }),
+                why,
+            ));
         }
         for (key, options) in &node.choices {
             for (place, option) in options.iter().enumerate() {
                 if key == SAVE_KEY && place > 0 {
-                    let text = format!("{name}: {} = {option}", Action::FAILED_SAVE_KEY);
+                    let text = choose(Action::FAILED_SAVE_KEY, option.clone());
                     candidates.push((ActionKind::LoseSave, text, still().unwrap_or_else(|| self.cannot_fail(name))));
                     continue;
                 }
                 let why = still().unwrap_or_else(|| self.otherwise("It would have no effect"));
-                candidates.push((ActionKind::Choose, format!("{name}: {key} = {option}"), why));
+                candidates.push((ActionKind::Choose, choose(key, option.clone()), why));
             }
         }
         let crashes = &self.environment.crashes;

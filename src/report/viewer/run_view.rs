@@ -15,7 +15,7 @@ use crate::cluster::Instance;
 use crate::engine::Path;
 use crate::system::{Action, Explain, InFlight, Payload, PropertyKind, Snapshot, Value};
 use crate::trace::{
-    Change, Contrast, Ending, NoReturn, Outcome, Part, Step, Trace, Written, causes_of, setting, steps,
+    Change, Contrast, Ending, Labels, NoReturn, Outcome, Part, Step, Trace, Written, causes_of, setting, steps,
 };
 
 /// The version of the document.
@@ -138,6 +138,16 @@ pub struct ContrastView {
 impl RunView {
     /// Collects the data of a path.
     pub fn of(system: &dyn Explain, path: &Path, instance: &Instance, code: String) -> Self {
+        Self::labelled(system, path, instance, code, &Labels::of_path(system, path, instance))
+    }
+
+    pub(crate) fn labelled(
+        system: &dyn Explain,
+        path: &Path,
+        instance: &Instance,
+        code: String,
+        labels: &Labels,
+    ) -> Self {
         let snapshots: Vec<Snapshot> = path.states.iter().map(|state| system.snapshot(state)).collect();
         let taken = steps(system, path, &snapshots, instance);
         let calls = calls(&snapshots);
@@ -151,7 +161,7 @@ impl RunView {
             crate::engine::Ending::Found | crate::engine::Ending::Stop { .. } | crate::engine::Ending::Trap => None,
         };
         let properties = properties(system, path);
-        let mut diagram = Diagram::of(&snapshots, &taken, &causes, keeps_delivered, loop_to);
+        let mut diagram = Diagram::labelled(&snapshots, &taken, &causes, keeps_delivered, loop_to, labels);
         diagram.flags = flags(&properties);
         Self {
             version: TELLING_VERSION,
@@ -164,7 +174,7 @@ impl RunView {
             diagram,
             calls,
             orders: orders(system, path),
-            steps: taken.into_iter().map(describe_step).collect(),
+            steps: taken.into_iter().map(|step| describe_step(step, labels)).collect(),
             pool: pool.values,
             states,
             properties,
@@ -203,13 +213,13 @@ impl ContrastView {
     }
 }
 
-fn describe_step(step: Step) -> StepView {
+fn describe_step(step: Step, labels: &Labels) -> StepView {
     let kind = step.action.kind();
     StepView {
         kind: kind.word(),
         fault: kind.is_fault(),
-        subject: step.action.subject(),
-        sentence: sentence(&step),
+        subject: labels.action(&step.action).subject(),
+        sentence: sentence(&step, labels),
         changes: step.changes.into_iter().map(describe_change).collect(),
         sent: step.sent,
         lost: step.lost,

@@ -2,7 +2,7 @@
 
 use super::diagram::{Arrow, Diagram, Event, Flag, Span};
 use super::words::cut;
-use crate::report::text::xml::escaped;
+use crate::text::xml::escaped;
 
 /// Pixels from row to row.
 const ROW: usize = 34;

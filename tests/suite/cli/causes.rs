@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use quorate::cluster::Instance;
 use quorate::model::NoOpDelivery;
 use quorate::system::{Action, Explain, PropertyKind, PropertySet, Successors, Word};
-use quorate::trace::{Trace, Written, outcome, steps};
+use quorate::trace::{Labels, Trace, Written, steps};
 use serde_json::Value as Json;
 
 use super::Project;
@@ -106,14 +106,16 @@ impl Followed {
         let (states, indices) = (self.states[step - 1..=step].to_vec(), vec![self.indices[step - 1]]);
         let snapshots: Vec<_> = states.iter().map(|state| self.system.snapshot(state)).collect();
         let path = quorate::engine::Path { states, steps: indices, ending: Default::default() };
-        outcome(&steps(&*self.system, &path, &snapshots, instance)[0])
+        Labels::default().effects(&steps(&*self.system, &path, &snapshots, instance)[0])
     }
 }
 
 /// The kind of a clause, and whether it is true.
 fn verify(clause: &str, trace: &Trace) -> (&'static str, bool) {
     let (actual, correct) = (Followed::new(trace, |_| {}), Followed::new(trace, |one| one.deviations.clear()));
-    let quoted: Vec<&str> = clause.split('`').skip(1).step_by(2).collect();
+    // An action writes a timer of type `()` as `none`.
+    let written = clause.replace(": timer`", ": none`");
+    let quoted: Vec<&str> = written.split('`').skip(1).step_by(2).collect();
     let number = |text: &str| text.split([' ', ',']).next().unwrap().parse::<usize>().unwrap();
     let step = clause.split_once(" step ").filter(|(_, rest)| !rest.starts_with("of")).map(|(_, rest)| number(rest));
     let (has, same) = (|words: &str| clause.contains(words), actual.same_states(&correct));
@@ -131,7 +133,7 @@ fn verify(clause: &str, trace: &Trace) -> (&'static str, bool) {
     } else if has("ends the run") {
         let continues = correct.owes(quoted[0]) && !actual.owes(quoted[0]);
         ("continues", correct.indices.len() == trace.steps.len() && continues && !correct.is_violated(trace))
-    } else if has(", where the correct protocol") {
+    } else if has(", where ") {
         let step = step.unwrap();
         let (kind, is_true) = verify_difference(clause, &quoted, step, trace, [&actual, &correct]);
         (kind, is_true && (same == step || has("first shows") && same <= step))
@@ -172,11 +174,15 @@ fn verify_difference(
     let only = |these: &[String], those: &[String], effect: &str| {
         these.iter().any(|one| one == effect) && those.iter().all(|one| one != effect)
     };
-    match quoted {
-        [missing, extra] => ("instead", only(&there, &here, missing) && only(&here, &there, extra)),
-        [missing] if clause.contains("also does") => ("also does", only(&there, &here, missing)),
-        [extra] => ("does not do", only(&here, &there, extra)),
-        _ => ("differs", actual.same_states(correct) <= step),
+    let said = clause.split_once(", where ").unwrap().1.replace('`', "");
+    if let Some(missing) = said.strip_prefix("the correct protocol also ") {
+        return ("also does", only(&there, &here, missing));
+    }
+    let node = format!("{} ", trace.steps[step - 1].action.place().unwrap());
+    match said.strip_prefix(&node).and_then(|said| said.split_once(" and the correct protocol ")) {
+        Some((extra, "does not")) => ("does not do", only(&here, &there, extra)),
+        Some((extra, missing)) => ("instead", only(&there, &here, missing) && only(&here, &there, extra)),
+        None => ("differs", said.ends_with(" differently") && here == there),
     }
 }
 

@@ -27,8 +27,9 @@ fn every_format_starts_with_the_failure_and_has_its_cause_and_command() {
         let text = project.run(&["check", "--output", format]).out;
         assert!(text.find("broken 0").unwrap() < text.find("green").unwrap_or(usize::MAX), "{text}");
         assert!(text.contains("let-all-in first acts at step"), "{text}");
-        let code = text.split_once("quorate explore q1:").unwrap().1.split(['\n', '%', '"']).next().unwrap();
-        assert_eq!(project.run(&["replay", &format!("q1:{code}")]).exit, Exit::Expected, "{format}");
+        let run = text.split_once("quorate explore ").unwrap().1.split(['\n', '%', '"']).next().unwrap();
+        assert_eq!(run.starts_with("q1:"), format != "text", "{format}: {run}");
+        assert_eq!(project.run(&["replay", run]).exit, Exit::Expected, "{format}");
     }
 }
 

@@ -10,6 +10,7 @@ mod explore;
 mod failures;
 mod formats;
 mod incidents;
+mod labels;
 mod locks;
 mod manual;
 mod replay;

@@ -42,7 +42,7 @@ fn rounds_and_unrelated_steps_fold_and_printing_shows_all() {
     browser.open(&server.page(&code(3, [Deliver; 150])));
     browser.expect(".fold", "4–147: 48 more rounds like steps 1–3");
     // The long `note` is the same in every token.
-    browser.expect("#step-150 .what", "{ hop: 150, … }");
+    browser.expect("#step-150 .what", "{hop: 150}");
     browser
         .run("addEventListener('beforeprint', () => { window.printed = document.querySelectorAll('.step').length })");
     browser.command("Page.printToPDF", &json!({ "pageRanges": "4" }));
@@ -56,6 +56,6 @@ fn rounds_and_unrelated_steps_fold_and_printing_shows_all() {
     browser.expect("#step-14.fold", "14–15: 2 steps outside the causal past");
     assert_eq!(browser.texts(".fold").len(), 1);
     browser.press(&["a"]);
-    browser.expect("#step-14.step", "timeout 7");
+    browser.expect("#step-14.step", "timeout: 7");
     browser.assert_quiet();
 }

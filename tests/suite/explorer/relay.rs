@@ -132,6 +132,12 @@ impl Protocol for Relay {
                 .by_nodes(third, |_, _| Some(Evidence::new("it moves on"))),
         ]
     }
+
+    quorate::labels! {
+        message {
+            Token { hop: 1, note } => "hop 1: {note}",
+        }
+    }
 }
 
 fn third(_: &Relay, node: &Node<'_, Member>) -> bool {

@@ -1,15 +1,12 @@
 //! The contrast: the same schedule on the protocol without its deviations, and where the two runs diverge.
 
-use std::fmt;
-
 use crate::engine::{self, Path};
-use crate::system::{Action, Explain, PropertyKind, Snapshot, Successors, Word};
+use crate::system::{Action, Explain, PropertyKind, Snapshot, Successors, Value, Word};
 use crate::trace::format::json;
 use crate::trace::record::step_between;
 use crate::trace::replay::{Replay, nearest, replay};
-use crate::trace::text::story::outcome;
 use crate::trace::written::Written;
-use crate::trace::{Bounds, Contrast, Ending, Step, Trace};
+use crate::trace::{Bounds, Contrast, Ending, Part, Step, Trace};
 
 /// Replays `trace` in `system`, the same instance without its deviations, until the runs diverge.
 pub fn contrast(system: &dyn Explain, trace: &Trace) -> Contrast {
@@ -50,8 +47,7 @@ pub(in crate::trace) fn follow(
     bounds: &Bounds<'_>,
     fits: &dyn Fn(usize, &[Word]) -> bool,
 ) -> Option<Path> {
-    let start = json(&trace.start);
-    let start = system.initial().into_iter().find(|state| json(&system.snapshot(state)) == start)?;
+    let start = initial(system, &trace.start)?;
     let mut path = Path { states: vec![start], steps: Vec::new(), ending: engine::Ending::Found };
     for (ix, recorded) in trace.steps.iter().enumerate() {
         if !bounds.allow(system, 0) {
@@ -63,6 +59,20 @@ pub(in crate::trace) fn follow(
         path.states.push(next);
     }
     Some(path)
+}
+
+/// The initial state with these nodes and messages. What an observer records is no behaviour of the protocol.
+fn initial(system: &dyn Explain, start: &Snapshot) -> Option<Box<[Word]>> {
+    let unobserved = |state: Snapshot| json(&Snapshot { history: Value::Unit, ..state });
+    let start = unobserved(start.clone());
+    system.initial().into_iter().find(|state| unobserved(system.snapshot(state)) == start)
+}
+
+/// A step without its changes of the history.
+fn unobserved(step: &Step) -> serde_json::Value {
+    let mut step = step.clone();
+    step.changes.retain(|change| change.part != Part::History);
+    json(&step)
 }
 
 /// The transitions out of `here` that are written as `action`, each with its index and its target.
@@ -90,8 +100,7 @@ fn part(
     keeps_delivered: bool,
     bounds: &Bounds<'_>,
 ) -> Option<Contrast> {
-    let start = json(start);
-    let Some(mut here) = system.initial().into_iter().find(|state| json(&system.snapshot(state)) == start) else {
+    let Some(mut here) = initial(system, start) else {
         return Some(Contrast::AtStart);
     };
     for (ix, recorded) in steps.iter().enumerate() {
@@ -104,7 +113,7 @@ fn part(
             (step_between(action, &before, &system.snapshot(&next), keeps_delivered).written(), next)
         };
         let mut taken: Vec<_> = taking(system, &here, &recorded.action).into_iter().map(with_effects).collect();
-        match taken.iter().position(|(there, _)| json(there) == json(recorded)) {
+        match taken.iter().position(|(there, _)| unobserved(there) == unobserved(recorded)) {
             Some(same) => here = taken.swap_remove(same).1,
             None if taken.is_empty() => {
                 let mut successors = Successors::default();
@@ -117,24 +126,4 @@ fn part(
         }
     }
     Some(Contrast::Never)
-}
-
-impl fmt::Display for Contrast {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::AtStart => f.write_str("without the deviation, the run starts in another state"),
-            Self::Otherwise { step, there } => {
-                write!(f, "without the deviation, the run diverges at step {step}: {}", there.action)?;
-                outcome(there).iter().try_for_each(|line| write!(f, "\n  {line}"))
-            }
-            Self::NotPossible { step, action, nearest } => {
-                write!(f, "without the deviation, step {step} is not possible: {action}")?;
-                nearest.iter().try_for_each(|nearest| write!(f, "\n  possible instead: {nearest}"))
-            }
-            Self::StillPossible { action } => {
-                write!(f, "without the deviation, the run could continue: {action}")
-            }
-            Self::Never => f.write_str("without the deviation, every step has the same effect"),
-        }
-    }
 }

@@ -1,25 +1,42 @@
-//! A counterexample in about ten lines: its cause, then a line for each step, without what the steps change.
+//! A counterexample in about ten lines: a line for each step, with its most important effect.
 
-use super::lines::{Lines, WIDTH};
+use super::lines::{Lines, visible};
 use super::story::{event, happening, when};
 use crate::system::{Action, PropertyKind};
-use crate::trace::{Contrast, Ending, Step, Trace, outcome};
+use crate::trace::{Ending, Labels, Step, Trace};
 
-/// Formats a trace in short form. [`story`](super::story) also shows every state change.
+/// The width of [`brief`].
+const WIDTH: usize = 100;
+/// Where the text of a step starts: after its number and the kind of its action.
+const INDENT: usize = 17;
+
+/// Formats a trace in short form, without its protocol's labels. [`story`](crate::trace::story) also shows every state
+/// change.
 pub fn brief(trace: &Trace) -> String {
-    let mut lines = Lines::default();
+    let mut text = brief_labelled(trace, &Labels::of(trace, &[]), WIDTH);
+    if let Some(contrast) = &trace.contrast {
+        text += &format!("{}\n", visible(contrast.to_string().lines().next().unwrap_or_default()));
+    }
+    text
+}
+
+/// The verdict, the evidence and the steps of a trace. What does not fit `width` columns is wrapped, and never cut off.
+pub fn brief_labelled(trace: &Trace, labels: &Labels, width: usize) -> String {
+    let mut lines = Lines::new(width);
     let verdict = format!("{} is {} {}", trace.property, trace.verdict.word(), when(trace));
     lines.paragraph(0, "", &format!("{verdict}: {}", trace.evidence));
-    if let Some(cause) = trace.contrast.as_ref().and_then(|contrast| cause(contrast, &trace.steps)) {
-        lines.paragraph(0, "", &format!("Without the deviation, {cause}."));
-    }
+    lines.finish() + &outline_labelled(trace, labels, width)
+}
+
+/// Like [`brief_labelled`], with only the steps and the ending.
+pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String {
+    let mut lines = Lines::new(width);
     let loop_from = match trace.ending {
         Some(Ending::Loop { from, .. }) => Some(from),
         Some(Ending::Stop { .. } | Ending::Trap) | None => None,
     };
-    for row in rows(&trace.steps, loop_from) {
-        lines.line(&row);
-    }
+    labels.start_notes().iter().for_each(|note| lines.paragraph(INDENT, "       start", note));
+    write_rows(&rows(&trace.steps, labels, loop_from), width, &mut lines);
     match &trace.ending {
         Some(Ending::Loop { from, .. }) => {
             lines.line(&format!("       steps {} to {} repeat forever", from + 1, trace.steps.len()));
@@ -32,38 +49,49 @@ pub fn brief(trace: &Trace) -> String {
     lines.finish()
 }
 
-/// How the run differs without the deviation.
-fn cause(contrast: &Contrast, steps: &[Step]) -> Option<String> {
-    match contrast {
-        Contrast::AtStart => Some("the run starts in another state".to_owned()),
-        Contrast::Otherwise { step, there } => {
-            let (here, there) = (outcome(steps.get(step.checked_sub(1)?)?), outcome(there));
-            let only = |these: &[String], those: &[String]| these.iter().find(|line| !those.contains(line)).cloned();
-            let added = only(&there, &here).map(|effect| format!("step {step} has another effect: {effect}"));
-            added.or_else(|| Some(format!("step {step} does not have this effect: {}", only(&here, &there)?)))
+/// One or several steps.
+struct Row {
+    /// The number and the kind.
+    head: String,
+    subject: String,
+    note: String,
+}
+
+/// Notes start in one column. A note that does not fit there moves left, or else to the next line.
+fn write_rows(rows: &[Row], width: usize, lines: &mut Lines) {
+    let end = |row: &Row| INDENT + row.subject.chars().count() + 2;
+    let noted = rows.iter().filter(|row| !row.note.is_empty());
+    let column = noted.map(end).filter(|end| *end <= width * 2 / 3).max().unwrap_or_default();
+    for row in rows {
+        let rightmost = width.saturating_sub(row.note.chars().count());
+        if end(row) <= rightmost {
+            let gap = " ".repeat(column.clamp(end(row), rightmost) - end(row) + 2);
+            lines.line(&format!("{:INDENT$}{}{gap}{}", row.head, row.subject, row.note));
+            continue;
         }
-        Contrast::NotPossible { step, .. } => Some(format!("step {step} is not possible")),
-        Contrast::StillPossible { action } => Some(format!("the run could continue: {action}")),
-        Contrast::Never => None,
+        lines.paragraph(INDENT, &row.head, &row.subject);
+        if !row.note.is_empty() {
+            lines.paragraph(if (INDENT..=rightmost).contains(&column) { column } else { INDENT + 4 }, "", &row.note);
+        }
     }
 }
 
-/// A row for each step; steps in which one message reaches several nodes, or several nodes send the same to one, share
-/// a row.
-fn rows(steps: &[Step], loop_from: Option<usize>) -> Vec<String> {
+/// A row for each step. Ticks share a row. So do steps with one note in which one message reaches several nodes, or
+/// several nodes send the same to one.
+fn rows(steps: &[Step], labels: &Labels, loop_from: Option<usize>) -> Vec<Row> {
     let mut rows = Vec::new();
     let mut first = 0;
     while first < steps.len() {
         let shared = |next: usize| {
             steps
                 .get(next)
-                .filter(|_| Some(next) != loop_from)
+                .filter(|_| Some(next) != loop_from && labels.note(next) == labels.note(first))
                 .and_then(|next| shared(&steps[first].action, &next.action))
         };
         let common = shared(first + 1);
         let end = (first + 1..).find(|next| common.is_none() || shared(*next) != common).unwrap_or(steps.len());
         let number = if end - first == 1 { format!("{end}") } else { format!("{}-{end}", first + 1) };
-        let subject = match (common, &steps[first].action) {
+        let subject = match (common, &labels.action(&steps[first].action)) {
             (Some(Shared::Sender), Action::Deliver { from, message, .. }) => {
                 format!("{from} -> {}: {message}", names(&steps[first..end], Action::place))
             }
@@ -71,19 +99,25 @@ fn rows(steps: &[Step], loop_from: Option<usize>) -> Vec<String> {
                 let senders = names(&steps[first..end], |action| action.message().map(|(from, _, _)| from));
                 format!("{senders} -> {to}: {message}")
             }
+            (Some(Shared::Tick), _) => format!("{} ticks pass", end - first),
+            // The note says that a copy stays.
+            (_, action @ Action::Duplicate { .. }) => action.subject(),
+            (_, Action::TearSave { node, .. }) => format!("{node}, and saved data is lost"),
             (_, action) => happening(action),
         };
-        rows.push(cut(&format!("{number:>5}  {:9} {subject}", event(&steps[first].action))));
+        let head = format!("{number:>5}  {} ", event(&steps[first].action));
+        rows.push(Row { head, subject: visible(&subject), note: visible(labels.note(first)) });
         first = end;
     }
     rows
 }
 
-/// What two deliveries of the same content have in common.
+/// What two steps of one row have in common.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Shared {
     Sender,
     Receiver,
+    Tick,
 }
 
 fn shared(one: &Action, other: &Action) -> Option<Shared> {
@@ -97,20 +131,13 @@ fn shared(one: &Action, other: &Action) -> Option<Shared> {
                 (true, true) | (false, false) => None,
             }
         }
+        (Action::Tick, Action::Tick) => Some(Shared::Tick),
         _ => None,
     }
 }
 
 fn names(steps: &[Step], name: impl Fn(&Action) -> Option<&str>) -> String {
     steps.iter().filter_map(|step| name(&step.action)).collect::<Vec<_>>().join(", ")
-}
-
-/// Truncates a row to one line. The full story has the rest.
-fn cut(row: &str) -> String {
-    match row.char_indices().nth(WIDTH) {
-        None => row.to_owned(),
-        Some(_) => row.chars().take(WIDTH - 1).chain(['…']).collect(),
-    }
 }
 
 #[cfg(test)]
@@ -124,13 +151,13 @@ mod tests {
         let trace = Trace::of(&system, &system.path(), &instance(), 0);
         insta::assert_snapshot!(brief(&trace), @r"
         one-holder is violated after 7 steps: client0 and client1 hold the lease, both with token 1
-            1  deliver   client0 -> server: Acquire { ttl_ms: 500 }
+            1  deliver   client0 -> server: Acquire { ttl_ms: 500 }  last_token 0 -> 1
             2  LOST      server -> client1: Granted { token: 1, to: client0 }
-            3  deliver   server -> client0: Granted { token: 1, to: client0 }
+            3  deliver   server -> client0: Granted { token: 1, to: client0 }  Waiting -> Holding(1)
             4  CRASH     server
-            5  restart   server
-            6  deliver   client1 -> server: Acquire { ttl_ms: 500 }
-            7  deliver   server -> client1: Granted { token: 1, to: client1 }
+            5  restart   server                                      holder client0 -> none
+            6  deliver   client1 -> server: Acquire { ttl_ms: 500 }  holder none -> client1
+            7  deliver   server -> client1: Granted { token: 1, to: client1 }  Waiting -> Holding(1)
         ");
     }
 
@@ -143,10 +170,20 @@ mod tests {
             lost: Vec::new(),
         };
         let steps = [step("a", "b"), step("a", "c"), step("d", "c"), step("e", "c"), step("e", "c")];
-        let ends = |rows: Vec<String>| -> Vec<String> {
-            rows.iter().map(|row| row.split(": ").next().unwrap_or_default().trim().to_owned()).collect()
+        let ends = |steps: &[Step], loop_from| -> Vec<String> {
+            let row = |row: &Row| format!("{}{}", row.head.trim_start(), row.subject.split(": ").next().unwrap());
+            rows(steps, &Labels::default(), loop_from).iter().map(row).collect()
         };
-        assert_eq!(ends(rows(&steps, None)), ["1-2  deliver   a -> b, c", "3-5  deliver   d, e, e -> c"]);
-        assert_eq!(ends(rows(&steps[..2], Some(1))), ["1  deliver   a -> b", "2  deliver   a -> c"]);
+        assert_eq!(ends(&steps, None), ["1-2  deliver a -> b, c", "3-5  deliver d, e, e -> c"]);
+        assert_eq!(ends(&steps[..2], Some(1)), ["1  deliver a -> b", "2  deliver a -> c"]);
+    }
+
+    #[test]
+    fn a_narrow_terminal_loses_no_word() {
+        let system = lease();
+        let trace = Trace::of(&system, &system.path(), &instance(), 0);
+        let [narrow, wide] = [48, 200].map(|width| brief_labelled(&trace, &Labels::of(&trace, &[]), width));
+        assert!(narrow.lines().all(|line| line.len() <= 48) && wide.lines().count() == 8, "{narrow}{wide}");
+        assert!(narrow.split_whitespace().eq(wide.split_whitespace()), "{narrow}{wide}");
     }
 }

@@ -2,36 +2,48 @@
 
 use crate::wrap::wrap;
 
-/// The maximum line width, unless a single word is longer.
-pub(in crate::trace) const WIDTH: usize = 108;
+/// The width of a story.
+const WIDTH: usize = 108;
 
 /// A builder for wrapped text.
-#[derive(Debug, Default)]
-pub(in crate::trace) struct Lines {
+#[derive(Debug)]
+pub(super) struct Lines {
     text: String,
+    /// The maximum line width, unless a single word is longer.
+    width: usize,
+}
+
+impl Default for Lines {
+    fn default() -> Self {
+        Self::new(WIDTH)
+    }
 }
 
 impl Lines {
+    pub(super) fn new(width: usize) -> Self {
+        Self { text: String::new(), width }
+    }
+
     /// Adds a paragraph indented by `indent` columns, with `label` on its first line. Continuation lines are indented
     /// by two more.
     ///
     /// Lines break only at spaces and are never truncated. Control characters are escaped, so that an untrusted trace
     /// cannot control the terminal.
-    pub(in crate::trace) fn paragraph(&mut self, indent: usize, label: &str, text: &str) {
+    pub(super) fn paragraph(&mut self, indent: usize, label: &str, text: &str) {
         let mut margin = format!("{:indent$}", visible(label));
-        let rooms = [margin.chars().count(), indent + 2].map(|taken| WIDTH.saturating_sub(taken));
+        let rooms = [margin.chars().count(), indent + 2].map(|taken| self.width.saturating_sub(taken));
         for line in wrap(visible(text).split(' '), rooms) {
             self.push(&(std::mem::replace(&mut margin, " ".repeat(indent + 2)) + &line));
         }
     }
 
     /// Adds a line as it is.
-    pub(in crate::trace) fn line(&mut self, text: &str) {
+    pub(super) fn line(&mut self, text: &str) {
         self.push(&visible(text));
     }
 
     /// Adds an empty line.
-    pub(in crate::trace) fn gap(&mut self) {
+    pub(super) fn gap(&mut self) {
         self.text.push('\n');
     }
 
@@ -41,13 +53,13 @@ impl Lines {
     }
 
     /// The text so far.
-    pub(in crate::trace) fn finish(self) -> String {
+    pub(super) fn finish(self) -> String {
         self.text
     }
 }
 
 /// The text on one line, with control characters in their escaped form.
-fn visible(text: &str) -> String {
+pub(super) fn visible(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
     for character in text.chars() {
         match character {

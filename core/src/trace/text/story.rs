@@ -1,17 +1,24 @@
 //! The numbered story: what happened at which node and what it changed, for readers who do not know the model.
 
+use std::fmt;
+
 use indexmap::IndexMap;
 
 use super::lines::Lines;
 use super::setting::setting;
-use crate::system::{Action, ActionKind, InFlight, NodeSnapshot, PropertyKind, Snapshot};
-use crate::trace::{Change, Ending, How, Kept, NoReturn, Part, Step, Trace};
+use crate::system::{Action, ActionKind, InFlight, NodeSnapshot, PropertyKind, Snapshot, Value};
+use crate::trace::{Change, Contrast, Ending, How, Kept, Labels, NoReturn, Part, Step, Trace};
 
 /// Where the text of a step starts: after its number and the kind of its action.
 const INDENT: usize = 16;
 
 /// Formats a trace as numbered steps. Lines wrap at about a hundred columns and are never truncated.
 pub fn story(trace: &Trace) -> String {
+    story_labelled(trace, &Labels::default())
+}
+
+/// Like [`story`], with the protocol's own labels and notes. The full values stand below them.
+pub fn story_labelled(trace: &Trace, labels: &Labels) -> String {
     let mut lines = Lines::default();
     let verdict = format!("{} is {}", trace.property, trace.verdict.word());
     lines.paragraph(0, "", &format!("{verdict} {}", when(trace)));
@@ -22,7 +29,7 @@ pub fn story(trace: &Trace) -> String {
     }
     lines.gap();
     start(&trace.start, &mut lines);
-    write_steps(trace, outcome, &mut lines);
+    write_steps(trace, labels, outcome, &mut lines);
     lines.gap();
     write_end(trace, &mut lines);
     lines.paragraph(0, "", &format!("{verdict}: {}", trace.evidence));
@@ -33,19 +40,24 @@ pub fn story(trace: &Trace) -> String {
 /// Like [`story`], with only the actions and the ending.
 pub fn outline(trace: &Trace) -> String {
     let mut lines = Lines::default();
-    write_steps(trace, |_| Vec::new(), &mut lines);
+    write_steps(trace, &Labels::default(), |_| Vec::new(), &mut lines);
     write_end(trace, &mut lines);
     lines.finish()
 }
 
-fn write_steps(trace: &Trace, outcome: impl Fn(&Step) -> Vec<String>, lines: &mut Lines) {
+fn write_steps(trace: &Trace, labels: &Labels, outcome: impl Fn(&Step) -> Vec<String>, lines: &mut Lines) {
     for (ix, step) in trace.steps.iter().enumerate() {
         if matches!(trace.ending, Some(Ending::Loop { from, .. }) if from == ix) {
             lines.paragraph(0, "", "------ these steps repeat forever:");
         }
         let label = format!("{:>3}  {}", ix + 1, event(&step.action));
-        lines.paragraph(INDENT, &label, &happening(&step.action));
-        for line in outcome(step) {
+        let (full, labelled) = (happening(&step.action), happening(&labels.action(&step.action)));
+        let is_own = labels.is_own(&step.action);
+        let is_labelled = is_own || matches!(step.action, Action::Timeout { timer: Value::None, .. });
+        let note = labels.own_note(ix).map(|note| format!("  [{note}]")).unwrap_or_default();
+        lines.paragraph(INDENT, &label, &format!("{}{note}", if is_labelled { &labelled } else { &full }));
+        let full = step.action.message().map_or(full, |(.., message)| message.to_string());
+        for line in is_own.then(|| format!("in full: {full}")).into_iter().chain(outcome(step)) {
             lines.paragraph(INDENT + 2, "", &line);
         }
     }
@@ -127,6 +139,26 @@ fn write_analysis(trace: &Trace, lines: &mut Lines) {
     }
 }
 
+impl fmt::Display for Contrast {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::AtStart => f.write_str("without the deviation, the run starts in another state"),
+            Self::Otherwise { step, there } => {
+                write!(f, "without the deviation, the run diverges at step {step}: {}", there.action)?;
+                outcome(there).iter().try_for_each(|line| write!(f, "\n  {line}"))
+            }
+            Self::NotPossible { step, action, nearest } => {
+                write!(f, "without the deviation, step {step} is not possible: {action}")?;
+                nearest.iter().try_for_each(|nearest| write!(f, "\n  possible instead: {nearest}"))
+            }
+            Self::StillPossible { action } => {
+                write!(f, "without the deviation, the run could continue: {action}")
+            }
+            Self::Never => f.write_str("without the deviation, every step has the same effect"),
+        }
+    }
+}
+
 /// Writes the initial nodes and messages. Nodes in the same state share a line.
 fn start(snapshot: &Snapshot, lines: &mut Lines) {
     let nodes = snapshot.nodes.iter().map(|node| (situation(node), node.name.as_str()));
@@ -152,7 +184,7 @@ fn situation(node: &NodeSnapshot) -> String {
         None => {}
     }
     if !node.timers.is_empty() {
-        let timers: Vec<_> = node.timers.iter().map(ToString::to_string).collect();
+        let timers: Vec<_> = node.timers.iter().map(timer).collect();
         parts.push(format!("timers {}", timers.join(", ")));
     }
     parts.extend(node.choices.iter().map(|(key, options)| {
@@ -160,6 +192,11 @@ fn situation(node: &NodeSnapshot) -> String {
         format!("choice {key} among {}", options.join(", "))
     }));
     parts.join("; ")
+}
+
+/// A timer of type `()` is `none` in a trace.
+fn timer(timer: &Value) -> String {
+    if *timer == Value::None { "timer".to_owned() } else { timer.to_string() }
 }
 
 /// What happened, in a word. Faults are in capitals.
@@ -264,7 +301,10 @@ fn changed(change: &Change, all: &[Change]) -> Option<String> {
         },
         Part::Storage if alike(Part::State) && !comes_or_goes => return None,
         Part::Storage => format!("{node} saves: {what}"),
-        Part::Timers => format!("{node} timers: {what}"),
+        Part::Timers => match (&change.before, &change.after) {
+            (Some(cleared), _) => format!("{node} timers: - {}", timer(cleared)),
+            (_, set) => format!("{node} timers: + {}", set.iter().map(timer).collect::<String>()),
+        },
         Part::Choices => format!("{node} choices: {what}"),
         Part::History => format!("history: {what}"),
     })

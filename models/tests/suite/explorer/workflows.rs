@@ -19,7 +19,7 @@ fn quorate(args: &[&str]) -> String {
 
 /// The code that `quorate check` prints for its first counterexample.
 fn counterexample(options: &str) -> String {
-    let text = quorate(&format!("check {options}").split(' ').collect::<Vec<_>>());
+    let text = quorate(&format!("check {options} --verbose").split(' ').collect::<Vec<_>>());
     text.split_once("quorate explore ").unwrap().1.lines().next().unwrap().to_owned()
 }
 
@@ -52,7 +52,7 @@ fn a_check_is_searched_and_opens_its_violation_or_its_longest_witness() {
     browser.click(".checks li");
     browser.expect("[aria-selected=true] .tag.bad", "election-safety");
     browser.expect(".why", "It does not save its vote.");
-    browser.expect(".cause", "acts at step 1, where the correct protocol also does server0 saves: voted_for");
+    browser.expect(".cause", "acts at step 1, where the correct protocol also saves voted_for none -> server0");
     browser.expect(".cause", "server0 crashes at step");
 
     browser.click(".brand");
@@ -78,9 +78,9 @@ fn steps_are_found_and_both_views_of_the_state_agree() {
     let (server, browser, code) = raft();
     browser.open(&server.page(&code));
     for (query, text) in [
-        ("when did n1's term become 1?", "server1 timeout Election"),
-        ("server1 role = leader", "server0 → server1 Vote"),
-        ("restart", "voted_for server0 → none"),
+        ("when did n1's term become 1?", "server1 timeout: election timeout"),
+        ("server1 role = leader", "server0 → server1 vote granted"),
+        ("restart", "voted_for server0 -> none"),
     ] {
         browser.fill(".find input", query);
         browser.press(&[key::ENTER]);
@@ -161,9 +161,9 @@ fn the_code_of_a_lasso_converts_to_itf_with_its_loop() {
 }
 
 #[test]
-fn the_cause_names_a_fault_or_the_difference_between_long_effects() {
+fn the_cause_names_a_fault_or_what_the_correct_protocol_does() {
     for (command, expected) in [
-        ("check abd --deviation no-write-back", "instead of `reader: phase … -> "),
+        ("check abd --deviation no-write-back", "the correct protocol also sends `store value 1"),
         (
             "check two-phase-commit --deviation no-prepared-log",
             "crashes at step 9; the violation is unavoidable after step 9.",

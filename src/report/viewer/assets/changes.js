@@ -1,4 +1,4 @@
-// What a step changes. The state panel in both modes, the labels of the diagram and the step search all read this.
+// What a step changes. The state panel in both modes and the step search read this.
 
 import { equal, notation, partsOf, variantOf } from "quorate/words";
 
@@ -101,9 +101,6 @@ export function sections(run, row) {
     { name: "Faults remaining", trees: is.budgets.map(([name, left]) => compare(budgets.get(name), left, name)) },
   ];
 }
-
-/** What a step changes in one node. */
-export const nodeChanges = (run, row, lane) => nodeSection(run, row, lane).trees.flatMap(differences);
 
 /** The value at a path such as `server0.state.log[1]`, or undefined. */
 export function readPath(run, row, path) {

@@ -8,7 +8,7 @@ import { html, equal } from "quorate/words";
 import { useListener } from "quorate/hooks";
 import { Arrow } from "quorate/arrows";
 import { causalPast, foldsOf, linesOf } from "quorate/folding";
-import { effects, headline } from "quorate/labels";
+import { headline } from "quorate/labels";
 import { Mark } from "quorate/marks";
 
 // In pixels.
@@ -76,7 +76,6 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
   const shown = layout.lines.filter((line, at) => (at >= first && at <= last) || line.from === row);
   const isVisible = (from, to) => layout.lineOf[from] <= last && layout.lineOf[to ?? from] >= first;
   const minWidth = `${grid.width + LABELS_MIN}px`;
-  const room = Math.floor((width - grid.width - 20) / CHARACTER);
   const renderLine = (line) => {
     const at = line.from;
     const isMatch = matches.some((match) => match >= at && match <= line.to);
@@ -90,7 +89,7 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
         <span class="at">${line.label ? "⋮" : at}</span>
         ${line.label
           ? html`<div class="label" title="Click to expand">▸ ${at}–${line.to}: ${line.label}</div>`
-          : html`<${Label} run=${run} row=${at} cause=${cause} room=${room} />`}
+          : html`<${Label} run=${run} row=${at} cause=${cause} />`}
       </div>`;
   };
   return html`
@@ -127,11 +126,9 @@ function tagsOf(run, row, cause) {
   ].filter(Boolean);
 }
 
-function Label({ run, row, cause, room }) {
+function Label({ run, row, cause }) {
   const tags = tagsOf(run, row, cause);
-  const free = room - Math.max(0, ...tags.map(([, word]) => word.length));
-  const text = () => (row === 0 ? { what: "start" } : { ...headline(run, row, free), note: effects(run, row) });
-  const { who, what, note } = useMemo(text, [run, row, free]);
+  const { who, what, note } = row === 0 ? { what: "start" } : headline(run, row);
   return html`
     <div class="label" title=${[run.steps[row - 1]?.sentence, note].filter(Boolean).join("\n")}>
       <div>${who && html`<span class="who">${who} </span>`}<span class="what">${what}</span></div>

@@ -9,7 +9,8 @@ const indexes = new WeakMap();
 /** The facts of each step, as lists of words: its action, and each change with the new value. */
 function indexOf(run) {
   const facts = (step, at) => [
-    { words: wordsOf(`${step.kind} ${step.subject}`) },
+    { words: wordsOf(`${step.kind} ${step.subject} ${run.diagram.events[at].note}`) },
+    { words: wordsOf(`${step.kind} ${notation(Object.values(step.action))}`) },
     ...sections(run, at + 1).flatMap(({ name, isNode, trees }) => trees.flatMap(differences).map((change) => ({
       owner: isNode && wordsOf(name),
       words:

@@ -81,6 +81,8 @@ export function StatePanel({ run, row, changedOnly, setChangedOnly, pins, toggle
   const options = { changedOnly, filter, pins, togglePin };
   const parts = sections(run, row).map((section) => renderSection(section, options)).filter(Boolean);
   const empty = row === 0 ? "Choose “all” to see the initial state." : "This step changes nothing.";
+  const { message, timer, choice } = run.steps[row - 1]?.action ?? {};
+  const input = message ?? timer ?? choice ?? null;
   return html`<section class="panel state" aria-label=${`State ${after(row)}`}>
     <header>
       <h2>State <small>${after(row)}</small></h2>
@@ -92,6 +94,9 @@ export function StatePanel({ run, row, changedOnly, setChangedOnly, pins, toggle
     <input class="filter" type="search" placeholder="Filter by node, field or value" aria-label="Filter the state"
       value=${filter} onInput=${(event) => setFilter(event.currentTarget.value)} />
     <div class=${`scroll ${changedOnly ? "changes" : "whole"}`} tabindex="0" aria-label="State">
+      ${input !== null && !filter && html`<details class="input">
+        <summary>Full value of step ${row}</summary><code>${notation(input)}</code>
+      </details>`}
       ${parts.length ? parts : html`<p class="hint">${filter ? "No match." : empty}</p>`}
     </div>
   </section>`;

@@ -47,6 +47,7 @@ export function Why({ run, cause, row, chosen, select }) {
     <dl>
       ${fact("Property", html`<b>${chosen}</b> (${kind}): ${prose(property.about)}`)}
       ${run.explanation?.deviations.map(([name, about]) => fact("Deviation", html`<b>${name}</b>: ${prose(about)}`))}
+      ${run.explanation?.start?.length > 0 && fact("Start", run.explanation.start.map((note) => html`<div>${note}</div>`))}
       ${isGoal && cause && fact("Cause", html`<${Cause} cause=${cause} select=${select} />`)}
       ${!isGoal && isPending && fact("Pending", prose(`${property.found.at(-1).evidence}. ${FAIRNESS_HINT}`))}
       ${isGoal && run.ending && fact("Then", html`<${Ending} run=${run} />`)}

@@ -1,0 +1,211 @@
+//! The effects of a step in words, by importance.
+//!
+//! A step changes several fields, and most are bookkeeping. The ranking prefers a field that the correct protocol treats
+//! differently, that the property reads or names, that loses data, and that changes rarely. The history is never an
+//! effect: it only records what the nodes do.
+
+use indexmap::IndexMap;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::abbreviation::{unwrapped, whole, within};
+use crate::sort::Arrange;
+use crate::system::{Labelled, Value};
+use crate::trace::record::part_changes;
+use crate::trace::{Change, Part, Step};
+
+/// A longer value is left out of an effect, or reduced to the name of its variant.
+const VALUE_CHARS_MAX: usize = 22;
+/// The effect of a change that has no name, and values too long to show.
+pub(super) const UPDATES_STATE: &str = "updates its state";
+pub(super) const PANICS: &str = "panics with ";
+/// The verb of an effect that replaces a value.
+pub(super) const CHANGES: &str = "changes ";
+
+/// One thing that a node does in a step, such as `removes log[0], log[1]`.
+#[derive(Debug)]
+pub(super) struct Effect {
+    pub(super) text: String,
+    /// The same with whole values.
+    pub(super) full: String,
+    /// The message that it sends or loses.
+    pub(super) message: Option<Value>,
+    /// `None` for a message.
+    pub(super) part: Option<Part>,
+    /// The name of the field; empty for anything else.
+    pub(super) field: String,
+    /// Whether it removes an element of a collection.
+    pub(super) removes: bool,
+    weight: usize,
+}
+
+/// What makes a field important in one run. Fields are known by their last name, so that state and storage share them.
+#[derive(Default)]
+pub(super) struct Ranking {
+    /// How many steps change each field.
+    counts: FxHashMap<String, usize>,
+    /// The fields that change in some step that the property does not notice.
+    unread: FxHashSet<String>,
+    /// The words of the property and its evidence.
+    words: FxHashSet<String>,
+    /// The fields that the correct protocol treats differently.
+    pub(super) deviating: FxHashSet<String>,
+}
+
+impl Ranking {
+    /// `is_read` has, for each step, whether it changes what the property reads.
+    pub(super) fn of(steps: &[Step], is_read: &[bool], about: &str) -> Self {
+        let words = about.split(|letter: char| !letter.is_alphanumeric()).filter(|word| word.len() > 2);
+        let mut ranking = Self { words: words.map(stem).collect(), ..Self::default() };
+        for (step, is_read) in steps.iter().zip(is_read) {
+            let changes = step.changes.iter().filter(|change| change.part == Part::State);
+            for field in changes.map(field).collect::<FxHashSet<_>>() {
+                *ranking.counts.entry(field.to_owned()).or_default() += 1;
+                ranking.unread.extend((!is_read).then(|| field.to_owned()));
+            }
+        }
+        ranking
+    }
+
+    /// The effects of a step, the most important first.
+    pub(super) fn effects(&self, step: &Step, label: &dyn Fn(Labelled, &Value) -> String) -> Vec<Effect> {
+        let mut groups: IndexMap<_, Vec<&Change>> = IndexMap::new();
+        for change in step.changes.iter().filter(|change| !matches!(change.part, Part::Up | Part::History)) {
+            let timer = change.before.as_ref().or(change.after.as_ref()).filter(|_| change.part == Part::Timers);
+            groups.entry((change.part, field(change), timer, change.after.is_none())).or_default().push(change);
+        }
+        let mut effects: Vec<Effect> = groups.values().map(|changes| self.of_field(changes, label)).collect();
+        for (verb, messages) in [("sends", &step.sent), ("loses", &step.lost)] {
+            let mut receivers: IndexMap<&Value, Vec<&str>> = IndexMap::new();
+            messages.iter().for_each(|one| receivers.entry(&one.message).or_default().push(&one.to));
+            for (message, to) in receivers {
+                let [text, full] = [label(Labelled::Message, message), whole(message)]
+                    .map(|message| format!("{verb} {message} to {}", to.join(", ")));
+                effects.push(Effect {
+                    text,
+                    full,
+                    message: Some(message.clone()),
+                    part: None,
+                    field: String::new(),
+                    removes: false,
+                    weight: 1,
+                });
+            }
+        }
+        effects.arrange_by_key(|effect| std::cmp::Reverse(effect.weight));
+        effects
+    }
+
+    /// The changes of one field: all of them removals, or none.
+    fn of_field(&self, changes: &[&Change], label: &dyn Fn(Labelled, &Value) -> String) -> Effect {
+        let (first, field) = (changes[0], field(changes[0]));
+        let is_data = matches!(first.part, Part::State | Part::Storage);
+        let removes = is_data && changes.iter().all(|one| one.after.is_none() && one.path.ends_with(']'));
+        let each = |chars_max| changes.iter().map(|change| words(change, chars_max, label)).collect::<Vec<_>>();
+        let text = match (each(VALUE_CHARS_MAX).as_slice(), place(first).rsplit_once('[')) {
+            (all @ [_, _, ..], Some((list, _))) if removes => {
+                format!("removes {} entries from {list}{}", all.len(), saving(first))
+            }
+            (all, _) => all[0].clone(),
+        };
+        let is_named = |value: &Value| whole(value).starts_with(char::is_uppercase);
+        let signs = [
+            (10, self.deviating.contains(field)),
+            (3, self.counts.contains_key(field) && !self.unread.contains(field)),
+            (4, first.before.is_some() && first.after.as_ref().is_some_and(is_named)),
+            (2, field.split('_').any(|word| self.words.contains(&stem(word)))),
+            (2, removes),
+        ];
+        let signs: usize = signs.iter().filter(|(_, is_there)| *is_there).map(|(weight, _)| weight).sum();
+        let rarity = 12 / self.counts.get(field).unwrap_or(&1);
+        let weight = match first.part {
+            Part::State => 3 + 8 * signs + rarity,
+            Part::Storage => 2,
+            _ => 0,
+        };
+        let (full, field) = (each(usize::MAX).join("; "), if is_data { field.to_owned() } else { String::new() });
+        Effect { text, full, message: None, part: Some(first.part), field, removes, weight }
+    }
+}
+
+impl Effect {
+    /// A text that differs from that of `other`, which has the same [`text`](Self::text).
+    pub(super) fn apart_from(&self, other: &Self) -> String {
+        let differences = part_changes(None, Part::State, other.message.as_ref(), self.message.as_ref());
+        let detail = differences.first().zip(self.text.rsplit_once(" to ")).and_then(|(first, (sends, to))| {
+            let value =
+                first.after.as_ref().map_or(Some("none".to_owned()), |value| within(value, 2 * VALUE_CHARS_MAX))?;
+            let field = first.path.rsplit('.').next().filter(|field| !field.is_empty())?;
+            Some(format!("{sends} ({field}: {value}) to {to}"))
+        });
+        detail.unwrap_or_else(|| self.full.clone())
+    }
+}
+
+/// The start of a word, so that `votes` matches `voted`.
+fn stem(word: &str) -> String {
+    word.chars().take(4).flat_map(char::to_lowercase).collect()
+}
+
+/// The path of a change from its last field before any index: `log[2].term` of `durable.log[2].term`.
+fn place(change: &Change) -> &str {
+    let outer = change.path.split('[').next().unwrap_or_default();
+    &change.path[outer.rfind('.').map_or(0, |dot| dot + 1)..]
+}
+
+fn field(change: &Change) -> &str {
+    place(change).split('[').next().unwrap_or_default()
+}
+
+fn saving(change: &Change) -> &'static str {
+    if change.part == Part::Storage { " on disk" } else { "" }
+}
+
+fn words(change: &Change, chars_max: usize, label: &dyn Fn(Labelled, &Value) -> String) -> String {
+    let (place, short) = (place(change), |value: &Value| within(value, chars_max));
+    let (verb, preposition, value) = match (&change.before, &change.after, change.part) {
+        (Some(timer), _, Part::Timers) => return format!("clears the timer {}", label(Labelled::Timer, timer)),
+        (_, Some(timer), Part::Timers) => return format!("sets the timer {}", label(Labelled::Timer, timer)),
+        (_, Some(Value::Seq(options)), Part::Choices) => {
+            let options: Vec<String> = options.iter().map(|option| label(Labelled::Choice, option)).collect();
+            return format!("may choose {}", options.join(" or "));
+        }
+        (_, Some(option), Part::Choices) => return format!("may choose {}", label(Labelled::Choice, option)),
+        (Some(option), None, Part::Choices) => return format!("gives up the choice {}", whole(option)),
+        // The state of a node whose handler has panicked.
+        (_, Some(Value::Text(how)), Part::State) if place.is_empty() && how.starts_with("panicked: ") => {
+            return how.replacen("panicked: ", PANICS, 1);
+        }
+        (Some(before), Some(after), part) => {
+            let verb = if part == Part::Storage { "saves " } else { CHANGES };
+            let values = match unwrapped(before, after).each_ref().map(short) {
+                [Some(before), Some(after)] if before != after => format!("{before} -> {after}"),
+                [None, Some(after)] => format!("-> {after}"),
+                _ => {
+                    return format!("updates {}{}", if place.is_empty() { "its state" } else { place }, saving(change));
+                }
+            };
+            return format!("{verb}{}", format!("{place} {values}").trim_start());
+        }
+        (None, Some(value), part) if place.is_empty() => {
+            let verb = if part == Part::Storage { "saves" } else { "starts as" };
+            return format!("{verb} {}", short(value).unwrap_or_else(|| "its state".to_owned()));
+        }
+        (Some(_), None, _) if place.is_empty() => return format!("loses its state{}", saving(change)),
+        (None, Some(value), _) => ("adds", "to", value),
+        (Some(value), None, _) => ("removes", "from", value),
+        (None, None, _) => return String::new(),
+    };
+    // The position of an element means less than its value; the key of a map means more.
+    let list = place.strip_suffix(']').and_then(|rest| rest.rsplit_once('['));
+    let list = list.filter(|(_, index)| index.parse::<usize>().is_ok());
+    let text = match (short(value), list) {
+        (Some(value), Some(("", _))) => format!("{verb} {value}"),
+        (value, Some((list, _))) if !list.is_empty() => {
+            format!("{verb} {} {preposition} {list}", value.as_deref().unwrap_or("an entry"))
+        }
+        (Some(value), _) if change.after.is_some() => format!("sets {place} = {value}"),
+        (Some(value), _) => format!("{verb} {place} = {value}"),
+        (None, _) => format!("{verb} {place}"),
+    };
+    text + saving(change)
+}

@@ -1,0 +1,20 @@
+//! Short texts for the messages, timers, choices and steps of one run.
+//!
+//! A protocol [may have its own](crate::model::Protocol::message_label). Otherwise values are abbreviated, and each step
+//! gets its most important effect as a note. Nothing here is stored: an old trace gets the labels of today's protocol.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `run` | the labels and notes of a run |
+//! | `abbreviation` | values without what is constant in the run |
+//! | `effects` | the effects of a step in words, by importance |
+//! | `arrivals` | copies of messages, and messages that were overtaken |
+//! | `table` | the macro for a protocol's own labels |
+
+mod abbreviation;
+mod arrivals;
+mod effects;
+mod run;
+mod table;
+
+pub use run::Labels;

@@ -1,0 +1,53 @@
+//! Labels as a table.
+
+/// Implements the labels and notes of a [`Protocol`](crate::model::Protocol) by a table. Write it inside the `impl`.
+///
+/// Each section is optional, and has the arms of a `match`. A label is a format string, or the arguments of `format!`
+/// in parentheses. Values without an arm get the default. `note` matches the states of a node before and after a step,
+/// and its arms are expressions of type `Option<String>`; for a note that needs more, implement
+/// [`step_note`](crate::model::Protocol::step_note).
+///
+/// ```text
+/// quorate::labels! {
+///     message {
+///         Msg::Get => "GET counter",
+///         Msg::Append { term, entries } => ("AppendEntries term {term}, {} entries", entries.len()),
+///     }
+///     timer {
+///         Timer::Lease(holder) => "the lease of {holder:?} expires",
+///     }
+///     choice {
+///         Pick::Partner(node) => "contacts {node:?}",
+///     }
+///     note {
+///         (State::Server(before), State::Server(after)) if after < before => Some("loses an update".to_owned()),
+///     }
+/// }
+/// ```
+#[macro_export]
+macro_rules! labels {
+    (@text $text:literal) => { ::std::format!($text) };
+    (@text ($($arguments:tt)*)) => { ::std::format!($($arguments)*) };
+    (@section message $arms:tt) => { $crate::labels!(@label message_label Msg $arms); };
+    (@section timer $arms:tt) => { $crate::labels!(@label timer_label Timer $arms); };
+    (@section choice $arms:tt) => { $crate::labels!(@label choice_label Random $arms); };
+    (@section note { $($states:pat $(if $guard:expr)? => $note:expr),* $(,)? }) => {
+        #[allow(unreachable_patterns, reason = "the arms may cover every value")]
+        fn step_note(&self, step: &$crate::model::Step<'_, Self::Actor>) -> Option<String> {
+            match (step.before?, step.after?) {
+                $($states $(if $guard)? => $note,)*
+                _ => None,
+            }
+        }
+    };
+    (@label $method:ident $type:ident { $($value:pat $(if $guard:expr)? => $text:tt),* $(,)? }) => {
+        #[allow(unreachable_patterns, reason = "the arms may cover every value")]
+        fn $method(&self, value: &<Self::Actor as $crate::Actor>::$type) -> Option<String> {
+            match value {
+                $($value $(if $guard)? => Some($crate::labels!(@text $text)),)*
+                _ => None,
+            }
+        }
+    };
+    ($($section:ident $arms:tt)*) => { $($crate::labels!(@section $section $arms);)* };
+}
