@@ -23,7 +23,7 @@ pub mod viewstamped;
 pub mod zab;
 
 pub use etcd_election::EtcdElection;
-pub use etcd_raft::EtcdRaft;
+pub use etcd_raft::{EtcdRaft, GuardedEtcdRaft};
 pub use logless_reconfig::LoglessReconfig;
 pub use multi_paxos::MultiPaxos;
 pub use paxos::Paxos;

@@ -224,12 +224,28 @@ macro_rules! choice_param {
 /// use quorate::model::Params;
 /// assert_eq!(Sizes::schema()[0].name, "acceptors");
 /// ```
+///
+/// A flag after the struct has no field. It calls a function that adjusts the other parameters:
+///
+/// ```
+/// quorate::params! {
+///     pub struct Sizes {
+///         /// The last round.
+///         pub rounds: usize = 2, in 1..=8;
+///     }
+///     /// Whether `rounds` bounds the runs.
+///     flag bounded = true => |sizes, is_on| sizes.rounds = if is_on { sizes.rounds } else { usize::MAX };
+/// }
+/// use quorate::model::{ParamValue, Params};
+/// assert_eq!(Sizes::from_values(&[ParamValue::Count(2), ParamValue::Flag(false)]).rounds, usize::MAX);
+/// ```
 #[macro_export]
 macro_rules! params {
     (
         $(#[$attr:meta])* $vis:vis struct $name:ident {
             $( $(#[doc = $doc:literal])* $fvis:vis $field:ident : $ty:ty = $default:expr $(, in $bounds:expr)? ; )*
         }
+        $( $(#[doc = $flag_doc:literal])* flag $flag:ident = $flag_default:literal => $adjust:expr; )*
     ) => {
         $(#[$attr])*
         #[derive(Clone, Debug)]
@@ -246,14 +262,24 @@ macro_rules! params {
                         $( bounds = ::core::option::Option::Some($bounds); )?
                         <$ty as $crate::model::ParamType>::domain($default, bounds)
                     },
-                ) ),* ]
+                ), )* $( $crate::model::Parameter::new(
+                    ::core::stringify!($flag),
+                    ::core::concat!($($flag_doc, "\n"),*),
+                    <bool as $crate::model::ParamType>::domain($flag_default, ::core::option::Option::None),
+                ), )* ]
             }
 
             #[allow(unused_variables, unused_mut, unused_assignments)]
             fn from_values(values: &[$crate::model::ParamValue]) -> Self {
                 let mut values = values.iter();
-                Self { $( $field: <$ty as $crate::model::ParamType>::from_value(
-                    values.next().expect("one value for each parameter")) ),* }
+                let mut params = Self { $( $field: <$ty as $crate::model::ParamType>::from_value(
+                    values.next().expect("one value for each parameter")) ),* };
+                $(
+                    let adjust: fn(&mut Self, bool) = $adjust;
+                    let value = values.next().map(<bool as $crate::model::ParamType>::from_value);
+                    adjust(&mut params, value.unwrap_or($flag_default));
+                )*
+                params
             }
         }
     };

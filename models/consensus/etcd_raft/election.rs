@@ -1,4 +1,4 @@
-//! Elections.
+//! Elections and pre-votes.
 
 use quorate::model::Ids;
 use quorate::{Id, Out};
@@ -9,33 +9,66 @@ use super::state::{Msg, Role, Server, ServerState};
 
 impl Server {
     pub(super) fn campaign(&self, me: &mut ServerState, out: &mut Out<Self>) {
-        me.durable.term += 1;
+        me.become_follower(me.durable.term + 1);
         me.durable.vote = Some(self.id);
-        me.role = Role::Candidate { granted: Ids::EMPTY, rejected: Ids::EMPTY };
-        let (term, index) = (me.durable.term, me.durable.log.last_index());
+        me.take_role(Role::Candidate { granted: Ids::EMPTY, rejected: Ids::EMPTY });
+        let (term, (log_term, index)) = (me.durable.term, me.durable.log.last());
         out.send(self.id, Msg::VoteResp { term, reject: false });
+        self.ask_voters(me, &Msg::Vote { term, index, log_term }, out);
+    }
+
+    /// Nothing is saved, so a server that cannot win leaves every term as it is.
+    pub(super) fn pre_campaign(&self, me: &mut ServerState, out: &mut Out<Self>) {
+        me.take_role(Role::PreCandidate { granted: Ids::EMPTY, rejected: Ids::EMPTY });
+        me.contact.pre_votes += usize::from(self.params.bounded);
+        let (term, (log_term, index)) = (me.durable.term + 1, me.durable.log.last());
+        out.send(self.id, Msg::PreVoteResp { term, reject: false });
+        self.ask_voters(me, &Msg::PreVote { term, index, log_term }, out);
+    }
+
+    fn ask_voters(&self, me: &ServerState, request: &Msg, out: &mut Out<Self>) {
         for voter in me.durable.voters.iter().filter(|voter| *voter != self.id) {
-            out.send(voter, Msg::Vote { term, index, log_term: me.durable.log.term(index) });
+            out.send(voter, request.clone());
         }
     }
 
     /// `last` is the term and the index of the candidate's last entry.
     pub(super) fn handle_vote(&self, me: &mut ServerState, candidate: Id, last: (usize, usize), out: &mut Out<Self>) {
-        let log = &me.durable.log;
-        let is_free = me.durable.vote.is_none() && me.role == Role::Follower { has_leader: false };
-        let can_vote = is_free || me.durable.vote == Some(candidate) || self.deviations.has(Deviation::VoteMany);
-        let is_up_to_date =
-            last >= (log.term(log.last_index()), log.last_index()) || self.deviations.has(Deviation::NoLogCheck);
-        let grants = can_vote && is_up_to_date;
+        let grants = self.can_vote(me, candidate) && self.is_up_to_date(me, last);
         if grants {
             me.durable.vote = Some(candidate);
+            // A vote resets the election timeout.
+            if me.role == (Role::Follower { has_leader: true }) {
+                self.hear_leader(me);
+            }
         }
         out.send(candidate, Msg::VoteResp { term: me.durable.term, reject: !grants });
     }
 
+    /// A server may grant many pre-votes for one term, because it promises nothing.
+    pub(super) fn answer_pre_vote(&self, me: &ServerState, candidate: Id, term: usize, last: (usize, usize)) -> Msg {
+        let own = me.durable.term;
+        let grants = (term > own || term == own && self.can_vote(me, candidate)) && self.is_up_to_date(me, last);
+        Msg::PreVoteResp { term: if grants { term } else { own }, reject: !grants }
+    }
+
+    fn can_vote(&self, me: &ServerState, candidate: Id) -> bool {
+        let has_no_leader = matches!(me.role, Role::Follower { has_leader: false } | Role::PreCandidate { .. });
+        let is_free = me.durable.vote.is_none() && has_no_leader;
+        is_free || me.durable.vote == Some(candidate) || self.deviations.has(Deviation::VoteMany)
+    }
+
+    fn is_up_to_date(&self, me: &ServerState, last: (usize, usize)) -> bool {
+        last >= me.durable.log.last() || self.deviations.has(Deviation::NoLogCheck)
+    }
+
     /// Counts the first answer of each voter.
-    pub(super) fn poll(&self, me: &mut ServerState, voter: Id, reject: bool, out: &mut Out<Self>) {
-        let Role::Candidate { granted, rejected } = &mut me.role else { return };
+    pub(super) fn poll(&self, me: &mut ServerState, voter: Id, answer: &Msg, out: &mut Out<Self>) {
+        let ((Role::Candidate { granted, rejected }, &Msg::VoteResp { reject, .. })
+        | (Role::PreCandidate { granted, rejected }, &Msg::PreVoteResp { reject, .. })) = (&mut me.role, answer)
+        else {
+            return;
+        };
         if granted.union(*rejected).contains(voter) {
             return;
         }
@@ -45,7 +78,10 @@ impl Server {
             *granted = granted.with(voter);
         }
         if granted.len() >= me.durable.quorum() {
-            self.become_leader(me, out);
+            match answer {
+                Msg::PreVoteResp { .. } => self.campaign(me, out),
+                _ => self.become_leader(me, out),
+            }
         } else if rejected.len() + me.durable.quorum() > me.durable.voters.len() {
             me.become_follower(me.durable.term);
         }

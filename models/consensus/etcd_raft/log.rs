@@ -36,6 +36,11 @@ impl Log {
         self.len
     }
 
+    /// The term and the index of the last entry.
+    pub(super) fn last(&self) -> (usize, usize) {
+        (self.term(self.len), self.len)
+    }
+
     /// The term of an entry; 0 if there is none.
     pub(super) fn term(&self, index: usize) -> usize {
         self.terms.iter().rfind(|(first, _)| (*first..=self.len).contains(&index)).map_or(0, |(_, term)| *term)

@@ -11,6 +11,9 @@
 //! - Heartbeats are messages of their own. Refusals are sent, with a hint where the logs may match.
 //! - A term begins with an empty entry, and the first configuration is in the log.
 //!
+//! Two *guards* keep a server that has lost contact from deposing a working leader. With `pre_vote`, it raises its term
+//! only after a quorum has said that it would win. With `check_quorum`, servers that hear a leader ignore it.
+//!
 //! # Not modelled
 //!
 //! - A crash between a save and the messages that depend on it. It equals a crash after which the messages get lost.
@@ -25,34 +28,38 @@
 //!   one. A refused change of membership becomes an empty entry in the library, which acts like an entry of a client.
 //! - Limits on messages in flight, and reports of unreachable peers. They change only when entries are sent, and how
 //!   many at once.
-//! - Snapshots, pre-votes, check-quorum, learners, joint configurations, reads and transfer of leadership.
-//!   [`raft`](super::raft) has them as the thesis describes them; [`etcd_election`](super::etcd_election) has etcd's
-//!   pre-votes and check-quorum.
+//! - Snapshots, learners, joint configurations, reads and transfer of leadership. [`raft`](super::raft) has them as the
+//!   thesis describes them.
+//! - Durations. A lease may end, and a leader may check its quorum, at any moment.
 //!
 //! | file | contains |
 //! |---|---|
-//! | `properties` | the properties, and the history that they read |
+//! | `guarded`, `unguarded` | the protocol; the same without the guards, with fewer messages and timers |
+//! | `properties`, `effects` | the properties, and the history that they read; what the guards have done |
 //! | `server` | which event runs which rule; timers |
-//! | `election`, `replication` | the rules |
+//! | `election`, `replication`, `contact` | the rules |
 //! | `state` | a server's state, messages and timers |
 //! | `progress` | what a leader knows about a follower |
 //! | `log` | the log |
 
+mod contact;
+mod effects;
 mod election;
+pub mod guarded;
 mod log;
 mod progress;
 mod properties;
 mod replication;
 mod server;
 mod state;
+mod unguarded;
 
-use quorate::Id;
-use quorate::model::{Deviations, Facts, LogInvariant, Property, Protocol, ProtocolInfo, Roster, Step};
-
+pub use self::guarded::GuardedEtcdRaft;
 pub use self::log::{Change, Entry, Log};
 pub use self::progress::Progress;
 pub use self::properties::History;
-pub use self::state::{Durable, Msg, Role, Server, ServerState, Timer};
+pub use self::state::{Durable, ServerState};
+pub use self::unguarded::{EtcdRaft, Msg, Role, Server, Timer};
 
 quorate::params! {
     /// The size of the cluster, and the bounds.
@@ -76,6 +83,25 @@ quorate::params! {
     }
 }
 
+quorate::params! {
+    /// The options of the library that keep a server which has lost contact from deposing a working leader.
+    struct Guards {
+        /// Whether a server collects pre-votes before it starts an election: `Config.PreVote`.
+        pre_vote: bool = false;
+        /// How often each server asks for pre-votes in one term, if the runs are bounded.
+        pre_votes: usize = 1, in 1..=8;
+        /// Whether a leader without a quorum steps down, and a server that has a leader ignores candidates:
+        /// `Config.CheckQuorum`.
+        check_quorum: bool = false;
+    }
+}
+
+impl Guards {
+    fn is_any_on(&self) -> bool {
+        self.pre_vote || self.check_quorum
+    }
+}
+
 quorate::deviations! {
     /// Mistakes of a server.
     pub enum Deviation {
@@ -92,80 +118,3 @@ quorate::deviations! {
     }
 }
 
-/// etcd's Raft with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct EtcdRaft {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for EtcdRaft {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "etcd-raft",
-        title: "Raft as etcd implements it",
-        source: "https://github.com/etcd-io/raft at commit 195edd6: raft.go and tracker/progress.go",
-        modelled: "bootstrap, elections, probing and pipelined replication, heartbeats, adding and removing one voter \
-                   at a time, restarts",
-        left_out: "snapshots, pre-votes, check-quorum, learners, joint configurations, reads, transfer of leadership, \
-                   limits on the size and number of messages in flight, reports of unreachable peers, proposals of \
-                   several entries, changes that change nothing, writes that complete after their step",
-    };
-
-    const LOG_INVARIANTS: &'static [LogInvariant] =
-        &[LogInvariant::one_node("election-safety", "role", "Leader", "durable.term")];
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Server;
-    type History = History;
-
-    fn new(mut params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if params.members > params.servers {
-            return Err(format!("{} members are more than the {} servers", params.members, params.servers));
-        }
-        if params.members == 0 {
-            params.members = params.servers;
-        }
-        Ok(Self { params, deviations })
-    }
-
-    fn roster(&self) -> Roster<Server> {
-        let server = |ix| Server { id: Id::from(ix), params: self.params.clone(), deviations: self.deviations };
-        Roster::new().role("server", (0..self.params.servers).map(server))
-    }
-
-    fn history(&self) -> History {
-        History::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<(usize, Id)>) {
-        let [before, after] = [step.before, step.after].map(|state| state.and_then(ServerState::leads));
-        facts.extend(after.filter(|_| after != before).map(|term| (term, step.node)));
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Vote { term, index, log_term } => "MsgVote term {term}, log ends at {index} in term {log_term}",
-            Msg::VoteResp { term, reject: false } => "MsgVoteResp term {term}, granted",
-            Msg::VoteResp { term, reject: true } => "MsgVoteResp term {term}, rejected",
-            Msg::App { term, index, entries, commit, .. } =>
-                ("MsgApp term {term}, {} after {index}, commit {commit}", entries.len()),
-            Msg::AppResp { term, index, reject: false, .. } => "MsgAppResp term {term}, up to {index}",
-            Msg::AppResp { term, index, hint, .. } => "MsgAppResp term {term}, lacks {index}, hint {hint}",
-            Msg::Heartbeat { term, commit } => "MsgHeartbeat term {term}, commit {commit}",
-            Msg::HeartbeatResp { term } => "MsgHeartbeatResp term {term}",
-        }
-        timer {
-            Timer::Election => "election timeout",
-            Timer::Beat => "sends heartbeats",
-            Timer::Propose => "a client proposes an entry",
-            Timer::Add(server) => "add the voter {server:?}",
-            Timer::Remove(server) => "remove the voter {server:?}",
-            Timer::Apply => "applies a change of membership",
-        }
-    }
-}

@@ -1,12 +1,11 @@
 //! The properties, and the history that they read.
 
-use quorate::Id;
-use quorate::model::{Ids, Node, Property};
+use quorate::{Actor, Id};
+use quorate::model::{Ids, Node, Property, Protocol, Step};
 use quorate::system::Evidence;
 use serde::Serialize;
 
-use super::EtcdRaft;
-use super::state::{Durable, Role, Server};
+use super::state::{Durable, Role, ServerState};
 
 /// The terms and leaders of all elections that were won, sorted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
@@ -22,7 +21,20 @@ impl quorate::model::History for History {
     }
 }
 
-pub(super) fn all() -> Vec<Property<EtcdRaft>> {
+/// The protocol, with or without its guards.
+pub(super) trait Etcd: Protocol<Actor: Actor<State = ServerState, Storage = Durable>> {
+    /// The size of the first configuration.
+    fn members(&self) -> usize;
+    fn elections(history: &Self::History) -> &History;
+}
+
+/// The election that a step wins.
+pub(super) fn election<A: Actor<State = ServerState>>(step: &Step<'_, A>) -> Option<(usize, Id)> {
+    let [before, after] = [step.before, step.after].map(|state| state.and_then(ServerState::leads));
+    after.filter(|_| after != before).map(|term| (term, step.node))
+}
+
+pub(super) fn all<P: Etcd>() -> Vec<Property<P>> {
     vec![
         Property::always("election-safety", "No term has two leaders").by_history(two_leaders),
         Property::always(
@@ -54,7 +66,7 @@ struct View {
     durable: Durable,
 }
 
-fn view(_: &EtcdRaft, node: &Node<'_, Server>) -> View {
+fn view<P: Etcd>(_: &P, node: &Node<'_, P::Actor>) -> View {
     let durable = node.state.map(|state| &state.durable).or(node.storage).cloned().unwrap_or_default();
     View { id: node.id, leads: node.state.is_some_and(|state| state.leads().is_some()), durable }
 }
@@ -68,12 +80,13 @@ fn difference(views: &[View], end: fn(&View, &View) -> usize) -> Option<(Id, Id,
     })
 }
 
-fn two_leaders(_: &EtcdRaft, history: &History) -> Option<Evidence> {
+fn two_leaders<P: Etcd>(_: &P, history: &P::History) -> Option<Evidence> {
+    let history = P::elections(history);
     let pair = history.0.windows(2).find(|pair| pair[0].0 == pair[1].0)?;
     Some(Evidence::new(format!("{:?} and {:?} are both elected in term {}", pair[0].1, pair[1].1, pair[0].0)))
 }
 
-fn incomplete_leader(_: &EtcdRaft, views: &[View]) -> Option<Evidence> {
+fn incomplete_leader<P: Etcd>(_: &P, views: &[View]) -> Option<Evidence> {
     let (leader, other, index) =
         difference(
             views,
@@ -84,12 +97,12 @@ fn incomplete_leader(_: &EtcdRaft, views: &[View]) -> Option<Evidence> {
     Some(Evidence::new(format!("{leader:?} leads without the entry that {other:?} has committed at index {index}")))
 }
 
-fn disagreement(_: &EtcdRaft, views: &[View]) -> Option<Evidence> {
+fn disagreement<P: Etcd>(_: &P, views: &[View]) -> Option<Evidence> {
     let (one, other, index) = difference(views, |one, other| one.durable.commit.min(other.durable.commit))?;
     Some(Evidence::new(format!("{one:?} and {other:?} have committed different entries at index {index}")))
 }
 
-fn beyond_log(_: &EtcdRaft, views: &[View]) -> Option<Evidence> {
+fn beyond_log<P: Etcd>(_: &P, views: &[View]) -> Option<Evidence> {
     let View { id, durable, .. } = views.iter().find(|view| view.durable.commit > view.durable.log.last_index())?;
     Some(Evidence::new(format!(
         "{id:?} commits index {}, but its log ends at {}",
@@ -98,23 +111,24 @@ fn beyond_log(_: &EtcdRaft, views: &[View]) -> Option<Evidence> {
     )))
 }
 
-fn two_changes(_: &EtcdRaft, views: &[View]) -> Option<Evidence> {
+fn two_changes<P: Etcd>(_: &P, views: &[View]) -> Option<Evidence> {
     let view = views.iter().find(|view| view.leads && view.durable.log.changes_after(view.durable.commit).len() > 1)?;
     Some(Evidence::new(format!("{:?} has two uncommitted changes of membership", view.id)))
 }
 
-fn committed(raft: &EtcdRaft, views: &[View]) -> Option<Evidence> {
-    let view = views.iter().find(|view| view.durable.commit > raft.params.members)?;
+fn committed<P: Etcd>(raft: &P, views: &[View]) -> Option<Evidence> {
+    let view = views.iter().find(|view| view.durable.commit > raft.members())?;
     Some(Evidence::new(format!("{:?} commits index {}", view.id, view.durable.commit)))
 }
 
-fn two_terms(_: &EtcdRaft, history: &History) -> Option<Evidence> {
+fn two_terms<P: Etcd>(_: &P, history: &P::History) -> Option<Evidence> {
+    let history = P::elections(history);
     let ((first, _), (last, _)) = (history.0.first()?, history.0.last()?);
     (first < last).then(|| Evidence::new(format!("terms {first} and {last} have leaders")))
 }
 
-fn changed(raft: &EtcdRaft, views: &[View]) -> Option<Evidence> {
-    let view = views.iter().find(|view| view.durable.applied > raft.params.members)?;
+fn changed<P: Etcd>(raft: &P, views: &[View]) -> Option<Evidence> {
+    let view = views.iter().find(|view| view.durable.applied > raft.members())?;
     Some(Evidence::new(format!("{:?} applies the change at index {}", view.id, view.durable.applied)))
 }
 
@@ -127,18 +141,18 @@ struct Replication {
     behind: Ids,
 }
 
-fn replication(raft: &EtcdRaft, node: &Node<'_, Server>) -> Replication {
+fn replication<P: Etcd>(raft: &P, node: &Node<'_, P::Actor>) -> Replication {
     let durable = view(raft, node).durable;
     let behind = match node.state.map(|state| &state.role) {
         Some(Role::Leader { progress, .. }) => {
             progress.iter().filter(|one| one.matched < durable.log.last_index()).map(|one| one.voter).collect()
         }
-        Some(Role::Follower { .. } | Role::Candidate { .. }) | None => Ids::EMPTY,
+        Some(Role::Follower { .. } | Role::Candidate { .. } | Role::PreCandidate { .. }) | None => Ids::EMPTY,
     };
     Replication { is_up: node.state.is_some(), term: durable.term, behind }
 }
 
-fn lagging(_: &EtcdRaft, servers: &[Replication]) -> Option<Evidence> {
+fn lagging<P: Etcd>(_: &P, servers: &[Replication]) -> Option<Evidence> {
     let latest = servers.iter().map(|server| server.term).max()?;
     servers.iter().enumerate().filter(|(_, server)| server.term == latest).find_map(|(ix, leader)| {
         let voter = leader.behind.iter().find(|voter| servers[usize::from(*voter)].is_up)?;

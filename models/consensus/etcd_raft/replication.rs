@@ -110,6 +110,9 @@ impl Server {
             Change::Remove(server) => me.durable.voters.iter().filter(|voter| *voter != server).collect(),
         };
         (me.durable.applied, me.durable.voters) = (index, voters);
+        if let Change::Add(server) = change {
+            self.hear_voter(me, server);
+        }
         let Role::Leader { progress, .. } = &mut me.role else { return };
         let last = me.durable.log.last_index();
         let known = |voter| progress.iter().copied().find(|one| one.voter == voter);
@@ -138,6 +141,6 @@ impl Durable {
     }
 }
 
-fn acknowledgement(term: usize, index: usize) -> Msg {
+pub(super) fn acknowledgement(term: usize, index: usize) -> Msg {
     Msg::AppResp { term, index, reject: false, hint: 0, log_term: 0 }
 }

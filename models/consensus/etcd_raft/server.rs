@@ -7,7 +7,8 @@ use stateright::actor::model_timeout;
 
 use super::Deviation;
 use super::log::{Change, Entry};
-use super::state::{Durable, Msg, Role, Server, ServerState, Timer};
+use super::replication::acknowledgement;
+use super::state::{Contact, Durable, Msg, Role, Server, ServerState, Timer};
 
 impl Actor for Server {
     type Msg = Msg;
@@ -18,7 +19,7 @@ impl Actor for Server {
 
     fn on_start(&self, _: Id, storage: &Option<Durable>, out: &mut Out<Self>) -> ServerState {
         let durable = storage.clone().unwrap_or_else(|| self.bootstrap());
-        let me = ServerState { durable, role: Role::Follower { has_leader: false } };
+        let me = ServerState { durable, role: Role::Follower { has_leader: false }, contact: Contact::default() };
         self.timers(&me).into_iter().for_each(|timer| out.set_timer(timer, model_timeout()));
         me
     }
@@ -39,6 +40,9 @@ impl Actor for Server {
             Timer::Add(server) => self.propose(&mut me, Some(Change::Add(server)), &mut sends),
             Timer::Remove(server) => self.propose(&mut me, Some(Change::Remove(server)), &mut sends),
             Timer::Apply => self.apply_change(&mut me, &mut sends),
+            Timer::PreElection => self.pre_campaign(&mut me, &mut sends),
+            Timer::CheckQuorum => self.check_quorum(&mut me),
+            Timer::LeaseEnd => me.contact.has_lease = false,
         }
         self.finish(state, &me, Some(*timer), sends, out);
         *state = Cow::Owned(me);
@@ -61,22 +65,35 @@ impl Server {
     }
 
     fn step(&self, me: &mut ServerState, src: Id, msg: Msg, out: &mut Out<Self>) {
-        if msg.term() < me.durable.term {
+        if msg.term() < me.durable.term && !matches!(msg, Msg::PreVote { .. }) {
+            // With a guard, this server's requests no longer raise the term of an old leader, so this reply must.
+            if self.guards.is_any_on() && matches!(msg, Msg::App { .. } | Msg::Heartbeat { .. }) {
+                out.send(src, acknowledgement(me.durable.term, 0));
+            }
             return;
         }
-        if msg.term() > me.durable.term {
+        if self.is_shielded(me, &msg) {
+            return;
+        }
+        // These carry a term that has not begun.
+        let is_tentative = matches!(msg, Msg::PreVote { .. } | Msg::PreVoteResp { reject: false, .. });
+        if msg.term() > me.durable.term && !is_tentative {
             me.become_follower(msg.term());
+        }
+        if matches!(msg, Msg::AppResp { .. } | Msg::HeartbeatResp { .. }) {
+            self.hear_voter(me, src);
         }
         match msg {
             Msg::Vote { index, log_term, .. } => self.handle_vote(me, src, (log_term, index), out),
-            Msg::VoteResp { reject, .. } => self.poll(me, src, reject, out),
+            Msg::PreVote { term, index, log_term } => out.send(src, self.answer_pre_vote(me, src, term, (log_term, index))),
+Msg::VoteResp { .. } | Msg::PreVoteResp { .. } => self.poll(me, src, &msg, out),
             Msg::App { .. } | Msg::Heartbeat { .. } if me.leads().is_some() => {}
             Msg::App { index, log_term, entries, commit, .. } => {
-                me.role = Role::Follower { has_leader: true };
+                self.hear_leader(me);
                 out.send(src, me.durable.maybe_append(index, log_term, &entries, commit));
             }
             Msg::Heartbeat { term, commit } => {
-                me.role = Role::Follower { has_leader: true };
+                self.hear_leader(me);
                 me.durable.commit = me.durable.commit.max(commit);
                 out.send(src, Msg::HeartbeatResp { term });
             }
@@ -102,8 +119,8 @@ impl Server {
             out.save(me.durable.clone());
         }
         out.append(&mut sends);
-        // Timers depend on the durable state, on whether the server leads, and on the number of heartbeats.
-        if fired.is_none() && me.durable == before.durable && me.leads() == before.leads() {
+        // Timers depend on the durable state, on whether the server leads, on its contact, and on the number of heartbeats.
+        if fired.is_none() && (&me.durable, me.leads(), me.contact) == (&before.durable, before.leads(), before.contact) {
             return;
         }
         let (old, new) = (self.timers(before), self.timers(me));
@@ -121,13 +138,19 @@ impl Server {
         let mut timers = Vec::from_iter(must_apply.then_some(Timer::Apply));
         let Role::Leader { heartbeats, .. } = me.role else {
             let is_allowed = within(self.id.into(), params.candidates) && within(durable.term, params.elections + 1);
-            timers.extend((is_voter && !must_apply && is_allowed).then_some(Timer::Election));
+            let election = match self.guards.pre_vote {
+                true => within(me.contact.pre_votes, self.guards.pre_votes).then_some(Timer::PreElection),
+                false => Some(Timer::Election),
+            };
+            timers.extend(election.filter(|_| is_voter && !must_apply && is_allowed));
+            timers.extend(me.contact.has_lease.then_some(Timer::LeaseEnd));
             return timers;
         };
         let log = &durable.log;
         let inherited = log.last_possible_match(log.last_index(), durable.term - 1);
         let changes = log.changes_after(inherited).len();
         let requests = log.last_index() - inherited - changes - 1;
+        timers.extend(self.guards.check_quorum.then_some(Timer::CheckQuorum));
         timers.extend(within(heartbeats, params.heartbeats).then_some(Timer::Beat));
         timers.extend((is_voter && within(requests, params.requests)).then_some(Timer::Propose));
         // A new leader treats every inherited entry as a possible change.

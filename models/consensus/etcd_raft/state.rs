@@ -1,18 +1,21 @@
 //! A server's state, messages and timers.
 
+use std::hash::{Hash, Hasher};
+
 use quorate::Id;
 use quorate::model::{Deviations, Ids};
 use serde::Serialize;
 
 use super::log::{Change, Entry, Log};
 use super::progress::Progress;
-use super::{Deviation, Params};
+use super::{Deviation, Guards, Params};
 
 /// A server.
 #[derive(Clone, Debug)]
 pub struct Server {
     pub(super) id: Id,
     pub(super) params: Params,
+    pub(super) guards: Guards,
     pub(super) deviations: Deviations<Deviation>,
 }
 
@@ -30,14 +33,44 @@ pub struct Durable {
 }
 
 /// A server's memory.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct ServerState {
     pub(super) durable: Durable,
     pub(super) role: Role,
+    #[serde(skip_serializing_if = "Contact::is_empty")]
+    pub(super) contact: Contact,
+}
+
+/// Without `pre_vote` and `check_quorum`, the hash is the one in checkpoints of [`EtcdRaft`](super::EtcdRaft).
+impl Hash for ServerState {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        (&self.durable, &self.role).hash(hasher);
+        if !self.contact.is_empty() {
+            self.contact.hash(hasher);
+        }
+    }
+}
+
+/// What `pre_vote` and `check_quorum` remember in one term.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+pub(super) struct Contact {
+    /// Whether a follower has heard from its leader within the election timeout.
+    pub(super) has_lease: bool,
+    /// The other voters that have answered a leader since its last quorum check.
+    pub(super) active: Ids,
+    /// How often it has asked for pre-votes.
+    pub(super) pre_votes: usize,
+}
+
+impl Contact {
+    fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
 }
 
 /// What a server is in its term.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[non_exhaustive]
 pub enum Role {
     /// It answers requests.
     Follower {
@@ -58,11 +91,19 @@ pub enum Role {
         /// How often it has sent heartbeats.
         heartbeats: usize,
     },
+    /// It asks whether it would win the next term. Its term and its vote are unchanged.
+    PreCandidate {
+        /// The servers that would vote for it.
+        granted: Ids,
+        /// The servers that would refuse.
+        rejected: Ids,
+    },
 }
 
 /// A message. The names are etcd's, without the prefix `Msg`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[expect(missing_docs, reason = "the variants describe their fields")]
+#[non_exhaustive]
 pub enum Msg {
     /// A request for a vote. The candidate's last entry has `index` and `log_term`.
     Vote { term: usize, index: usize, log_term: usize },
@@ -77,10 +118,15 @@ pub enum Msg {
     Heartbeat { term: usize, commit: usize },
     /// The follower is alive.
     HeartbeatResp { term: usize },
+    /// Whether the receiver would grant a [`Vote`](Self::Vote) with these fields. `term` follows the sender's term.
+    PreVote { term: usize, index: usize, log_term: usize },
+    /// It would, in the `term` of the request. With `reject` it would not, and `term` is its own.
+    PreVoteResp { term: usize, reject: bool },
 }
 
 /// What may happen to a server at any moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[non_exhaustive]
 pub enum Timer {
     /// The election timeout expires.
     Election,
@@ -94,6 +140,12 @@ pub enum Timer {
     Remove(Id),
     /// The application applies the next committed change of membership.
     Apply,
+    /// With `pre_vote`, the election timeout expires.
+    PreElection,
+    /// The leader checks whether a quorum has answered since the last check.
+    CheckQuorum,
+    /// A follower has not heard from its leader for the minimum election timeout.
+    LeaseEnd,
 }
 
 impl Msg {
@@ -104,7 +156,9 @@ impl Msg {
             | Self::App { term, .. }
             | Self::AppResp { term, .. }
             | Self::Heartbeat { term, .. }
-            | Self::HeartbeatResp { term } => term,
+            | Self::HeartbeatResp { term }
+| Self::PreVote { term, .. }
+| Self::PreVoteResp { term, .. } => term,
         }
     }
 }
@@ -126,11 +180,20 @@ impl ServerState {
         matches!(self.role, Role::Leader { .. }).then_some(self.durable.term)
     }
 
+    pub(super) fn is_pre_candidate(&self) -> bool {
+        matches!(self.role, Role::PreCandidate { .. })
+    }
+
     pub(super) fn become_follower(&mut self, term: usize) {
         if term != self.durable.term {
             (self.durable.term, self.durable.vote) = (term, None);
+            self.contact.pre_votes = 0;
         }
-        self.role = Role::Follower { has_leader: false };
+        self.take_role(Role::Follower { has_leader: false });
+    }
+
+    pub(super) fn take_role(&mut self, role: Role) {
+        (self.role, self.contact.has_lease, self.contact.active) = (role, false, Ids::EMPTY);
     }
 }
 

@@ -71,7 +71,7 @@ quorate::params! {
     pub struct Params {
         /// Number of servers.
         pub servers: usize = 3, in 1..=7;
-        /// The last term: a server in it starts no further election. To check a log, it can be far beyond its end.
+        /// The last term: a server in it starts no further election.
         pub terms: usize = 2, in 1..=1_000_000_000;
         /// How many servers, from the first on, have an election timer; 0 for all. The others only vote.
         pub candidates: usize = 0, in 0..=7;
@@ -136,9 +136,18 @@ quorate::params! {
         /// Whether another thread handles heartbeats, even between accepting a client's entry and appending it.
         pub fast_heartbeats: bool = false;
     }
+    /// Whether `terms`, `requests` and `changes` bound the runs. Turn it off to check a log; a full search then never
+    /// ends.
+    flag bounded = true => Params::set_bounded;
 }
 
 impl Params {
+    fn set_bounded(&mut self, is_bounded: bool) {
+        if !is_bounded {
+            (self.terms, self.requests, self.changes) = (usize::MAX, usize::MAX, usize::MAX);
+        }
+    }
+
     /// The initial configuration.
     pub(super) fn first(&self) -> Config {
         Config::Simple(Members::first(if self.members == 0 { self.servers } else { self.members }))
