@@ -99,6 +99,16 @@ impl Data {
         if self.keys.first().is_some_and(|first| first == key) { 0 } else { self.keys.intern_like(key) }
     }
 
+    /// The number here of a value of another instance of the same protocol.
+    pub(crate) fn import(&self, other: &Self, kind: Kind, number: u32) -> u32 {
+        self.number(kind, other.tables[kind as usize].get(number))
+    }
+
+    /// The same for the key of a choice.
+    pub(crate) fn import_key(&self, other: &Self, key: u32) -> u32 {
+        self.number_key(other.key(key))
+    }
+
     /// The key of a choice.
     pub(crate) fn key(&self, number: u32) -> &str {
         self.keys.get(number)

@@ -217,9 +217,22 @@ impl Erased {
         assumed: &[String],
         properties: Option<&[String]>,
     ) -> Result<Arc<dyn Behaviour>, String> {
+        *self.0.outline_mut() = self.outline(assumed, properties)?;
+        Ok(self.0.into())
+    }
+
+    /// The behaviour without properties. It records a history only if an assumption may read it.
+    ///
+    /// # Errors
+    /// As [`select`](Self::select).
+    pub(crate) fn steps_only(mut self, assumed: &[String]) -> Result<Arc<dyn Behaviour>, String> {
+        *self.0.outline_mut() = Outline { skips_observer: assumed.is_empty(), ..self.outline(assumed, Some(&[]))? };
+        Ok(self.0.into())
+    }
+
+    fn outline(&self, assumed: &[String], properties: Option<&[String]>) -> Result<Outline, String> {
         let mut declarations = Vec::new();
         self.0.declare(&mut |declaration| declarations.push(declaration));
-        *self.0.outline_mut() = Outline::new(&declarations, assumed, properties)?;
-        Ok(self.0.into())
+        Outline::new(&declarations, assumed, properties)
     }
 }

@@ -46,6 +46,8 @@ pub(crate) struct Outline {
     pub(crate) reductions: Reductions,
     /// Groups of interchangeable members; `None` if the instance declares no symmetry.
     pub(crate) groups: Option<Vec<Vec<usize>>>,
+    /// Whether the observer is off, so that the history stays the first one.
+    pub(crate) skips_observer: bool,
 }
 
 /// A member, without its actor.

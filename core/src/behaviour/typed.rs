@@ -383,6 +383,9 @@ impl<P: Protocol> Behaviour for Typed<P> {
     }
 
     fn observe(&self, steps: &[StepView<'_>]) -> Option<u32> {
+        if self.outline().skips_observer {
+            return None;
+        }
         let mut facts = Vec::new();
         for step in steps {
             self.with_step(step, &mut |step| self.0.observe(step, &mut facts));

@@ -38,6 +38,8 @@ pub struct AssumptionCard {
 /// Roles, and how many members each has.
 pub type Roles = Vec<(&'static str, usize)>;
 
+pub(crate) type ClusterBuilder = fn(&Instance) -> Result<AnyCluster, String>;
+
 /// A protocol in a catalogue.
 pub trait Entry: Sync {
     /// Name, source, what is modelled.
@@ -117,6 +119,13 @@ pub trait Entry: Sync {
         Err(format!("`{}` is not made of actors, so it has no nodes whose steps could be logged", instance.protocol))
     }
 
+    /// A function that builds the same cluster again, without its history. A long log is checked with one such cluster
+    /// after the other.
+    #[doc(hidden)]
+    fn cluster_builder(&self) -> Option<ClusterBuilder> {
+        None
+    }
+
     /// An addition that overflows, compiled with the settings of the crate that has the catalogue. It panics if that
     /// crate has overflow checks.
     #[doc(hidden)]
@@ -183,6 +192,11 @@ fn cluster(
 ) -> Result<AnyCluster, String> {
     let behaviour = build(instance)?.select(&instance.environment.protocol_assumptions(), properties)?;
     AnyCluster::new(behaviour, &instance.environment, reductions, None)
+}
+
+fn cluster_of_steps(build: Build, instance: &Instance) -> Result<AnyCluster, String> {
+    let behaviour = build(instance)?.steps_only(&instance.environment.protocol_assumptions())?;
+    AnyCluster::new(behaviour, &instance.environment, Reductions::NONE, None)
 }
 
 fn system(
@@ -286,6 +300,10 @@ impl<P: Protocol> Entry for [P; 0] {
 
     fn build_cluster(&self, instance: &Instance) -> Result<AnyCluster, String> {
         cluster(P::erased_from, Some(&[]), instance, Reductions::NONE)
+    }
+
+    fn cluster_builder(&self) -> Option<ClusterBuilder> {
+        Some(|instance| cluster_of_steps(P::erased_from, instance))
     }
 
     fn overflow_probe(&self) -> Option<fn() -> u8> {

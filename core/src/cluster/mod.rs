@@ -175,7 +175,7 @@
 //! |---|---|
 //! | `of_protocol`, `entry`, `lookup` | the cluster of a protocol type; a protocol's catalogue entry, and finding it |
 //! | `any`, `system`, `missed` | the facade, which searches use; deadlocks and liveness when messages can be missed |
-//! | `explain`, `measures`, `stepping`, `checkpoint`, `verify` | plain data; observables; single steps for logs; saved tables; checks after a search |
+//! | `explain`, `measures`, `stepping`, `import`, `checkpoint`, `verify` | plain data; observables; single steps and copies of states, for logs; saved tables; checks after a search |
 //! | `steps` | `Steps`: rows of moves, the transitions of states and batches, global steps, labels, fairness |
 //! | `judge` | `Judge`: conditions, their readings of nodes, and their caches |
 //! | `orbits` | `Orbits`: images and representatives under symmetry |
@@ -188,6 +188,7 @@ mod checkpoint;
 mod entry;
 mod explain;
 mod forward;
+mod import;
 mod judge;
 mod lookup;
 mod measures;
@@ -203,7 +204,9 @@ mod verify;
 mod words;
 
 pub use any::AnyCluster;
+pub(crate) use entry::ClusterBuilder;
 pub use entry::{AssumptionCard, Entry, Instance, Roles, entry};
+pub(crate) use import::Import;
 pub use judge::{HANDLERS_BEHAVE, handlers_behave};
 pub use lookup::find_entry;
 pub use lookup::{accepted_names, original_name};

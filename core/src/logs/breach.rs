@@ -2,7 +2,6 @@
 
 use rustc_hash::FxHashMap;
 
-use super::line::Line;
 use super::log::Log;
 use super::model::Model;
 use super::pattern::Pattern;
@@ -22,19 +21,31 @@ pub struct Breach {
     pub places: [Place; 2],
 }
 
+/// The index of an invariant, and the key and the chooser of a [`Claim`]. A long log has many.
+type Group = (u32, Box<str>, Option<u32>);
+
 impl Breach {
     /// The breach whose later line comes first.
     pub(super) fn first(model: &Model, log: &Log) -> Option<Self> {
-        let mut seen: FxHashMap<(usize, String), (String, usize)> = FxHashMap::default();
-        log.lines.iter().find_map(|line| {
-            let mut all = model.invariants.iter().enumerate().flat_map(|one| [(one, &line.before), (one, &line.state)]);
+        // The node that the first line of each group names, and that line.
+        let mut seen: FxHashMap<Group, (u32, usize)> = FxHashMap::default();
+        let with_state = |line_ix: &usize| !model.invariants.is_empty() && log.lines.heads[*line_ix].has_state;
+        (0..log.lines.len()).filter(with_state).find_map(|line_ix| {
+            let line = log.lines.get(line_ix);
+            let mut all = (0..).zip(model.invariants).flat_map(|one| [(one, &line.before), (one, &line.state)]);
             all.find_map(|((invariant_ix, invariant), state)| {
-                let (group, value) = claim(model, invariant, line, state)?;
-                let (first, number) =
-                    seen.entry((invariant_ix, group.clone())).or_insert_with(|| (value.clone(), line.number));
-                (*first != value).then(|| {
-                    let evidence = format!("{group}: {first}, and {value}");
-                    let places = [*number, line.number].map(|number| log.place(number));
+                let Claim { key, chooser, node } = Claim::of(model, invariant, line.node?, state)?;
+                let group = (invariant_ix, key.as_str().into(), chooser.map(|chooser| chooser as u32));
+                let (first, number) = *seen.entry(group).or_insert((node as u32, line.number));
+                (first as usize != node).then(|| {
+                    let (nodes, field) = (&model.names.nodes, invariant.field);
+                    let subject = match chooser {
+                        Some(chooser) => format!("{field} of {}", nodes[chooser]),
+                        None => invariant.variant.unwrap_or(field).to_owned(),
+                    };
+                    let (first, second) = (&nodes[first as usize], &nodes[node]);
+                    let evidence = format!("{subject} with {} {key}: {first}, and {second}", invariant.key);
+                    let places = [number, line.number].map(|number| log.place(number));
                     Self { property: invariant.property.to_owned(), evidence, places }
                 })
             })
@@ -42,19 +53,21 @@ impl Breach {
     }
 }
 
-/// What a logged state says: a group, and the value that must be the only one in it.
-fn claim(model: &Model, invariant: &LogInvariant, line: &Line, state: &Pattern) -> Option<(String, String)> {
-    let text = |path| model.names.text(state.value_at(path)?);
-    let (node, field) = (&model.names.nodes[line.node?], invariant.field);
-    let (value, key) = (text(field)?, text(invariant.key)?);
-    match invariant.variant {
-        Some(variant) => {
-            is_same(&value, variant).then(|| (format!("{variant} with {} {key}", invariant.key), node.clone()))
-        }
-        None => {
+/// What a logged state says: `node` is the only one for this key, in the whole cluster or for one chooser.
+struct Claim {
+    key: String,
+    chooser: Option<usize>,
+    node: usize,
+}
+
+impl Claim {
+    fn of(model: &Model, invariant: &LogInvariant, own: usize, state: &Pattern) -> Option<Self> {
+        let (names, value) = (&model.names, state.value_at(invariant.field)?);
+        let (chooser, node) = match invariant.variant {
+            Some(variant) => is_same(&names.text(value)?, variant).then_some((None, own))?,
             // Another spelling of the same value must not count, so only nodes do.
-            let value = model.names.node(state.value_at(field)?)?;
-            Some((format!("{field} of {node} with {} {key}", invariant.key), model.names.nodes[value].clone()))
-        }
+            None => (Some(own), names.node(value)?),
+        };
+        Some(Self { key: names.text(state.value_at(invariant.key)?)?, chooser, node })
     }
 }

@@ -1,12 +1,14 @@
 //! Reads a log, and orders its lines.
 
 use std::io::BufRead;
+use std::sync::Arc;
 use std::time::Duration;
 
 use rustc_hash::FxHashMap;
 use serde_json::Value as Json;
 
-use super::line::{Line, LogError};
+use super::line::LogError;
+use super::lines::{Head, Lines};
 use super::model::Model;
 use super::place::Place;
 use super::reader::{Reader, Skipped, Summary};
@@ -20,7 +22,7 @@ const TIME_MAX_NS: i128 = 1_000_000 * DAY_NS;
 #[derive(Clone, Debug)]
 pub struct Log {
     /// In the order of the files, or of time if there is a skew.
-    pub(super) lines: Vec<Line>,
+    pub(super) lines: Arc<Lines>,
     pub(super) begins_midway: bool,
     skew_ns: Option<i128>,
     has_time_unit: bool,
@@ -92,7 +94,7 @@ impl Log {
     fn new(model: &Model, reader: Reader<'_>) -> Result<Self, LogError> {
         let (lines, summary) = reader.finish()?;
         Ok(Self {
-            lines,
+            lines: Arc::new(lines),
             begins_midway: false,
             skew_ns: None,
             has_time_unit: model.mapping.time_unit_ns.is_some(),
@@ -106,10 +108,11 @@ impl Log {
     /// # Errors
     /// If a line has no time or no node, or the times cannot be compared.
     pub fn with_skew(mut self, skew: Duration) -> Result<Self, LogError> {
-        let (mut clocks, omission) = (FxHashMap::default(), self.lines[0].time_ns.map(Omission::of));
-        for line in &mut self.lines {
+        let heads = &mut Arc::make_mut(&mut self.lines).heads;
+        let (mut clocks, omission) = (FxHashMap::default(), heads[0].time_ns().map(Omission::of));
+        for line in heads.iter_mut() {
             let error = |problem: &str| Err(self.summary.places.get(line.number).error(problem.to_owned()));
-            let (Some(node), Some(time)) = (line.node, line.time_ns) else {
+            let (Some(node), Some(time)) = (line.node(), line.time_ns()) else {
                 return error("with a skew or several files, every line needs a `node` and a `time`");
             };
             let clock = clocks.entry(node).or_insert(time);
@@ -123,9 +126,9 @@ impl Log {
                 return error("the time is too large for seconds; set `time_unit` in the mapping");
             }
             *clock = time.max(*clock);
-            line.time_ns = Some(*clock);
+            line.set_time(*clock);
         }
-        self.lines.arrange_by_key(|line| line.time_ns);
+        heads.arrange_by_key(Head::time_ns);
         Ok(Self { skew_ns: Some(skew.as_nanos() as i128), ..self })
     }
 
@@ -175,7 +178,7 @@ impl Log {
         self.summary
             .undamaged
             .iter()
-            .any(|before| !self.lines[line_ix..].iter().any(|line| before.contains(&line.number)))
+            .any(|before| !self.lines.heads[line_ix..].iter().any(|line| before.contains(&line.number)))
     }
 
     pub(super) fn place(&self, number: usize) -> Place {
@@ -184,12 +187,13 @@ impl Log {
 
     /// The indices of the lines that may come next, earliest first.
     pub(super) fn candidates<'a>(&'a self, cursor: &'a Cursor) -> impl Iterator<Item = usize> + 'a {
-        let latest = self.lines[cursor.next].time_ns.zip(self.skew_ns).map(|(time, skew)| time.saturating_add(skew));
+        let heads = &self.lines.heads;
+        let latest = heads[cursor.next].time_ns().zip(self.skew_ns).map(|(time, skew)| time.saturating_add(skew));
         let mut nodes = Vec::new();
         (cursor.next..self.lines.len())
-            .take_while(move |ix| *ix == cursor.next || latest.is_some() && self.lines[*ix].time_ns <= latest)
+            .take_while(move |ix| *ix == cursor.next || latest.is_some() && heads[*ix].time_ns() <= latest)
             .filter(move |ix| {
-                let node = self.lines[*ix].node;
+                let node = heads[*ix].node();
                 let is_first = !nodes.contains(&node) && cursor.ahead.binary_search(ix).is_err();
                 nodes.extend(is_first.then_some(node));
                 is_first

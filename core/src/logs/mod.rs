@@ -26,7 +26,7 @@
 //! | `compare`, `coverage` | the search for a run of an implementation that a model cannot follow; what it leaves out |
 //! | `template`, `vocabulary` | a mapping to begin with; the names that a protocol uses |
 //! | `history` | the linearizability of recorded calls |
-//! | `log`, `reader`, `place` | a log and its order; reading it; where its lines are |
+//! | `log`, `reader`, `lines`, `place` | a log and its order; reading it; storing its lines; where they are |
 //! | `model` | the steps that explain a line, and those that need no line |
 //! | `mapping`, `line` | from the fields of a line to what it says; the rules that are unused or misspelt |
 //! | `spelling` | whether one name is a misspelling of another |
@@ -39,6 +39,7 @@ mod compare;
 mod coverage;
 pub mod history;
 mod line;
+mod lines;
 mod log;
 #[doc(hidden)]
 pub mod mapping;

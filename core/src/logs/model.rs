@@ -11,10 +11,10 @@ use super::mapping::Mapping;
 use super::mapping::translate::Translator;
 use super::pattern::{Extent, Names, Pattern, name_of};
 use crate::behaviour::{Input, Kind};
-use crate::cluster::{AnyCluster, Entry, Instance, Surroundings, Transition, Trigger};
+use crate::cluster::{AnyCluster, ClusterBuilder, Entry, Instance, Surroundings, Transition, Trigger};
 use crate::engine::{Ending, Path};
 use crate::model::{Environment, LogInvariant, NetworkKind, NoOpDelivery, ParamValue, Parameter, WithinSteps};
-use crate::system::{Successors, TransitionSystem, Value, Word};
+use crate::system::{ActionKind, Successors, TransitionSystem, Value, Word};
 use crate::trace::Code;
 
 /// The most values that are cached. Nearby lines mention the same states and messages, distant ones do not.
@@ -28,6 +28,7 @@ pub struct Model {
     pub(super) names: Names,
     pub(super) mapping: Mapping,
     pub(super) invariants: &'static [LogInvariant],
+    builder: Option<ClusterBuilder>,
     values: RefCell<FxHashMap<(Kind, u32), CachedValue>>,
     rests: RefCell<FxHashMap<Surroundings, Rc<Value>>>,
     /// The first failure of a handler since the last search. The runs after that step are unknown.
@@ -83,12 +84,29 @@ impl Model {
         let names = Names { nodes, sizes: sizes(entry, &instance), translations: mapping.names.clone() };
         let (values, rests, failure) = Default::default();
         let invariants = if keeps_promises(&instance) { entry.log_invariants() } else { &[] };
-        let model = Self { invariants, cluster, instance, names, mapping, values, rests, failure };
+        let builder = entry.cluster_builder();
+        let model = Self { invariants, builder, cluster, instance, names, mapping, values, rests, failure };
         let start = model.start();
         match model.nodes(None).find_map(|node| model.failure_of(&start.words, node)) {
             Some(failure) => Err(LogError::Model(failure)),
             None => Ok(model),
         }
+    }
+
+    /// The same model with empty tables, if the protocol can be built again. It records no history, so it cannot give
+    /// the code of a run.
+    pub(super) fn renewed(&self) -> Option<Self> {
+        Some(Self {
+            cluster: (self.builder?)(&self.instance).ok()?,
+            instance: self.instance.clone(),
+            names: self.names.clone(),
+            mapping: self.mapping.clone(),
+            invariants: self.invariants,
+            builder: self.builder,
+            values: RefCell::default(),
+            rests: RefCell::default(),
+            failure: RefCell::default(),
+        })
     }
 
     pub(super) fn translator(&self, extent: Extent) -> Translator<'_> {
@@ -143,6 +161,24 @@ impl Model {
         let wanted =
             |trigger: Trigger| !Event::of(trigger.kind).is_some_and(|event| self.needs_line(event, trigger.input));
         self.steps(&state.words, node, &wanted).into_iter().filter_map(|step| self.take(state, step)).collect()
+    }
+
+    /// Whether a message that stays in flight has no effect. Otherwise it blocks other messages or the clock, or an
+    /// assumption may read it.
+    pub(super) fn messages_may_stay(&self) -> bool {
+        let environment = &self.instance.environment;
+        environment.network != NetworkKind::Fifo
+            && environment.timing().is_none()
+            && environment.protocol_assumptions().is_empty()
+    }
+
+    /// Whether an unlogged step only removes a message that its receiver ignores. Every run after it is also possible
+    /// without it.
+    pub(super) fn is_useless(&self, before: &State, (step, after): &Successor) -> bool {
+        let Some(Trigger { kind: ActionKind::Deliver, node: Some(node), .. }) = *step else { return false };
+        self.cluster.stepper().are_equal_but_inboxes(&before.words, &after.words)
+            && after.unmatched.iter().all(|message| self.ends(*message).0 != node)
+            && self.messages_may_stay()
     }
 
     /// What a node may do before its log begins: any step, and any send of its latest step.

@@ -118,7 +118,7 @@ impl Difference {
 }
 
 /// How much of a value a description covers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Extent {
     /// An object names some fields or entries.
     Part,
@@ -132,7 +132,7 @@ pub(super) enum Extent {
 pub(super) struct Requirement {
     pub(super) path: FieldPath,
     pub(super) expected: Arc<Json>,
-    extent: Extent,
+    pub(super) extent: Extent,
 }
 
 /// What some places in a value must contain.
@@ -173,7 +173,7 @@ impl Pattern {
         self.0.iter().find(is_there).map(|one| &*one.expected)
     }
 
-    /// Replaces names, and gives back unused memory.
+    /// Replaces names.
     pub(super) fn rename(&mut self, names: &[(String, String)]) {
         fn renamed(json: &Json, names: &[(String, String)]) -> Json {
             match json {
@@ -181,7 +181,6 @@ impl Pattern {
                 _ => names.iter().find(|(old, _)| json == old).map_or_else(|| json.clone(), |(_, new)| json!(new)),
             }
         }
-        self.0.shrink_to_fit();
         for one in self.0.iter_mut().filter(|_| !names.is_empty()) {
             let new = renamed(&one.expected, names);
             if new != *one.expected {
@@ -246,6 +245,12 @@ impl Pattern {
     }
 }
 
+impl FromIterator<Requirement> for Pattern {
+    fn from_iter<I: IntoIterator<Item = Requirement>>(requirements: I) -> Self {
+        Self(requirements.into_iter().collect())
+    }
+}
+
 impl Requirement {
     fn name(&self) -> Option<&str> {
         self.expected.as_str().filter(|_| self.path.0.is_empty())
@@ -285,7 +290,7 @@ pub(super) fn name_of(value: &Value) -> Option<&str> {
 }
 
 /// How the log and the model name nodes and variants.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Names {
     /// The model's names, indexed by node.
     pub(super) nodes: Vec<String>,

@@ -6,7 +6,8 @@ use std::ops::Range;
 
 use serde_json::Value as Json;
 
-use super::line::{Line, LogError};
+use super::line::LogError;
+use super::lines::Lines;
 use super::mapping::translate::{ADDED_FIELDS, Translator};
 use super::model::Model;
 use super::pattern::Extent;
@@ -47,13 +48,13 @@ pub struct Skipped {
 pub(super) struct Reader<'m> {
     model: &'m Model,
     translator: Translator<'m>,
-    lines: Vec<Line>,
+    lines: Lines,
     summary: Summary,
 }
 
 impl<'m> Reader<'m> {
     pub(super) fn new(model: &'m Model) -> Self {
-        Self { model, translator: model.translator(Extent::Part), lines: Vec::new(), summary: Summary::default() }
+        Self { model, translator: model.translator(Extent::Part), lines: Lines::default(), summary: Summary::default() }
     }
 
     pub(super) fn read(&mut self, name: Option<&str>, input: &mut dyn BufRead) -> Result<(), LogError> {
@@ -71,7 +72,7 @@ impl<'m> Reader<'m> {
     pub(super) fn add_json(&mut self, line: usize, json: &Json) -> Result<(), LogError> {
         let number = self.summary.places.add(line);
         match self.translator.translate(number, &Parsed::of(json), &Form::Json) {
-            Ok(Some(line)) => self.lines.push(line),
+            Ok(Some(line)) => self.lines.push(&line),
             Ok(None) => self.skip(number, &json.to_string(), &Form::Json),
             Err(problem) => return Err(LogError::Line { number: line, problem }),
         }
@@ -100,7 +101,7 @@ impl<'m> Reader<'m> {
         };
         line.time_ns = line.time_ns.or_else(|| nanoseconds(prefix.time?, SECOND_NS).ok());
         line.node = line.node.or_else(|| self.model.names.node(&source?.into()));
-        self.lines.push(line);
+        self.lines.push(&line);
         Ok(())
     }
 
@@ -122,13 +123,13 @@ impl<'m> Reader<'m> {
         }
     }
 
-    pub(super) fn finish(self) -> Result<(Vec<Line>, Summary), LogError> {
+    pub(super) fn finish(self) -> Result<(Lines, Summary), LogError> {
         let Self { model, translator, mut lines, summary } = self;
         let usage = translator.usage();
         if let Some((number, problem)) = usage.typo() {
             return Err(summary.places.get(number).error(problem));
         }
-        if lines.is_empty() {
+        if lines.heads.is_empty() {
             return Err(match summary.first_skipped {
                 Some(Skipped { place, damage: Some(damage), .. }) => place.error(damage),
                 Some(Skipped { place, is_json: false, .. }) if model.mapping.rules.is_empty() => {
@@ -139,11 +140,7 @@ impl<'m> Reader<'m> {
         }
         // A name may be a value, such as a vote, before any line shows that it is a node.
         let new_nodes = translator.new_nodes();
-        for line in &mut lines {
-            for pattern in [&mut line.input, &mut line.before, &mut line.state, &mut line.rest] {
-                pattern.rename(&new_nodes);
-            }
-        }
+        lines.rename(&new_nodes);
         Ok((
             lines,
             Summary {

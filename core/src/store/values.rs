@@ -15,7 +15,7 @@ use super::table::Table;
 pub(crate) trait AnyValue: Any + Send + Sync {
     fn short_hash(&self) -> u32;
     fn equals(&self, other: &dyn Any) -> bool;
-    fn boxed(&self) -> Box<dyn Any + Send + Sync>;
+    fn boxed(&self) -> Box<dyn AnyValue>;
 }
 
 impl<T: Clone + Eq + Hash + Send + Sync + 'static> AnyValue for T {
@@ -27,7 +27,7 @@ impl<T: Clone + Eq + Hash + Send + Sync + 'static> AnyValue for T {
         self == cast::<T>(other)
     }
 
-    fn boxed(&self) -> Box<dyn Any + Send + Sync> {
+    fn boxed(&self) -> Box<dyn AnyValue> {
         Box::new(self.clone())
     }
 }
@@ -40,7 +40,7 @@ pub(crate) fn cast<T: 'static>(value: &dyn Any) -> &T {
 
 /// Assigns dense numbers from 0 to distinct values of one type. Lookup by number is lock-free.
 pub(crate) struct Values {
-    values: Table<Box<dyn Any + Send + Sync>>,
+    values: Table<Box<dyn AnyValue>>,
     index: Index,
 }
 
@@ -61,7 +61,7 @@ impl Values {
     ///
     /// # Panics
     /// If this table never gave out `number`.
-    pub(crate) fn get(&self, number: u32) -> &dyn Any {
+    pub(crate) fn get(&self, number: u32) -> &dyn AnyValue {
         &**self.values.get(number as usize).expect("numbers come from this table")
     }
 

@@ -35,7 +35,8 @@ impl Effect {
             }
             Cause::Deliver { msg, .. } => {
                 let is_ignored = before == after && step.sent.is_empty();
-                (before.contact.has_lease && server.is_shielded(before, msg) && is_ignored).then_some(Self::IgnoresCandidate)
+                (before.contact.has_lease && server.is_shielded(before, msg) && is_ignored)
+                    .then_some(Self::IgnoresCandidate)
             }
             _ => None,
         }

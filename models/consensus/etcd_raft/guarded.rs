@@ -36,7 +36,11 @@ pub struct GuardedEtcdRaft {
 }
 
 impl GuardedEtcdRaft {
-    pub(super) fn with_guards(mut params: super::Params, guards: &Guards, deviations: Deviations<Deviation>) -> Result<Self, String> {
+    pub(super) fn with_guards(
+        mut params: super::Params,
+        guards: &Guards,
+        deviations: Deviations<Deviation>,
+    ) -> Result<Self, String> {
         if params.members > params.servers {
             return Err(format!("{} members are more than the {} servers", params.members, params.servers));
         }

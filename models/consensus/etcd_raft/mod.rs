@@ -117,4 +117,3 @@ quorate::deviations! {
         TwoChanges = "two-changes" breaks "one-change-at-a-time";
     }
 }
-

@@ -1,8 +1,8 @@
 //! The properties, and the history that they read.
 
-use quorate::{Actor, Id};
 use quorate::model::{Ids, Node, Property, Protocol, Step};
 use quorate::system::Evidence;
+use quorate::{Actor, Id};
 use serde::Serialize;
 
 use super::state::{Durable, Role, ServerState};

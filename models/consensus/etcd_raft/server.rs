@@ -85,8 +85,10 @@ impl Server {
         }
         match msg {
             Msg::Vote { index, log_term, .. } => self.handle_vote(me, src, (log_term, index), out),
-            Msg::PreVote { term, index, log_term } => out.send(src, self.answer_pre_vote(me, src, term, (log_term, index))),
-Msg::VoteResp { .. } | Msg::PreVoteResp { .. } => self.poll(me, src, &msg, out),
+            Msg::PreVote { term, index, log_term } => {
+                out.send(src, self.answer_pre_vote(me, src, term, (log_term, index)))
+            }
+            Msg::VoteResp { .. } | Msg::PreVoteResp { .. } => self.poll(me, src, &msg, out),
             Msg::App { .. } | Msg::Heartbeat { .. } if me.leads().is_some() => {}
             Msg::App { index, log_term, entries, commit, .. } => {
                 self.hear_leader(me);
@@ -120,7 +122,8 @@ Msg::VoteResp { .. } | Msg::PreVoteResp { .. } => self.poll(me, src, &msg, out),
         }
         out.append(&mut sends);
         // Timers depend on the durable state, on whether the server leads, on its contact, and on the number of heartbeats.
-        if fired.is_none() && (&me.durable, me.leads(), me.contact) == (&before.durable, before.leads(), before.contact) {
+        if fired.is_none() && (&me.durable, me.leads(), me.contact) == (&before.durable, before.leads(), before.contact)
+        {
             return;
         }
         let (old, new) = (self.timers(before), self.timers(me));

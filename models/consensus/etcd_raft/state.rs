@@ -157,8 +157,8 @@ impl Msg {
             | Self::AppResp { term, .. }
             | Self::Heartbeat { term, .. }
             | Self::HeartbeatResp { term }
-| Self::PreVote { term, .. }
-| Self::PreVoteResp { term, .. } => term,
+            | Self::PreVote { term, .. }
+            | Self::PreVoteResp { term, .. } => term,
         }
     }
 }

@@ -184,7 +184,9 @@ impl Protocol for Raft {
             return Err("`clients` needs a start without entries: `empty` or `leader`".to_owned());
         }
         if params.requests > 8 && matches!(params.start, Start::Figure8 | Start::Deposed) {
-            return Err("this start puts all requests into a log: it needs bounds, and `requests` of at most 8".to_owned());
+            return Err(
+                "this start puts all requests into a log: it needs bounds, and `requests` of at most 8".to_owned()
+            );
         }
         if params.leases > 0 && !params.sticky {
             return Err("`leases` needs `sticky=true`: followers must not vote while they hear a leader".to_owned());

@@ -14,21 +14,34 @@ use crate::system::Word;
 impl NodeGraphs {
     /// A node state with the members renamed: `images[n]` is the new id of member `n`.
     pub(crate) fn renamed_state(&self, node: &NodeState, images: &[u8]) -> NodeState {
-        let rename = |kind, number| self.behaviour.rename(kind, number, images);
-        let stored = |storage: Option<u32>| storage.map(|storage| rename(Kind::Storage, storage));
+        self.translated_state(self, node, &|kind, number| self.behaviour.rename(kind, number, images))
+    }
+
+    /// A node state of `from` in the lists here, with `translate` applied to each of its values.
+    pub(super) fn translated_state(
+        &self,
+        from: &Self,
+        node: &NodeState,
+        translate: &dyn Fn(Kind, u32) -> u32,
+    ) -> NodeState {
+        let stored = |storage: Option<u32>| storage.map(|storage| translate(Kind::Storage, storage));
         let mut timers = Timers::new();
-        for set in self.lists.timers(node) {
-            let set = SetTimer { timer: rename(Kind::Timer, set.timer), ..*set };
+        for set in from.lists.timers(node) {
+            let set = SetTimer { timer: translate(Kind::Timer, set.timer), ..*set };
             set_timer(&mut timers, set, |one, other| self.behaviour.compare(Kind::Timer, one, other));
         }
-        let choices = self.lists.choices(node).iter();
-        let choices: Vec<OpenChoice> =
-            choices.map(|open| OpenChoice { options: rename(Kind::Options, open.options), ..*open }).collect();
-        let loose_saves: Vec<Option<u32>> = self.lists.loose_saves(node).iter().map(|before| stored(*before)).collect();
+        let choice = |open: &OpenChoice| OpenChoice {
+            key: self.behaviour.data().import_key(from.behaviour.data(), open.key),
+            options: translate(Kind::Options, open.options),
+            ..*open
+        };
+        let choices: Vec<OpenChoice> = from.lists.choices(node).iter().map(choice).collect();
+        let loose_saves: Vec<Option<u32>> = from.lists.loose_saves(node).iter().map(|before| stored(*before)).collect();
         NodeState {
             life: match node.life {
-                Life::Up(state) => Life::Up(rename(Kind::State, state)),
-                life @ (Life::Down | Life::Failed(_)) => life,
+                Life::Up(state) => Life::Up(translate(Kind::State, state)),
+                Life::Down => Life::Down,
+                Life::Failed(how) => Life::Failed(self.lists.number_failure(from.lists.failure(how).to_owned())),
             },
             pace: node.pace,
             storage: stored(node.storage),

@@ -11,6 +11,7 @@ mod disk;
 mod effects;
 mod event;
 mod graph;
+mod import;
 mod interrupted;
 mod journal;
 mod saved;

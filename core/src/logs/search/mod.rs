@@ -11,18 +11,25 @@
 //!
 //! A long gap needs too many detours for that. So each larger round also expands the points whose nodes are nearest to
 //! the state in the line: a log of 11 entries is nearer to one of 10 than to one of 3.
+//!
+//! Time and memory must not grow with the lines behind. So [`sweep`] removes old messages, and [`forget`] old points.
+//! Both can lose the only run, so a search that fails is repeated as a more careful [`Attempt`].
 
+mod attempt;
+mod forget;
 mod run;
 mod sweep;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 use std::ops::ControlFlow::{self, Break, Continue};
+use std::ops::Deref;
 
 use indexmap::IndexMap;
 use indexmap::map::Entry;
 use rustc_hash::FxBuildHasher;
 
+use self::attempt::{ATTEMPTS, Attempt};
 use self::run::Run;
 use self::sweep::Sweeper;
 use super::breach::Breach;
@@ -49,10 +56,11 @@ const TARGET_LINES: usize = 16;
 const DISTANCE_WEIGHT: u32 = 2;
 /// The cost of a step that changes no state of a node. Such steps, like heartbeats, can often be repeated forever.
 const IDLE_COST: u32 = 4;
-/// After so many states without progress, the search looks for another cause: a typo, a violation, a swept message.
+/// After so many states without progress, the search looks for another cause: a typo, or a violation.
 const PATIENCE_STATES: usize = 5_000;
-/// The ages in lines at which messages count as lost, in successive searches. The last search is exact.
-const HORIZONS: [Option<usize>; 3] = [Some(1 << 9), Some(1 << 13), None];
+/// A search that may have lost a run gives up after so many states without progress. The next attempt has more old
+/// messages to try, so it fills a gap more slowly.
+const INEXACT_PATIENCE_STATES: usize = 100_000;
 
 /// Whether the model allows what was observed.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -102,28 +110,52 @@ pub struct Outcome {
     pub states: usize,
     /// The index of the line that other parameters might explain.
     pub(in crate::logs) unexplained: Option<usize>,
-    run: Run,
+    run: Witness,
+}
+
+/// The run of an outcome.
+#[derive(Clone, Debug)]
+enum Witness {
+    Kept(Run),
+    /// The search has forgotten the start of the run, which explains so many lines of this log.
+    Forgotten(Box<Log>, usize),
 }
 
 impl Outcome {
     /// The run as a code for `quorate explore`. `model` must be the one that was checked.
+    ///
+    /// The run of a log with thousands of lines is not kept. It is searched for again, with memory for all its states.
     pub fn code(&self, model: &Model) -> String {
-        self.run.code(model)
+        let (log, goal) = match &self.run {
+            Witness::Kept(run) => return run.code(model),
+            Witness::Forgotten(log, goal) => (log, *goal),
+        };
+        let mut run = Run::default();
+        for attempt in ATTEMPTS {
+            let mut search = Search::new(model, log, goal, usize::MAX, &Bounds::NONE, attempt.keeping_all_points());
+            let is_found = search.run() == Break(Verdict::Accepted);
+            run = search.run_to(search.ends()[0]);
+            if is_found {
+                break;
+            }
+        }
+        run.code(model)
     }
 }
 
-/// Searches for a run of `model` that explains `log`. It visits at most `states_max` states, plus one for each line.
+/// Searches for a run of `model` that explains `log`. It visits at most `states_max` states, plus a few for each line.
 pub fn check(model: &Model, log: &Log, states_max: usize, bounds: &Bounds<'_>) -> Outcome {
     let breach = Breach::first(model, log);
-    let mut horizons = HORIZONS.into_iter();
+    let mut attempts = ATTEMPTS.into_iter();
     loop {
-        let mut search = Search::new(model, log, log.lines.len(), states_max, bounds, horizons.next().flatten());
+        let attempt = attempts.next().expect("the last attempt is exact");
+        let mut search = Search::new(model, log, log.lines.len(), states_max, bounds, attempt);
         search.has_breach = breach.is_some();
-        let verdict = search.run().break_value().unwrap_or_else(|| Verdict::exhausted(model));
+        let verdict = search.run().break_value().unwrap_or_else(|| Verdict::exhausted(&search.model));
         let is_final = verdict == Verdict::Accepted || search.is_misspelt() || !(bounds.go_on)();
         match verdict {
-            _ if search.sweeper.has_swept() && !is_final && breach.is_none() => {}
-            Verdict::Rejected if search.sweeper.has_swept() => {
+            _ if !search.is_exact() && !is_final && breach.is_none() => {}
+            Verdict::Rejected if !search.is_exact() => {
                 return search.outcome(Verdict::Undecided("the search ended before it was exact".to_owned()), breach);
             }
             Verdict::Rejected if !model.mapping.complete.is_empty() && log.has_damage_before(search.furthest) => {
@@ -143,7 +175,7 @@ pub(in crate::logs) fn reach(
     states_max: usize,
     bounds: &Bounds<'_>,
 ) -> bool {
-    Search::new(model, log, line_count, states_max, bounds, HORIZONS[0]).run() == Break(Verdict::Accepted)
+    Search::new(model, log, line_count, states_max, bounds, ATTEMPTS[0]).run() == Break(Verdict::Accepted)
 }
 
 /// Counts the states of a search, and ends it at a limit.
@@ -185,6 +217,17 @@ struct Point {
     state: State,
 }
 
+impl Point {
+    /// Its size in a search. Hash tables and queues double when they grow.
+    fn bytes(&self, model: &Model) -> usize {
+        let Self { cursor, state: State { words, .. } } = self;
+        2 * size_of::<(Self, Origin)>()
+            + size_of_val(&**words)
+            + size_of_val(&*cursor.ahead)
+            + model.cluster.stepper().inbox_bytes(words)
+    }
+}
+
 /// How a point was first reached.
 #[derive(Clone, Copy, Debug, Default)]
 struct Origin {
@@ -193,14 +236,35 @@ struct Origin {
     detours: u32,
     /// The cost of the detours for the guided order.
     cost: u32,
+    /// The steps since the start, and how many of them have no line.
+    steps: u32,
+    unlogged_steps: u32,
     is_expanded: bool,
 }
 
 /// Points, the one with the least number first.
 type Queue = BinaryHeap<Reverse<(u32, usize)>>;
 
+/// The model whose numbers the points have.
+enum Current<'a> {
+    Given(&'a Model),
+    Renewed(Box<Model>),
+}
+
+impl Deref for Current<'_> {
+    type Target = Model;
+
+    fn deref(&self) -> &Model {
+        match self {
+            Self::Given(model) => model,
+            Self::Renewed(model) => model,
+        }
+    }
+}
+
 struct Search<'a> {
-    model: &'a Model,
+    model: Current<'a>,
+    attempt: Attempt,
     log: &'a Log,
     /// How many lines must be explained.
     goal: usize,
@@ -217,6 +281,13 @@ struct Search<'a> {
     /// The number of states when it was reached.
     states_at_progress: usize,
     sweeper: Sweeper,
+    /// When the furthest line reaches this index, old points are forgotten.
+    next_renewal: usize,
+    /// While the points before a line are expanded in order to forget them: the index of that line.
+    draining_before: Option<usize>,
+    /// The number of points that were forgotten, and whether some of them were not expanded.
+    forgotten: usize,
+    has_lost_points: bool,
     has_breach: bool,
     /// What was found when the search lost patience with the furthest line.
     misspelling: Option<Misspelling>,
@@ -231,24 +302,29 @@ impl<'a> Search<'a> {
         goal: usize,
         states_max: usize,
         bounds: &'a Bounds<'a>,
-        horizon: Option<usize>,
+        attempt: Attempt,
     ) -> Self {
         model.failure.take();
-        let first_line = |node| log.lines.iter().position(|line| line.node.is_none_or(|other| other == node));
+        let first_line = |node| log.lines.heads.iter().position(|line| line.node().is_none_or(|other| other == node));
         let nodes = model.nodes(None).filter(|_| log.begins_midway);
         Self {
-            model,
+            model: Current::Given(model),
+            attempt,
             log,
             goal,
             limits: Limits { states_max: states_max.saturating_add(goal), bounds, states: 0, bytes: 0 },
             tracks_sends: model.mapping.complete.contains(&Event::Send)
-                || log.lines.iter().any(|line| line.event.covers(Event::Send)),
+                || log.lines.heads.iter().any(|line| line.event.covers(Event::Send)),
             points: IndexMap::default(),
             postponed: BTreeMap::new(),
             guided: None,
             furthest: 0,
             states_at_progress: 0,
-            sweeper: Sweeper::new(model, horizon),
+            sweeper: Sweeper::new(model, attempt.horizon),
+            next_renewal: attempt.period_lines,
+            draining_before: None,
+            forgotten: 0,
+            has_lost_points: false,
             has_breach: false,
             misspelling: None,
             first_lines: nodes.map(|node| first_line(node).unwrap_or(usize::MAX)).collect(),
@@ -259,9 +335,21 @@ impl<'a> Search<'a> {
         self.follow(Point { cursor: Cursor::default(), state: self.model.start() }, Origin::default())?;
         let mut effort = 1_usize;
         while !self.postponed.is_empty() {
+            if self.is_renewal_due() {
+                self.forget()?;
+            }
             effort = if self.round(effort)? { 1 } else { effort.saturating_mul(2) };
         }
         Continue(())
+    }
+
+    fn is_renewal_due(&self) -> bool {
+        self.furthest >= self.next_renewal
+    }
+
+    /// Whether no run can have been lost.
+    fn is_exact(&self) -> bool {
+        !self.sweeper.has_swept() && !self.has_lost_points
     }
 
     /// Expands points until another line is explained or the effort is spent. Returns whether a line was explained.
@@ -294,9 +382,9 @@ impl<'a> Search<'a> {
     }
 
     /// The next line that has a state, and how many lines after the furthest one it is.
-    fn target(&self) -> Option<(usize, &'a Line)> {
-        let mut ahead = self.log.lines[self.furthest..].iter().take(TARGET_LINES).enumerate();
-        ahead.find(|(_, line)| !(line.state.is_empty() && line.before.is_empty()))
+    fn target(&self) -> Option<(usize, Line)> {
+        let ahead = self.log.lines.heads[self.furthest..].iter().take(TARGET_LINES).position(|line| line.has_state)?;
+        Some((ahead, self.log.lines.get(self.furthest + ahead)))
     }
 
     /// The cost of a run through this point up to the target. Other nodes count too, because a node often gets
@@ -328,28 +416,32 @@ impl<'a> Search<'a> {
     fn follow(&mut self, mut point: Point, mut origin: Origin) -> ControlFlow<Verdict> {
         loop {
             let line_ix = point.cursor.next;
-            self.sweeper.pass(self.model, &mut point.state, line_ix, line_ix > self.furthest);
+            self.sweeper.pass(&self.model, &mut point.state, line_ix, line_ix > self.furthest);
             if !self.tracks_sends {
                 point.state.unmatched = Vec::new();
             }
-            // Hash tables and queues double when they grow.
-            let Point { cursor, state: State { words, .. } } = &point;
-            let bytes = 2 * size_of::<(Point, Origin)>()
-                + size_of_val(&**words)
-                + size_of_val(&*cursor.ahead)
-                + self.model.cluster.stepper().inbox_bytes(words);
+            if let (Some(parent), Some(_)) = (origin.parent, origin.step) {
+                origin.steps += 1;
+                origin.unlogged_steps += u32::from(self.point(parent).cursor == point.cursor);
+            }
+            let bytes = point.bytes(&self.model);
             let point_ix = self.points.len();
             let Entry::Vacant(entry) = self.points.entry(point) else { return Continue(()) };
             entry.insert(origin);
             self.advance(line_ix)?;
-            self.limits.count(bytes, &[self.model])?;
+            self.limits.count(bytes, &[&self.model])?;
+            if line_ix >= self.draining_before.unwrap_or(self.next_renewal) {
+                self.postpone(point_ix, line_ix);
+                return Continue(());
+            }
             let Point { cursor, state } = self.point(point_ix);
             let next = self.log.candidates(cursor).find_map(|ix| {
-                let (trigger, state) = self.model.explain(state, &self.log.lines[ix]).into_iter().next()?;
+                let (trigger, state) = self.model.explain(state, &self.log.lines.get(ix)).into_iter().next()?;
                 Some((ix, trigger, Point { cursor: cursor.with(ix), state }))
             });
             // A `state` line changes nothing, so every detour from before it is still possible after it.
-            let is_passive = |ix: &usize| self.log.lines[*ix].event == Event::State && !self.first_lines.contains(ix);
+            let is_passive =
+                |ix: &usize| self.log.lines.heads[*ix].event == Event::State && !self.first_lines.contains(ix);
             if !next.as_ref().is_some_and(|(ix, ..)| is_passive(ix)) {
                 self.postpone(point_ix, line_ix);
             }
@@ -378,14 +470,17 @@ impl<'a> Search<'a> {
         if line_ix >= self.goal {
             return Break(Verdict::Accepted);
         }
-        if self.limits.states - self.states_at_progress != PATIENCE_STATES {
-            return Continue(());
-        }
-        self.misspelling = Misspelling::of(self.model, &self.log.lines[self.furthest]);
-        if self.is_misspelt() || self.has_breach || self.sweeper.has_swept() {
-            return stop("the search gave up");
-        }
-        Continue(())
+        let stuck_states =
+            if self.draining_before.is_some() { 0 } else { self.limits.states - self.states_at_progress };
+        let gives_up = match stuck_states {
+            PATIENCE_STATES => {
+                self.misspelling = Misspelling::of(&self.model, &self.log.lines.get(self.furthest));
+                self.is_misspelt() || self.has_breach
+            }
+            INEXACT_PATIENCE_STATES => !self.is_exact(),
+            _ => false,
+        };
+        if gives_up { stop("the search gave up") } else { Continue(()) }
     }
 
     fn is_misspelt(&self) -> bool {
@@ -394,64 +489,91 @@ impl<'a> Search<'a> {
 
     /// Takes every detour from a point.
     fn expand(&mut self, point_ix: usize) -> ControlFlow<Verdict> {
-        let Origin { detours, cost, is_expanded, .. } = self.points[point_ix];
-        if is_expanded {
+        let own = self.points[point_ix];
+        if own.is_expanded {
             return Continue(());
         }
         self.points[point_ix].is_expanded = true;
         let Point { cursor, state } = self.point(point_ix).clone();
-        let origin = Origin { parent: Some(point_ix), step: None, detours: detours + 1, cost, is_expanded: false };
+        let origin = Origin { parent: Some(point_ix), step: None, detours: own.detours + 1, ..own };
         for line_ix in self.log.candidates(&cursor) {
-            for (step, state) in self.model.explain(&state, &self.log.lines[line_ix]) {
+            for (step, state) in self.model.explain(&state, &self.log.lines.get(line_ix)) {
                 self.follow(Point { cursor: cursor.with(line_ix), state }, Origin { step, ..origin })?;
+                if self.pauses(point_ix) {
+                    return Continue(());
+                }
             }
         }
         let mut successors = self.model.unlogged_steps(&state, None);
+        successors.retain(|successor| !self.model.is_useless(&state, successor));
         for (node, _) in self.first_lines.iter().enumerate().filter(|(_, first)| !cursor.has(**first)) {
             successors.extend(self.model.steps_before_log(&state, node));
         }
         for (step, after) in successors {
             let actor = |state: &State| self.model.cluster.stepper().state_of_actor(&state.words, step?.node?);
-            let cost = cost + if actor(&state) == actor(&after) { IDLE_COST } else { 1 };
+            let cost = own.cost + if actor(&state) == actor(&after) { IDLE_COST } else { 1 };
             self.follow(Point { cursor: cursor.clone(), state: after }, Origin { step, cost, ..origin })?;
+            if self.pauses(point_ix) {
+                break;
+            }
         }
         Continue(())
     }
 
-    fn point(&self, point_ix: usize) -> &Point {
-        self.points.get_index(point_ix).expect("points are never removed").0
+    /// Postpones the rest of an expansion if a renewal is due. Each other detour might follow as many lines as the first.
+    fn pauses(&mut self, point_ix: usize) -> bool {
+        if self.is_renewal_due() {
+            self.points[point_ix].is_expanded = false;
+            self.postpone(point_ix, self.point(point_ix).cursor.next);
+        }
+        self.is_renewal_due()
     }
 
-    fn outcome(&self, mut verdict: Verdict, breach: Option<Breach>) -> Outcome {
+    fn point(&self, point_ix: usize) -> &Point {
+        self.points.get_index(point_ix).expect("points are removed only between rounds").0
+    }
+
+    /// The points at the furthest line, those with the fewest detours first.
+    fn ends(&self) -> Vec<usize> {
         let mut ends: Vec<usize> =
             (0..self.points.len()).filter(|ix| self.point(*ix).cursor.next == self.furthest).collect();
         ends.arrange_by_key(|ix| self.points[*ix].detours);
+        ends
+    }
+
+    fn run_to(&self, end: usize) -> Run {
+        let mut path: Vec<usize> = std::iter::successors(Some(end), |ix| self.points[*ix].parent).collect();
+        path.reverse();
+        Run::new(path.iter().filter_map(|ix| Some((self.points[*ix].step?, &*self.point(*ix).state.words))))
+    }
+
+    fn outcome(&self, mut verdict: Verdict, breach: Option<Breach>) -> Outcome {
+        let ends = self.ends();
         let states: Vec<&State> = ends.iter().map(|ix| &self.point(*ix).state).collect();
-        let line = self.log.lines.get(self.furthest);
-        let (best, mismatch) = line.map(|line| Mismatch::nearest(self.model, &states, line)).unzip();
+        let line = (self.furthest < self.log.lines.len()).then(|| self.log.lines.get(self.furthest));
+        let line = line.as_ref();
+        let (best, mismatch) = line.map(|line| Mismatch::nearest(&self.model, &states, line)).unzip();
         let mut mismatch = mismatch.zip(line).map(|(mismatch, line)| mismatch.at(self.log.place(line.number)));
         let breach = breach.filter(|_| line.is_some());
         if let (Some(breach), Verdict::Undecided(_)) = (&breach, &verdict) {
             (verdict, mismatch) = (Verdict::Rejected, Some(Mismatch::default().at(breach.places[1].clone())));
         }
         let end = ends[best.unwrap_or(0)];
-        let mut path: Vec<usize> = std::iter::successors(Some(end), |ix| self.points[*ix].parent).collect();
-        path.reverse();
-        let steps = path
-            .windows(2)
-            .filter_map(|pair| Some((self.points[pair[1]].step?, self.point(pair[0]), self.point(pair[1]))));
-        let misspelling = line.filter(|_| breach.is_none()).and_then(|line| Misspelling::of(self.model, line));
+        let misspelling = line.filter(|_| breach.is_none()).and_then(|line| Misspelling::of(&self.model, line));
         let is_hopeless = breach.is_some() || misspelling.as_ref().is_some_and(|one| one.is_certain);
         Outcome {
             verdict,
             mismatch,
             breach,
             misspelling: misspelling.map(|one| one.problem),
-            steps: steps.clone().count(),
-            unlogged_steps: steps.clone().filter(|(_, before, after)| before.cursor == after.cursor).count(),
-            states: self.points.len(),
+            steps: self.points[end].steps as usize,
+            unlogged_steps: self.points[end].unlogged_steps as usize,
+            states: self.forgotten + self.points.len(),
             unexplained: (line.is_some() && !is_hopeless).then_some(self.furthest),
-            run: Run::new(steps.map(|(trigger, _, after)| (trigger, &*after.state.words))),
+            run: match self.model {
+                Current::Given(_) => Witness::Kept(self.run_to(end)),
+                Current::Renewed(_) => Witness::Forgotten(Box::new(self.log.clone()), self.furthest),
+            },
         }
     }
 }

@@ -5,7 +5,7 @@ use crate::logs::model::Model;
 use crate::system::Word;
 
 /// Steps, and the states after them. These may lack messages that were [swept](super::sweep).
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Run {
     triggers: Vec<Trigger>,
     /// All states, one after the other.

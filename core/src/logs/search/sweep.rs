@@ -6,7 +6,6 @@
 use rustc_hash::FxHashMap;
 
 use crate::logs::model::{Model, State};
-use crate::model::NetworkKind;
 
 /// The most copies of a recent message that stay. An idle node sends the same heartbeat again and again.
 const COPIES_MAX: usize = 16;
@@ -22,11 +21,7 @@ pub(super) struct Sweeper {
 
 impl Sweeper {
     pub(super) fn new(model: &Model, horizon: Option<usize>) -> Self {
-        // Elsewhere a message that stays blocks other messages or the clock, or an assumption may read it.
-        let environment = &model.instance.environment;
-        let is_sound = environment.network != NetworkKind::Fifo
-            && environment.timing().is_none()
-            && environment.protocol_assumptions().is_empty();
+        let is_sound = model.messages_may_stay();
         Self { horizon: horizon.filter(|_| is_sound), sent: FxHashMap::default(), next_sweep: 0, has_swept: false }
     }
 
@@ -44,6 +39,11 @@ impl Sweeper {
             self.has_swept |= swept != state.words;
             state.words = swept;
         }
+    }
+
+    /// Gives the messages their numbers in another cluster.
+    pub(super) fn renumber(&mut self, mut number: impl FnMut(u32) -> u32) {
+        self.sent = self.sent.iter().map(|(message, line_ix)| (number(*message), *line_ix)).collect();
     }
 
     /// Whether the search may have missed a run.

@@ -16,6 +16,9 @@ use serde_json::{Number, Value as Json};
 /// Enough for most objects in logs, so that their vectors do not grow.
 const USUAL_MEMBERS: usize = 12;
 
+/// Nearby lines have the same values, distant ones do not.
+const INTERNED_MAX: usize = 1 << 12;
+
 /// A JSON value.
 #[derive(Clone, Debug, Hash)]
 pub(in crate::logs) enum Parsed<'t> {
@@ -117,6 +120,9 @@ pub(in crate::logs) struct Interner(HashTable<(u64, Arc<Json>)>);
 
 impl Interner {
     pub(in crate::logs) fn intern(&mut self, value: &Parsed<'_>) -> &Arc<Json> {
+        if self.0.len() >= INTERNED_MAX {
+            self.0.clear();
+        }
         let hash = FxBuildHasher.hash_one(value);
         let entry = self.0.entry(hash, |(_, json)| value.equals(json), |(hash, _)| *hash);
         &entry.or_insert_with(|| (hash, Arc::new(value.to_json()))).into_mut().1

@@ -1,8 +1,9 @@
 //! Logs in the format of etcd's trace logger.
 
+use quorate::exit::Exit;
 use serde_json::{Value as Json, json};
 
-use super::{assert_accepted, assert_rejected, check, example};
+use super::{assert_accepted, assert_ends, assert_rejected, check, example};
 
 /// An election and a commit in a cluster of two. The columns are node, event, role, term, vote, commit index and log
 /// length; then, of a message, type, sender, receiver, index, log term, number of entries and commit index.
@@ -28,6 +29,10 @@ const SMALL: &str = "\
     1 Commit                       Leader    2 1 3 3";
 
 pub fn small_log() -> String {
+    log_of(SMALL)
+}
+
+fn log_of(table: &str) -> String {
     let line = |(time, row): (usize, &str)| {
         let cells: Vec<&str> = row.split_whitespace().collect();
         let number = |column: usize| cells[column].parse::<u64>().unwrap();
@@ -43,7 +48,7 @@ pub fn small_log() -> String {
         }
         format!("{}\n", json!({"ts": time, "event": event}))
     };
-    SMALL.lines().enumerate().map(line).collect()
+    table.lines().enumerate().map(line).collect()
 }
 
 enum Edit {
@@ -88,6 +93,68 @@ fn falsifications_of_a_small_log_are_rejected_at_their_line() {
         (19, Edit::Set("/conf/0", json!(["1"]))),   // a voter disappears
     ];
     assert_falsifications_are_found("-p servers=2", &small_log(), &edits);
+}
+
+#[test]
+fn guards_act_without_lines_of_their_own() {
+    let (options, mapping) = ("etcd-raft -p bounded=false -p servers=2", example("etcd-raft.toml"));
+    let pre_vote = log_of(&format!("1 Ready PreCandidate 1 0 2 2\n{}", SMALL.split_once('\n').unwrap().1));
+    let step_down = log_of(&format!("{SMALL}\n1 BecomeFollower Follower 2 1 3 3"));
+    for (log, guard) in [(pre_vote, "-p pre_vote=true"), (step_down, "-p check_quorum=true")] {
+        assert_accepted(check(&format!("{options} {guard}"), &log, &mapping));
+        assert_ends(check(options, &log, &mapping), Exit::Differs, &format!("explains this line with `{guard}`"));
+    }
+}
+
+/// Whether two servers allow these steps. Each has a node, a message that it receives or `!` and a timer, and more keys.
+fn allows(guards: &str, steps: &str) -> bool {
+    let line = |step: &str| {
+        let words: Vec<&str> = step.split_whitespace().collect();
+        let event = match words[1].strip_prefix('!') {
+            Some(timer) => format!("timer={timer}"),
+            None => format!("event=receive message={}", words[1]),
+        };
+        format!("node=server{} {event} {}\n", words[0], words[2..].join(" "))
+    };
+    let options = format!("etcd-raft -p bounded=false -p servers=2 {guards}");
+    let (exit, text) =
+        check(&options, steps.split(';').map(line).collect::<String>(), "complete = ['receive', 'timeout']");
+    assert!(text.starts_with("accepted") || text.starts_with("rejected"), "{text}");
+    exit == Exit::Expected
+}
+
+#[test]
+fn pre_vote_changes_no_term_until_it_is_won() {
+    let asked =
+        "0 !PreElection state.durable.term=1; 1 PreVote state.durable.term=1; 0 PreVoteResp state.durable.term=1";
+    assert!(allows("-p pre_vote=true", &format!("{asked}; 0 PreVoteResp state.role=Candidate state.durable.term=2")));
+    assert!(!allows("-p pre_vote=true", "0 !PreElection; 0 PreVoteResp state.durable.term=2"));
+}
+
+#[test]
+fn check_quorum_protects_a_leader_that_is_heard() {
+    const ON: &str = "-p check_quorum=true";
+    let led = "0 !Election; 1 Vote; 0 VoteResp; 0 VoteResp state.role=Leader; 1 App";
+    let answered = format!("{led}; 0 AppResp from=server1; 0 !CheckQuorum state.role=Leader");
+    assert!(allows(ON, &format!("{answered}; 0 !CheckQuorum state.role=Follower")));
+    assert!(!allows(ON, &format!("{led}; 0 !CheckQuorum state.role=Leader")));
+    let ignored = format!("{led}; 1 !Election; 0 Vote state.role=Leader");
+    assert!(allows(ON, &ignored) && !allows("", &ignored));
+    // The candidate's reply to an old heartbeat deposes the leader.
+    let deposed = format!("{led}; 1 !Election; 0 !Beat; 1 Heartbeat; 0 AppResp fields.term=3 state.role=Follower");
+    assert!(allows(ON, &deposed) && !allows("", &deposed));
+    let restarted = format!("{led}; 0 !CheckQuorum; 0 !Election");
+    assert!(allows(ON, &format!("{restarted}; 1 !LeaseEnd; 1 Vote state.durable.term=3")));
+    assert!(!allows(ON, &format!("{restarted}; 1 Vote state.durable.term=3")));
+}
+
+/// The released type has the same rules as the protocol of the catalogue.
+#[test]
+fn unguarded_type_has_the_same_states() {
+    let catalogue = [quorate::cluster::entry::<quorate_models::consensus::EtcdRaft>()];
+    let command = "check etcd-raft -p members=1 -p changes=2";
+    let (_, text) = super::run_in(quorate::cli::Session::new(&catalogue), command, &[]);
+    assert!(text.contains("916 distinct states"), "{text}");
 }
 
 #[test]

@@ -1,9 +1,10 @@
-//! Long logs in which many messages are lost.
+//! Long logs: lost messages, and states that the search forgets.
 
+use quorate::exit::Exit;
 use quorate::trace::Code;
 use quorate_models::CATALOGUE;
 
-use super::{assert_accepted, assert_rejected, check};
+use super::{assert_accepted, assert_ends, assert_rejected, check};
 
 const MODEL: &str = "etcd-election -p bounded=false --network unordered";
 const COMPLETE: &str = "complete = ['receive', 'timeout']";
@@ -30,8 +31,41 @@ fn very_late_message_still_arrives_once() {
 
 #[test]
 fn run_without_its_lost_messages_replays() {
-    let log = campaigns(2) + &"node=server0 state.durable.term=3\n".repeat(600) + &campaigns(1);
-    let code = Code::parse(&check(&format!("{MODEL} --output code"), log, COMPLETE).1).unwrap();
-    let entry = quorate::cluster::find_entry(CATALOGUE, "etcd-election").unwrap();
-    assert_eq!(code.follow(&*entry.build(&code.instance).unwrap()).unwrap().steps.len(), 3);
+    // After the longer pause, the search has also forgotten the start of the run.
+    for pause in [600, 4_200] {
+        let log = campaigns(2) + &"node=server0 state.durable.term=3\n".repeat(pause) + &campaigns(1);
+        let code = Code::parse(&check(&format!("{MODEL} --output code"), log, COMPLETE).1).unwrap();
+        let entry = quorate::cluster::find_entry(CATALOGUE, "etcd-election").unwrap();
+        assert_eq!(code.follow(&*entry.build(&code.instance).unwrap()).unwrap().steps.len(), 3);
+    }
+}
+
+#[test]
+fn memory_does_not_grow_with_the_lines() {
+    let result = check(&format!("{MODEL} --memory 40M"), campaigns(20_000), COMPLETE);
+    assert_ends(result, Exit::Expected, "20,000 lines (0 skipped), 20,000 steps (0 unlogged)");
+}
+
+/// Lines that every state explains.
+fn filler(count: usize) -> String {
+    "{\"state\": {}}\n".repeat(count)
+}
+
+#[test]
+fn late_wrong_line_is_rejected_in_little_memory() {
+    let log = campaigns(1) + &filler(60_000) + "node=server0 state.durable.term=3";
+    assert_rejected(check(&format!("{MODEL} --memory 15M"), log, COMPLETE), 60_002);
+}
+
+#[test]
+fn forgotten_choice_is_revised() {
+    for vote in ["server0", "server1"] {
+        let log =
+            format!("node=server1 state.durable.term=1\n{}node=server1 state.durable.voted_for={vote}", filler(4_200));
+        assert_accepted(check(
+            "raft -p servers=2 -p terms=1 -p requests=0",
+            format!("node=server0 timer=Election\n{log}"),
+            "",
+        ));
+    }
 }

@@ -80,6 +80,22 @@ fn every_protocol_accepts_its_own_runs_and_rejects_a_wrong_state() {
     }
 }
 
+/// After thousands of lines the search moves its states to new tables. Their timers, choices, saves and messages must
+/// all arrive there.
+#[test]
+fn every_protocol_continues_its_run_after_many_lines_that_say_nothing() {
+    let mapping = read_mapping(Source::file("map", r#"complete = ["receive", "timeout", "choose"]"#)).unwrap();
+    for entry in CATALOGUE {
+        let mut instance = manifest(*entry).checks.swap_remove(0).instance;
+        instance.environment = instance.environment.with_crashes_within(WithinSteps::Never);
+        let model = Model::new(*entry, &instance, mapping.clone()).unwrap();
+        let mut lines = random_log(&*entry.build(&instance).unwrap(), &mut Random(3));
+        let middle = lines.len() / 2;
+        lines.splice(middle..middle, vec![json!({"state": {}}); 8_300]);
+        assert_eq!(rejected(&model, &Log::from_json(&model, (0..).zip(lines)).unwrap()), None, "{}", instance.protocol);
+    }
+}
+
 /// A node, its term and its role.
 type Sighting = (usize, usize, &'static str);
 

@@ -39,6 +39,7 @@ fn long_gaps_are_filled() {
     assert_accepted(check("etcd-raft -p bounded=false --max-states 30000", log, ""));
     let log = "node=server2 state.role=Leader state.durable.term=12 state.durable.log.len=9";
     assert_accepted(check("raft -p terms=1000000 -p requests=1000000 --max-states 30000", log, ""));
+    assert_accepted(check("raft -p bounded=false --max-states 30000", log, ""));
 }
 
 #[test]
