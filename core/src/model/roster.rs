@@ -52,6 +52,12 @@ impl<A> Roster<A> {
         self
     }
 
+    /// Gives the members these names, in the order of their ids.
+    pub(crate) fn named(mut self, names: &[String]) -> Self {
+        self.members.iter_mut().zip(names).for_each(|(member, name)| member.name.clone_from(name));
+        self
+    }
+
     /// All members, in the order of their ids.
     pub fn members(&self) -> &[Member<A>] {
         &self.members

@@ -39,10 +39,10 @@ impl Replay {
                 Effect::Swap(old, new) => Change::Swap(text(old), text(new)),
                 Effect::Append(end) => Change::Append(text(end)),
             };
-            events.push((call.span.0, &call.process, Event::Invoke(Operation { label, effect })));
-            events.extend(
-                call.span.1.zip(call.answer.clone()).map(|(time, answer)| (time, &call.process, Event::Return(answer))),
-            );
+            events.push((call.span.0, &call.process, Event::Invoke(Operation { label: label.clone(), effect })));
+            if let Some((time, answer)) = call.span.1.zip(call.answer.clone()) {
+                events.push((time, &call.process, Event::Return { call: label, answer }));
+            }
         }
         events.sort_unstable_by_key(|(time, ..)| *time);
         let (mut scripts, mut turns) = (IndexMap::<_, Vec<_>>::new(), Vec::new());
@@ -51,8 +51,9 @@ impl Replay {
             turns.push(script.index());
             script.or_default().push(event);
         }
+        let names = scripts.keys().map(|process| format!("process{process}")).collect();
         Self {
-            clients: Clients { scripts: scripts.into_values().map(Client).collect(), start: Held(text(start)) },
+            clients: Clients { names, scripts: scripts.into_values().map(Client).collect(), start: Held(text(start)) },
             turns,
         }
     }
@@ -158,7 +159,7 @@ impl Sequential for Held {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 enum Event {
     Invoke(Operation),
-    Return(String),
+    Return { call: String, answer: String },
 }
 
 /// Its events, each as a timer. Its state is how many have happened.
@@ -199,6 +200,8 @@ impl Params for NoParams {
 #[derive(Clone, Debug)]
 struct Clients {
     scripts: Vec<Client>,
+    /// By client: its process in the history.
+    names: Vec<String>,
     start: Held,
 }
 
@@ -230,7 +233,7 @@ impl Protocol for Clients {
     }
 
     fn roster(&self) -> Roster<Client> {
-        Roster::new().role("client", self.scripts.clone())
+        Roster::new().role("client", self.scripts.clone()).named(&self.names)
     }
 
     fn history(&self) -> Recorded {
@@ -241,8 +244,20 @@ impl Protocol for Clients {
         let Cause::Timeout(event) = step.cause else { return };
         facts.push(match event.clone() {
             Event::Invoke(operation) => CallFact::Invoked(step.node, operation),
-            Event::Return(answer) => CallFact::Returned(step.node, answer),
+            Event::Return { answer, .. } => CallFact::Returned(step.node, answer),
         });
+    }
+
+    fn timer_label(&self, event: &Event) -> Option<String> {
+        Some(match event {
+            Event::Invoke(operation) => format!("calls {}", operation.label),
+            Event::Return { call, answer } => format!("{call} returns {answer}"),
+        })
+    }
+
+    /// The count of events says nothing to a reader.
+    fn step_note(&self, _: &Step<'_, Client>) -> Option<String> {
+        Some(String::new())
     }
 
     fn linearization(history: &Recorded) -> Option<Linearization> {
