@@ -2,7 +2,7 @@
 
 use super::log::Log;
 use super::model::Model;
-use super::search::{Outcome, reach};
+use super::search::{Outcome, Verdict, reach};
 use crate::cluster::{Entry, Instance};
 use crate::model::{Budget, Domain, Environment, ParamValue, Parameter};
 use crate::trace::Bounds;
@@ -39,6 +39,10 @@ pub fn advice(
         bounds,
         attempts_left: LINES_MAX / (line_ix + 1),
     };
+    // A search that ran out of time or memory may have ended at a line that needs no other parameter.
+    if outcome.verdict != Verdict::Rejected && advisor.explains(&model.instance) {
+        return Vec::new();
+    }
     let mut options: Vec<String> =
         entry.parameters().iter().filter_map(|one| advisor.parameter(one)).take(OPTIONS_MAX).collect();
     for (flag, total) in FAULTS {

@@ -99,7 +99,8 @@ fn falsifications_of_a_small_log_are_rejected_at_their_line() {
 fn guards_act_without_lines_of_their_own() {
     let (options, mapping) = ("etcd-raft -p bounded=false -p servers=2", example("etcd-raft.toml"));
     let pre_vote = log_of(&format!("1 Ready PreCandidate 1 0 2 2\n{}", SMALL.split_once('\n').unwrap().1));
-    let step_down = log_of(&format!("{SMALL}\n1 BecomeFollower Follower 2 1 3 3"));
+    let commit = "1 SendAppendEntriesRequest Leader 2 1 3 3 App 1 2 3 2 0 3";
+    let step_down = log_of(&format!("{SMALL}\n{commit}\n1 BecomeFollower Follower 2 1 3 3"));
     for (log, guard) in [(pre_vote, "-p pre_vote=true"), (step_down, "-p check_quorum=true")] {
         assert_accepted(check(&format!("{options} {guard}"), &log, &mapping));
         assert_ends(check(options, &log, &mapping), Exit::Differs, &format!("explains this line with `{guard}`"));
