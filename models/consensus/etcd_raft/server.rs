@@ -86,7 +86,7 @@ impl Server {
         match msg {
             Msg::Vote { index, log_term, .. } => self.handle_vote(me, src, (log_term, index), out),
             Msg::PreVote { term, index, log_term } => {
-                out.send(src, self.answer_pre_vote(me, src, term, (log_term, index)))
+                out.send(src, self.answer_pre_vote(me, src, term, (log_term, index)));
             }
             Msg::VoteResp { .. } | Msg::PreVoteResp { .. } => self.poll(me, src, &msg, out),
             Msg::App { .. } | Msg::Heartbeat { .. } if me.leads().is_some() => {}
