@@ -1,10 +1,13 @@
 //! Long logs: lost messages, and states that the search forgets.
 
-use quorate::exit::Exit;
-use quorate::trace::Code;
+use quorate::cluster::{Instance, find_entry};
+use quorate::logs::{self, Log, Model, Outcome, Verdict};
+use quorate::model::{Environment, NetworkKind, ParamValue};
+use quorate::spec::{Source, read_mapping};
+use quorate::trace::{Bounds, Code};
 use quorate_models::CATALOGUE;
 
-use super::{assert_accepted, assert_ends, assert_rejected, check};
+use super::{assert_accepted, assert_rejected, check};
 
 const MODEL: &str = "etcd-election -p bounded=false --network unordered";
 const COMPLETE: &str = "complete = ['receive', 'timeout']";
@@ -14,12 +17,27 @@ fn campaigns(count: usize) -> String {
     "node=server0 timer=Campaign\n".repeat(count)
 }
 
+/// Checks a log within a limit on the search's own tables. `--memory` would also count the other tests of this process.
+fn within(megabytes: u64, network: NetworkKind, log: &str) -> Outcome {
+    let (protocol, params) = ("etcd-election".to_owned(), [("bounded".to_owned(), ParamValue::Flag(false))].into());
+    let instance = Instance {
+        protocol,
+        params,
+        deviations: Vec::new(),
+        environment: Environment { network, ..Environment::default() },
+    };
+    let mapping = read_mapping(Source::file("map", COMPLETE)).unwrap();
+    let model = Model::new(find_entry(CATALOGUE, &instance.protocol).unwrap(), &instance, mapping).unwrap();
+    let bounds = Bounds { memory_bytes: Some(megabytes << 20), ..Bounds::NONE };
+    logs::check(&model, &Log::parse(&model, log).unwrap(), 1_000_000, &bounds)
+}
+
 #[test]
 fn lost_messages_do_not_pile_up() {
-    assert_accepted(check(&format!("{MODEL} --memory 100M"), campaigns(4_000), COMPLETE));
+    assert_eq!(within(100, NetworkKind::Unordered, &campaigns(4_000)).verdict, Verdict::Accepted);
     // On a FIFO network they must stay.
-    let kept = check("etcd-election -p bounded=false --network fifo --memory 100M", campaigns(4_000), COMPLETE);
-    assert!(kept.1.contains("the limit on memory"), "{}", kept.1);
+    let kept = within(100, NetworkKind::Fifo, &campaigns(4_000));
+    assert_eq!(kept.verdict, Verdict::Undecided("the limit on memory was reached".to_owned()));
 }
 
 #[test]
@@ -35,15 +53,15 @@ fn run_without_its_lost_messages_replays() {
     for pause in [600, 4_200] {
         let log = campaigns(2) + &"node=server0 state.durable.term=3\n".repeat(pause) + &campaigns(1);
         let code = Code::parse(&check(&format!("{MODEL} --output code"), log, COMPLETE).1).unwrap();
-        let entry = quorate::cluster::find_entry(CATALOGUE, "etcd-election").unwrap();
+        let entry = find_entry(CATALOGUE, "etcd-election").unwrap();
         assert_eq!(code.follow(&*entry.build(&code.instance).unwrap()).unwrap().steps.len(), 3);
     }
 }
 
 #[test]
 fn memory_does_not_grow_with_the_lines() {
-    let result = check(&format!("{MODEL} --memory 100M"), campaigns(16_000), COMPLETE);
-    assert_ends(result, Exit::Expected, "16,000 lines (0 skipped), 16,000 steps (0 unlogged)");
+    let outcome = within(100, NetworkKind::Unordered, &campaigns(16_000));
+    assert_eq!((outcome.verdict, outcome.steps, outcome.unlogged_steps), (Verdict::Accepted, 16_000, 0));
 }
 
 /// Lines that every state explains.
@@ -54,7 +72,8 @@ fn filler(count: usize) -> String {
 #[test]
 fn late_wrong_line_is_rejected_in_little_memory() {
     let log = campaigns(1) + &filler(60_000) + "node=server0 state.durable.term=3";
-    assert_rejected(check(&format!("{MODEL} --memory 15M"), log, COMPLETE), 60_002);
+    let outcome = within(15, NetworkKind::Unordered, &log);
+    assert_eq!((outcome.verdict, outcome.mismatch.unwrap().line), (Verdict::Rejected, 60_002));
 }
 
 #[test]
