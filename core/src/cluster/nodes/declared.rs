@@ -2,6 +2,8 @@
 //!
 //! A state or a message is renamed once for each permutation. A message is *stale* for a node when delivering it changes
 //! nothing now and never will. Both declarations are [verified](crate::cluster::verify) after the search.
+//!
+//! An import from other graphs of the same instance translates a state as a renaming does, so it is here too.
 
 use super::NodeGraphs;
 use super::graph::Sent;
@@ -18,12 +20,7 @@ impl NodeGraphs {
     }
 
     /// A node state of `from` in the lists here, with `translate` applied to each of its values.
-    pub(super) fn translated_state(
-        &self,
-        from: &Self,
-        node: &NodeState,
-        translate: &dyn Fn(Kind, u32) -> u32,
-    ) -> NodeState {
+    fn translated_state(&self, from: &Self, node: &NodeState, translate: &dyn Fn(Kind, u32) -> u32) -> NodeState {
         let stored = |storage: Option<u32>| storage.map(|storage| translate(Kind::Storage, storage));
         let mut timers = Timers::new();
         for set in from.lists.timers(node) {
@@ -48,6 +45,29 @@ impl NodeGraphs {
             loose_saves: self.lists.number_loose_saves(&loose_saves),
             timers: self.lists.number_timers(&timers),
             choices: self.lists.number_choices(&choices),
+        }
+    }
+
+    /// The number here of a value in other graphs of the same instance.
+    pub(crate) fn import_value(&self, from: &Self, kind: Kind, number: u32) -> u32 {
+        self.behaviour.data().import(from.behaviour.data(), kind, number)
+    }
+
+    pub(crate) fn import_state(&self, from: &Self, node: usize, state: u32) -> u32 {
+        let import = |kind, number| self.import_value(from, kind, number);
+        self.nodes[node].states.intern(self.translated_state(from, from.state(node, state), &import))
+    }
+
+    pub(crate) fn import_message(&self, from: &Self, node: usize, message: u32) -> u32 {
+        let sent = *from.message(node, message);
+        self.nodes[node].messages.intern(Sent { message: self.import_value(from, Kind::Message, sent.message), ..sent })
+    }
+
+    /// The first history if these graphs record none.
+    pub(crate) fn import_history(&self, from: &Self, history: Word) -> Word {
+        match self.behaviour.outline().skips_observer {
+            true => self.first_history(),
+            false => self.histories.intern(self.import_value(from, Kind::History, from.history(history))),
         }
     }
 

@@ -11,7 +11,6 @@ mod disk;
 mod effects;
 mod event;
 mod graph;
-mod import;
 mod interrupted;
 mod journal;
 mod saved;
