@@ -12,7 +12,7 @@ use crate::report::viewer::PAGE_DATA_TAG;
 use crate::run::share::Timings;
 use crate::spec::suggestion;
 use crate::system::{Action, Explain};
-use crate::trace::{Astray, CODE_PREFIX, Code, Replay, Trace, retake, settled};
+use crate::trace::{Astray, CODE_PREFIX, Code, Trace, retake, settled};
 
 /// A trace, and its source for messages.
 pub(crate) struct Found {
@@ -152,12 +152,10 @@ pub(crate) fn replay_saved(session: &Session<'_>, source: &str) -> Result<Replay
             let trace = Trace::of(&*system, &path, &trace.instance, property_ix);
             Ok(Replayed { system, property_ix, trace, path })
         }
-        (replayed, None) => Err(no_longer(&place, &replayed)),
+        (replayed, None) => Err(Error::Gone(format!(
+            "{place}: {replayed}\n`quorate replay --lenient` takes the most similar step instead"
+        ))),
     }
-}
-
-fn no_longer(place: &str, replayed: &Replay) -> Error {
-    Error::Gone(format!("{place}: {replayed}\n`quorate replay --lenient` takes the most similar step instead"))
 }
 
 /// Replays a code.

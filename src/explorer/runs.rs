@@ -24,7 +24,6 @@ const NO_RETURN_STATES_MAX: usize = 20_000;
 const BYTES_PER_JSON_BYTE: u64 = 24;
 
 /// A run through a system.
-#[derive(Clone)]
 pub(super) struct Run {
     pub(super) system: Arc<dyn Explain>,
     pub(super) instance: Instance,
@@ -37,7 +36,7 @@ pub(super) struct Run {
     astray: Option<Astray>,
     /// Computed on first use.
     no_return: OnceLock<Option<NoReturn>>,
-    labels: OnceLock<Arc<Labels>>,
+    labels: OnceLock<Labels>,
 }
 
 /// A run as the page receives it.
@@ -59,6 +58,11 @@ struct ImpossibleStep {
 }
 
 impl Run {
+    fn new(system: Arc<dyn Explain>, instance: Instance, path: Path, wanted: String) -> Self {
+        let (no_return, labels) = (OnceLock::new(), OnceLock::new());
+        Self { system, instance, path, wanted, goal: None, astray: None, no_return, labels }
+    }
+
     pub(super) fn code(&self) -> String {
         let property = self.goal.map_or(self.wanted.as_str(), |ix| &self.system.properties()[ix].name);
         Code::of(&*self.system, &self.path, &self.instance, property).text()
@@ -130,7 +134,7 @@ impl<'c> Runs<'c> {
     pub(super) fn labels<'r>(&self, run: &'r Run) -> &'r Labels {
         let of_path = || Labels::of_path(&*run.system, &run.path, &run.instance);
         let of_trace = |trace| Labels::of(&trace, self.catalogue);
-        run.labels.get_or_init(|| Arc::new(self.trace(run).map_or_else(of_path, of_trace)))
+        run.labels.get_or_init(|| self.trace(run).map_or_else(of_path, of_trace))
     }
 
     /// The trace of a counterexample or witness, compared with the correct protocol.
@@ -159,17 +163,7 @@ impl<'c> Runs<'c> {
         let system = self.system(&trace.instance).ok()?;
         let goal = system.properties().iter().position(|card| card.name == trace.property);
         let path = retake(&*system, trace, goal?).1?;
-        let (instance, wanted) = (trace.instance.clone(), trace.property.clone());
-        let run = Run {
-            system,
-            instance,
-            path,
-            wanted,
-            goal,
-            astray: None,
-            no_return: OnceLock::new(),
-            labels: OnceLock::new(),
-        };
+        let run = Run { goal, ..Run::new(system, trace.instance.clone(), path, trace.property.clone()) };
         let code = run.code();
         self.keep(&code, run);
         Some(code)
@@ -214,17 +208,7 @@ impl<'c> Runs<'c> {
                 format!("showing this run takes about {needed} of memory, and {left} are allowed; raise --memory");
             return Err(HttpError::new(507, message));
         }
-        let Code { instance, property: wanted, .. } = code;
-        let run = Run {
-            system,
-            instance,
-            path,
-            wanted,
-            goal: None,
-            astray,
-            no_return: OnceLock::new(),
-            labels: OnceLock::new(),
-        };
+        let run = Run { astray, ..Run::new(system, code.instance, path, code.property) };
         Ok(self.keep(text, run.with_goal()))
     }
 
@@ -246,9 +230,7 @@ impl<'c> Runs<'c> {
         path.states.push(next);
         path.steps.push(index);
         path.ending = Ending::Found;
-        let run =
-            Run { path, goal: None, astray: None, no_return: OnceLock::new(), labels: OnceLock::new(), ..run.clone() }
-                .with_goal();
+        let run = Run::new(Arc::clone(&run.system), run.instance.clone(), path, run.wanted.clone()).with_goal();
         let code = run.code();
         Ok(self.keep(&code, run))
     }

@@ -10,13 +10,9 @@ use std::io;
 pub(crate) struct Text {
     /// Without a byte-order mark.
     pub(crate) text: String,
-    encoding: Encoding,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Encoding {
     unit: Unit,
-    has_mark: bool,
+    /// Its byte-order mark; empty if it has none.
+    mark: &'static [u8],
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,24 +27,22 @@ const MARKS: [(Unit, &[u8]); 3] =
 
 /// Whether a file that begins with these bytes is UTF-16.
 pub(crate) fn is_utf_16(head: &[u8]) -> bool {
-    Encoding::of(head).unit != Unit::Utf8
+    encoding(head).0 != Unit::Utf8
 }
 
 impl Text {
     /// # Errors
     /// If the bytes are invalid. The message has their position.
-    pub(crate) fn decode(bytes: Vec<u8>) -> io::Result<Self> {
-        let encoding = Encoding::of(&bytes);
+    pub(crate) fn decode(mut bytes: Vec<u8>) -> io::Result<Self> {
+        let (unit, mark) = encoding(&bytes);
         let wrong = |before: &str, what: String| {
             let line = before.matches('\n').count() + 1;
             let column = before.rsplit('\n').next().unwrap_or_default().chars().count() + 1;
             io::Error::new(io::ErrorKind::InvalidData, format!("line {line}, column {column}: {what}"))
         };
-        let start = if encoding.has_mark { encoding.mark().len() } else { 0 };
-        let text = match encoding.unit {
+        let text = match unit {
             Unit::Utf8 => {
-                let mut bytes = bytes;
-                bytes.drain(..start);
+                bytes.drain(..mark.len());
                 String::from_utf8(bytes).map_err(|error| {
                     let end = error.utf8_error().valid_up_to();
                     let before = String::from_utf8_lossy(&error.as_bytes()[..end]);
@@ -57,13 +51,13 @@ impl Text {
                 })?
             }
             Unit::Utf16Le | Unit::Utf16Be => {
-                let (pairs, rest) = bytes[start..].as_chunks::<2>();
-                let unit = |pair: &[u8; 2]| match encoding.unit {
+                let (pairs, rest) = bytes[mark.len()..].as_chunks::<2>();
+                let number = |pair: &[u8; 2]| match unit {
                     Unit::Utf16Be => u16::from_be_bytes(*pair),
                     Unit::Utf8 | Unit::Utf16Le => u16::from_le_bytes(*pair),
                 };
                 let mut text = String::with_capacity(pairs.len());
-                for letter in char::decode_utf16(pairs.iter().map(unit)) {
+                for letter in char::decode_utf16(pairs.iter().map(number)) {
                     let half = |_| wrong(&text, "half a character of UTF-16; save the file as UTF-8".to_owned());
                     let letter = letter.map_err(half)?;
                     text.push(letter);
@@ -74,13 +68,13 @@ impl Text {
                 text
             }
         };
-        Ok(Self { text, encoding })
+        Ok(Self { text, unit, mark })
     }
 
     /// Encodes `text` in this file's encoding.
     pub(crate) fn encode(&self, text: &str) -> Vec<u8> {
-        let mut bytes = if self.encoding.has_mark { self.encoding.mark().to_vec() } else { Vec::new() };
-        match self.encoding.unit {
+        let mut bytes = self.mark.to_vec();
+        match self.unit {
             Unit::Utf8 => bytes.extend(text.bytes()),
             Unit::Utf16Le => bytes.extend(text.encode_utf16().flat_map(u16::to_le_bytes)),
             Unit::Utf16Be => bytes.extend(text.encode_utf16().flat_map(u16::to_be_bytes)),
@@ -89,24 +83,15 @@ impl Text {
     }
 }
 
-impl Encoding {
-    /// TOML and JSON begin with an ASCII character and contain no NUL, so UTF-16 is detectable without a byte-order
-    /// mark.
-    fn of(bytes: &[u8]) -> Self {
-        if let Some((unit, _)) = MARKS.into_iter().find(|(_, mark)| bytes.starts_with(mark)) {
-            return Self { unit, has_mark: true };
-        }
-        let unit = match bytes {
-            [first, 0, ..] if *first != 0 => Unit::Utf16Le,
-            [0, second, ..] if *second != 0 => Unit::Utf16Be,
-            _ => Unit::Utf8,
-        };
-        Self { unit, has_mark: false }
-    }
-
-    fn mark(self) -> &'static [u8] {
-        MARKS[self.unit as usize].1
-    }
+/// The unit and the byte-order mark. TOML and JSON begin with an ASCII character and contain no NUL, so UTF-16 is
+/// detectable without a mark.
+fn encoding(bytes: &[u8]) -> (Unit, &'static [u8]) {
+    let unmarked = match bytes {
+        [first, 0, ..] if *first != 0 => Unit::Utf16Le,
+        [0, second, ..] if *second != 0 => Unit::Utf16Be,
+        _ => Unit::Utf8,
+    };
+    MARKS.into_iter().find(|(_, mark)| bytes.starts_with(mark)).unwrap_or((unmarked, &[]))
 }
 
 #[cfg(test)]

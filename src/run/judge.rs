@@ -146,16 +146,7 @@ impl Failure {
             Self::Undecided { cut: StopReason::Interrupted, .. }
             | Self::NoReturn { cut: StopReason::Interrupted, .. } => Exit::Interrupted,
             Self::Undecided { .. } | Self::NoReturn { .. } | Self::NeverActed { .. } => Exit::Undecided,
-            Self::Violated { .. }
-            | Self::ViolationNotFound { .. }
-            | Self::AnotherViolated { .. }
-            | Self::TooLong { .. }
-            | Self::AnotherShape { .. }
-            | Self::WitnessMissing { .. }
-            | Self::WitnessReached { .. }
-            | Self::Decided { .. }
-            | Self::CountMoved { .. }
-            | Self::Unsound { .. } => Exit::Differs,
+            _ => Exit::Differs,
         }
     }
 }
@@ -277,15 +268,7 @@ pub fn counts(exploration: &Exploration) -> Option<Lock> {
         Ended::Complete | Ended::Stopped | Ended::Cut(StopReason::Depth) => {
             Some(Lock { states: statistics.distinct, depth: statistics.depth })
         }
-        Ended::Cut(
-            StopReason::States
-            | StopReason::Time
-            | StopReason::Memory
-            | StopReason::Interrupted
-            | StopReason::Stopped
-            | StopReason::Reduced
-            | StopReason::Refused,
-        ) => None,
+        Ended::Cut(_) => None,
     }
 }
 

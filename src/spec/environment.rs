@@ -187,19 +187,15 @@ fn ticks(reader: &mut Reader, node: &Node, least: u32, most: u32) -> Option<u32>
 }
 
 fn budget(reader: &mut Reader, node: &Node) -> Option<Budget> {
-    if let Form::Whole(_) = node.form {
-        return reader.count(node, u64::from(u32::MAX)).map(|count| Budget::AtMost(count as u32));
-    }
-    let unlimited = matches!(&node.form, Form::Text(text) if text == "unlimited");
-    if !unlimited {
-        match &node.form {
-            Form::Text(text) if nearest(text, ["unlimited"]).is_some() => {
-                reader.unknown(&node.span, "budget", text, ["unlimited"]);
-            }
-            _ => reader.wrong_type(node, "a whole number, \"unlimited\" or a table"),
+    match &node.form {
+        Form::Whole(_) => return reader.count(node, u64::from(u32::MAX)).map(|count| Budget::AtMost(count as u32)),
+        Form::Text(text) if text == "unlimited" => return Some(Budget::Unlimited),
+        Form::Text(text) if nearest(text, ["unlimited"]).is_some() => {
+            reader.unknown(&node.span, "budget", text, ["unlimited"]);
         }
+        _ => reader.wrong_type(node, "a whole number, \"unlimited\" or a table"),
     }
-    unlimited.then_some(Budget::Unlimited)
+    None
 }
 
 fn of_roles(reader: &mut Reader, section: &Section<'_>, roles: Option<&[&'static str]>) -> Vec<String> {

@@ -10,7 +10,13 @@ use crate::system::{ActionKind, PropertyCard, PropertyKind};
 
 const WILDCARD: &str = "*";
 const BOUND_KEYS: &[&str] = &["at_most_steps", "shape"];
-const VERDICTS: &[&str] = &["holds", "violated", "reachable", "unreachable", "undecided"];
+const VERDICTS: [(&str, Expected); 5] = [
+    ("holds", Expected::Holds),
+    ("violated", Expected::Violated { at_most_steps: None }),
+    ("reachable", Expected::Reachable),
+    ("unreachable", Expected::Unreachable),
+    ("undecided", Expected::Undecided),
+];
 
 /// Reads the expected verdicts, by property name.
 pub(super) fn read(reader: &mut Reader, node: Option<&Node>, names: Option<&Names<'_>>) -> IndexMap<String, Expected> {
@@ -90,7 +96,7 @@ fn fits(expected: Expected, kind: PropertyKind) -> bool {
 /// Reads a keyword, or `{ violated = { at_most_steps = 12 } }`.
 fn verdict(reader: &mut Reader, node: &Node) -> Option<Expected> {
     match &node.form {
-        Form::Text(word) => word_of(reader, node, word),
+        Form::Text(_) => reader.word(node, "verdict", &VERDICTS),
         Form::Section(_) => {
             let section = reader.section(node, &["violated"])?;
             let violated = section.required(reader, "violated", "this verdict")?;
@@ -110,24 +116,11 @@ fn verdict(reader: &mut Reader, node: &Node) -> Option<Expected> {
             Some(Expected::Violated { at_most_steps: most })
         }
         Form::Whole(_) | Form::Flag(_) | Form::List(_) | Form::Other(_) => {
-            reader.wrong_type(
-                node,
-                &format!("one of {}, or {{ violated = {{ at_most_steps = 12 }} }}", quoted(VERDICTS)),
-            );
+            let words = quoted(&VERDICTS.map(|(word, _)| word));
+            reader.wrong_type(node, &format!("one of {words}, or {{ violated = {{ at_most_steps = 12 }} }}"));
             None
         }
     }
-}
-
-fn word_of(reader: &mut Reader, node: &Node, word: &str) -> Option<Expected> {
-    let kinds = [PropertyKind::Always, PropertyKind::Sometimes];
-    let mut words = kinds.into_iter().flat_map(Expected::words);
-    let name = meant(word, VERDICTS.iter().copied());
-    let found = words.find(|(known, _)| Some(*known) == name).map(|(_, expected)| *expected);
-    if found.is_none() {
-        reader.unknown(&node.span, "verdict", word, VERDICTS.iter().copied());
-    }
-    found
 }
 
 /// Reads the steps that each expected counterexample must contain, by property name.

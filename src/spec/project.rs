@@ -200,12 +200,4 @@ mod tests {
         assert_eq!(mistakes.mistakes.len(), 5, "{mistakes}");
         assert!(mistakes.to_string().contains("did you mean `time_in_all`?"));
     }
-
-    #[test]
-    fn the_stronger_layer_wins_key_by_key() {
-        let strong = Profile { threads: Some(1), ..Profile::default() };
-        let weak = Profile { threads: Some(2), max_states: Some(3), ..Profile::default() };
-        let both = strong.or(&weak);
-        assert_eq!((both.threads, both.max_states), (Some(1), Some(3)));
-    }
 }

@@ -279,8 +279,7 @@ pub(super) fn backticked(names: &[&str]) -> String {
 }
 
 fn entries(table: &dyn TableLike) -> Vec<Entry> {
-    let keys: Vec<String> = table.iter().map(|(key, _)| key.to_owned()).collect();
-    let pairs = keys.iter().filter_map(|key| table.get_key_value(key));
+    let pairs = table.iter().filter_map(|(key, _)| table.get_key_value(key));
     pairs.filter(|(_, item)| !item.is_none()).map(|(key, item)| entry(key, item)).collect()
 }
 

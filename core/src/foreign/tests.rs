@@ -54,7 +54,8 @@ impl Model for Equation {
     }
 }
 
-/// A walk over the edges of a graph from 0, and whether every run reaches an odd number.
+/// A walk over the edges of a graph, and whether every run reaches an odd number. It starts with the first edge, and
+/// numbers from 10 on are beyond its boundary.
 struct Graph(&'static [(u8, u8)]);
 
 impl Model for Graph {
@@ -62,7 +63,7 @@ impl Model for Graph {
     type Action = u8;
 
     fn init_states(&self) -> Vec<u8> {
-        vec![0]
+        vec![self.0[0].0]
     }
 
     fn actions(&self, state: &u8, actions: &mut Vec<u8>) {
@@ -71,6 +72,10 @@ impl Model for Graph {
 
     fn next_state(&self, _: &u8, to: u8) -> Option<u8> {
         Some(to)
+    }
+
+    fn within_boundary(&self, state: &u8) -> bool {
+        *state < 10
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -110,48 +115,18 @@ fn eventually_is_decided_on_the_graph() {
     assert_eq!(verdict(&[(0, 2), (0, 1), (1, 4), (2, 4), (4, 6)]), Verdict::Violated);
 }
 
-/// Numbers that count up to a boundary; `from` is where they begin.
-struct Bounded {
-    from: u8,
-}
-
-impl Model for Bounded {
-    type State = u8;
-    type Action = u8;
-
-    fn init_states(&self) -> Vec<u8> {
-        vec![self.from]
-    }
-
-    fn actions(&self, _: &u8, actions: &mut Vec<u8>) {
-        actions.push(1);
-    }
-
-    fn next_state(&self, state: &u8, step: u8) -> Option<u8> {
-        Some(state + step)
-    }
-
-    fn within_boundary(&self, state: &u8) -> bool {
-        *state < 5
-    }
-
-    fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always("small", |_, state| *state < 9), Property::eventually("ten", |_, state| *state == 10)]
-    }
-}
-
 #[test]
 fn a_run_that_leaves_the_boundary_does_not_stop_there() {
-    let found = explore(&StaterightModel::new(Bounded { from: 0 }), &settings(1), &Silent);
-    assert_eq!(found.statistics.distinct, 5);
-    assert_eq!(found.verdict(1, PropertyKind::Eventually), Verdict::Holds);
+    let found = explore(&StaterightModel::new(Graph(&[(0, 2), (2, 4), (4, 10)])), &settings(1), &Silent);
+    assert_eq!(found.statistics.distinct, 3);
+    assert_eq!(found.verdict(0, PropertyKind::Eventually), Verdict::Holds);
 }
 
 #[test]
 fn without_an_initial_state_nothing_is_decided() {
-    let found = explore(&StaterightModel::new(Bounded { from: 7 }), &settings(1), &Silent);
+    let found = explore(&StaterightModel::new(Graph(&[(10, 1)])), &settings(1), &Silent);
     assert_eq!(found.statistics.distinct, 0);
-    assert_eq!(found.verdict(0, PropertyKind::Always), Verdict::Undecided(StopReason::Refused));
+    assert_eq!(found.verdict(0, PropertyKind::Eventually), Verdict::Undecided(StopReason::Refused));
     assert!(found.refused.is_some_and(|why| why.contains("no initial state")));
 }
 
@@ -179,14 +154,13 @@ fn step_and_leads_to_properties_are_checked() {
 
 #[test]
 fn model_search_resumes_from_a_checkpoint() {
-    let folder = std::env::temp_dir().join(format!("quorate-foreign-{}", std::process::id()));
-    let _ = std::fs::remove_dir_all(&folder);
+    let folder = tempfile::tempdir().unwrap();
     let model = || Equation { a: 2, b: 10, c: 14 };
     let checkpoints = |resume: bool| Checkpoints {
-        folder: folder.clone(),
+        folder: folder.path().to_owned(),
         every: Duration::from_secs(60),
         identity: json!("equation"),
-        resume: resume.then(|| folder.clone()),
+        resume: resume.then(|| folder.path().to_owned()),
     };
     let cut = Settings { limits: Limits { states: Some(20_000), ..Limits::default() }, ..settings(2) };
     let first = explore_keeping(&StaterightModel::new(model()), &cut, &Silent, &checkpoints(false)).unwrap();
@@ -196,7 +170,6 @@ fn model_search_resumes_from_a_checkpoint() {
     assert_eq!(went_on.statistics.widths, alone.statistics.widths);
     assert_eq!(went_on.statistics.generated, alone.statistics.generated);
     assert_eq!(went_on.findings[0].as_ref().unwrap().depth, alone.findings[0].as_ref().unwrap().depth);
-    std::fs::remove_dir_all(folder).unwrap();
 }
 
 /// Two counters below 40, and the model's token, which counts the states in memory.

@@ -29,6 +29,7 @@ pub(super) struct Given<M: Machine> {
 }
 
 /// All inputs of a node, starting with its boot. Lists share their common prefix.
+#[derive(Clone)]
 pub(super) struct Inputs<M: Machine>(Option<Arc<Link<M>>>);
 
 struct Link<M: Machine> {
@@ -71,12 +72,6 @@ impl<M: Machine> Inputs<M> {
     /// The inputs as reports show them.
     pub(super) fn values(&self) -> Vec<Value> {
         self.in_order().iter().map(|given| given.input.value().with_some("random", &given.draws)).collect()
-    }
-}
-
-impl<M: Machine> Clone for Inputs<M> {
-    fn clone(&self) -> Self {
-        Self(self.0.clone())
     }
 }
 

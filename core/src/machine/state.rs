@@ -15,6 +15,7 @@ use crate::model::{Rename, Renaming};
 /// The state of a real node: its [observation](Machine::see), to which it dereferences.
 ///
 /// It also holds the inputs that rebuild the node. `Eq` and `Hash` ignore them.
+#[derive(Clone)]
 pub struct Observed<M: Machine> {
     /// Part of the state, because the inputs of one node cannot rebuild another node.
     pub(super) me: Id,
@@ -35,13 +36,6 @@ impl<M: Machine> Deref for Observed<M> {
 }
 
 // `derive` would require the same traits of `M`.
-
-impl<M: Machine> Clone for Observed<M> {
-    fn clone(&self) -> Self {
-        let Self { me, seen, timers, open, inputs } = self;
-        Self { me: *me, seen: seen.clone(), timers: timers.clone(), open: open.clone(), inputs: inputs.clone() }
-    }
-}
 
 impl<M: Machine> PartialEq for Observed<M> {
     fn eq(&self, other: &Self) -> bool {

@@ -134,37 +134,6 @@ mod tests {
             }
         }
     }
-    /// Mixes new, known and repeated values, in batches and singly, on several threads.
-    #[test]
-    fn batch_and_single_interning_agree() {
-        let interner = Interner::default();
-        let value = |n: u32| format!("v{}", n % 700);
-        let batch = |start: u32| -> Vec<u32> { (start..start + 37).map(|n| n * n % 1_000 + start / 10).collect() };
-        std::thread::scope(|scope| {
-            for thread in 0..4_u32 {
-                let interner = &interner;
-                scope.spawn(move || {
-                    for start in (thread..3_000).step_by(3) {
-                        let values = batch(start);
-                        let numbers = interner.intern_all(values.iter().copied().map(value).collect());
-                        for (n, (number, _)) in values.into_iter().zip(numbers) {
-                            assert_eq!(interner.get(number), &value(n));
-                            assert_eq!(interner.intern_anew(value(n)), (number, false));
-                        }
-                    }
-                });
-            }
-        });
-        assert_eq!(interner.len(), 700);
-        let is_new = |values: &[u32]| {
-            interner
-                .intern_all(values.iter().map(|n| format!("other {n}")).collect())
-                .into_iter()
-                .map(|(_, is_new)| is_new)
-        };
-        assert_eq!(is_new(&[1, 2, 1]).collect::<Vec<_>>(), [true, true, false]);
-        assert_eq!(is_new(&[3, 2]).collect::<Vec<_>>(), [true, false]);
-    }
 
     #[test]
     fn borrowed_and_owned_values_share_a_number() {

@@ -3,8 +3,6 @@
 use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
-use super::counter::Counter;
-
 /// A lock-free cache from pairs of numbers to a number, shared by all threads.
 ///
 /// It may lose an entry but never returns a wrong one. Table size dominates lookup time, so pairs of small numbers, the
@@ -257,6 +255,12 @@ struct Generation<C> {
     used: Box<Counter>,
 }
 
+/// A counter on a cache line of its own. Threads that only read a table would otherwise lose the line with its pointers
+/// whenever another adds an entry.
+#[derive(Debug, Default)]
+#[repr(align(64))]
+struct Counter(AtomicU32);
+
 impl<C: Cell> Generation<C> {
     fn new(cell_count: usize) -> Self {
         Self { cells: std::iter::repeat_with(C::default).take(cell_count).collect(), used: Box::default() }
@@ -273,7 +277,7 @@ impl<C: Cell> Generation<C> {
             larger.cells[at] = C::holding(key, value);
             used += 1;
         }
-        larger.used.store(used, Ordering::Relaxed);
+        larger.used.0.store(used, Ordering::Relaxed);
         larger
     }
 
@@ -299,7 +303,7 @@ impl<C: Cell> Generation<C> {
     fn put(&self, key: u64, value: u32) -> bool {
         // A table that fits in the cache stays sparse, because a second probe costs a mispredicted branch.
         let most = if self.cells.len() < SPARSE_CELLS { self.cells.len() / 4 } else { self.cells.len() / 3 * 2 };
-        if self.used.load(Ordering::Relaxed) as usize >= most {
+        if self.used.0.load(Ordering::Relaxed) as usize >= most {
             return false;
         }
         let mask = self.cells.len() - 1;
@@ -307,7 +311,7 @@ impl<C: Cell> Generation<C> {
         loop {
             match self.cells[at].claim(key, value) {
                 Probe::Vacant => {
-                    self.used.fetch_add(1, Ordering::Relaxed);
+                    self.used.0.fetch_add(1, Ordering::Relaxed);
                     return true;
                 }
                 Probe::Value(_) | Probe::Unfinished => return true,

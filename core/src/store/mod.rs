@@ -1,7 +1,6 @@
 //! Interners, tables and memos that only grow, and that all threads read without a lock.
 
 mod chunks;
-mod counter;
 mod index;
 mod intern;
 pub mod memo;

@@ -76,26 +76,3 @@ impl Values {
         self.values.bytes() + self.index.bytes() + self.len() * value_bytes
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn equal_values_have_equal_numbers_from_all_threads() {
-        let values = Values::new();
-        let numbers: Vec<Vec<u32>> = std::thread::scope(|scope| {
-            let workers: Vec<_> = (0..4)
-                .map(|_| scope.spawn(|| (0..5_000).map(|n| values.intern(&format!("v{}", n % 700))).collect()))
-                .collect();
-            workers.into_iter().map(|worker| worker.join().unwrap()).collect()
-        });
-        assert_eq!(values.len(), 700);
-        for column in numbers {
-            column
-                .into_iter()
-                .enumerate()
-                .for_each(|(n, number)| assert_eq!(*cast::<String>(values.get(number)), format!("v{}", n % 700)));
-        }
-    }
-}

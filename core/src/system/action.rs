@@ -70,20 +70,8 @@ impl ActionKind {
     ///
     /// Faults are optional, so a state in which only faults are enabled counts as terminal.
     pub const fn is_fault(self) -> bool {
-        match self {
-            Self::Deliver | Self::Timeout | Self::Choose | Self::Restart | Self::Resume | Self::Heal | Self::Tick => {
-                false
-            }
-            Self::Drop
-            | Self::Duplicate
-            | Self::Corrupt
-            | Self::Crash
-            | Self::LoseSave
-            | Self::TearSave
-            | Self::Pause
-            | Self::Partition
-            | Self::Drift => true,
-        }
+        use ActionKind::*;
+        !matches!(self, Deliver | Timeout | Choose | Restart | Resume | Heal | Tick)
     }
 
     /// The keyword used in reports and traces.
@@ -347,19 +335,7 @@ impl Action {
             | Self::Duplicate { from, to, message }
             | Self::Corrupt { from, to, message, .. } => Some((from, to, message)),
             Self::CrashWithin { step, .. } => step.message(),
-            Self::Timeout { .. }
-            | Self::Choose { .. }
-            | Self::Restart { .. }
-            | Self::Resume { .. }
-            | Self::Heal
-            | Self::Tick
-            | Self::Crash { .. }
-            | Self::LoseSave { .. }
-            | Self::LoseSaves { .. }
-            | Self::TearSave { .. }
-            | Self::Pause { .. }
-            | Self::Partition { .. }
-            | Self::Drift { .. } => None,
+            _ => None,
         }
     }
 
@@ -383,41 +359,15 @@ impl Action {
         match self.kind() {
             ActionKind::Duplicate => true,
             ActionKind::Deliver | ActionKind::Corrupt => keeps_delivered,
-            ActionKind::Drop
-            | ActionKind::Timeout
-            | ActionKind::Choose
-            | ActionKind::Restart
-            | ActionKind::Resume
-            | ActionKind::Heal
-            | ActionKind::Tick
-            | ActionKind::Crash
-            | ActionKind::LoseSave
-            | ActionKind::TearSave
-            | ActionKind::Pause
-            | ActionKind::Partition
-            | ActionKind::Drift => false,
+            _ => false,
         }
     }
 
     /// The nodes involved: the sender and receiver of a message, or the acting node. Empty for global actions.
     pub fn nodes(&self) -> Vec<&str> {
-        match self {
-            Self::Deliver { from, to, .. }
-            | Self::Drop { from, to, .. }
-            | Self::Duplicate { from, to, .. }
-            | Self::Corrupt { from, to, .. } => vec![from, to],
-            Self::CrashWithin { step, .. } => step.nodes(),
-            Self::Timeout { node, .. }
-            | Self::Choose { node, .. }
-            | Self::TearSave { node, .. }
-            | Self::Drift { node, .. }
-            | Self::Restart { node }
-            | Self::Resume { node }
-            | Self::Crash { node }
-            | Self::LoseSave { node }
-            | Self::LoseSaves { node, .. }
-            | Self::Pause { node } => vec![node],
-            Self::Heal | Self::Tick | Self::Partition { .. } => Vec::new(),
+        match self.message() {
+            Some((from, to, _)) => vec![from, to],
+            None => Vec::from_iter(self.place()),
         }
     }
 }

@@ -65,15 +65,7 @@ impl FairClass {
             ActionKind::Timeout | ActionKind::Tick => Some(Self::Timers),
             ActionKind::Choose => Some(Self::Choices),
             ActionKind::Restart | ActionKind::Resume | ActionKind::Heal => Some(Self::Restarts),
-            ActionKind::Drop
-            | ActionKind::Duplicate
-            | ActionKind::Corrupt
-            | ActionKind::Crash
-            | ActionKind::LoseSave
-            | ActionKind::TearSave
-            | ActionKind::Pause
-            | ActionKind::Partition
-            | ActionKind::Drift => None,
+            _ => None,
         }
     }
 }

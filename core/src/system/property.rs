@@ -57,16 +57,7 @@ impl PropertyKind {
 
     /// Whether a finding is a witness rather than a violation.
     pub const fn is_witness(self) -> bool {
-        match self {
-            Self::Sometimes => true,
-            Self::Always
-            | Self::NoDeadlock
-            | Self::AlwaysStep
-            | Self::Eventually
-            | Self::LeadsTo
-            | Self::EventuallyAlways
-            | Self::AlwaysPossible => false,
-        }
+        matches!(self, Self::Sometimes)
     }
 
     /// What the property is evaluated on.
@@ -81,10 +72,7 @@ impl PropertyKind {
 
     /// Whether its verdict depends on fairness.
     pub const fn assumes_fairness(self) -> bool {
-        match self {
-            Self::Eventually | Self::LeadsTo | Self::EventuallyAlways => true,
-            Self::Always | Self::Sometimes | Self::NoDeadlock | Self::AlwaysStep | Self::AlwaysPossible => false,
-        }
+        matches!(self, Self::Eventually | Self::LeadsTo | Self::EventuallyAlways)
     }
 }
 

@@ -12,9 +12,7 @@ pub(crate) use self::check::{AuditArgs, CheckArgs, HardwareArgs, UndecidedArg, V
 pub(crate) use self::model::{InstanceArgs, WithInstance};
 pub(crate) use self::share::{MergeArgs, ReportCommand};
 pub(crate) use self::simulate::SimulateArgs;
-pub(crate) use self::trace::{
-    TraceArgs, TraceCommand, TraceConvertArgs, TraceDiffArgs, TraceMinimiseArgs, TraceShowArgs, TraceToTestArgs,
-};
+pub(crate) use self::trace::TraceCommand;
 pub(crate) use self::values::FormatArg;
 use self::values::expected;
 use crate::spec;
@@ -68,7 +66,8 @@ pub(crate) enum Command {
     /// Replay a trace, and report whether it still violates its property
     Replay(ReplayArgs),
     /// Show, compare, minimise or convert traces, or check a log against a protocol
-    Trace(TraceArgs),
+    #[command(subcommand)]
+    Trace(TraceCommand),
     /// Decide whether a recorded history of calls is linearizable
     #[command(subcommand)]
     History(logs::HistoryCommand),
@@ -103,11 +102,20 @@ pub(crate) enum Command {
     /// Write a commented spec for a protocol
     Init(InitArgs),
     /// Print the JSON Schema of specs, reports or traces
-    Schema(SchemaArgs),
+    Schema {
+        /// Name of the schema [default: list all schemas]
+        name: Option<String>,
+    },
     /// Print a completion script for a shell
-    Completions(CompletionsArgs),
+    Completions {
+        /// Name of the shell
+        shell: clap_complete::Shell,
+    },
     /// Write man pages
-    Man(ManArgs),
+    Man {
+        /// Write a page for each command to this folder [default: print the page of `quorate`]
+        folder: Option<PathBuf>,
+    },
     /// Write a website with a page for every protocol
     ///
     /// Each page has the source and the model of a protocol, its parameters, deviations and properties, the verdict of each
@@ -168,24 +176,6 @@ pub(crate) struct InitArgs {
     pub(crate) protocol: String,
     /// The file to write; `-` for standard output [default: specs/PROTOCOL.toml]
     pub(crate) file: Option<PathBuf>,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct SchemaArgs {
-    /// Name of the schema [default: list all schemas]
-    pub(crate) name: Option<String>,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct CompletionsArgs {
-    /// Name of the shell
-    pub(crate) shell: clap_complete::Shell,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct ManArgs {
-    /// Write a page for each command to this folder [default: print the page of `quorate`]
-    pub(crate) folder: Option<PathBuf>,
 }
 
 #[derive(Args, Debug)]

@@ -2,30 +2,62 @@
 
 use std::path::PathBuf;
 
-use clap::{Args, Subcommand};
+use clap::Subcommand;
 
 use super::model::WithInstance;
 use crate::program::catalogue_path;
 use crate::report::traces::{TRACE_FORMATS, TraceFormat};
 
-#[derive(Args, Debug)]
-pub(crate) struct TraceArgs {
-    #[command(subcommand)]
-    pub(crate) command: TraceCommand,
-}
-
 #[derive(Debug, Subcommand)]
 pub(crate) enum TraceCommand {
     /// Print each step, when the violation becomes unavoidable, and where the correct protocol behaves differently
-    Show(TraceShowArgs),
+    Show {
+        /// A trace, a JSON report with one trace, or a code (`q1:…`)
+        #[arg(value_name = "FILE|CODE")]
+        trace: String,
+        /// Explore at most this many states to find when the violation becomes unavoidable
+        #[arg(long, value_name = "N", default_value_t = 200_000)]
+        max_states: usize,
+    },
     /// Compare two traces step by step
-    Diff(TraceDiffArgs),
+    Diff {
+        /// The first trace: a file or a code
+        #[arg(value_name = "FILE|CODE")]
+        before: String,
+        /// The second trace
+        #[arg(value_name = "FILE|CODE")]
+        after: String,
+    },
     /// Shorten a trace, and put its concurrent steps in canonical order
-    Minimise(TraceMinimiseArgs),
+    Minimise {
+        /// A trace, a JSON report with one trace, or a code (`q1:…`)
+        #[arg(value_name = "FILE|CODE")]
+        trace: String,
+        /// Write the trace to this file [default: standard output]
+        #[arg(short, long, value_name = "FILE")]
+        out: Option<PathBuf>,
+    },
     /// Convert a trace to another format
-    Convert(TraceConvertArgs),
+    Convert {
+        /// A trace, a JSON report with one trace, or a code (`q1:…`)
+        #[arg(value_name = "FILE|CODE")]
+        trace: String,
+        /// The format: text, json, itf, mermaid, markdown, shiviz, svg, html or code
+        #[arg(long, value_name = "FORMAT", value_parser = trace_format)]
+        to: &'static TraceFormat,
+        /// Write the result to this file [default: standard output]
+        #[arg(short, long, value_name = "FILE")]
+        out: Option<PathBuf>,
+    },
     /// Print a Rust test that fails when the trace no longer applies
-    ToTest(TraceToTestArgs),
+    ToTest {
+        /// A trace, a JSON report with one trace, or a code (`q1:…`)
+        #[arg(value_name = "FILE|CODE")]
+        trace: String,
+        /// Rust path of the catalogue in the crate that contains the test
+        #[arg(long, value_name = "PATH", default_value_t = catalogue_path().to_owned())]
+        catalogue: String,
+    },
     /// Check whether a protocol allows the log of a running system
     ///
     /// The log has one JSON object in each line. The exit code is 0 if a run of the protocol explains all lines, 1 if no
@@ -38,59 +70,6 @@ pub(crate) enum TraceCommand {
     /// The options under "Model" apply to the implementation. The exit code is 0 if the model follows every run, 1 if
     /// there is a difference, and 3 if a limit ends the search first.
     Compare(Box<WithInstance<super::logs::CompareArgs>>),
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct TraceShowArgs {
-    /// A trace, a JSON report with one trace, or a code (`q1:…`)
-    #[arg(value_name = "FILE|CODE")]
-    pub(crate) trace: String,
-    /// Explore at most this many states to find when the violation becomes unavoidable
-    #[arg(long, value_name = "N", default_value_t = 200_000)]
-    pub(crate) max_states: usize,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct TraceDiffArgs {
-    /// The first trace: a file or a code
-    #[arg(value_name = "FILE|CODE")]
-    pub(crate) before: String,
-    /// The second trace
-    #[arg(value_name = "FILE|CODE")]
-    pub(crate) after: String,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct TraceMinimiseArgs {
-    /// A trace, a JSON report with one trace, or a code (`q1:…`)
-    #[arg(value_name = "FILE|CODE")]
-    pub(crate) trace: String,
-    /// Write the trace to this file [default: standard output]
-    #[arg(short, long, value_name = "FILE")]
-    pub(crate) out: Option<PathBuf>,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct TraceConvertArgs {
-    /// A trace, a JSON report with one trace, or a code (`q1:…`)
-    #[arg(value_name = "FILE|CODE")]
-    pub(crate) trace: String,
-    /// The format: text, json, itf, mermaid, markdown, shiviz, svg, html or code
-    #[arg(long, value_name = "FORMAT", value_parser = trace_format)]
-    pub(crate) to: &'static TraceFormat,
-    /// Write the result to this file [default: standard output]
-    #[arg(short, long, value_name = "FILE")]
-    pub(crate) out: Option<PathBuf>,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct TraceToTestArgs {
-    /// A trace, a JSON report with one trace, or a code (`q1:…`)
-    #[arg(value_name = "FILE|CODE")]
-    pub(crate) trace: String,
-    /// Rust path of the catalogue in the crate that contains the test
-    #[arg(long, value_name = "PATH", default_value_t = catalogue_path().to_owned())]
-    pub(crate) catalogue: String,
 }
 
 fn trace_format(name: &str) -> Result<&'static TraceFormat, String> {

@@ -59,8 +59,7 @@ fn manifest(session: &Session<'_>, entry: &dyn Entry) -> Result<String, Error> {
 }
 
 fn is_calm(outcome: &Outcome) -> bool {
-    let verdicts = (0..outcome.properties.len()).map(|ix| outcome.verdict(ix));
-    verdicts.into_iter().all(|verdict| !matches!(verdict, Verdict::Violated | Verdict::Undecided(_)))
+    (0..outcome.properties.len()).all(|ix| !matches!(outcome.verdict(ix), Verdict::Violated | Verdict::Undecided(_)))
 }
 
 fn search(session: &Session<'_>, entry: &dyn Entry, args: &ModelOptions) -> Result<Checked, Error> {

@@ -1,23 +1,24 @@
 //! `quorate completions` and `quorate man`: both are generated from the clap definition.
 
+use std::path::Path;
+
 use crate::cli::added::command_line;
-use crate::cli::args::{CompletionsArgs, ManArgs};
 use crate::cli::{Session, Streams};
 use crate::exit::Exit;
 use crate::project::Error;
 
-pub(super) fn completions(_: &Session<'_>, args: &CompletionsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+pub(super) fn completions(shell: clap_complete::Shell, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let mut script = Vec::new();
-    clap_complete::generate(args.shell, &mut command_line(), "quorate", &mut script);
+    clap_complete::generate(shell, &mut command_line(), "quorate", &mut script);
     streams.out.write_all(&script)?;
     Ok(Exit::Expected)
 }
 
 /// The page of the program to standard output, or all pages into a folder.
-pub(super) fn man(session: &Session<'_>, args: &ManArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+pub(super) fn man(session: &Session<'_>, folder: Option<&Path>, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let mut command = command_line();
     command.build();
-    let Some(folder) = &args.folder else {
+    let Some(folder) = folder else {
         streams.out.write_all(&page(command)?)?;
         return Ok(Exit::Expected);
     };

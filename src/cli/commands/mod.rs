@@ -29,7 +29,7 @@ pub(super) fn run(session: &Session<'_>, cli: Cli, command: String, streams: &mu
     match cli.command.unwrap_or_else(|| Command::Check(Box::default())) {
         Command::Check(args) => check::check(session, &CheckArgs { command, ..*args }, streams),
         Command::Simulate(args) => simulate::simulate(session, &args, streams),
-        Command::Trace(args) => trace::trace(session, &args, streams),
+        Command::Trace(command) => trace::trace(session, &command, streams),
         Command::History(HistoryCommand::Check(args)) => history::check(session, &args, streams),
         Command::Explore(args) => explore::explore(session, &args, streams),
         Command::Replay(args) => replay::replay(session, &args, streams),
@@ -41,9 +41,9 @@ pub(super) fn run(session: &Session<'_>, cli: Cli, command: String, streams: &mu
         Command::Audit(args) => audit::audit(session, &args, streams),
         Command::Worker(args) => worker::worker(session, &args, streams),
         Command::Init(args) => init::init(session, &args, streams),
-        Command::Schema(args) => schema::schema(session, &args, streams),
-        Command::Completions(args) => manual::completions(session, &args, streams),
-        Command::Man(args) => manual::man(session, &args, streams),
+        Command::Schema { name } => schema::schema(name.as_deref(), streams),
+        Command::Completions { shell } => manual::completions(shell, streams),
+        Command::Man { folder } => manual::man(session, folder.as_deref(), streams),
         Command::Docs(args) => docs::docs(session, &args, streams),
     }
 }

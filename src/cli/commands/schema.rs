@@ -1,13 +1,12 @@
 //! `quorate schema`: the JSON Schemas of input and output files.
 
-use crate::cli::args::SchemaArgs;
-use crate::cli::{Error, Session, Streams};
+use crate::cli::{Error, Streams};
 use crate::exit::Exit;
 use crate::report::schema::SCHEMAS;
 use crate::spec::suggestion;
 
-pub(super) fn schema(_: &Session<'_>, args: &SchemaArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    let Some(name) = &args.name else {
+pub(super) fn schema(name: Option<&str>, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    let Some(name) = name else {
         for schema in SCHEMAS {
             writeln!(streams.out, "{:10}  {}", schema.name, schema.about)?;
         }

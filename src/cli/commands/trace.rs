@@ -3,10 +3,8 @@
 use std::path::Path;
 
 use super::logs;
+use crate::cli::args::TraceCommand;
 use crate::cli::args::logs::LimitArgs;
-use crate::cli::args::{
-    TraceArgs, TraceCommand, TraceConvertArgs, TraceDiffArgs, TraceMinimiseArgs, TraceShowArgs, TraceToTestArgs,
-};
 use crate::cli::bounded::Bounded;
 use crate::cli::saved::{Replayed, read_one, replay_saved};
 use crate::cli::{Error, Session, Streams};
@@ -14,18 +12,22 @@ use crate::exit::Exit;
 use crate::program;
 use crate::report::comparison;
 use crate::report::style::{FAINT, paint};
-use crate::report::traces::Retold;
+use crate::report::traces::{Retold, TraceFormat};
 use crate::trace::{
     Code, Labels, NO_RETURN_STATES_MAX, Trace, analysed_within, minimise_within, story, story_labelled, test_source,
 };
 
-pub(super) fn trace(session: &Session<'_>, args: &TraceArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    match &args.command {
-        TraceCommand::Show(args) => show(session, args, streams),
-        TraceCommand::Diff(args) => diff(session, args, streams),
-        TraceCommand::Minimise(args) => minimise(session, args, streams),
-        TraceCommand::Convert(args) => convert(session, args, streams),
-        TraceCommand::ToTest(args) => to_test(session, args, streams),
+pub(super) fn trace(session: &Session<'_>, command: &TraceCommand, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    match command {
+        TraceCommand::Show { trace, max_states } => show(session, trace, *max_states, streams),
+        TraceCommand::Diff { before, after } => diff(session, [before, after], streams),
+        TraceCommand::Minimise { trace, out } => {
+            put(session, out.as_deref(), &minimised(session, trace, streams)?, streams)
+        }
+        TraceCommand::Convert { trace, to, out } => {
+            put(session, out.as_deref(), &converted(session, trace, to)?, streams)
+        }
+        TraceCommand::ToTest { trace, catalogue } => put(session, None, &as_test(session, trace, catalogue)?, streams),
         TraceCommand::Check(args) => logs::check(session, args, streams),
         TraceCommand::Template(args) => logs::template(session, args, streams),
         TraceCommand::Compare(args) => logs::compare(session, args, streams),
@@ -33,16 +35,16 @@ pub(super) fn trace(session: &Session<'_>, args: &TraceArgs, streams: &mut Strea
 }
 
 /// A trace that no longer applies is printed as it was recorded, with the reason.
-fn show(session: &Session<'_>, args: &TraceShowArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    match replay_saved(session, &args.trace) {
+fn show(session: &Session<'_>, source: &str, states_max: usize, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    match replay_saved(session, source) {
         Ok(replayed) => {
-            let trace = in_full(session, &replayed, args.max_states);
+            let trace = in_full(session, &replayed, states_max);
             write!(streams.out, "{}", story_labelled(&trace, &Labels::in_system(&trace, &*replayed.system)))?;
             writeln!(streams.out, "{} {} replay {}", paint(FAINT, "again:"), program::name(), code(&replayed))?;
             Ok(Exit::Expected)
         }
         Err(Error::Gone(why)) => {
-            let recorded = read_one(session, &args.trace)?;
+            let recorded = read_one(session, source)?;
             write!(streams.out, "{}", story(&recorded.trace))?;
             writeln!(streams.err, "{why}")?;
             Ok(Exit::Differs)
@@ -63,26 +65,25 @@ fn code(replayed: &Replayed) -> String {
     Code::of(&*replayed.system, &replayed.path, &replayed.trace.instance, &replayed.trace.property).text()
 }
 
-fn diff(session: &Session<'_>, args: &TraceDiffArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    let before = read_one(session, &args.before)?;
-    let after = read_one(session, &args.after)?;
+fn diff(session: &Session<'_>, [before, after]: [&str; 2], streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    let before = read_one(session, before)?;
+    let after = read_one(session, after)?;
     write!(streams.out, "{}", comparison(&before.trace, &after.trace))?;
     let actions = |trace: &Trace| trace.steps.iter().map(|step| step.action.clone()).collect::<Vec<_>>();
     let same = actions(&before.trace) == actions(&after.trace) && before.trace.instance == after.trace.instance;
     Ok(if same { Exit::Expected } else { Exit::Differs })
 }
 
-fn minimise(session: &Session<'_>, args: &TraceMinimiseArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    let Replayed { system, property_ix, trace, path } = replay_saved(session, &args.trace)?;
+fn minimised(session: &Session<'_>, source: &str, streams: &mut Streams<'_>) -> Result<String, Error> {
+    let Replayed { system, property_ix, trace, path } = replay_saved(session, source)?;
     let small = Bounded::new(session, &LimitArgs::default())
         .search(|bounds| minimise_within(&*system, &path, &trace.instance, property_ix, bounds));
-    let minimised = Trace::of(&*system, &small, &trace.instance, property_ix);
     writeln!(streams.err, "minimised from {} to {} steps", path.steps.len(), small.steps.len())?;
-    put(session, args.out.as_deref(), &minimised.to_json(), streams)
+    Ok(Trace::of(&*system, &small, &trace.instance, property_ix).to_json())
 }
 
-fn convert(session: &Session<'_>, args: &TraceConvertArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    let replayed = replay_saved(session, &args.trace)?;
+fn converted(session: &Session<'_>, source: &str, format: &TraceFormat) -> Result<String, Error> {
+    let replayed = replay_saved(session, source)?;
     let trace = in_full(session, &replayed, NO_RETURN_STATES_MAX);
     let states: Vec<_> = replayed.path.states.iter().map(|state| replayed.system.snapshot(state)).collect();
     let retold = Retold {
@@ -92,13 +93,12 @@ fn convert(session: &Session<'_>, args: &TraceConvertArgs, streams: &mut Streams
         system: &*replayed.system,
         path: &replayed.path,
     };
-    put(session, args.out.as_deref(), &(args.to.write)(retold), streams)
+    Ok((format.write)(retold))
 }
 
-fn to_test(session: &Session<'_>, args: &TraceToTestArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    let replayed = replay_saved(session, &args.trace)?;
-    write!(streams.out, "{}", test_source(&replayed.trace, &code(&replayed), &args.catalogue))?;
-    Ok(Exit::Expected)
+fn as_test(session: &Session<'_>, source: &str, catalogue: &str) -> Result<String, Error> {
+    let replayed = replay_saved(session, source)?;
+    Ok(test_source(&replayed.trace, &code(&replayed), catalogue))
 }
 
 fn put(session: &Session<'_>, file: Option<&Path>, text: &str, streams: &mut Streams<'_>) -> Result<Exit, Error> {

@@ -67,22 +67,17 @@ impl Report<'_> {
         outputs.end(streams, &run, |format| !names_files_from_root(format));
         outputs.statistics(streams, &statistics::json(&checked));
         if let Some(folder) = &args.report.trace_dir {
-            outputs.errors.record_result(artifacts::write_traces(
-                session,
-                folder,
-                artifacts::traces(&checked),
-                streams,
-            ));
+            outputs.errors.record(artifacts::write_traces(session, folder, artifacts::traces(&checked), streams));
         }
         let mut pages = Vec::new();
         if let Some(folder) = self.artifacts {
-            outputs.errors.record_result(artifacts::write_artifacts(session, folder, &run, &mut pages));
+            outputs.errors.record(artifacts::write_artifacts(session, folder, &run, &mut pages));
         }
         if github::is_here(session) {
-            outputs.errors.record_result(github::summarise(session, &run, &pages));
+            outputs.errors.record(github::summarise(session, &run, &pages));
         }
         if args.update_lock {
-            outputs.errors.record_result(locks::write(session.workspace(), &checked, streams.err));
+            outputs.errors.record(locks::write(session.workspace(), &checked, streams.err));
         }
         repository::name_from_root(session, &mut checked);
         let run = Run { checks: &checked, exit, command, elapsed_us, catalogue };

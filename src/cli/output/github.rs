@@ -24,7 +24,7 @@ pub(crate) fn annotate(run: &Run<'_>, outputs: &mut Outputs, streams: &mut Strea
     // The runner reads both streams; standard output may be a document.
     let is_free = outputs.texts.iter().any(|text| matches!(text, Destination::Out));
     let mut to = if is_free { Destination::Out } else { Destination::Err };
-    outputs.errors.record_result(to.write(streams, &(github.end)(run)));
+    outputs.errors.record(to.write(streams, &(github.end)(run)));
 }
 
 /// Appends to the summary of the step.

@@ -52,10 +52,11 @@ impl Destination {
 
     /// Writes the text. After an error, records it and disables this destination.
     fn try_write(&mut self, streams: &mut Streams<'_>, text: &str, errors: &mut WriteErrors) {
-        if let Err(error) = self.write(streams, text) {
-            errors.record(error);
+        let result = self.write(streams, text);
+        if result.is_err() {
             *self = Self::Nowhere;
         }
+        errors.record(result);
     }
 }
 
@@ -78,15 +79,12 @@ pub(crate) struct WriteErrors {
 }
 
 impl WriteErrors {
-    pub(crate) fn record(&mut self, error: Error) {
-        match error {
-            Error::Output(error) if error.kind() == io::ErrorKind::BrokenPipe => self.is_closed = true,
-            error => self.errors.push(error),
+    pub(crate) fn record(&mut self, result: Result<(), Error>) {
+        match result {
+            Ok(()) => {}
+            Err(Error::Output(error)) if error.kind() == io::ErrorKind::BrokenPipe => self.is_closed = true,
+            Err(error) => self.errors.push(error),
         }
-    }
-
-    pub(crate) fn record_result(&mut self, result: Result<(), Error>) {
-        result.unwrap_or_else(|error| self.record(error));
     }
 
     /// Prints the errors. They make a successful run fail, and leave any other exit code unchanged.

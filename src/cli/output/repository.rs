@@ -2,7 +2,7 @@
 //!
 //! GitHub and other services need these for annotations, whichever folder a step ran in.
 
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 
 use crate::cli::Session;
 use crate::run::Checked;
@@ -30,9 +30,5 @@ fn from(root: &Path, file: &Path) -> Option<String> {
     // The file itself may be a link, and is shown where the link is.
     let file = file.parent()?.canonicalize().ok()?.join(file.file_name()?);
     let below = file.strip_prefix(root).ok()?;
-    let names = below.components().filter_map(|part| match part {
-        Component::Normal(name) => Some(name.to_string_lossy()),
-        Component::Prefix(_) | Component::RootDir | Component::CurDir | Component::ParentDir => None,
-    });
-    Some(names.collect::<Vec<_>>().join("/"))
+    Some(below.iter().map(|name| name.to_string_lossy()).collect::<Vec<_>>().join("/"))
 }

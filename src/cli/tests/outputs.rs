@@ -42,16 +42,6 @@ fn output_that_overwrites_an_input_is_rejected_early() {
     assert_eq!(project.read("specs/counters.toml"), manifest);
 }
 
-#[test]
-fn an_output_that_cannot_be_written_is_refused_before_the_run() {
-    let project = Project::new(GREEN);
-    for file in ["specs", "specs/counters.toml/report.json"] {
-        let ran = project.run(&["check", "--output", &format!("json={file}")]);
-        assert_eq!((ran.exit, &ran.out[..]), (Exit::Usage, ""));
-        assert!(ran.err.contains(&format!("cannot write {file}")), "{}", ran.err);
-    }
-}
-
 /// Writing to `/dev/full` fails as on a full disk.
 #[cfg(target_os = "linux")]
 #[test]

@@ -93,19 +93,6 @@ impl Judge {
         }
     }
 
-    #[inline(never)]
-    fn evidence_in(&self, state: &[Word], condition_ix: usize) -> Option<Evidence> {
-        let remembered = &self.conditions.remembered[condition_ix];
-        if remembered.info.of_steps {
-            return None;
-        }
-        match remembered.info.reads {
-            Reads::History => self.evaluate(condition_ix, View::History(self.words.history_of(state))),
-            Reads::Nodes => self.evaluate_nodes(condition_ix, state),
-            Reads::World => self.evaluate(condition_ix, View::World(&self.words.world(state))),
-        }
-    }
-
     /// A step property's evidence, before ids are replaced by names.
     pub(crate) fn evidence_of_step(&self, before: &[Word], after: &[Word], property_ix: usize) -> Option<Evidence> {
         let remembered =

@@ -30,9 +30,21 @@ impl Judge {
         self.found_or_panicked(condition_ix, judged)
     }
 
-    /// Evaluates a condition that reads nodes.
-    pub(super) fn evaluate_nodes(&self, condition_ix: usize, state: &[Word]) -> Option<Evidence> {
-        self.found_or_panicked(condition_ix, self.try_evaluate_nodes(condition_ix, state))
+    /// Evaluates a condition in a state. A step condition finds nothing there.
+    #[inline(never)]
+    pub(super) fn evidence_in(&self, state: &[Word], condition_ix: usize) -> Option<Evidence> {
+        if self.conditions.remembered[condition_ix].info.of_steps {
+            return None;
+        }
+        self.found_or_panicked(condition_ix, self.try_evaluate_in(state, condition_ix))
+    }
+
+    fn try_evaluate_in(&self, state: &[Word], condition_ix: usize) -> Result<Option<Evidence>, String> {
+        match self.conditions.reads(condition_ix) {
+            Reads::History => self.try_evaluate(condition_ix, View::History(self.words.history_of(state))),
+            Reads::Nodes => self.try_evaluate_nodes(condition_ix, state),
+            Reads::World => self.try_evaluate(condition_ix, View::World(&self.words.world(state))),
+        }
     }
 
     fn try_evaluate_nodes(&self, condition_ix: usize, state: &[Word]) -> Result<Option<Evidence>, String> {
@@ -113,11 +125,6 @@ impl Judge {
         if remembered.info.of_steps || !remembered.has_panicked.load(Ordering::Relaxed) {
             return None;
         }
-        let judged = match remembered.info.reads {
-            Reads::History => self.try_evaluate(condition_ix, View::History(self.words.history_of(state))),
-            Reads::Nodes => self.try_evaluate_nodes(condition_ix, state),
-            Reads::World => self.try_evaluate(condition_ix, View::World(&self.words.world(state))),
-        };
-        judged.err()
+        self.try_evaluate_in(state, condition_ix).err()
     }
 }

@@ -8,7 +8,7 @@ use rustc_hash::{FxBuildHasher, FxHasher};
 
 use super::NodeGraphs;
 use super::event::NodeEvent;
-use super::journal::{Logged, Reader};
+use super::journal::{Logged, entries};
 use super::state::{Life, NodeState, Pace};
 use crate::behaviour::{Behaviour, Kind};
 use crate::cluster::rules::Span;
@@ -110,8 +110,7 @@ impl NodeGraphs {
     /// See [`TransitionSystem::hashed_calls`](crate::system::TransitionSystem::hashed_calls).
     pub(crate) fn hashed_calls(&self) -> Vec<(u64, u64)> {
         let numbers = self.journal.numbers();
-        let mut log = Reader(&numbers);
-        let hashed = std::iter::from_fn(|| log.entry().ok().flatten()).filter_map(|entry| {
+        let hashed = entries(&numbers).filter_map(|entry| {
             let Logged::Handled { node, state, event, effect: Some(effect), .. } = entry else { return None };
             let event = match event {
                 NodeEvent::Deliver(message) => (0, self.hash_message(node, message)),

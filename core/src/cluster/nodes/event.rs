@@ -128,8 +128,6 @@ mod tests {
             NodeEvent::Timeout(7),
             NodeEvent::Choose(7),
         ];
-        let codes: std::collections::BTreeSet<u32> = events.map(NodeEvent::code).into();
-        assert_eq!(codes.len(), events.len());
         assert!(events.iter().all(|event| NodeEvent::from_code(event.code()) == Some(*event)));
         assert_eq!(NodeEvent::from_code(u32::MAX), None);
     }

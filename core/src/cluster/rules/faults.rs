@@ -272,20 +272,8 @@ impl Targets {
     /// If a fault is aimed at a role that no member has, or needs another that is not allowed.
     pub(crate) fn new(outline: &Outline, environment: &Environment) -> Result<Self, String> {
         let (members, options) = (&outline.members, environment.fault_options());
-        let Environment {
-            network: _,
-            no_op: _,
-            loss,
-            duplicates,
-            corruptions,
-            crashes,
-            lost_saves,
-            torn_saves,
-            pauses,
-            partitions,
-            assume: _,
-            time,
-        } = environment;
+        let Environment { loss, duplicates, corruptions, crashes, lost_saves, torn_saves, pauses, partitions, .. } =
+            environment;
         let crashes_total = if crashes.at_once.allows_any() { crashes.total } else { Budget::NEVER };
         if !crashes_total.allows_any() && (lost_saves.total.allows_any() || torn_saves.total.allows_any()) {
             return Err("lost and torn saves need crashes: set a crash budget".to_owned());
@@ -293,7 +281,7 @@ impl Targets {
         if partitions.total.allows_any() && partitions.sides < 2 {
             return Err(format!("a partition needs at least 2 sides, not {}", partitions.sides));
         }
-        check_time(time, pauses)?;
+        check_time(&environment.time, pauses)?;
         check_partitions(environment, &options)?;
         let has_power_failures = options.power_failures.total.allows_any();
         if has_power_failures {

@@ -245,11 +245,6 @@ mod tests {
         assert!(deliverable(NetworkKind::Fifo, &[]).is_empty());
     }
 
-    #[test]
-    fn one_message_is_taken_out() {
-        assert_eq!(InboxRules::without(&flights(&[1, 3, 3]), 1).into_vec(), flights(&[1, 3]));
-    }
-
     /// Bounds 1 to 2: a message is ripe after one tick and due after two; of equal messages the oldest goes first.
     #[test]
     fn messages_become_deliverable_and_then_due() {

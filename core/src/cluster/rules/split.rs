@@ -27,9 +27,7 @@ impl Splits {
     /// If there are too many.
     pub(crate) fn new(may_be_cut_off: &[bool], partitions: &Partitions) -> Result<Self, String> {
         let mut splits = Self::default();
-        if partitions.total.allows_any() {
-            splits.extend(may_be_cut_off, partitions.sides, &mut Vec::new())?;
-        }
+        splits.extend(may_be_cut_off, partitions.sides, &mut Vec::new())?;
         Ok(splits)
     }
 

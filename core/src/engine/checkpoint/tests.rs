@@ -1,6 +1,5 @@
 //! Tests of resuming at every level, and of damaged files.
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use proptest::prelude::*;
@@ -14,13 +13,6 @@ use crate::engine::{
     explore_with,
 };
 use quorate_test_support::damage::config;
-
-/// A folder of its own for a test, empty at first.
-fn empty(test: &str) -> PathBuf {
-    let folder = std::env::temp_dir().join(format!("quorate-checkpoint-{test}-{}", std::process::id()));
-    let _ = std::fs::remove_dir_all(&folder);
-    folder
-}
 
 fn checkpoints(folder: &Path, resume: bool) -> Checkpoints {
     Checkpoints {
@@ -45,27 +37,25 @@ fn go_on(folder: &Path, settings: &Settings, resume: bool) -> Exploration {
 
 #[test]
 fn resuming_at_every_level_gives_the_same_result() {
-    let folder = empty("levels");
+    let folder = tempfile::tempdir().unwrap();
     let alone = without_time(explore(&numbers(), &settings(1), &Silent));
-    let mut last = go_on(&folder, &to_depth(0), false);
+    let mut last = go_on(folder.path(), &to_depth(0), false);
     for depth in 1..=alone.statistics.depth + 1 {
-        last = go_on(&folder, &to_depth(depth), true);
+        last = go_on(folder.path(), &to_depth(depth), true);
         assert_eq!(last.statistics.distinct, alone.statistics.widths.iter().take(depth as usize + 1).sum::<u64>());
     }
     let last = without_time(last);
     assert_eq!((last.ended, &last.findings), (alone.ended, &alone.findings));
     assert_eq!(last.statistics, alone.statistics);
-    std::fs::remove_dir_all(folder).unwrap();
 }
 
 #[test]
 fn search_resumes_after_stopping_within_a_level() {
-    let folder = empty("rounds");
+    let folder = tempfile::tempdir().unwrap();
     let alone = without_time(explore(&numbers(), &settings(1), &Silent));
     let cut = Settings { limits: Limits { states: Some(20_000), ..Limits::default() }, ..settings(1) };
-    assert!(go_on(&folder, &cut, false).statistics.distinct < 30_000);
-    assert_eq!(without_time(go_on(&folder, &settings(1), true)).statistics, alone.statistics);
-    std::fs::remove_dir_all(folder).unwrap();
+    assert!(go_on(folder.path(), &cut, false).statistics.distinct < 30_000);
+    assert_eq!(without_time(go_on(folder.path(), &settings(1), true)).statistics, alone.statistics);
 }
 
 fn refusal(folder: &Path, identity: Json) -> String {
@@ -75,13 +65,13 @@ fn refusal(folder: &Path, identity: Json) -> String {
 
 #[test]
 fn damaged_or_mismatched_checkpoint_is_rejected() {
-    let folder = empty("damaged");
-    go_on(&folder, &to_depth(9), false);
+    let folder = tempfile::tempdir().unwrap();
+    go_on(folder.path(), &to_depth(9), false);
     let ours = || json!({ "size": 30_000 });
-    let other = refusal(&folder, json!({ "size": 7 }));
+    let other = refusal(folder.path(), json!({ "size": 7 }));
     assert!(other.ends_with("to another search: search.size is 30000 in it, and 7 here"), "{other}");
     for name in ["level-00005", "tables-0", "checkpoint"] {
-        let file = folder.join(name);
+        let file = folder.path().join(name);
         let whole = std::fs::read(&file).unwrap();
         let mut changed = whole.clone();
         if let Some(byte) = changed.last_mut() {
@@ -90,33 +80,31 @@ fn damaged_or_mismatched_checkpoint_is_rejected() {
         for damaged in [&changed[..], &whole[..whole.len() / 2]] {
             std::fs::write(&file, damaged).unwrap();
             if damaged != whole {
-                let reported = refusal(&folder, ours());
+                let reported = refusal(folder.path(), ours());
                 assert!(reported.contains(name) && reported.contains("cut short or has changed"), "{reported}");
             }
         }
         std::fs::remove_file(&file).unwrap();
-        assert!(refusal(&folder, ours()).contains(name));
+        assert!(refusal(folder.path(), ours()).contains(name));
         std::fs::write(&file, whole).unwrap();
     }
-    let again = explore_keeping(&numbers(), &settings(1), &Silent, &checkpoints(&folder, false));
+    let again = explore_keeping(&numbers(), &settings(1), &Silent, &checkpoints(folder.path(), false));
     assert!(matches!(again, Err(CheckpointError::Taken { .. })));
-    std::fs::remove_dir_all(folder).unwrap();
 }
 
 #[test]
 fn two_runs_do_not_share_a_folder() {
-    let folder = empty("shared");
+    let folder = tempfile::tempdir().unwrap();
     let system = numbers();
-    let first = Keeper::new(&checkpoints(&folder, false), &system, None).unwrap();
-    assert!(Checkpoints::is_in_use(&folder));
-    let second = Keeper::new(&checkpoints(&folder, false), &system, None);
+    let first = Keeper::new(&checkpoints(folder.path(), false), &system, None).unwrap();
+    assert!(Checkpoints::is_in_use(folder.path()));
+    let second = Keeper::new(&checkpoints(folder.path(), false), &system, None);
     assert!(matches!(second, Err(CheckpointError::InUse { .. })));
-    let elsewhere = Checkpoints { folder: folder.join("elsewhere"), ..checkpoints(&folder, true) };
+    let elsewhere = Checkpoints { folder: folder.path().join("elsewhere"), ..checkpoints(folder.path(), true) };
     assert!(matches!(Keeper::new(&elsewhere, &system, None), Err(CheckpointError::InUse { .. })));
     drop(first);
-    assert!(!Checkpoints::is_in_use(&folder));
-    go_on(&folder, &to_depth(3), false);
-    std::fs::remove_dir_all(folder).unwrap();
+    assert!(!Checkpoints::is_in_use(folder.path()));
+    go_on(folder.path(), &to_depth(3), false);
 }
 
 proptest! {
@@ -180,39 +168,35 @@ impl crate::engine::Progress for Heard {
 /// Writing to `/dev/full` fails as on a full disk.
 #[test]
 fn a_full_disk_does_not_end_the_search() {
-    let folder = empty("full");
-    std::fs::create_dir_all(&folder).unwrap();
-    std::os::unix::fs::symlink("/dev/full", folder.join("level-00000.tmp")).unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    std::os::unix::fs::symlink("/dev/full", folder.path().join("level-00000.tmp")).unwrap();
     let heard = Heard::default();
-    let often = Checkpoints { every: Duration::ZERO, ..checkpoints(&folder, false) };
+    let often = Checkpoints { every: Duration::ZERO, ..checkpoints(folder.path(), false) };
     let kept = explore_keeping(&numbers(), &settings(1), &heard, &often).unwrap();
     assert_eq!(kept.statistics.distinct, 30_000);
     assert!(heard.0.into_inner().unwrap()[0].contains("could not be written"));
-    assert!(!folder.join("checkpoint").exists());
-    std::fs::remove_dir_all(folder).unwrap();
+    assert!(!folder.path().join("checkpoint").exists());
 }
 
 #[test]
 fn resumed_search_stops_at_the_same_finding() {
-    let folder = empty("stops");
+    let folder = tempfile::tempdir().unwrap();
     let stopping = Settings { stop_when: StopWhen::Violated, ..settings(1) };
     let alone = without_time(explore(&numbers(), &stopping, &Silent));
-    go_on(&folder, &Settings { stop_when: StopWhen::Violated, ..to_depth(4) }, false);
-    assert_eq!(without_time(go_on(&folder, &stopping, true)).findings, alone.findings);
-    std::fs::remove_dir_all(folder).unwrap();
+    go_on(folder.path(), &Settings { stop_when: StopWhen::Violated, ..to_depth(4) }, false);
+    assert_eq!(without_time(go_on(folder.path(), &stopping, true)).findings, alone.findings);
 }
 
 #[test]
 fn a_condition_that_was_corrected_is_evaluated_for_all_states() {
-    let folder = empty("corrected");
-    let before = go_on(&folder, &to_depth(6), false);
+    let folder = tempfile::tempdir().unwrap();
+    let before = go_on(folder.path(), &to_depth(6), false);
     assert_eq!(before.findings[0], None);
     let corrected = numbers().never(4);
-    let found = explore_keeping(&corrected, &settings(1), &Silent, &checkpoints(&folder, true)).unwrap();
+    let found = explore_keeping(&corrected, &settings(1), &Silent, &checkpoints(folder.path(), true)).unwrap();
     let alone = explore(&corrected, &settings(1), &Silent);
     assert_eq!(found.findings[0].as_ref().map(|found| found.depth), Some(3));
     assert_eq!(found.findings, alone.findings);
-    std::fs::remove_dir_all(folder).unwrap();
 }
 
 /// Writes a checkpoint as another build does.

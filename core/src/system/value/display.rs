@@ -14,28 +14,19 @@ impl fmt::Display for Value {
             Self::Text(text) => write_text(f, text),
             Self::Node(ix) => write!(f, "Id({ix})"),
             Self::Name(name) => f.write_str(name),
-            Self::Seq(members) => {
-                f.write_str("[")?;
-                write_values(f, members)?;
-                f.write_str("]")
-            }
-            Self::Tuple(members) => {
-                f.write_str("(")?;
-                write_values(f, members)?;
-                f.write_str(")")
-            }
-            Self::Map(entries) => {
-                f.write_str("{")?;
-                write_pairs(f, entries)?;
-                f.write_str("}")
-            }
-            Self::Record { name, fields } if name.is_empty() => write_nameless(f, fields),
+            Self::Seq(members) => write_list(f, ["[", "]"], members, Self::fmt),
+            Self::Tuple(members) => write_list(f, ["(", ")"], members, Self::fmt),
+            Self::Map(entries) => write_list(f, ["{", "}"], entries, |(key, value), f| write!(f, "{key}: {value}")),
+            // A nameless record looks like a map, because a JSON object may have come from one.
+            Self::Record { name, fields } if name.is_empty() => write_list(f, ["{", "}"], fields, |(key, value), f| {
+                write_text(f, key)?;
+                write!(f, ": {value}")
+            }),
             Self::Record { name, fields } => write_fields(f, name, fields),
             Self::Variant { name, payload: Payload::Empty } => f.write_str(name),
             Self::Variant { name, payload: Payload::Values(values) } => {
-                write!(f, "{name}(")?;
-                write_values(f, values)?;
-                f.write_str(")")
+                f.write_str(name)?;
+                write_list(f, ["(", ")"], values, Self::fmt)
             }
             Self::Variant { name, payload: Payload::Fields(fields) } => write_fields(f, name, fields),
         }
@@ -54,41 +45,25 @@ fn write_text(f: &mut fmt::Formatter<'_>, text: &str) -> fmt::Result {
     if is_plain_word(text) { f.write_str(text) } else { write!(f, "{text:?}") }
 }
 
-fn write_values(f: &mut fmt::Formatter<'_>, values: &[Value]) -> fmt::Result {
-    for (ix, value) in values.iter().enumerate() {
-        let separator = if ix == 0 { "" } else { ", " };
-        write!(f, "{separator}{value}")?;
+/// Writes items between brackets, separated by commas.
+fn write_list<T>(
+    f: &mut fmt::Formatter<'_>,
+    [open, close]: [&str; 2],
+    items: &[T],
+    write: fn(&T, &mut fmt::Formatter<'_>) -> fmt::Result,
+) -> fmt::Result {
+    f.write_str(open)?;
+    for (ix, item) in items.iter().enumerate() {
+        f.write_str(if ix == 0 { "" } else { ", " })?;
+        write(item, f)?;
     }
-    Ok(())
-}
-
-fn write_pairs<K: fmt::Display>(f: &mut fmt::Formatter<'_>, pairs: &[(K, Value)]) -> fmt::Result {
-    for (ix, (key, value)) in pairs.iter().enumerate() {
-        let separator = if ix == 0 { "" } else { ", " };
-        write!(f, "{separator}{key}: {value}")?;
-    }
-    Ok(())
+    f.write_str(close)
 }
 
 fn write_fields(f: &mut fmt::Formatter<'_>, name: &str, fields: &[(String, Value)]) -> fmt::Result {
-    if fields.is_empty() {
-        return f.write_str(name);
-    }
-    write!(f, "{name} {{ ")?;
-    write_pairs(f, fields)?;
-    f.write_str(" }")
-}
-
-/// Formats a nameless record as a map, because a JSON object may have come from one.
-fn write_nameless(f: &mut fmt::Formatter<'_>, fields: &[(String, Value)]) -> fmt::Result {
-    f.write_str("{")?;
-    for (ix, (name, value)) in fields.iter().enumerate() {
-        let separator = if ix == 0 { "" } else { ", " };
-        f.write_str(separator)?;
-        write_text(f, name)?;
-        write!(f, ": {value}")?;
-    }
-    f.write_str("}")
+    f.write_str(name)?;
+    let brackets = if fields.is_empty() { ["", ""] } else { [" { ", " }"] };
+    write_list(f, brackets, fields, |(name, value), f| write!(f, "{name}: {value}"))
 }
 
 #[cfg(test)]

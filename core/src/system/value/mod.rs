@@ -117,30 +117,32 @@ impl Value {
     /// Replaces each node index with its `name`, if it has one.
     #[must_use]
     pub fn with_names(self, name: &dyn Fn(usize) -> Option<String>) -> Self {
-        let all = |values: Vec<Self>| values.into_iter().map(|value| value.with_names(name)).collect();
-        let fields = |fields: Vec<(String, Self)>| {
-            fields.into_iter().map(|(field, value)| (field, value.with_names(name))).collect()
-        };
         match self {
             Self::Node(ix) => name(ix).map_or(Self::Node(ix), Self::Name),
+            other => other.map_members(&|member| member.with_names(name)),
+        }
+    }
+
+    /// Replaces each value that this one contains directly, including the keys of a map.
+    fn map_members(self, map: &dyn Fn(Self) -> Self) -> Self {
+        let all = |values: Vec<Self>| values.into_iter().map(map).collect();
+        let named = |fields: Vec<(String, Self)>| fields.into_iter().map(|(name, value)| (name, map(value))).collect();
+        match self {
             Self::Seq(members) => Self::Seq(all(members)),
             Self::Tuple(members) => Self::Tuple(all(members)),
-            Self::Map(entries) => {
-                let named = |(key, value): (Self, Self)| (key.with_names(name), value.with_names(name));
-                Self::Map(entries.into_iter().map(named).collect())
-            }
-            Self::Record { name: type_name, fields: members } => {
-                Self::Record { name: type_name, fields: fields(members) }
-            }
-            Self::Variant { name: variant, payload } => {
+            Self::Map(pairs) => Self::Map(pairs.into_iter().map(|(key, value)| (map(key), map(value))).collect()),
+            Self::Record { name, fields } => Self::Record { name, fields: named(fields) },
+            Self::Variant { name, payload } => {
                 let payload = match payload {
                     Payload::Empty => Payload::Empty,
                     Payload::Values(values) => Payload::Values(all(values)),
-                    Payload::Fields(members) => Payload::Fields(fields(members)),
+                    Payload::Fields(fields) => Payload::Fields(named(fields)),
                 };
-                Self::Variant { name: variant, payload }
+                Self::Variant { name, payload }
             }
-            Self::Unit | Self::None | Self::Bool(_) | Self::Int(_) | Self::Text(_) | Self::Name(_) => self,
+            Self::Unit | Self::None | Self::Bool(_) | Self::Int(_) | Self::Text(_) | Self::Node(_) | Self::Name(_) => {
+                self
+            }
         }
     }
 }

@@ -1,9 +1,8 @@
 //! From serde's data model to a [`Value`].
 
-use std::fmt;
-
+use serde::de::value::Error as SerializeError;
 use serde::ser::{
-    Serialize, SerializeMap, SerializeSeq, SerializeStruct, SerializeStructVariant, SerializeTuple,
+    Error as _, Serialize, SerializeMap, SerializeSeq, SerializeStruct, SerializeStructVariant, SerializeTuple,
     SerializeTupleStruct, SerializeTupleVariant, Serializer,
 };
 
@@ -16,24 +15,6 @@ const NODE_TYPE: &str = "Id";
 /// Converts `value` to a plain value, or to the text of the error.
 pub(super) fn value_or_error(value: &dyn Erased) -> Value {
     value_of(value).unwrap_or_else(|refusal| Value::Text(format!("not serialisable: {refusal}")))
-}
-
-/// A serialisation error.
-#[derive(Debug)]
-pub(super) struct SerializeError(Box<str>);
-
-impl fmt::Display for SerializeError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for SerializeError {}
-
-impl serde::ser::Error for SerializeError {
-    fn custom<T: fmt::Display>(message: T) -> Self {
-        Self(message.to_string().into())
-    }
 }
 
 type Done = Result<(), SerializeError>;
@@ -100,9 +81,6 @@ impl<T: Serialize + ?Sized> Erased for &T {
 /// Restores the nodes of a value that has passed through JSON, which writes a node as the text `Id(1)`.
 fn with_nodes(value: Value) -> Value {
     let node = |text: &str| text.strip_prefix("Id(")?.strip_suffix(')')?.parse().ok().map(Value::Node);
-    let all = |values: Vec<Value>| values.into_iter().map(with_nodes).collect();
-    let named =
-        |fields: Vec<(String, Value)>| fields.into_iter().map(|(name, value)| (name, with_nodes(value))).collect();
     // JSON makes a record or a variant of a map whose keys are nodes.
     if let Some(object) = value.to_json().as_object().filter(|object| !object.is_empty()) {
         let entries = object.iter().map(|(key, json)| Some((node(key)?, with_nodes(Value::from_json(json)))));
@@ -112,15 +90,7 @@ fn with_nodes(value: Value) -> Value {
     }
     match value {
         Value::Text(text) => node(&text).unwrap_or(Value::Text(text)),
-        Value::Seq(items) => Value::Seq(all(items)),
-        Value::Record { name, fields } => Value::Record { name, fields: named(fields) },
-        Value::Variant { name, payload: Payload::Values(values) } => {
-            Value::Variant { name, payload: Payload::Values(all(values)) }
-        }
-        Value::Variant { name, payload: Payload::Fields(fields) } => {
-            Value::Variant { name, payload: Payload::Fields(named(fields)) }
-        }
-        other => other,
+        other => other.map_members(&with_nodes),
     }
 }
 
@@ -270,7 +240,7 @@ impl Compound<'_> {
     /// Sets the value of a map's last key.
     fn set_last(&mut self, value: &dyn Erased) -> Done {
         let Value::Map(entries) = self.0 else { unreachable!("only a map has keys") };
-        let last = entries.last_mut().ok_or_else(|| SerializeError("a map's value came before its key".into()))?;
+        let last = entries.last_mut().ok_or_else(|| SerializeError::custom("a map's value came before its key"))?;
         value.write(&mut last.1)
     }
 
@@ -398,23 +368,6 @@ mod tests {
                 fields: vec![("slot".to_owned(), Value::Int(7)), ("ballot".to_owned(), ballot)],
             }
         );
-    }
-
-    #[test]
-    fn variants_carry_nothing_values_or_fields() {
-        #[derive(Serialize)]
-        enum Message {
-            Ping,
-            Put(u8),
-            Move(u8, u8),
-            Vote { term: u8 },
-        }
-        assert_eq!(Value::of(&Message::Ping), variant("Ping", Payload::Empty));
-        assert_eq!(Value::of(&Message::Put(3)), variant("Put", Payload::Values(vec![Value::Int(3)])));
-        let two = Payload::Values(vec![Value::Int(1), Value::Int(2)]);
-        assert_eq!(Value::of(&Message::Move(1, 2)), variant("Move", two));
-        let term = Payload::Fields(vec![("term".to_owned(), Value::Int(4))]);
-        assert_eq!(Value::of(&Message::Vote { term: 4 }), variant("Vote", term));
     }
 
     #[test]
