@@ -304,7 +304,8 @@ impl Protocol for Raft {
             Msg::PreVote { term } => "pre-vote granted, term {term}",
             Msg::Behind { term } => "refused: the term is {term}",
             Msg::Append { term, prev, entries, commit } => ("AppendEntries term {term}, {}{}", match entries.len() {
-                0 => format!("none after {}", prev.index),
+                0 if prev.index == 0 => "no entries".to_owned(),
+                0 => format!("no entries after {}", prev.index),
                 1 => format!("entry {}", prev.index + 1),
                 count => format!("entries {}-{}", prev.index + 1, prev.index + count),
             }, if *commit > 0 { format!(", commit {commit}") } else { String::new() }),
@@ -339,9 +340,11 @@ impl Protocol for Raft {
     }
 
     fn step_note(&self, step: &Step<'_, Server>) -> Option<String> {
+        let roster = self.roster();
+        let server = &roster.members()[usize::from(step.node)].actor;
         match step.cause {
-            Cause::Start => notes::start(step.after?),
-            _ => notes::step(step.before?, step.after?),
+            Cause::Start => notes::start(server, step.after?),
+            _ => notes::step(server, step.before?, step.after?),
         }
     }
 }

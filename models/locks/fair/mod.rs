@@ -182,7 +182,10 @@ impl Protocol for FairLock {
                 Some(format!("held by {holders:?}, queue {queue:?}"))
             },
             (State::Client(before), State::Client(after)) if before.phase != after.phase && after.phase == Phase::Working =>
-                Some(format!("holds the lock; watchdog {:?}", after.watchdog)),
+                Some(match after.watchdog {
+                    Watchdog::Running { .. } => "holds the lock".to_owned(),
+                    _ => "holds the lock, with no watchdog".to_owned(),
+                }),
         }
     }
 }

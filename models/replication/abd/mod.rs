@@ -182,5 +182,9 @@ impl Protocol for Abd {
         timer {
             _ => "starts an operation",
         }
+        note {
+            (State::Server(before), State::Server(after)) if before != after =>
+                Some(format!("value {} -> {}", before.value, after.value)),
+        }
     }
 }

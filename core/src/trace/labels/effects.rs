@@ -113,7 +113,7 @@ impl Ranking {
             (3, self.counts.contains_key(field) && !self.unread.contains(field)),
             (4, first.before.is_some() && first.after.as_ref().is_some_and(is_named)),
             (2, field.split('_').any(|word| self.words.contains(&stem(word)))),
-            (2, removes),
+            (if self.deviating.contains(field) { 10 } else { 2 }, removes),
         ];
         let signs: usize = signs.iter().filter(|(_, is_there)| *is_there).map(|(weight, _)| weight).sum();
         let rarity = 12 / self.counts.get(field).unwrap_or(&1);
@@ -134,7 +134,8 @@ impl Effect {
         let detail = differences.first().zip(self.text.rsplit_once(" to ")).and_then(|(first, (sends, to))| {
             let value =
                 first.after.as_ref().map_or(Some("none".to_owned()), |value| within(value, 2 * VALUE_CHARS_MAX))?;
-            let field = first.path.rsplit('.').next().filter(|field| !field.is_empty())?;
+            let start = first.path.rmatch_indices('.').nth(1).map_or(0, |(dot, _)| dot + 1);
+            let field = Some(&first.path[start..]).filter(|field| !field.is_empty())?;
             Some(format!("{sends} ({field}: {value}) to {to}"))
         });
         detail.unwrap_or_else(|| self.full.clone())
@@ -199,7 +200,7 @@ fn words(change: &Change, chars_max: usize, label: &dyn Fn(Labelled, &Value) -> 
     let list = place.strip_suffix(']').and_then(|rest| rest.rsplit_once('['));
     let list = list.filter(|(_, index)| index.parse::<usize>().is_ok());
     let text = match (short(value), list) {
-        (Some(value), Some(("", _))) => format!("{verb} {value}"),
+        (Some(value), Some((list, _))) if list.is_empty() || list.starts_with('[') => format!("{verb} {value}"),
         (value, Some((list, _))) if !list.is_empty() => {
             format!("{verb} {} {preposition} {list}", value.as_deref().unwrap_or("an entry"))
         }
