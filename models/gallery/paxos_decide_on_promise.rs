@@ -227,5 +227,8 @@ impl Protocol for PaxosDecideOnPromise {
         timer {
             InVain => "promises are overdue",
         }
+        note {
+            (State::Acceptor(before), State::Acceptor(after)) if before != after => Some("promises".to_owned()),
+        }
     }
 }

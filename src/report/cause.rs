@@ -192,8 +192,8 @@ fn quote(text: &dyn std::fmt::Display) -> String {
     format!("`{}`", cut(&visible(&text.to_string()).replace('`', "'"), QUOTE_WIDTH_MAX))
 }
 
-/// An effect with its object in quotes: ``sends `Vote` to server1``. If it is long, most of the start that it shares with
-/// `other` is left out, so that the difference is not cut off.
+/// An effect with its object in quotes: ``sends `Vote` to server1``. If it is long, most of the start that it shares
+/// with `other` is left out, so that the difference is not cut off.
 fn effect(effect: &str, other: &str) -> String {
     let long = ["sets the timer", "clears the timer", "may choose", "gives up the choice", "starts as", "panics with"];
     let long = long.into_iter().find_map(|verb| Some((verb, effect.strip_prefix(verb)?.trim_start())));
@@ -202,7 +202,7 @@ fn effect(effect: &str, other: &str) -> String {
     let (object, tail) = object.split_at(tail.unwrap_or(object.len()));
     let words: Vec<&str> = object.split(' ').collect();
     let shared = words.iter().zip(other.split(' ').skip(1)).take_while(|(word, other)| *word == other).count();
-    let object = match effect.len().max(other.len()) <= QUOTE_WIDTH_MAX || shared <= 2 {
+    let object = match object.len() <= QUOTE_WIDTH_MAX || shared <= 2 {
         true => quote(&object),
         // The field, and the word before the difference.
         false => quote(&format!("{} … {}", words[0], words[shared - 1..].join(" "))),

@@ -214,8 +214,8 @@ pub enum Contrast {
         /// A step that is possible at the end.
         action: Action,
     },
-    /// Every step has the same effect on the nodes and the network. The deviation may still cause the finding: it may change what the property
-    /// accepts, or which other steps are enabled.
+    /// Every step has the same effect on the nodes and the network. The deviation may still cause the finding: it may
+    /// change what the property accepts, or which other steps are enabled.
     Never,
 }
 

@@ -236,7 +236,8 @@ impl Protocol for Paxos {
             Retry => "starts another ballot",
         }
         note {
-            (State::Acceptor(before), State::Acceptor(AcceptorState { vote: Some(vote), .. })) if before.vote != Some(*vote) =>
+            (State::Acceptor(before), State::Acceptor(AcceptorState { vote: Some(vote), .. }))
+                if before.vote != Some(*vote) =>
                 Some(format!("votes for {}", vote.value)),
             (State::Acceptor(before), State::Acceptor(after)) if before != after => Some("promises".to_owned()),
             (State::Proposer(before), State::Proposer(ProposerState { phase: Phase::Preparing(promises), .. }))

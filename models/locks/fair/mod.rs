@@ -176,12 +176,14 @@ impl Protocol for FairLock {
             Timer::PlaceExpires(owner) => ("the place of {:?} in the queue expires", owner.client),
         }
         note {
-            (State::Server(before), State::Server(after)) if (&before.holds, &before.queue) != (&after.holds, &after.queue) => {
+            (State::Server(before), State::Server(after))
+                if (&before.holds, &before.queue) != (&after.holds, &after.queue) => {
                 let holders: Vec<_> = after.holds.iter().map(|hold| hold.owner.client).collect();
                 let queue: Vec<_> = after.queue.iter().map(|owner| owner.client).collect();
                 Some(format!("held by {holders:?}, queue {queue:?}"))
             },
-            (State::Client(before), State::Client(after)) if before.phase != after.phase && after.phase == Phase::Working =>
+            (State::Client(before), State::Client(after))
+                if before.phase != after.phase && after.phase == Phase::Working =>
                 Some(match after.watchdog {
                     Watchdog::Running { .. } => "holds the lock".to_owned(),
                     _ => "holds the lock, with no watchdog".to_owned(),

@@ -599,7 +599,8 @@ impl Protocol for ZookeeperQueue {
         }
         note {
             (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
-            (State::Client(before), State::Client(after)) if before.phase != after.phase && after.phase == Phase::Holding =>
+            (State::Client(before), State::Client(after))
+                if before.phase != after.phase && after.phase == Phase::Holding =>
                 Some("holds the lock".to_owned()),
             (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
         }

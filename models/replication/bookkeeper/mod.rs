@@ -154,7 +154,8 @@ impl Protocol for Bookkeeper {
             Msg::Missing(entry) => "no such entry {entry}",
         }
         note {
-            (State::Reader(_), State::Reader(Recovery::Closed(last))) => Some(format!("closes the ledger at entry {last}")),
+            (State::Reader(_), State::Reader(Recovery::Closed(last))) =>
+                Some(format!("closes the ledger at entry {last}")),
         }
     }
 }

@@ -58,7 +58,7 @@ impl Ids<'_> {
                 arrow(from, "->>", to, &message.to_string())
             }
             Action::Drop { from, to, message } => arrow(from, "-x", to, &format!("{message} (lost)")),
-            Action::Timeout { node, timer } => note(node, &format!("timeout {timer}")),
+            Action::Timeout { node, timer } => note(node, &format!("timeout: {timer}")),
             Action::Choose { node, .. } => note(node, &action.subject()[node.len() + 2..]),
             Action::Corrupt { from, to, message, arrives } => {
                 arrow(from, "->>", to, &format!("{message} (arrives as {arrives})"))

@@ -35,6 +35,10 @@ pub struct Retold<'a> {
 }
 
 impl Retold<'_> {
+    fn write(self, format: fn(&Trace, &Labels) -> String) -> String {
+        format(self.trace, &self.labels())
+    }
+
     fn labels(&self) -> Labels {
         Labels::in_system(self.trace, self.system)
     }
@@ -67,12 +71,12 @@ impl std::fmt::Debug for TraceFormat {
 /// All export formats.
 #[rustfmt::skip]
 pub static TRACE_FORMATS: &[TraceFormat] = &[
-    TraceFormat { name: "text", extension: "txt", about: "the numbered steps", write: |retold| story_labelled(retold.trace, &retold.labels()) },
+    TraceFormat { name: "text", extension: "txt", about: "the numbered steps", write: |retold| retold.write(story_labelled) },
     TraceFormat { name: "json", extension: "json", about: "the trace itself, as `replay` reads it", write: |retold| retold.trace.to_json() },
     TraceFormat { name: "itf", extension: "itf.json", about: "Informal Trace Format, for the viewers of Apalache and Quint", write: itf::itf },
-    TraceFormat { name: "mermaid", extension: "mmd", about: "a Mermaid sequence diagram", write: |retold| mermaid(retold.trace, &retold.labels()) },
+    TraceFormat { name: "mermaid", extension: "mmd", about: "a Mermaid sequence diagram", write: |retold| retold.write(mermaid) },
     TraceFormat { name: "markdown", extension: "md", about: "a comment on a pull request", write: markdown::markdown },
-    TraceFormat { name: "shiviz", extension: "log", about: "a log with vector clocks, for ShiViz", write: |retold| shiviz::shiviz(retold.trace, &retold.labels()) },
+    TraceFormat { name: "shiviz", extension: "log", about: "a log with vector clocks, for ShiViz", write: |retold| retold.write(shiviz::shiviz) },
     TraceFormat { name: "svg", extension: "svg", about: "the space-time diagram as a picture", write: html::picture },
     TraceFormat { name: "html", extension: "html", about: "an offline page", write: html::page },
     TraceFormat { name: "code", extension: "q1", about: "a short code that `replay` takes", write: |retold| format!("{}\n", retold.code) },

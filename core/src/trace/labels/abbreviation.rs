@@ -123,13 +123,13 @@ fn leaves(json: &Json, found: &mut Vec<String>) {
     }
 }
 
-/// Two values without the variants that wrap both.
+/// Two values without the variants that wrap both. A number keeps its wrapper, which names it.
 pub(super) fn unwrapped(one: &Value, other: &Value) -> [Value; 2] {
     let (one, other) = (one.to_json(), other.to_json());
     let mut pair = [&one, &other];
     while let [Some((outer, one)), Some((name, other))] = pair.map(variant)
         && outer == name
-        && [one, other].iter().all(|inner| inner.is_string() || variant(inner).is_some())
+        && !one.is_number()
     {
         pair = [one, other];
     }

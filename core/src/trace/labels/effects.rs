@@ -1,8 +1,8 @@
 //! The effects of a step in words, by importance.
 //!
-//! A step changes several fields, and most are bookkeeping. The ranking prefers a field that the correct protocol treats
-//! differently, that the property reads or names, that loses data, and that changes rarely. The history is never an
-//! effect: it only records what the nodes do.
+//! A step changes several fields, and most are bookkeeping. The ranking prefers a field that the correct protocol
+//! treats differently, that the property reads or names, that loses data, and that changes rarely. The history is never
+//! an effect: it only records what the nodes do.
 
 use indexmap::IndexMap;
 use rustc_hash::{FxHashMap, FxHashSet};

@@ -1,7 +1,7 @@
 //! Short texts for the messages, timers, choices and steps of one run.
 //!
-//! A protocol [may have its own](crate::model::Protocol::message_label). Otherwise values are abbreviated, and each step
-//! gets its most important effect as a note. Nothing here is stored: an old trace gets the labels of today's protocol.
+//! A protocol [may have its own](crate::model::Protocol::message_label). Otherwise values are abbreviated, and each
+//! step gets its most important effect as a note. Nothing is stored: an old trace gets the labels of today's protocol.
 //!
 //! | file | contains |
 //! |---|---|
