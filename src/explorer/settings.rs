@@ -12,7 +12,7 @@ use crate::cluster::Instance;
 use crate::model::{Budget, Domain, FAULTS, FaultOptions, Parameter};
 use crate::report::viewer::options;
 use crate::system::{Action, Explain, Word};
-use crate::trace::{Code, Written};
+use crate::trace::{Code, Labels, Written};
 
 /// The fields of the settings form.
 pub(super) fn settings(runs: &Runs<'_>, run: &Run) -> Result<Json, HttpError> {
@@ -80,6 +80,7 @@ pub(super) fn reconfigure(runs: &Runs<'_>, run: &Run, instance: &str) -> Result<
     let blocked = run.path.steps.get(step_count).zip(path.states.last()).map(|(index, state)| {
         let action = run.system.action(&run.path.states[step_count], *index).written();
         let reason = why_disabled(&*system, state, &instance, &action);
+        let action = runs.labels(run).action(&action);
         format!("Step {} ({action}) is not possible. {reason}.", step_count + 1)
     });
     Ok(Reconfigured { code: Code::of(&*system, &path, &instance, &run.wanted).text(), step_count, blocked })
@@ -91,7 +92,8 @@ fn why_disabled(system: &dyn Explain, state: &[Word], instance: &Instance, actio
         return format!("There is no node {name}");
     }
     let mut disabled = options(system, state, &instance.environment).impossible.into_iter();
-    let subject = action.subject();
+    // Without labels, so that the text identifies the action.
+    let subject = Labels::default().action(action).subject();
     let rule = disabled.find(|one| one.kind == action.kind().word() && (one.text == subject || one.text == "anywhere"));
     let otherwise = match action {
         Action::Deliver { .. } | Action::Drop { .. } | Action::Duplicate { .. } => "This message is not in flight",

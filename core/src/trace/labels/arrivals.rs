@@ -28,7 +28,9 @@ pub(super) fn arrivals(start: &Snapshot, steps: &[Step], keeps: bool) -> Vec<Opt
     for (before, step) in steps.iter().enumerate() {
         sent.iter()
             .for_each(|one| flights.entry(key(one)).or_default().push_back(Flight { sent: before, arrived: None }));
-        step.lost.iter().for_each(|one| drop(flights.entry(key(one)).or_default().pop_front()));
+        for one in &step.lost {
+            flights.entry(key(one)).or_default().pop_front();
+        }
         sent = &step.sent;
         remarks.push(step.action.message().and_then(|(from, to, message)| {
             let equal = flights.get_mut(&(from, to, message))?;
