@@ -120,8 +120,9 @@ impl<'c> Router<'c> {
                 Response::json(&labelled_options(&*run.system, state, &run.instance.environment, runs.labels(&run)))
             }
             ("insight", ..) => {
-                let trace = runs.analysed(&*run()?);
-                let cause = trace.and_then(|trace| Cause::of(&trace, self.contents.catalogue));
+                let run = run()?;
+                let trace = runs.analysed(&run);
+                let cause = trace.and_then(|trace| Cause::of(&trace, runs.labels(&run), self.contents.catalogue));
                 Response::json(&json!({ "cause": cause }))
             }
             ("compare", ..) => Response::json(&compare(runs, &*run()?, text("with"))?),

@@ -30,12 +30,7 @@ pub(crate) struct Cause {
 
 impl Cause {
     /// The cause of a counterexample; `None` for a witness. It says less if its protocol is not in the catalogue.
-    pub(crate) fn of(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<Self> {
-        Self::labelled(trace, &Labels::of(trace, catalogue), catalogue)
-    }
-
-    /// Like [`of`](Self::of), with the labels of the trace.
-    pub(crate) fn labelled(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<Self> {
+    pub(crate) fn of(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<Self> {
         if trace.verdict != Outcome::Violated {
             return None;
         }

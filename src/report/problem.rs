@@ -82,7 +82,7 @@ pub(super) fn open_command(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<St
 
 /// The evidence of a trace, its cause, and the command that opens it: a line each.
 pub(super) fn explanation(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Vec<String> {
-    let cause = Cause::labelled(trace, labels, catalogue).map(|cause| format!("Cause: {}", cause.sentence));
+    let cause = Cause::of(trace, labels, catalogue).map(|cause| format!("Cause: {}", cause.sentence));
     let open = open_command(trace, catalogue).map(|command| format!("Open: {command}"));
     [Some(trace.evidence.clone()), cause, open].into_iter().flatten().collect()
 }

@@ -122,7 +122,7 @@ fn failure(checked: &Checked, links: &dyn Fn(&Trace) -> String, catalogue: &[&dy
 
 /// The paragraph with the cause. What the sentence quotes in backticks stays code.
 fn cause(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> String {
-    let Some(cause) = Cause::labelled(trace, labels, catalogue) else { return String::new() };
+    let Some(cause) = Cause::of(trace, labels, catalogue) else { return String::new() };
     let parts =
         cause.sentence.split('`').enumerate().map(|(ix, part)| if ix % 2 == 0 { cell(part) } else { code(part) });
     format!("**Cause:** {}\n\n", parts.collect::<String>())

@@ -86,7 +86,7 @@ impl<'a> Layout<'a> {
         for (name, about) in deviations.into_iter().filter(|(_, about)| !about.is_empty()) {
             text += &paragraph("with:", &visible(&format!("{name}: {}", about.replace('\n', " "))));
         }
-        if let Some(cause) = Cause::labelled(trace, &labels, self.catalogue) {
+        if let Some(cause) = Cause::of(trace, &labels, self.catalogue) {
             text += &paragraph("cause:", &cause.sentence);
         }
         if let Ok(code) = Code::of_trace(trace, self.catalogue) {

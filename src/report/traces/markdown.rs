@@ -32,7 +32,7 @@ fn compose(retold: Retold<'_>, labels: &Labels, diagram: Option<String>, story: 
         prose(&trace.claim),
         prose(&setting(&trace.instance)),
     );
-    if let Some(cause) = Cause::labelled(trace, labels, &[]) {
+    if let Some(cause) = Cause::of(trace, labels, &[]) {
         text += &format!("- **Cause:** {}\n", prose(&cause.sentence));
     }
     if let Some(diagram) = diagram {

@@ -77,7 +77,7 @@ impl Explanation {
     pub(crate) fn of(instance: &Instance, trace: Option<&Trace>, entry: Option<&dyn Entry>) -> Self {
         let labelled = trace.map(|trace| (trace, Labels::of(trace, entry.as_slice())));
         Self {
-            cause: labelled.as_ref().and_then(|(trace, labels)| Cause::labelled(trace, labels, entry.as_slice())),
+            cause: labelled.as_ref().and_then(|(trace, labels)| Cause::of(trace, labels, entry.as_slice())),
             start: labelled.map(|(_, labels)| labels.start_notes()).unwrap_or_default(),
             deviations: deviations(instance, entry),
             protocol: entry.map(|entry| (entry.card().title, entry.card().modelled)),
