@@ -44,7 +44,8 @@ fn export_steps(runs: &Runs<'_>, run: &Run, name: &str) -> Result<(&'static str,
     ];
     if name == "html" {
         let options = all_options(&*run.system, &run.path, &run.instance.environment, runs.labels(run));
-        let explanation = Explanation::of(&run.instance, None, runs.entry(&run.instance.protocol).ok());
+        let explanation =
+            Explanation::of(&run.instance, None, runs.labels(run), runs.entry(&run.instance.protocol).ok());
         let run = OfflineRun { title, telling: view, options, exports };
         return Ok(("html", Page::of(PageRun { run, explanation }).html()));
     }

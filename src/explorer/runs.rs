@@ -122,7 +122,8 @@ impl<'c> Runs<'c> {
     pub(super) fn view(&self, run: &Run) -> RunReply {
         let trace = self.trace(run);
         let view = trace.iter().fold(run.view(self.labels(run)), RunView::shown);
-        let explanation = Explanation::of(&run.instance, trace.as_ref(), self.entry(&run.instance.protocol).ok());
+        let explanation =
+            Explanation::of(&run.instance, trace.as_ref(), self.labels(run), self.entry(&run.instance.protocol).ok());
         let astray = run.astray.as_ref().map(|astray| ImpossibleStep {
             step: astray.step,
             words: format!("The protocol has changed: step {} of this run is no longer possible", astray.step),

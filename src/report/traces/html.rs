@@ -24,7 +24,11 @@ pub(super) fn page(retold: Retold<'_>) -> String {
 /// The data of a trace on a page. `entry` describes its protocol and deviations.
 pub(crate) fn page_run(retold: Retold<'_>, entry: Option<&dyn Entry>) -> PageRun {
     let trace = retold.trace;
-    PageRun { run: run(retold, title(trace)), explanation: Explanation::of(&trace.instance, Some(trace), entry) }
+    let labels = entry.map_or_else(|| retold.labels(), |entry| Labels::of(trace, &[entry]));
+    PageRun {
+        run: run(retold, title(trace)),
+        explanation: Explanation::of(&trace.instance, Some(trace), &labels, entry),
+    }
 }
 
 /// The trace as SVG.

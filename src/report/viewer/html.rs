@@ -74,11 +74,10 @@ pub(crate) struct Explanation {
 }
 
 impl Explanation {
-    pub(crate) fn of(instance: &Instance, trace: Option<&Trace>, entry: Option<&dyn Entry>) -> Self {
-        let labelled = trace.map(|trace| (trace, Labels::of(trace, entry.as_slice())));
+    pub(crate) fn of(instance: &Instance, trace: Option<&Trace>, labels: &Labels, entry: Option<&dyn Entry>) -> Self {
         Self {
-            cause: labelled.as_ref().and_then(|(trace, labels)| Cause::of(trace, labels, entry.as_slice())),
-            start: labelled.map(|(_, labels)| labels.start_notes()).unwrap_or_default(),
+            cause: trace.and_then(|trace| Cause::of(trace, labels, entry.as_slice())),
+            start: labels.start_notes(),
             deviations: deviations(instance, entry),
             protocol: entry.map(|entry| (entry.card().title, entry.card().modelled)),
         }
