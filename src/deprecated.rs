@@ -38,7 +38,7 @@ pub fn run_keeping(
     checkpoints: Option<Checkpoints>,
     progress: &dyn Progress,
 ) -> Checked {
-    search_with(check, entry, options, checkpoints, Hardware::default(), progress)
+    search_with(check, entry, options, crate::engine::Method::Full, checkpoints, Hardware::default(), progress)
 }
 
 /// The former name of [`shown_property`](crate::report::pages::shown_property).

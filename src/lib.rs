@@ -95,9 +95,9 @@ pub use assertion::assert_spec;
 #[allow(deprecated)]
 pub use deprecated::walk;
 #[doc(inline)]
-pub use quorate_core::{choice_param, deviations, labels, params, rename, roles};
+pub use quorate_core::{auto, cluster, engine, exit, foreign, logs, machine, model, simulate, system, trace};
 #[doc(inline)]
-pub use quorate_core::{cluster, engine, exit, foreign, logs, machine, model, simulate, system, trace};
+pub use quorate_core::{choice_param, deviations, labels, params, rename, roles};
 use quorate_core::{memory, parallel, running, sort, wrap};
 pub use serde;
 pub use stateright;

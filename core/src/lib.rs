@@ -5,6 +5,7 @@
 //!
 //! Items that are hidden from the documentation exist for `quorate` alone, and may change in any version.
 
+pub mod auto;
 mod behaviour;
 pub mod cluster;
 mod deprecated;
@@ -20,6 +21,7 @@ pub mod model;
 pub mod nearest;
 #[doc(hidden)]
 pub mod parallel;
+mod reduced;
 #[doc(hidden)]
 pub mod running;
 pub mod simulate;

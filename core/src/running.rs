@@ -40,6 +40,8 @@ static THREADS: Mutex<Vec<Weak<AtomicU64>>> = Mutex::new(Vec::new());
 thread_local! {
     /// Whether a panic of this thread becomes a verdict.
     static IS_CAUGHT: Cell<bool> = const { Cell::new(false) };
+    /// Whether such a panic is not printed.
+    static IS_QUIET: Cell<bool> = const { Cell::new(false) };
     /// From below: the handler, 0 between calls; the node; the protocol; how many calls there were.
     static MINE: OnceCell<Arc<AtomicU64>> = const { OnceCell::new() };
 }
@@ -90,6 +92,14 @@ static PANICS: Mutex<BTreeSet<(String, String)>> = Mutex::new(BTreeSet::new());
 /// Messages may contain values. When there are more, all are forgotten: a report replays its panic.
 const PANICS_MAX: usize = 10_000;
 
+/// Runs `work`, in which the panics that are [`caught`] are not [printed](print_caught_panics_once).
+pub(crate) fn quietly<T>(work: impl FnOnce() -> T) -> T {
+    let before = IS_QUIET.replace(true);
+    let result = work();
+    IS_QUIET.set(before);
+    result
+}
+
 /// From now on a panic that becomes a verdict is printed once for each place in the code. The same code panics in many states.
 pub fn print_caught_panics_once() {
     static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
@@ -104,7 +114,7 @@ pub fn print_caught_panics_once() {
             panics.insert((message(panic.payload()), place.clone()));
         }
         let is_new = || PRINTED.lock().unwrap_or_else(PoisonError::into_inner).insert(place);
-        if !IS_CAUGHT.get() || is_new() {
+        if !IS_CAUGHT.get() || !IS_QUIET.get() && is_new() {
             print(panic);
         }
     }));

@@ -14,8 +14,9 @@ use super::terminal::{Streams, signals};
 use super::{Error, Session};
 use crate::exit::Exit;
 use crate::run::share::{Answer, WalkJob};
+use crate::run::take_walks;
 use crate::simulate::tally::Tally;
-use crate::simulate::{Progress, Stopped, simulate_within};
+use crate::simulate::{Progress, Stopped};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
@@ -102,7 +103,8 @@ pub(crate) fn serve(session: &Session<'_>, progress: &dyn Progress, streams: &mu
     });
     let entry = session.workspace().protocol(&check.instance.protocol)?;
     let system = entry.build(&check.instance);
-    let answer: Answer = system.map(|system| Tally::of(&simulate_within(&*system, &settings, check.limits, progress)));
+    let answer: Answer =
+        system.and_then(|system| Ok(Tally::of(&take_walks(&check, entry, system, &settings, progress)?.1)));
     writeln!(streams.out, "\n{}", serde_json::to_string(&answer).map_err(io::Error::from)?)?;
     Ok(Exit::Expected)
 }

@@ -11,6 +11,7 @@ use super::properties::Protocols;
 use super::recipes;
 use super::workspace::Workspace;
 use crate::cluster::Entry;
+use crate::engine::Method;
 use crate::spec::{Check, Profile, Size, nearest};
 
 /// Which checks to run, and with which settings. The default is all small checks of the project.
@@ -25,6 +26,7 @@ pub struct Selection {
     profile: Option<String>,
     variables: Variables,
     max_depth: Option<u32>,
+    method: Option<Method>,
     purpose: Purpose,
 }
 
@@ -105,6 +107,11 @@ impl Selection {
         Self { max_depth, ..self }
     }
 
+    /// Overrides the kind of search. Locks, lengths and shapes apply only to the full search.
+    pub fn method(self, method: Option<Method>) -> Self {
+        Self { method, ..self }
+    }
+
     pub(crate) fn purpose(self, purpose: Purpose) -> Self {
         Self { purpose, ..self }
     }
@@ -142,6 +149,19 @@ impl Selection {
         for check in &mut checks {
             apply(&profile, self.max_depth, check);
             check.lock.take_if(|_| self.purpose == Purpose::Locks);
+            match self.method {
+                Some(method @ (Method::Reduced | Method::Walks)) => {
+                    check.loosen();
+                    check.set_method(method);
+                }
+                Some(method) => check.set_method(method),
+                None if self.purpose == Purpose::Locks
+                    && check.method().is_none_or(|method| method == Method::Auto) =>
+                {
+                    check.set_method(Method::Full);
+                }
+                None => {}
+            }
         }
         let protocols = Protocols::select(workspace, &properties, &mut checks)?;
         Ok(Selected { checks, profile, inputs, model, incident, protocols })

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use crate::engine::{Ended, StopReason, Verdict};
+use crate::engine::{Ended, Method, StopReason, Verdict};
 use crate::model::Reductions;
 use crate::spec::{Checked, Outcome};
 use crate::system::{ActionKind, Observation};
@@ -55,14 +55,17 @@ impl<'a> Assurance<'a> {
     pub(super) fn of(checked: &'a Checked, outcome: &'a Outcome) -> Self {
         let environment = &checked.check.instance.environment;
         let exploration = &outcome.exploration;
+        let second = exploration.future.as_ref().filter(|second| second.exploration.method() == Method::Full);
+        // Only the full search counts steps by kind.
         let kinds = ActionKind::ALL.into_iter().zip(exploration.statistics.actions);
+        let kinds = kinds.filter(|_| exploration.method() == Method::Full);
         let witnesses = outcome.properties.iter().enumerate().filter(|(_, card)| card.kind.is_witness());
         Self {
             states: if outcome.observation().is_some() { "observed" } else { "exact" },
             observation: outcome.observation(),
             collision_probability: 0.0,
             time: trace::time(environment),
-            future_states: exploration.future.as_ref().map(|future| future.exploration.statistics.distinct),
+            future_states: second.map(|second| second.exploration.statistics.distinct),
             reductions: reductions(checked),
             assumptions: environment.reported_assumptions(),
             cut_by: match exploration.ended {

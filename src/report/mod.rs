@@ -33,6 +33,7 @@ mod mistakes;
 mod problem;
 mod run;
 pub mod schema;
+mod searches;
 pub mod simulation;
 pub mod statistics;
 mod terminal;

@@ -79,7 +79,7 @@ fn properties(walked: &Walked) -> String {
 /// Why no walk evaluated a property of this kind.
 fn not_evaluated(kind: PropertyKind) -> &'static str {
     match kind.shows_in() {
-        ShowsIn::Graph => "not evaluated: it is about infinite runs, and walks end; `quorate check` evaluates it",
+        ShowsIn::Graph => "not evaluated: no walk came to rest or repeated a state",
         ShowsIn::Deadlock => "not evaluated: no walk reached a final state",
         ShowsIn::State | ShowsIn::Step => "not evaluated: no walk was taken",
     }

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use super::interrupt::Interrupt;
 use crate::cluster::Entry;
-use crate::engine::{Checkpoints, Frontier, Progress, Statistics};
+use crate::engine::{Checkpoints, Frontier, Phase, Progress, Statistics};
 use crate::project::Selected;
 use crate::running::{self, Call};
 use crate::spec::Check;
@@ -83,6 +83,7 @@ pub(crate) struct Live {
     pub(crate) name: String,
     pub(crate) queued: u64,
     pub(crate) frontier: Frontier,
+    pub(crate) phase: Phase,
     pub(crate) statistics: Statistics,
     /// When it last reported progress.
     heard: Instant,
@@ -186,6 +187,7 @@ impl<'s> Board<'s> {
             name: visible(&format!("{}: {}", check.instance.protocol, check.name)).into_owned(),
             queued: 0,
             frontier: Frontier::default(),
+            phase: Phase::default(),
             statistics: Statistics::default(),
             heard,
             deadline: time.and_then(|time| heard.checked_add(time)),
@@ -230,6 +232,12 @@ impl Progress for Watcher<'_> {
 
     fn frontier(&self, frontier: Frontier) {
         self.with_live(|live| live.frontier = frontier);
+    }
+
+    fn phase(&self, phase: Phase) {
+        self.board.with_live(|all| {
+            all.iter_mut().filter(|live| live.check_ix == self.check_ix).for_each(|live| live.phase = phase);
+        });
     }
 
     fn note(&self, sentence: String) {

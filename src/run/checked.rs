@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::judge::Failure;
 use crate::cluster::HANDLERS_BEHAVE;
-use crate::engine::{Ended, Exploration, Verdict};
+use crate::engine::{Exploration, Verdict};
 use crate::exit::Exit;
 use crate::model::{Clocks, FAULTS};
 use crate::spec::{Check, Expected};
@@ -106,7 +106,7 @@ impl Checked {
     /// The faults that the check allows but that never occurred in a complete search. The verdicts do not cover them.
     pub fn unused_faults(&self) -> Vec<ActionKind> {
         let environment = &self.check.instance.environment;
-        let Some(outcome) = self.outcome().filter(|outcome| outcome.exploration.ended == Ended::Complete) else {
+        let Some(outcome) = self.outcome().filter(|outcome| outcome.exploration.has_seen_all()) else {
             return Vec::new();
         };
         let happened = |kind: ActionKind| outcome.exploration.statistics.actions[kind as usize] > 0;

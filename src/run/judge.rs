@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::remote::{StopReasonDef, VerdictDef};
-use crate::engine::{Ended, Exploration, StopReason, Verdict};
+use crate::engine::{Ended, Exploration, Method, StopReason, Verdict};
 use crate::exit::Exit;
 use crate::spec::{Expected, Lock, is_like};
 use crate::system::PropertyCard;
@@ -265,6 +265,7 @@ fn count_moved(lock: Option<Lock>, exploration: &Exploration) -> Option<Failure>
 pub fn counts(exploration: &Exploration) -> Option<Lock> {
     let statistics = &exploration.statistics;
     match exploration.ended {
+        _ if exploration.method() != Method::Full => None,
         Ended::Complete | Ended::Stopped | Ended::Cut(StopReason::Depth) => {
             Some(Lock { states: statistics.distinct, depth: statistics.depth })
         }

@@ -49,6 +49,6 @@ pub use restrictions::restrictions;
 pub use runner::{Listener, Runner, Update};
 pub(crate) use search::{Hardware, search_with};
 pub use search::{RunOptions, left_behind, search};
-pub(crate) use walks::PCT_DEPTH;
+pub(crate) use walks::{PCT_DEPTH, take_walks};
 pub use walks::{ReportOptions, Simulated, WalkFinding, Walked, run_walks};
 pub use warning::Warning;

@@ -13,7 +13,7 @@ use super::memory::memory_share;
 use super::restrictions::undecidable;
 use super::search::{Hardware, RunOptions, left_behind, search_with};
 use super::untested::Repetition;
-use crate::engine::{Allowance, Limits, Paths, Progress, Statistics, StopReason, StopWhen};
+use crate::engine::{Allowance, Limits, Method, Paths, Progress, Statistics, StopReason, StopWhen};
 use crate::project::Selected;
 use crate::running;
 use crate::spec::{Check, Size};
@@ -47,6 +47,8 @@ pub type Listener<'l> = &'l mut dyn FnMut(Update<'_>, &Board<'_>);
 #[must_use]
 pub struct Runner<'a> {
     options: RunOptions,
+    /// The search of a check that names none.
+    method: Method,
     /// Whether to look for deviations and assumptions that have no effect.
     finds_unused: bool,
     /// Set for a check without a spec: whether its properties were selected by name.
@@ -66,6 +68,7 @@ impl Default for Runner<'_> {
         let (finds_unused, requires_tests, deadline, hardware, interrupt, hurry) = Default::default();
         Self {
             options,
+            method: Method::Full,
             finds_unused,
             requires_tests,
             memory_bytes: memory_share(),
@@ -78,10 +81,10 @@ impl Default for Runner<'_> {
 }
 
 impl<'a> Runner<'a> {
-    /// Runs checks as `quorate check` does: by their profile, and with warnings about what they do not test.
+    /// Runs checks as `quorate check` does: by their profile, with the search `auto`, and with warnings about what they do not test.
     pub fn of(selected: &Selected<'_>) -> Self {
         let runner = Self::default().threads(selected.profile.threads).total_time(selected.profile.time_in_all);
-        let runner = Self { finds_unused: true, ..runner };
+        let runner = Self { finds_unused: true, method: Method::Auto, ..runner };
         let Some(model) = &selected.model else { return runner };
         let stop_when = if model.keeps_going() { StopWhen::Never } else { StopWhen::Violated };
         Self { requires_tests: Some(selected.are_properties_named()), ..runner.stop_when(stop_when) }
@@ -166,7 +169,8 @@ impl<'a> Runner<'a> {
         }
         let check = Check { limits: self.limits(job.check.limits), ..job.check.clone() };
         let run = || {
-            let mut checked = search_with(check.clone(), entry, options, job.checkpoints.clone(), hardware, progress);
+            let mut checked =
+                search_with(check.clone(), entry, options, self.method, job.checkpoints.clone(), hardware, progress);
             if self.finds_unused && self.has_time() {
                 let (limits, started) = (self.limits(check.limits), Instant::now());
                 Repetition { entry, threads: options.threads, limits, hardware, progress }.warn_of_unused(&mut checked);

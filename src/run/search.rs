@@ -1,4 +1,4 @@
-//! Runs a check by exhaustive search.
+//! Runs a check by a search.
 
 use std::time::Instant;
 
@@ -8,10 +8,11 @@ use super::checked::{Checked, Conclusion, Outcome};
 use super::judge::{Failure, another_shape, judge};
 use super::warning::warnings_of;
 use super::worker;
+use crate::auto::{Searched, Searches};
 use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance, handlers_behave, original_name};
 use crate::engine::{
-    Checkpoints, Effort, Ended, Exploration, Finding, Link, Path, Paths, Progress, Resources, Settings, Statistics,
-    StopReason, StopWhen, Workers, explore_with,
+    Checkpoints, Effort, Ended, Exploration, Finding, Link, Method, Path, Paths, Phase, Progress, Resources, Settings,
+    Statistics, StopReason, StopWhen, Workers, explore_with,
 };
 use crate::exit::Exit;
 use crate::memory::{Meter, Resident};
@@ -33,9 +34,9 @@ pub struct RunOptions {
     pub audit: bool,
 }
 
-/// Runs a check of the protocol of `entry`.
+/// Runs a check of the protocol of `entry`, by the full search unless the check [names another](Check::method).
 pub fn search(check: Check, entry: &dyn Entry, options: RunOptions, progress: &dyn Progress) -> Checked {
-    search_with(check, entry, options, None, Hardware::default(), progress)
+    search_with(check, entry, options, Method::Full, None, Hardware::default(), progress)
 }
 
 /// What checks may use besides the memory and the threads of this process.
@@ -47,10 +48,12 @@ pub(crate) struct Hardware<'a> {
 }
 
 /// Like [`search`], with checkpoints, a disk and workers. The identity of the checkpoints is derived from the check.
+/// `usual` is the method of a check that names none.
 pub(crate) fn search_with(
     mut check: Check,
     entry: &dyn Entry,
     options: RunOptions,
+    usual: Method,
     checkpoints: Option<Checkpoints>,
     hardware: Hardware<'_>,
     progress: &dyn Progress,
@@ -63,8 +66,18 @@ pub(crate) fn search_with(
         Ok(system) => system,
         Err(sentence) => return Checked { check, conclusion: Conclusion::Refused(sentence) },
     };
-    let properties = system.properties().to_vec();
-    let expected = |(property_ix, property): (usize, &PropertyCard)| match system.preserves(property_ix) {
+    let has_equipment = checkpoints.is_some() || hardware.disk.is_some() || hardware.link.is_some() || options.audit;
+    let method = match check.method().unwrap_or(usual) {
+        Method::Auto if has_equipment || check.needs_full_search() => Method::Full,
+        method @ (Method::Reduced | Method::Walks) if has_equipment => {
+            let sentence = format!("the search `{}` cannot use checkpoints, a disk, workers or --audit", method.word());
+            return Checked { check, conclusion: Conclusion::Refused(sentence) };
+        }
+        method => method,
+    };
+    let searches = Searches::new(entry, &check.instance).by(method).with(check.reductions);
+    let (properties, decidable) = (system.properties().to_vec(), searches.decidable(&*system));
+    let expected = |(property_ix, property): (usize, &PropertyCard)| match decidable.contains(property_ix) {
         true => check.expected(property),
         false => check.expected_of_unpreserved(property),
     };
@@ -82,15 +95,23 @@ pub(crate) fn search_with(
     let building = started.elapsed();
     let job = worker::describe(&check, &properties);
     let resources = Resources { disk: hardware.disk, workers: hardware.link.map(|link| Workers { link, job: &job }) };
-    let mut exploration = match explore_with(&*system, &settings, progress, checkpoints.as_ref(), resources) {
-        Ok(exploration) => exploration,
+    let searched = match method {
+        Method::Full => {
+            explore_with(&*system, &settings, progress, checkpoints.as_ref(), resources).map(Searched::from)
+        }
+        _ => searches.explore(&*system, &settings, progress),
+    };
+    let searched = match searched {
+        Ok(searched) => searched,
         Err(sentence) => return Checked { check, conclusion: Conclusion::Refused(sentence) },
     };
     let searched_at = Instant::now();
-    let warnings = warnings_of(&check, entry, &*system, &exploration, progress);
+    let warnings = warnings_of(&check, entry, &*system, &searched, progress);
+    let mut exploration = searched.into_exploration();
+    progress.phase(Phase::Explaining);
     check.set_warnings(&warnings);
     let is_violated = |ix: usize| !properties[ix].kind.is_witness() && exploration.findings[ix].is_some();
-    let is_clean = exploration.ended == Ended::Complete && !(0..properties.len()).any(is_violated);
+    let is_clean = exploration.has_seen_all() && !(0..properties.len()).any(is_violated);
     let fingerprint = is_clean.then(|| system.fingerprint()).flatten();
     let properties = with_observation(properties, system.observation());
     let complaints = if options.audit { system.complaints() } else { Vec::new() };
@@ -103,9 +124,10 @@ pub(crate) fn search_with(
     };
     let consuming = consuming(&check.instance);
     let system_for = |property_ix: usize| -> (&dyn Explain, &Instance) {
-        match &exploration.future {
-            Some(second) if exploration.unpreserved.contains(property_ix) => (&*second.system, &consuming),
-            Some(_) | None => (&*whole, &check.instance),
+        match exploration.deciding(property_ix) {
+            Some(second) if second.exploration.method() == Method::Full => (&*second.system, &consuming),
+            Some(other) => (&*other.system, &check.instance),
+            None => (&*whole, &check.instance),
         }
     };
     let path_of = |(property_ix, path): (usize, Option<Path>)| match &reduced {

@@ -11,9 +11,10 @@ use super::checked::{Checked, Conclusion, Outcome};
 use super::judge::Failure;
 use super::search::{Hardware, RunOptions, search_with};
 use super::warning::{Warning, may_be_the_claim};
+use crate::auto::Searches;
 use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
 use crate::engine::{
-    Ended, Frontier, Limits, Paths, Progress, Settings, Statistics, StopReason, StopWhen, Verdict, explore,
+    Ended, Frontier, Limits, Method, Paths, Progress, Settings, Statistics, StopReason, StopWhen, Verdict, explore,
 };
 use crate::spec::Check;
 
@@ -81,15 +82,24 @@ impl Repetition<'_> {
     /// Adds a warning if the deviations of a check never acted, and one for each assumption that removed nothing.
     pub(crate) fn warn_of_unused(&self, checked: &mut Checked) {
         let Checked { check, conclusion: Conclusion::Searched(outcome) } = checked else { return };
-        if outcome.exploration.ended != Ended::Complete || outcome.exploration.refused.is_some() {
+        let (mut warnings, deviations) = (check.warnings(), check.instance.deviations.clone());
+        if !outcome.exploration.has_seen_all() || outcome.exploration.refused.is_some() {
+            if !deviations.is_empty() && self.is_proved_alike(check, outcome) {
+                warnings.push(Warning::NeverActed { deviations });
+                check.set_warnings(&warnings);
+            }
             return;
         }
-        let (mut warnings, deviations) = (check.warnings(), check.instance.deviations.clone());
         if !deviations.is_empty() && outcome.fingerprint.is_some() {
             let correct = Instance { deviations: Vec::new(), ..check.instance.clone() };
             let looks_same =
                 self.search(check, correct.clone(), outcome).is_some_and(|other| other.is_same_run(outcome));
-            if looks_same && self.calls_agree(check, &correct, outcome) {
+            let totals = outcome.exploration.statistics.widths.iter().scan(0, |total, width| {
+                *total += width;
+                Some(*total)
+            });
+            let depth = Some(totals.take_while(|total| *total <= COMPARED_STATES).count() as u32);
+            if looks_same && self.calls_agree(check, &correct, Limits { depth, ..self.limits }) {
                 warnings.push(Warning::NeverActed { deviations });
             }
         }
@@ -106,28 +116,42 @@ impl Repetition<'_> {
 
     /// Whether no handler gives another result in the `correct` instance. Equal values and counts do not show that: a
     /// deviation may send a message twice that is ignored the second time.
-    fn calls_agree(&self, check: &Check, correct: &Instance, outcome: &Outcome) -> bool {
-        let totals = outcome.exploration.statistics.widths.iter().scan(0, |total, width| {
-            *total += width;
-            Some(*total)
-        });
-        let depth = totals.take_while(|total| *total <= COMPARED_STATES).count() as u32;
-        let settings = Settings {
-            threads: self.threads,
-            limits: Limits { depth: Some(depth), ..self.limits },
-            paths: Paths::None,
-            remember_all: true,
-            ..Settings::default()
-        };
+    fn calls_agree(&self, check: &Check, correct: &Instance, limits: Limits) -> bool {
+        let settings =
+            Settings { threads: self.threads, limits, paths: Paths::None, remember_all: true, ..Settings::default() };
         let calls = |instance: &Instance| {
             let system = self.entry.build_reduced(instance, check.reductions).ok()?;
             let ended = explore(&*system, &settings, self.progress).ended;
-            matches!(ended, Ended::Complete | Ended::Cut(StopReason::Depth)).then(|| system.hashed_calls())
+            matches!(ended, Ended::Complete | Ended::Cut(StopReason::Depth | StopReason::States))
+                .then(|| system.hashed_calls())
         };
         let Some((deviant, correct)) = calls(&check.instance).zip(calls(correct)) else { return false };
         let inputs: BTreeSet<u64> = correct.iter().map(|(input, _)| *input).collect();
         let correct: BTreeSet<(u64, u64)> = correct.into_iter().collect();
         deviant.iter().all(|call| correct.contains(call) || !inputs.contains(&call.0))
+    }
+
+    /// Whether the reduced search has proved something without a violation, and calls the handlers with the same results
+    /// in the correct protocol. Most deviations act early, so a short full search comes first.
+    fn is_proved_alike(&self, check: &Check, outcome: &Outcome) -> bool {
+        let verdicts = || (0..outcome.properties.len()).map(|ix| (ix, outcome.verdict(ix)));
+        let is_proved = |(ix, verdict): &(usize, Verdict)| {
+            *verdict == Verdict::Holds && outcome.exploration.method_of(*ix) == Method::Reduced
+        };
+        if !verdicts().any(|it| is_proved(&it)) || verdicts().any(|(_, verdict)| verdict == Verdict::Violated) {
+            return false;
+        }
+        let correct = Instance { deviations: Vec::new(), ..check.instance.clone() };
+        let settings =
+            Settings { threads: self.threads, limits: self.limits, paths: Paths::None, ..Settings::default() };
+        // Properties do not change which handlers run.
+        let fingerprint = |instance: &Instance| {
+            let system = self.entry.build_for(&[], instance, check.reductions).ok()?;
+            let searches = Searches::new(self.entry, instance).by(Method::Reduced).with(check.reductions).compared();
+            searches.explore(&*system, &settings, self.progress).ok()?.fingerprint()
+        };
+        self.calls_agree(check, &correct, Limits { states: Some(COMPARED_STATES / 8), ..self.limits })
+            && fingerprint(&check.instance).is_some_and(|deviant| fingerprint(&correct) == Some(deviant))
     }
 
     /// Without an assumption the graph can only grow, so it is the same if it has the same size.
@@ -153,7 +177,7 @@ impl Repetition<'_> {
             differs: AtomicBool::new(false),
             is_over: AtomicBool::new(false),
         };
-        match search_with(check, self.entry, options, None, self.hardware, &watch).conclusion {
+        match search_with(check, self.entry, options, Method::Full, None, self.hardware, &watch).conclusion {
             Conclusion::Searched(outcome) => Some(outcome),
             Conclusion::Refused(_) | Conclusion::Skipped | Conclusion::OutOfTime => None,
         }

@@ -1,18 +1,26 @@
 //! Runs a check by random walks.
 
+use std::time::Instant;
+
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Entry, Instance};
-use crate::engine::Path;
+use crate::engine::{Limits, Path};
 use crate::exit::Exit;
-use crate::simulate::{Meeting, Progress, Quantity, Settings, Simulation, Stopped, simulate_within};
+use crate::simulate::tally::{self, Tally};
+use crate::simulate::{Meeting, Progress, Quantity, Settings, Simulation, Stopped, Strategy, Walks};
 use crate::sort::Arrange;
 use crate::spec::{Check, Expected, nearest};
-use crate::system::{ActionKind, Explain, PropertyCard, ShowsIn};
+use crate::system::{ActionKind, Explain, PropertyCard, PropertySet, ShowsIn};
 use crate::trace::{Code, Trace, analysed, canonical, minimise};
 
 /// The depth of PCT that finds most of the library's deviations: `docs/simulate.md` has the figures.
 pub(crate) const PCT_DEPTH: u32 = 5;
+
+/// If the memory holds the tables of fewer walks, it is too small.
+const RANGE_WALKS_MIN: u64 = 64;
+
+pub(crate) const NOT_REPEATED: &str = "a walk cannot be repeated: the protocol has changed, or it is not deterministic";
 
 /// How violations are reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -82,8 +90,51 @@ pub fn run_walks(
     };
     let read = quantities.iter().map(|name| quantity(&*system, name)).collect::<Result<_, _>>()?;
     let settings = Settings { quantities: read, ..settings.clone() };
-    let simulation = simulate_within(&*system, &settings, check.limits, progress);
-    Ok(conclude_walks(check, entry, &*system, simulation, quantities, reporting))
+    Ok(match take_walks(&check, entry, system, &settings, progress) {
+        Ok((system, simulation)) => conclude_walks(check, entry, &*system, simulation, quantities, reporting),
+        Err(sentence) => Simulated { check, walked: Err(sentence) },
+    })
+}
+
+/// The walks of a check. Those that estimate evaluate no liveness, because they must not end early.
+pub(crate) fn walks_of<'a>(check: &Check, settings: &'a Settings) -> Walks<'a> {
+    let judged = if settings.walk_on { PropertySet::EMPTY } else { PropertySet::ALL };
+    Walks::new(settings).within(check.limits).judging(judged, check.fairness)
+}
+
+/// Takes the walks of a check, and returns the system that their paths belong to.
+///
+/// Walks fill the tables of a system without end. If they depend on nothing but their numbers, they continue in a new
+/// system whenever the tables reach half of the memory.
+pub(crate) fn take_walks(
+    check: &Check,
+    entry: &dyn Entry,
+    mut system: Box<dyn Explain>,
+    settings: &Settings,
+    progress: &dyn Progress,
+) -> Result<(Box<dyn Explain>, Simulation), String> {
+    let is_divisible =
+        settings.quantities.is_empty() && settings.strategy != Strategy::Coverage && check.limits.states.is_none();
+    let memory_bytes = check.limits.memory_bytes.map(|bytes| if is_divisible { bytes / 2 } else { bytes });
+    let (started, mut left, mut tallies) = (Instant::now(), settings.clone(), Vec::new());
+    loop {
+        let mut simulation =
+            walks_of(check, &left).within(Limits { memory_bytes, ..check.limits }).take(&*system, progress);
+        let continues = is_divisible && simulation.stopped == Stopped::Memory && simulation.walks >= RANGE_WALKS_MIN;
+        if !continues && tallies.is_empty() {
+            return Ok((system, simulation));
+        } else if continues {
+            simulation.stopped = Stopped::Count;
+        }
+        tallies.push(Tally::of(&simulation));
+        system = entry.build(&check.instance)?;
+        if !continues {
+            let all = tally::combine(&*system, walks_of(check, settings), &tallies).ok_or(NOT_REPEATED)?;
+            return Ok((system, Simulation { elapsed_us: started.elapsed().as_micros() as u64, ..all }));
+        }
+        (left.first_walk, left.walks_max) = (left.first_walk + simulation.walks, left.walks_max - simulation.walks);
+        left.time_max = settings.time_max.map(|time| time.saturating_sub(started.elapsed()));
+    }
 }
 
 /// Turns the findings of walks through `system` into counterexamples.
@@ -234,8 +285,9 @@ impl Walked {
         }
     }
 
-    /// Whether walks can evaluate a property. They cannot if it is about infinite runs.
+    /// Whether walks can evaluate a property. For one about infinite runs, some walk must have come to rest or repeated
+    /// a state.
     pub fn is_asked(&self, property_ix: usize) -> bool {
-        self.properties[property_ix].kind.shows_in() != ShowsIn::Graph
+        self.properties[property_ix].kind.shows_in() != ShowsIn::Graph || self.simulation.evaluated[property_ix] > 0
     }
 }

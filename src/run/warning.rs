@@ -4,8 +4,9 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use crate::auto::Searched;
 use crate::cluster::Entry;
-use crate::engine::{Exploration, Limits, Paths, Progress, Settings, StopWhen, Verdict, explore};
+use crate::engine::{Limits, Method, Paths, Progress, Settings, StopWhen, Verdict, explore};
 use crate::spec::Check;
 use crate::system::{Explain, PropertyKind, PropertySet, ShowsIn, Vacuity};
 
@@ -97,17 +98,19 @@ pub(super) fn warnings_of(
     check: &Check,
     entry: &dyn Entry,
     system: &dyn Explain,
-    exploration: &Exploration,
+    searched: &Searched,
     progress: &dyn Progress,
 ) -> Vec<Warning> {
     let retransmission = entry.retransmission().filter(|_| check.instance.environment.keeps_delivered());
-    let mut warnings = Vec::new();
+    let (exploration, mut warnings) = (searched.exploration(), Vec::new());
     let cards = system.properties().iter().enumerate();
     for (ix, card) in cards.filter(|(ix, card)| exploration.verdict(*ix, card.kind) == Verdict::Holds) {
         let is_certain = |reason: &Vacuity| {
             !may_be_the_claim(*reason, card.kind) || no_deviation_breaks(check, &card.name, entry, progress)
         };
-        if let Some(reason) = system.vacuity(ix).filter(is_certain) {
+        let vacuity =
+            if exploration.method_of(ix) == Method::Reduced { searched.vacuity(ix) } else { system.vacuity(ix) };
+        if let Some(reason) = vacuity.filter(is_certain) {
             warnings.push(Warning::NotTested { property: card.name.clone(), reason });
         } else if let (Some(about), ShowsIn::Deadlock | ShowsIn::Graph) = (retransmission, card.kind.shows_in()) {
             warnings.push(Warning::Retransmission { property: card.name.clone(), assumption: about.to_owned() });

@@ -31,7 +31,8 @@ pub struct Check {
     pub cell: Option<Cell>,
     /// How long it may take.
     pub size: Size,
-    /// Tags for selecting it, followed by `alias:NAME` for each of its [aliases](Self::aliases). After a search,
+    /// Tags for selecting it, followed by `alias:NAME` for each of its [aliases](Self::aliases), and by `search:WORD` if it
+    /// names a [method](Self::method). After a search,
     /// entries for its [warnings](crate::run::Checked::warnings) follow.
     pub tags: Vec<String>,
     /// The instance to search.
@@ -71,6 +72,21 @@ impl Check {
     /// one.
     pub fn expected_of_unpreserved(&self, property: &PropertyCard) -> Expected {
         self.expect.get(&property.name).copied().unwrap_or(Expected::Anything)
+    }
+
+    /// Whether it expects something that only the full search shows: counts, a shortest run, or the effect of a limit.
+    pub(crate) fn needs_full_search(&self) -> bool {
+        let is_exact = |expected: &Expected| expected.at_most_steps().is_some() || *expected == Expected::Undecided;
+        let is_limited = self.limits.states.is_some() || self.limits.depth.is_some();
+        self.lock.is_some() || !self.shapes.is_empty() || self.expect.values().any(is_exact) || is_limited
+    }
+
+    /// Removes the counts, lengths and shapes that it expects.
+    pub(crate) fn loosen(&mut self) {
+        (self.lock, self.shapes) = (None, IndexMap::new());
+        for expected in self.expect.values_mut().filter(|expected| expected.at_most_steps().is_some()) {
+            *expected = Expected::Violated { at_most_steps: None };
+        }
     }
 
     /// When the search may stop early: once it has every expected finding, provided that one is a violation and no

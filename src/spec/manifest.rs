@@ -11,7 +11,7 @@ use super::reader::{Node, Reader, Words};
 use super::sweep::{self, Cell};
 use super::{Check, Lock, Manifest, Mistakes, Size, Source, environment, expect, fairness, instance, named, quantity};
 use crate::cluster::{Entry, Instance, accepted_names, find_entry};
-use crate::engine::Limits;
+use crate::engine::{Limits, Method};
 use crate::model::{NetworkKind, Reductions};
 
 const MANIFEST_KEYS: &[&str] = &["protocol", "incident", "check"];
@@ -30,6 +30,7 @@ const CHECK_KEYS: &[&str] = &[
     "assume",
     "fairness",
     "reduce",
+    "search",
     "limits",
     "undecided",
     "expect",
@@ -187,7 +188,7 @@ impl<'c> SpecContext<'_, 'c> {
             None => name?.to_owned(),
             Some(cell) => format!("{}: {}", name?, cell.label()),
         };
-        Some(Check {
+        let mut check = Check {
             name,
             place,
             cell,
@@ -202,7 +203,19 @@ impl<'c> SpecContext<'_, 'c> {
             shapes,
             lock,
             source,
-        })
+        };
+        if let Some((node, method)) =
+            section.get("search").and_then(|node| Some((node, reader.word(node, "search", &Method::WORDS)?)))
+        {
+            let mut loose = check.clone();
+            loose.loosen();
+            if matches!(method, Method::Reduced | Method::Walks) && loose != check {
+                let mistake = format!("the search `{}` has no exact counts and no shortest runs", method.word());
+                reader.wrong(&node.span, mistake, "remove `lock`, `at_most_steps` and `shape`, or use `full`");
+            }
+            check.set_method(method);
+        }
+        Some(check)
     }
 }
 

@@ -1,4 +1,4 @@
-//! What the tags of a check store besides tags: its former names, and the warnings of its search.
+//! What the tags of a check store besides tags: its former names, its kind of search, and the warnings of its search.
 //!
 //! A new field in [`Check`] would break programs that construct one. Only this file knows the encoding.
 
@@ -6,9 +6,11 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{Cell, Check, is_like};
+use crate::engine::Method;
 
 // The tags of a spec cannot contain a colon.
 const ALIAS: &str = "alias:";
+const SEARCH: &str = "search:";
 const WARNING: &str = "warning:";
 
 impl Check {
@@ -27,9 +29,13 @@ impl Check {
         is_like(&self.name, pattern) || self.aliases().any(|alias| is_like(alias, pattern))
     }
 
-    /// Its tags without the aliases and warnings.
+    /// Its tags without these entries.
     pub(crate) fn plain_tags(&self) -> &[String] {
-        let count = self.tags.iter().take_while(|tag| !tag.starts_with(ALIAS) && !tag.starts_with(WARNING)).count();
+        let count = self
+            .tags
+            .iter()
+            .take_while(|tag| ![ALIAS, SEARCH, WARNING].iter().any(|kind| tag.starts_with(kind)))
+            .count();
         &self.tags[..count]
     }
 
@@ -38,6 +44,18 @@ impl Check {
         let suffix = self.cell.as_ref().map(Cell::label).map_or_else(String::new, |label| format!(": {label}"));
         self.tags.extend(aliases.iter().map(|alias| format!("{ALIAS}{alias}{suffix}")));
         self
+    }
+
+    /// The kind of search that it asks for, if any.
+    pub fn method(&self) -> Option<Method> {
+        let word = self.tags.iter().find_map(|tag| tag.strip_prefix(SEARCH))?;
+        Method::WORDS.into_iter().find(|(other, _)| *other == word).map(|(_, method)| method)
+    }
+
+    /// Asks for a kind of search.
+    pub fn set_method(&mut self, method: Method) {
+        self.tags.retain(|tag| !tag.starts_with(SEARCH));
+        self.tags.push(SEARCH.to_owned() + method.word());
     }
 
     /// The warnings of its search.

@@ -154,6 +154,8 @@ pub(crate) trait Behaviour: Send + Sync {
     fn first_history(&self) -> u32;
     /// The facts to record for these steps, if any.
     fn observe(&self, steps: &[StepView<'_>]) -> Option<u32>;
+    /// Those of some facts that one of the named properties or assumptions reads. `None` if there are none.
+    fn select_facts(&self, facts: u32, readers: &[&str]) -> Option<u32>;
     /// The history after some facts.
     fn record(&self, history: u32, facts: u32) -> u32;
     /// A linearization of the client calls in a history.

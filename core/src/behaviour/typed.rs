@@ -393,6 +393,19 @@ impl<P: Protocol> Behaviour for Typed<P> {
         if facts.is_empty() { None } else { Some(self.data().number(Kind::Facts, &facts)) }
     }
 
+    fn select_facts(&self, facts: u32, readers: &[&str]) -> Option<u32> {
+        let mut selected = Vec::new();
+        for fact in self.facts(facts) {
+            for reader in readers {
+                if P::reads_fact(reader, fact) {
+                    selected.push(fact.clone());
+                    break;
+                }
+            }
+        }
+        if selected.is_empty() { None } else { Some(self.data().number(Kind::Facts, &selected)) }
+    }
+
     fn record(&self, history: u32, facts: u32) -> u32 {
         let mut next = self.history(history).clone();
         for fact in self.facts(facts) {

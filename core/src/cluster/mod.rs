@@ -200,6 +200,7 @@ mod rules;
 mod stepping;
 mod steps;
 mod system;
+mod unlinked;
 mod verify;
 mod words;
 

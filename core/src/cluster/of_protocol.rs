@@ -8,7 +8,7 @@ use super::forward::forward;
 use crate::behaviour::Erase;
 use crate::model::{Environment, Protocol, Reductions};
 use crate::system::{
-    Action, Batch, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, ObservableCard,
+    Action, Batch, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, NodeSystem, ObservableCard,
     Observation, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity, Word,
 };
 
@@ -55,6 +55,7 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn successors(&self, state: &[Word], out: &mut Successors);
         fn expand_batch(&self, batch: &mut Batch) -> bool;
         fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>);
+        fn nodes(&self) -> Result<Box<dyn NodeSystem + '_>, String>;
         fn properties(&self) -> &[PropertyCard];
         fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet;
         fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet;

@@ -6,10 +6,11 @@ use super::explain::{action, snapshot};
 use super::forward::forward;
 use super::judge::vacuity;
 use super::missed::Missed;
+use super::unlinked::Unlinked;
 use super::verify::{audit, confirm_on_live_nodes, confirm_reductions, confirm_twins};
 use crate::system::{
-    Action, Batch, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, ObservableCard,
-    Observation, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity, Word,
+    Action, Batch, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, NodeSystem,
+    ObservableCard, Observation, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity, Word,
 };
 
 impl TransitionSystem for AnyCluster {
@@ -40,6 +41,10 @@ impl TransitionSystem for AnyCluster {
 
     fn initial(&self) -> Vec<Box<[Word]>> {
         vec![self.steps.words().initial()]
+    }
+
+    fn nodes(&self) -> Result<Box<dyn NodeSystem + '_>, String> {
+        Ok(Box::new(Unlinked::new(&self.steps)?))
     }
 
     fn properties(&self) -> &[PropertyCard] {

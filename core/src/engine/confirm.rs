@@ -4,8 +4,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Instant;
 
-use super::exploration::{Finding, Limits, Progress, StopReason};
+use super::exploration::{Finding, Limits, StopReason};
 use super::level::Level;
+use super::progress::Progress;
 use crate::parallel;
 use crate::system::{PropertySet, ShowsIn, TransitionSystem};
 

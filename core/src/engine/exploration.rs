@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::method::Method;
 use crate::system::{ActionKind, Explain, Fairness, FairnessOverride, PropertyKind, PropertySet, ShowsIn, Word};
 
 /// The settings of a search.
@@ -77,7 +78,7 @@ pub enum Paths {
 
 impl Paths {
     /// Whether a finding of this kind of property gets a path.
-    pub(super) fn include(self, kind: PropertyKind) -> bool {
+    pub(crate) fn include(self, kind: PropertyKind) -> bool {
         self == Self::All || self == Self::Violations && !kind.is_witness()
     }
 }
@@ -187,8 +188,9 @@ pub struct Exploration {
     /// The properties left undecided because [the system does not preserve
     /// them](crate::system::TransitionSystem::preserves).
     pub unpreserved: PropertySet,
-    /// A second search, which decided the deadlocks and liveness properties that are in `unpreserved`: the first one
-    /// omits runs that matter to them. What it found is in `findings`.
+    /// Another search, which decided properties that are in `unpreserved`. After a complete search, it is the second
+    /// search for deadlocks and liveness. Otherwise it has another [`Method`], and may have a `future` itself. What it
+    /// found is in `findings`.
     pub future: Option<FutureSearch>,
     /// Why the search proves nothing: a reduction or an observation [was
     /// unsound](crate::system::TransitionSystem::confirm), or there is no initial state. `findings` then has only those
@@ -224,6 +226,44 @@ impl Exploration {
         }
     }
 
+    /// The kind of this search.
+    pub fn method(&self) -> Method {
+        match self.statistics {
+            // Only the full search has levels, and walks store no states.
+            Statistics { distinct: 1.., .. } if self.statistics.widths.is_empty() => Method::Reduced,
+            Statistics { generated: 1.., .. } if self.statistics.widths.is_empty() => Method::Walks,
+            _ => Method::Full,
+        }
+    }
+
+    /// Whether it is a full search that has visited every reachable state.
+    pub fn has_seen_all(&self) -> bool {
+        self.ended == Ended::Complete && self.method() == Method::Full
+    }
+
+    /// The search that this one has left a property to, if there is one.
+    pub fn deciding(&self, property_ix: usize) -> Option<&FutureSearch> {
+        self.future
+            .as_ref()
+            .filter(|_| self.unpreserved.contains(property_ix))
+            .map(|future| future.deciding(property_ix))
+    }
+
+    /// The kind of the search that is responsible for a property.
+    pub fn method_of(&self, property_ix: usize) -> Method {
+        self.deciding(property_ix).map_or(self, |search| &search.exploration).method()
+    }
+
+    /// Whether no path to a finding of the property is shorter than the one that was found.
+    pub fn is_shortest(&self, property_ix: usize, kind: PropertyKind) -> bool {
+        let Some(Finding { depth, .. }) = self.findings[property_ix] else { return false };
+        // The levels before the last have every shorter run. But a nearer state may turn out to be a trap too.
+        let is_inside =
+            self.ended == Ended::Stopped && depth <= self.statistics.depth && kind != PropertyKind::AlwaysPossible;
+        let is_exact = kind.shows_in() != ShowsIn::Graph || self.ended == Ended::Complete || is_inside;
+        self.method_of(property_ix) == Method::Full && self.refused.is_none() && is_exact
+    }
+
     /// For a property that a limit left undecided: the number of steps from the start within which nothing was found.
     /// `None` if nothing is known.
     pub fn clear_steps(&self, property_ix: usize, kind: PropertyKind) -> Option<u32> {
@@ -242,13 +282,20 @@ impl Exploration {
     }
 }
 
-/// A search of [another system](Explain::future), which decided deadlocks and liveness.
+/// Another search: of [another system](Explain::future) for deadlocks and liveness, or by another [`Method`].
 #[derive(Clone)]
 pub struct FutureSearch {
     /// How it ended, and its numbers.
     pub exploration: Box<Exploration>,
     /// The system that its paths belong to.
     pub system: Arc<dyn Explain>,
+}
+
+impl FutureSearch {
+    /// This search, or the one that it has left a property to.
+    pub fn deciding(&self, property_ix: usize) -> &Self {
+        self.exploration.deciding(property_ix).unwrap_or(self)
+    }
 }
 
 impl fmt::Debug for FutureSearch {
@@ -351,97 +398,4 @@ impl Effort {
         self.round_bytes = self.round_bytes.max(now.round_bytes);
         self.table_bytes = self.table_bytes.max(now.table_bytes);
     }
-}
-
-/// How far a search is in its current level, summed over all its processes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct Frontier {
-    /// The states of the level that have been expanded.
-    pub expanded: u64,
-    /// The states that are known to be in the next level. A search on disk knows them only when the level ends.
-    pub next: u64,
-    /// Bytes of states and tables in memory.
-    pub memory_bytes: u64,
-    /// Bytes of states on disk.
-    pub disk_bytes: u64,
-}
-
-impl Frontier {
-    pub(super) fn add(&mut self, other: Self) {
-        self.expanded += other.expanded;
-        self.next += other.next;
-        self.memory_bytes += other.memory_bytes;
-        self.disk_bytes += other.disk_bytes;
-    }
-}
-
-/// What a check is doing.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
-pub enum Phase {
-    /// Visiting states, breadth first.
-    #[default]
-    Search,
-    /// Verifying the reductions.
-    Confirming,
-    /// Testing the observation of real nodes.
-    Twins,
-    /// Looking for deadlocks in which idle steps are still possible, or messages were missed.
-    Deadlocks,
-    /// Looking for fair runs and traps.
-    Liveness,
-    /// The second search, in which ignored messages are gone.
-    MissedMessages,
-    /// Computing counterexamples and their causes.
-    Explaining,
-}
-
-impl Phase {
-    /// The words for a progress line.
-    pub const fn words(self) -> &'static str {
-        match self {
-            Self::Search => "searching",
-            Self::Confirming => "confirming reductions",
-            Self::Twins => "comparing twins",
-            Self::Deadlocks => "checking deadlocks",
-            Self::Liveness => "checking liveness",
-            Self::MissedMessages => "checking missed messages",
-            Self::Explaining => "explaining",
-        }
-    }
-}
-
-/// Observes a running search, and can interrupt it.
-pub trait Progress: Sync {
-    /// Called many times a second. `queued` states are still to be expanded at depth `depth`.
-    fn tick(&self, statistics: &Statistics, queued: u64);
-
-    /// Called before [`tick`](Self::tick) while a level is expanded.
-    fn frontier(&self, frontier: Frontier) {
-        let _ = frontier;
-    }
-
-    /// Called when a phase begins. A check begins with [`Phase::Search`], without a call.
-    fn phase(&self, phase: Phase) {
-        let _ = phase;
-    }
-
-    /// Reports a message for the user.
-    fn note(&self, sentence: String) {
-        drop(sentence);
-    }
-
-    /// Whether the search should stop now.
-    fn interrupted(&self) -> bool {
-        false
-    }
-}
-
-/// Ignores all progress.
-#[derive(Clone, Copy, Debug)]
-pub struct Silent;
-
-impl Progress for Silent {
-    fn tick(&self, _: &Statistics, _: u64) {}
 }

@@ -5,7 +5,7 @@
 //!
 //! | file | what |
 //! |---|---|
-//! | `exploration` | settings and results |
+//! | `exploration`, `method`, `progress` | settings and results; which search decided; observing a search |
 //! | `search` | breadth first, level by level |
 //! | `space` | the states that one process has found |
 //! | `expand`, `outbox` | computing successors, and their keys |
@@ -33,8 +33,10 @@ mod halt;
 mod key;
 mod level;
 mod liveness;
+mod method;
 mod outbox;
 mod packing;
+mod progress;
 mod retrace;
 mod search;
 mod sieve;
@@ -48,9 +50,13 @@ pub use checkpoint::{CheckpointError, Checkpoints};
 pub use distributed::Link;
 pub use distributed::{Allowance, Channel, PROCESSES_MAX, serve};
 pub use exploration::{
-    Effort, Ended, Ending, Exploration, Finding, Frontier, FutureSearch, Limits, Path, Paths, Phase, Progress,
-    Settings, Silent, Statistics, StopReason, StopWhen, Verdict,
+    Effort, Ended, Ending, Exploration, Finding, FutureSearch, Limits, Path, Paths, Settings, Statistics, StopReason,
+    StopWhen, Verdict,
 };
+pub(crate) use liveness::{may_stop, obligations};
+pub use method::Method;
+pub use progress::{Frontier, Phase, Progress, Silent};
+pub(crate) use search::{Elsewhere, explore_beside};
 pub use search::{Resources, Workers, explore_with};
 pub use search::{explore, explore_keeping};
 

@@ -81,6 +81,16 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// Records facts about `step`.
     fn observe(&self, step: &Step<'_, Self::Actor>, facts: &mut Facts<<Self::History as History>::Fact>) {}
 
+    /// Whether the property or assumption with this name depends on a fact. The reduced search and bursts record only
+    /// the facts that a selected condition reads, and fewer histories make far fewer states. The full search records
+    /// all.
+    ///
+    /// A "holds" of the reduced search rests on this: a condition must give the same result without the other facts.
+    fn reads_fact(name: &str, fact: &<Self::History as History>::Fact) -> bool {
+        let _ = (name, fact);
+        true
+    }
+
     /// An order of the calls in a history that explains their results, as far as there is one; `None` if the protocol
     /// has no calls. The explorer shows it. No property depends on it.
     fn linearization(history: &Self::History) -> Option<Linearization> {

@@ -5,12 +5,15 @@ use rustc_hash::FxBuildHasher;
 
 use super::coverage::Coverage;
 use super::dice::Dice;
+use super::endless::Endless;
 use super::settings::{Quantity, Settings};
 use super::strategy::Chooser;
 use crate::engine::{Ending, Path};
-use crate::system::{ActionKind, Explain, Label, PropertyKind, PropertySet, ShowsIn, Successors, Word};
+use crate::system::{
+    ActionKind, Explain, FairnessOverride, Label, PropertyKind, PropertySet, ShowsIn, Successors, Word,
+};
 
-/// The properties of a system, grouped by when a walk evaluates them. A finite walk cannot evaluate liveness.
+/// The properties of a system, grouped by when a walk evaluates them.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PropertyGroups {
     /// In every state.
@@ -19,17 +22,21 @@ pub(super) struct PropertyGroups {
     in_steps: PropertySet,
     /// In states where only faults are enabled.
     at_rest: PropertySet,
+    /// Where a run may stop or go round forever.
+    endless: PropertySet,
     violations: PropertySet,
 }
 
 impl PropertyGroups {
-    pub(super) fn of(system: &dyn Explain) -> Self {
+    /// Of the liveness properties, it has those in `judged`.
+    pub(super) fn of(system: &dyn Explain, judged: PropertySet) -> Self {
         let cards = system.properties();
         let of = |wanted: fn(PropertyKind) -> bool| PropertySet::of(cards.len(), |ix| wanted(cards[ix].kind));
         Self {
             anywhere: of(|kind| kind.shows_in() == ShowsIn::State),
             in_steps: of(|kind| kind.shows_in() == ShowsIn::Step),
             at_rest: of(|kind| kind.shows_in() == ShowsIn::Deadlock),
+            endless: of(|kind| matches!(kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph)).intersection(judged),
             violations: of(|kind| !kind.is_witness()),
         }
     }
@@ -64,8 +71,8 @@ pub(super) struct Course {
     /// Each step as an index into the enabled transitions.
     pub(super) steps: Vec<u32>,
     pub(super) end: End,
-    /// Each property with a finding, and the number of steps to its first one, ordered by step.
-    pub(super) met: Vec<(usize, u32)>,
+    /// Each property with a finding, and the number of steps to its first one and how they end, ordered by step.
+    pub(super) met: Vec<(usize, u32, Ending)>,
     pub(super) actions: [u64; ActionKind::ALL.len()],
     /// The states that no earlier round had seen, and every local transition that it took.
     pub(super) seen: Coverage,
@@ -86,6 +93,7 @@ pub(super) struct WalkContext<'a> {
     pub(super) seen: &'a Coverage,
     /// The expected length of a run.
     pub(super) steps_expected: u32,
+    pub(super) fairness: FairnessOverride,
 }
 
 struct Walker<'a> {
@@ -127,7 +135,8 @@ impl WalkContext<'_> {
 
 impl Walker<'_> {
     fn go(&mut self, dice: &mut Dice) {
-        let WalkContext { system, settings, groups, seen, steps_expected } = self.context;
+        let WalkContext { system, settings, groups, seen, steps_expected, fairness } = self.context;
+        let mut endless = (!groups.endless.is_empty()).then(|| Endless::new(system, fairness));
         let mut chooser = Chooser::new(&settings.strategy, steps_expected, seen, dice);
         let mut successors = Successors::asking(groups.anywhere.union(groups.in_steps));
         let mut labels: Vec<Label> = Vec::new();
@@ -137,6 +146,18 @@ impl Walker<'_> {
                 return;
             }
             system.labelled(&self.state, &mut successors, &mut labels);
+            if let Some(endless) = &mut endless {
+                let (evaluated, found) =
+                    endless.visit(&self.state, &successors, &self.course.steps, groups.endless.without(self.found));
+                self.course.evaluated = self.course.evaluated.union(evaluated);
+                for (property_ix, ending) in found {
+                    self.note(PropertySet::EMPTY.with(property_ix), ending);
+                }
+                if self.violated() && !settings.walk_on && successors.goes_on() {
+                    self.course.end = End::Violation;
+                    return;
+                }
+            }
             if !successors.goes_on() {
                 self.rest();
                 // A fault may still occur, and its consequences make other steps possible again.
@@ -175,7 +196,7 @@ impl Walker<'_> {
         self.course.threads.insert(label.thread);
         if let Some(before) = before {
             let found = self.context.system.step_findings(&before, &self.state, open);
-            self.note(found);
+            self.note(found, Ending::Found);
         }
         self.arrive(successor.visible);
     }
@@ -201,12 +222,12 @@ impl Walker<'_> {
         let open = properties.without(self.found);
         if !open.is_empty() {
             let found = self.context.system.findings(&self.state, open);
-            self.note(found);
+            self.note(found, Ending::Found);
         }
     }
 
-    fn note(&mut self, found: PropertySet) {
-        self.course.met.extend(found.iter().map(|property_ix| (property_ix, self.course.steps.len() as u32)));
+    fn note(&mut self, found: PropertySet, ending: Ending) {
+        self.course.met.extend(found.iter().map(|property_ix| (property_ix, self.course.steps.len() as u32, ending)));
         self.found = self.found.union(found);
     }
 
@@ -234,7 +255,7 @@ impl Walker<'_> {
 }
 
 /// Rebuilds the path for a prefix of the walk with these random numbers.
-pub(super) fn path(system: &dyn Explain, mut dice: Dice, steps: &[u32]) -> Path {
+pub(super) fn path(system: &dyn Explain, mut dice: Dice, steps: &[u32], ending: Ending) -> Path {
     let initial = system.initial();
     let mut states = vec![initial[dice.below(initial.len())].clone()];
     let mut successors = Successors::default();
@@ -244,5 +265,5 @@ pub(super) fn path(system: &dyn Explain, mut dice: Dice, steps: &[u32]) -> Path 
         successors.iter().nth(*index as usize).expect("the walk took this step").apply(&mut next);
         states.push(next);
     }
-    Path { states, steps: steps.iter().map(|index| *index as usize).collect(), ending: Ending::Found }
+    Path { states, steps: steps.iter().map(|index| *index as usize).collect(), ending }
 }

@@ -9,20 +9,20 @@ use rand_chacha::rand_core::{RngCore, SeedableRng};
 
 /// The random numbers of one walk.
 #[derive(Clone, Debug)]
-pub(super) struct Dice(ChaCha8Rng);
+pub(crate) struct Dice(ChaCha8Rng);
 
 /// The first stream of pilot walks, far from those of the walks of a run.
 pub(super) const PILOTS: u64 = 1 << 63;
 
 impl Dice {
     /// The random numbers of walk number `walk` under `seed`.
-    pub(super) fn of(seed: u64, walk: u64) -> Self {
+    pub(crate) fn of(seed: u64, walk: u64) -> Self {
         let mut generator = ChaCha8Rng::seed_from_u64(seed);
         generator.set_stream(walk);
         Self(generator)
     }
 
-    pub(super) fn word(&mut self) -> u64 {
+    pub(crate) fn word(&mut self) -> u64 {
         self.0.next_u64()
     }
 
@@ -31,7 +31,7 @@ impl Dice {
     ///
     /// # Panics
     /// If `count` is 0.
-    pub(super) fn below(&mut self, count: usize) -> usize {
+    pub(crate) fn below(&mut self, count: usize) -> usize {
         let count = count as u64;
         assert!(count > 0, "there is something to choose from");
         let unfair = count.wrapping_neg() % count;
@@ -44,12 +44,12 @@ impl Dice {
     }
 
     /// A number from 0 to below 1, in steps of 2^-53.
-    pub(super) fn unit(&mut self) -> f64 {
+    pub(crate) fn unit(&mut self) -> f64 {
         (self.word() >> 11) as f64 / (1_u64 << 53) as f64
     }
 
     /// An index, drawn in proportion to its weight; `None` if no weight is above 0.
-    pub(super) fn weighted(&mut self, weights: &[f64]) -> Option<usize> {
+    pub(crate) fn weighted(&mut self, weights: &[f64]) -> Option<usize> {
         let total: f64 = weights.iter().sum();
         let mut left = self.unit() * total;
         let mut last = None;

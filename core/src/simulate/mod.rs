@@ -19,15 +19,19 @@
 //! | `dice` | reproducible random numbers |
 //! | `strategy` | how a step is chosen: uniform, weighted, by priority, by coverage |
 //! | `priority` | PCT, and its bound |
+//! | `burst` | walks in bursts |
 //! | `course` | a single walk |
+//! | `endless` | deadlocks and liveness on a walk |
 //! | `coverage` | the states and local transitions that were seen |
 //! | `rounds` | parallel walks, and how their results are combined |
 //! | `tally` | walks in several processes, and how their results are combined |
 //! | `estimate` | mean, quantiles and probability, with intervals |
 
+mod burst;
 mod course;
 mod coverage;
 mod dice;
+mod endless;
 mod estimate;
 mod priority;
 mod rounds;
@@ -38,10 +42,11 @@ pub mod tally;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use burst::Burst;
+pub(crate) use dice::Dice;
 pub use estimate::{Estimate, Interval, Quantile};
 pub use priority::Bound;
-pub use rounds::simulate;
-pub use rounds::simulate_within;
+pub use rounds::{Walks, simulate, simulate_within};
 pub use settings::{
     Covered, Freshness, Meeting, Precision, Progress, Quantity, Settings, Simulation, Stopped, Strategy, Weights,
 };

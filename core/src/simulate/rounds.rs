@@ -18,7 +18,7 @@ use super::settings::{Freshness, Meeting, Precision, Progress, Quantity, Setting
 use crate::engine::{Limits, Path};
 use crate::memory::Meter;
 use crate::parallel;
-use crate::system::{Explain, ObservableKind};
+use crate::system::{Explain, FairnessOverride, ObservableKind, PropertySet};
 
 /// Walks of the first round. Rounds grow with the run: a short run wastes little, and a long one seldom waits for the
 /// last walk of a round.
@@ -49,25 +49,64 @@ pub fn simulate_within(
     limits: Limits,
     progress: &dyn Progress,
 ) -> Simulation {
-    parallel::with_threads(settings.threads, || Run::new(system, settings, limits).finish(progress))
+    Walks::new(settings).within(limits).take(system, progress)
 }
 
-/// Repeats walks, to get the paths of findings that are given as property and walk. `None` if a walk lacks its finding.
-pub(super) fn repeat(system: &dyn Explain, settings: &Settings, findings: &[(usize, u64)]) -> Option<Vec<Meeting>> {
-    let run = Run::new(system, settings, Limits::default());
-    let repeat = |&(property_ix, walk): &(usize, u64)| {
-        let dice = Dice::of(settings.seed, walk);
-        let course = run.context().walk(dice.clone());
-        let (_, length) = course.met.iter().find(|(ix, _)| *ix == property_ix)?;
-        Some(Meeting { property_ix, walk, path: path(system, dice, &course.steps[..*length as usize]) })
-    };
-    findings.iter().map(repeat).collect()
+/// A simulation with more options than its [`Settings`] have.
+#[derive(Clone, Copy, Debug)]
+pub struct Walks<'a> {
+    settings: &'a Settings,
+    limits: Limits,
+    judged: PropertySet,
+    fairness: FairnessOverride,
+}
+
+impl<'a> Walks<'a> {
+    /// The walks of [`simulate`].
+    pub fn new(settings: &'a Settings) -> Self {
+        Self { settings, limits: Limits::default(), judged: PropertySet::EMPTY, fairness: FairnessOverride::default() }
+    }
+
+    /// Sets the limits on states and memory. Depth and time are limited by the settings.
+    #[must_use]
+    pub fn within(self, limits: Limits) -> Self {
+        Self { limits, ..self }
+    }
+
+    /// Also evaluates these liveness properties: where fairness lets a walk stop, and on the loop when it repeats a
+    /// state. Deadlock properties among them are also evaluated where only idle steps are left.
+    #[must_use]
+    pub fn judging(self, properties: PropertySet, fairness: FairnessOverride) -> Self {
+        Self { judged: properties, fairness, ..self }
+    }
+
+    /// Takes the walks.
+    ///
+    /// # Panics
+    /// If the threads cannot be started.
+    pub fn take(self, system: &dyn Explain, progress: &dyn Progress) -> Simulation {
+        parallel::with_threads(self.settings.threads, || Run::new(system, self).finish(progress))
+    }
+
+    /// Repeats walks, to get the paths of findings that are given as property and walk. `None` if a walk lacks its
+    /// finding.
+    pub(super) fn repeat(self, system: &dyn Explain, findings: &[(usize, u64)]) -> Option<Vec<Meeting>> {
+        let run = Run::new(system, self.within(Limits::default()));
+        let repeat = |&(property_ix, walk): &(usize, u64)| {
+            let dice = Dice::of(self.settings.seed, walk);
+            let course = run.context().walk(dice.clone());
+            let (_, length, ending) = course.met.iter().find(|(ix, ..)| *ix == property_ix)?;
+            Some(Meeting { property_ix, walk, path: path(system, dice, &course.steps[..*length as usize], *ending) })
+        };
+        findings.iter().map(repeat).collect()
+    }
 }
 
 struct Run<'a> {
     system: &'a dyn Explain,
     settings: &'a Settings,
     limits: Limits,
+    fairness: FairnessOverride,
     memory: Meter,
     groups: PropertyGroups,
     started: Instant,
@@ -82,7 +121,7 @@ struct Run<'a> {
 }
 
 impl<'a> Run<'a> {
-    fn new(system: &'a dyn Explain, settings: &'a Settings, limits: Limits) -> Self {
+    fn new(system: &'a dyn Explain, Walks { settings, limits, judged, fairness }: Walks<'a>) -> Self {
         let result = Simulation {
             stopped: Stopped::Count,
             walks: 0,
@@ -104,8 +143,9 @@ impl<'a> Run<'a> {
             system,
             settings,
             limits,
+            fairness,
             memory: Meter::start(limits.memory_bytes),
-            groups: PropertyGroups::of(system),
+            groups: PropertyGroups::of(system, judged),
             started: Instant::now(),
             steps_expected: settings.steps_max,
             seen: Coverage::default(),
@@ -114,7 +154,7 @@ impl<'a> Run<'a> {
             values: vec![Vec::new(); settings.quantities.len()],
             result,
         };
-        if matches!(settings.strategy, Strategy::Pct { .. }) {
+        if matches!(settings.strategy, Strategy::Pct { .. }) && settings.strategy != Strategy::BURSTS {
             run.steps_expected = run.expected_length();
         }
         run
@@ -135,6 +175,7 @@ impl<'a> Run<'a> {
             groups: self.groups,
             seen: &self.seen,
             steps_expected: self.steps_expected,
+            fairness: self.fairness,
         }
     }
 
@@ -195,14 +236,14 @@ impl<'a> Run<'a> {
     fn record(&mut self, course: Course) -> bool {
         let walk = self.settings.first_walk + self.result.walks;
         let mut violated = false;
-        for &(property_ix, length) in &course.met {
+        for &(property_ix, length, ending) in &course.met {
             self.result.met[property_ix] += 1;
             let is_violation = self.groups.is_violation(property_ix);
             violated |= is_violation;
             let is_first = self.result.met[property_ix] == 1;
             if is_first || (is_violation && self.result.meetings.len() < VIOLATIONS_MAX) {
                 let dice = Dice::of(self.settings.seed, walk);
-                let path = path(self.system, dice, &course.steps[..length as usize]);
+                let path = path(self.system, dice, &course.steps[..length as usize], ending);
                 self.result.meetings.push(Meeting { property_ix, walk, path });
             }
         }
@@ -263,8 +304,8 @@ impl<'a> Run<'a> {
             states: last.iter().map(|(states, _)| u64::from(*states)).sum(),
             local_transitions: last.iter().map(|(_, taken)| u64::from(*taken)).sum(),
         };
-        if let Strategy::Pct { depth } = self.settings.strategy {
-            self.result.bound = Some(Bound::new(self.threads.len() as u32, self.steps_expected, depth));
+        if let (Strategy::Pct { depth }, "pct") = (&self.settings.strategy, self.settings.strategy.word()) {
+            self.result.bound = Some(Bound::new(self.threads.len() as u32, self.steps_expected, *depth));
         }
         self.result.estimates = self.estimates();
         self.result.elapsed_us = self.started.elapsed().as_micros() as u64;

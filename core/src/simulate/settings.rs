@@ -75,9 +75,20 @@ pub enum Strategy {
 }
 
 impl Strategy {
+    /// One step of one node, and then what it causes among some of the nodes; and so on. It finds bugs that need
+    /// several rounds of a protocol.
+    ///
+    /// This and [`MIXED`](Self::MIXED) are depths that no walk can have, because a new variant would break programs that
+    /// match on a strategy.
+    pub const BURSTS: Self = Self::Pct { depth: u32::MAX };
+    /// Each walk draws its strategy: bursts for half of them, and otherwise uniform, weighted, or PCT.
+    pub const MIXED: Self = Self::Pct { depth: u32::MAX - 1 };
+
     /// The keyword used in reports.
     pub fn word(&self) -> &'static str {
         match self {
+            &Self::BURSTS => "bursts",
+            &Self::MIXED => "mixed",
             Self::Uniform => "uniform",
             Self::Weighted(_) => "weighted",
             Self::Pct { .. } => "pct",
@@ -212,8 +223,8 @@ pub struct Simulation {
     pub fresh: Freshness,
     /// Number of walks with a finding, indexed by property.
     pub met: Vec<u64>,
-    /// Number of walks that evaluated each property. Liveness is never evaluated, and a truncated walk does not
-    /// evaluate deadlock properties.
+    /// Number of walks that evaluated each property. A truncated walk does not evaluate deadlock properties. Liveness
+    /// is evaluated [on request](super::Walks::judging), by a walk that comes to rest or repeats a state.
     pub evaluated: Vec<u64>,
     /// The findings in walk order: the first of each property, and further violations up to a limit.
     pub meetings: Vec<Meeting>,

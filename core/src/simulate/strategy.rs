@@ -1,5 +1,6 @@
 //! How a step is chosen.
 
+use super::burst::Bursting;
 use super::coverage::Coverage;
 use super::dice::Dice;
 use super::priority::Priorities;
@@ -9,18 +10,26 @@ use crate::system::{ActionKind, Label, Successors};
 /// The choices of one walk.
 pub(super) enum Chooser<'a> {
     Uniform,
-    Weighted(&'a Weights),
+    Weighted(Weights),
     Priority(Priorities),
     /// What earlier rounds have seen.
     Coverage(&'a Coverage),
+    Bursts(Bursting),
 }
 
 impl<'a> Chooser<'a> {
     /// `steps` is the expected length of a run.
     pub(super) fn new(strategy: &'a Strategy, steps: u32, seen: &'a Coverage, dice: &mut Dice) -> Self {
         match strategy {
+            &Strategy::BURSTS => Self::Bursts(Bursting::default()),
+            &Strategy::MIXED => match dice.below(6) {
+                0 => Self::Uniform,
+                1 => Self::Weighted(Weights::default()),
+                2 => Self::Priority(Priorities::new(2 + dice.below(3) as u32, steps, dice)),
+                _ => Self::Bursts(Bursting::default()),
+            },
             Strategy::Uniform => Self::Uniform,
-            Strategy::Weighted(weights) => Self::Weighted(weights),
+            Strategy::Weighted(weights) => Self::Weighted(*weights),
             Strategy::Pct { depth } => Self::Priority(Priorities::new(*depth, steps, dice)),
             Strategy::Coverage => Self::Coverage(seen),
         }
@@ -38,7 +47,7 @@ impl<'a> Chooser<'a> {
                 let end = (weights.0[ActionKind::Deliver as usize] / 10.0).max(faults);
                 if faults > 0.0 { end / (end + faults) } else { 1.0 }
             }
-            Self::Uniform | Self::Priority(_) | Self::Coverage(_) => 0.5,
+            Self::Uniform | Self::Priority(_) | Self::Coverage(_) | Self::Bursts(_) => 0.5,
         };
         dice.unit() < odds
     }
@@ -68,6 +77,7 @@ impl<'a> Chooser<'a> {
                 }
                 weighted(&classes, successors, labels, dice)
             }
+            Self::Bursts(bursting) => Some(bursting.choose(successors, labels, dice)),
             Self::Priority(priorities) => Some(priorities.choose(step, labels, dice)),
             Self::Coverage(seen) => {
                 let times = |label: &Label| seen.times_taken(label.local) + own.times_taken(label.local);

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::rounds::{VIOLATIONS_MAX, repeat};
+use super::rounds::{VIOLATIONS_MAX, Walks};
 use super::settings::{Covered, Freshness, Precision, Quantity, Settings, Simulation, Stopped, Strategy};
 use crate::system::{ActionKind, Explain};
 
@@ -82,7 +82,7 @@ impl Tally {
 /// Combines the ranges of a simulation, given in order. `None` if they are not walks through `system`.
 ///
 /// Processes do not exchange states, so the coverage is that of the range with the most states: a lower bound.
-pub fn combine(system: &dyn Explain, settings: &Settings, tallies: &[Tally]) -> Option<Simulation> {
+pub fn combine(system: &dyn Explain, walks: Walks<'_>, tallies: &[Tally]) -> Option<Simulation> {
     let end = tallies.iter().position(|tally| tally.stopped == Stopped::Violation);
     let tallies = end.map_or(tallies, |end| &tallies[..=end]);
     let cards = system.properties();
@@ -110,7 +110,7 @@ pub fn combine(system: &dyn Explain, settings: &Settings, tallies: &[Tally]) -> 
         fresh: widest.fresh,
         met: (0..cards.len()).map(|ix| sum(&|tally| tally.met[ix])).collect(),
         evaluated: (0..cards.len()).map(|ix| sum(&|tally| tally.evaluated[ix])).collect(),
-        meetings: repeat(system, settings, &findings)?,
+        meetings: walks.repeat(system, &findings)?,
         bound: None,
         estimates: Vec::new(),
         elapsed_us: 0,

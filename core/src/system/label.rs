@@ -15,3 +15,10 @@ pub struct Label {
     /// weight 0.
     pub weight: f64,
 }
+
+impl Label {
+    /// The node that takes the step, if the system is a cluster. The network and the clock come after the last.
+    pub(crate) fn node(&self) -> usize {
+        (self.local[0] >> u8::BITS) as usize
+    }
+}

@@ -16,6 +16,7 @@ mod fairness;
 mod label;
 mod labeller;
 mod linearization;
+mod nodes;
 mod observable;
 mod observation;
 mod property;
@@ -37,6 +38,8 @@ pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOve
 pub use label::Label;
 pub use labeller::{Labelled, Labeller};
 pub use linearization::Linearization;
+#[doc(hidden)]
+pub use nodes::{Delivery, NodeStep, NodeSystem, Receipt};
 pub use observable::{ObservableCard, ObservableKind};
 pub use observation::Observation;
 pub(crate) use property::KnownFindings;
@@ -87,6 +90,15 @@ pub trait TransitionSystem: Send + Sync {
             let &(position, word) = successor.edits.first().expect("a step edits something");
             Label { thread: position, local: [position, state[position as usize], word], weight: 1.0 }
         }));
+    }
+
+    /// The system without its network.
+    ///
+    /// # Errors
+    /// Says why there is none.
+    #[doc(hidden)]
+    fn nodes(&self) -> Result<Box<dyn NodeSystem + '_>, String> {
+        Err("the model is not made of actors".to_owned())
     }
 
     /// The properties. A [`PropertySet`] holds indices into this list.

@@ -5,7 +5,7 @@ use quorate::model::{Node, Property};
 use quorate::system::Evidence;
 
 use super::MultiPaxos;
-use super::ghost::Ghost;
+use super::ghost::{Fact, Ghost};
 use super::member::{Member, State};
 use super::message::{Ballot, Command, Request};
 use super::replica::Role;
@@ -39,6 +39,17 @@ pub(super) fn all() -> Vec<Property<MultiPaxos>> {
 
 fn quorum(it: &MultiPaxos) -> usize {
     it.params.replicas / 2 + 1
+}
+
+pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
+    match name {
+        "agreement" | "chosen" | "carried-over" | "hole-filled" | "chosen-twice" => matches!(fact, Fact::Voted(..)),
+        "validity" => matches!(fact, Fact::Voted(..) | Fact::Call(_)),
+        "executed-chosen" => matches!(fact, Fact::Voted(..) | Fact::Executed(..)),
+        "executed-once" => matches!(fact, Fact::Executed(..)),
+        "linearizable" => matches!(fact, Fact::Call(_)),
+        _ => true,
+    }
 }
 
 fn two_in_one_slot(it: &MultiPaxos, ghost: &Ghost) -> Option<Evidence> {

@@ -193,6 +193,10 @@ impl Protocol for Paxos {
         ghost::observe(step, facts);
     }
 
+    fn reads_fact(name: &str, fact: &Fact) -> bool {
+        properties::reads_fact(name, fact)
+    }
+
     /// Acceptors are interchangeable, since every request goes to all of them. Proposers are not: ballots compare their
     /// ids.
     fn symmetry(&self) -> Option<Symmetry<Self>> {

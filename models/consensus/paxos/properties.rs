@@ -4,7 +4,7 @@ use quorate::model::Property;
 use quorate::system::Evidence;
 use stateright::actor::Id;
 
-use super::{Ballot, Ghost, Paxos, Value, Vote};
+use super::{Ballot, Fact, Ghost, Paxos, Value, Vote};
 
 /// All properties, safety first, then progress, then the witnesses.
 pub(super) fn all() -> Vec<Property<Paxos>> {
@@ -30,6 +30,20 @@ pub(super) fn all() -> Vec<Property<Paxos>> {
         Property::sometimes("rivals", "two ballots propose different values").by_history(rivals),
         Property::sometimes("learned", "a learner learns a value").by_history(something_learned),
     ]
+}
+
+pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
+    match name {
+        "agreement" | "validity" | "terminates" | "chosen" | "carried-over" => matches!(fact, Fact::Voted(..)),
+        "learner-consistency" | "learner-agreement" | "learnable" => {
+            matches!(fact, Fact::Voted(..) | Fact::Learned(..))
+        }
+        "one-value-per-ballot" | "rivals" => matches!(fact, Fact::Proposed(_)),
+        "promise-respected" => matches!(fact, Fact::Promised(..) | Fact::Voted(..)),
+        "learned" => matches!(fact, Fact::Learned(..)),
+        "safe-at" => !matches!(fact, Fact::Learned(..)),
+        _ => true,
+    }
 }
 
 fn two_values_chosen(paxos: &Paxos, ghost: &Ghost) -> Option<Evidence> {

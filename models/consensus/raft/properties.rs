@@ -5,7 +5,7 @@ use quorate::model::{Node, Property, World};
 use quorate::system::Evidence;
 
 use super::config::{Config, Members};
-use super::ghost::{Breach, Ghost};
+use super::ghost::{Breach, Fact, Ghost};
 use super::log::{Entry, Log, Term};
 use super::server::Server;
 use super::state::{Read, Role, ServerState};
@@ -82,6 +82,30 @@ pub(super) fn all() -> Vec<Property<Raft>> {
         Property::sometimes("two-leaders", "Two servers lead at once, in different terms").by_nodes(leads, two_lead),
         Property::sometimes("answered", "A read returns at least one entry").by_nodes(answers, answered),
     ]
+}
+
+pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
+    match name {
+        "election-safety" | "elected" => matches!(fact, Fact::Won(..)),
+        "votes-once" => matches!(fact, Fact::Voted(..)),
+        "leader-append-only" | "commit-monotone" | "leader-recognised" => matches!(fact, Fact::Breach(_)),
+        "leader-completeness" => matches!(fact, Fact::Won(..) | Fact::Committed(..)),
+        "state-machine-safety" | "committed" | "next-leader-commits" | "old-entry-committed" | "change-committed" => {
+            matches!(fact, Fact::Committed(..))
+        }
+        "reads-current" => matches!(fact, Fact::Committed(..) | Fact::Asked(_) | Fact::Answered(..) | Fact::Breach(_)),
+        "linearizable" => matches!(fact, Fact::Call(_)),
+        "undisturbed" => matches!(fact, Fact::Silent(_) | Fact::Stood(_)),
+        "in-contact" => {
+            matches!(fact, Fact::Contact(..) | Fact::PassedCheck(..) | Fact::ContactsExpired(_) | Fact::Breach(_))
+        }
+        "conflict-removed" => matches!(fact, Fact::Truncated),
+        "change-undone" => matches!(fact, Fact::Undone),
+        "leader-removed" => matches!(fact, Fact::SteppedDown),
+        "installed" => matches!(fact, Fact::Installed),
+        "extensions-used" => matches!(fact, Fact::Used(_)),
+        _ => true,
+    }
 }
 
 fn two_leaders_in_one_term(_: &Raft, ghost: &Ghost) -> Option<Evidence> {

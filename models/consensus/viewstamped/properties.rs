@@ -5,7 +5,7 @@ use quorate::model::{Node, Property};
 use quorate::system::Evidence;
 
 use super::Viewstamped;
-use super::ghost::Ghost;
+use super::ghost::{Fact, Ghost};
 use super::member::{Member, State};
 use super::message::View;
 use super::stored::Stored;
@@ -41,6 +41,18 @@ pub(super) fn all() -> Vec<Property<Viewstamped>> {
         Property::sometimes("transferred", "A replica completes a state transfer").by_history(transferred),
         Property::sometimes("done", "All requests of all clients are answered").by_nodes(open_request, done),
     ]
+}
+
+pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
+    match name {
+        "agreement" | "executed-once" | "committed" | "committed-later" => matches!(fact, Fact::Committed(..)),
+        "committed-kept" | "kept" => matches!(fact, Fact::Committed(..) | Fact::Began(..)),
+        "view-monotone" => matches!(fact, Fact::Fell(..)),
+        "linearizable" => matches!(fact, Fact::Call(_)),
+        "dropped" => matches!(fact, Fact::Dropped),
+        "transferred" => matches!(fact, Fact::Transferred),
+        _ => true,
+    }
 }
 
 fn two_at_one_place(_: &Viewstamped, ghost: &Ghost) -> Option<Evidence> {

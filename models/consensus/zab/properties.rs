@@ -7,7 +7,7 @@ use quorate::model::{Node, Property};
 use quorate::system::Evidence;
 
 use super::Zab;
-use super::ghost::Ghost;
+use super::ghost::{Fact, Ghost};
 use super::member::{Member, State};
 use super::message::{Epoch, Link, Txn, Zxid};
 use super::state::{Phase, Progress, Role};
@@ -65,6 +65,23 @@ pub(super) fn all() -> Vec<Property<Zab>> {
             .by_nodes(followed, all_follow),
         Property::sometimes("done", "All requests of all clients are answered").by_nodes(open_request, done),
     ]
+}
+
+pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
+    match name {
+        "leadership" => matches!(fact, Fact::Led(..)),
+        "agreement" | "delivered" | "next-epoch-delivers" | "kept" => matches!(fact, Fact::Delivered(..)),
+        "delivered-kept" => matches!(fact, Fact::Delivered(..) | Fact::Led(..)),
+        "primary-integrity" => matches!(fact, Fact::Delivered(..) | Fact::Broadcast(..)),
+        "epoch-monotone" => matches!(fact, Fact::Accepted(..)),
+        "linearizable" => matches!(fact, Fact::Call(_)),
+        "elected-in-a-round" => matches!(fact, Fact::Voted(..) | Fact::Elected(..)),
+        "joins-who-leads" => matches!(fact, Fact::Elected(..) | Fact::Joined(..)),
+        "elected" => matches!(fact, Fact::Elected(..)),
+        "joined" => matches!(fact, Fact::Joined(..)),
+        "dropped" => matches!(fact, Fact::Dropped),
+        _ => true,
+    }
 }
 
 fn two_leaders(_: &Zab, ghost: &Ghost) -> Option<Evidence> {

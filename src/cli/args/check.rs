@@ -8,7 +8,7 @@ use clap::{Args, ValueEnum};
 use super::model::InstanceArgs;
 use super::share::CheckShareArgs;
 use super::values::{FormatArg, expected};
-use crate::engine::PROCESSES_MAX;
+use crate::engine::{Method, PROCESSES_MAX};
 use crate::project::{Purpose, Selection};
 use crate::spec::{self, Profile, Size};
 
@@ -32,7 +32,7 @@ pub(crate) struct CheckArgs {
     #[command(flatten)]
     pub(crate) share: CheckShareArgs,
     /// Write the number of states and the depth of each check into its spec, as `lock`
-    #[arg(long, help_heading = "Selecting checks", conflicts_with = "max_depth")]
+    #[arg(long, help_heading = "Selecting checks", conflicts_with_all = ["max_depth", "method"])]
     pub(crate) update_lock: bool,
     /// Check only this property [repeatable]
     #[arg(
@@ -50,7 +50,8 @@ pub(crate) struct CheckArgs {
 
 impl CheckArgs {
     pub(crate) fn selection(&self) -> Selection {
-        let SearchArgs { threads, max_states, max_depth, time, time_in_all, undecided, memory, .. } = self.search;
+        let SearchArgs { threads, max_states, max_depth, time, time_in_all, undecided, memory, method, .. } =
+            self.search;
         let overrides = Profile {
             threads: threads.map(usize::from),
             max_states,
@@ -64,7 +65,11 @@ impl CheckArgs {
         };
         let selection = self.selection.with(&self.targets, &self.instance, overrides);
         let purpose = if self.update_lock { Purpose::Locks } else { Purpose::Search };
-        selection.properties(self.properties.clone()).max_depth(max_depth).purpose(purpose)
+        selection
+            .properties(self.properties.clone())
+            .max_depth(max_depth)
+            .method(method.map(Method::from))
+            .purpose(purpose)
     }
 }
 
@@ -134,9 +139,35 @@ impl UndecidedArg {
     }
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum MethodArg {
+    /// The full search; after a million states, the other two beside it
+    Auto,
+    /// Every reachable state: all kinds of property, exact counts, shortest counterexamples
+    Full,
+    /// Far fewer states, for safety properties
+    Reduced,
+    /// Random walks, which find deep bugs and prove nothing
+    Walks,
+}
+
+impl From<MethodArg> for Method {
+    fn from(method: MethodArg) -> Self {
+        match method {
+            MethodArg::Auto => Self::Auto,
+            MethodArg::Full => Self::Full,
+            MethodArg::Reduced => Self::Reduced,
+            MethodArg::Walks => Self::Walks,
+        }
+    }
+}
+
 #[derive(Args, Debug, Default)]
 #[command(next_help_heading = "Search")]
 pub(crate) struct SearchArgs {
+    /// How to search [default: auto]
+    #[arg(long = "search", value_name = "KIND")]
+    pub(crate) method: Option<MethodArg>,
     /// Number of threads; the result does not depend on it [default: one for each core]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
     pub(crate) threads: Option<u16>,

@@ -29,6 +29,9 @@ pub(crate) struct SimulateArgs {
     pub(crate) estimate: EstimateArgs,
     #[command(flatten)]
     pub(crate) share: WalkShareArgs,
+    /// Evaluate only this property [repeatable]
+    #[arg(long = "property", value_delimiter = ',', value_name = "NAME", help_heading = "Random walks", conflicts_with_all = ["workers", "partition"])]
+    pub(crate) properties: Vec<String>,
     /// Write a report, as text or json, to standard output or to a file: `json=report.json` [repeatable]
     #[arg(long, value_name = "FORMAT[=FILE]", help_heading = "Report")]
     pub(crate) output: Vec<String>,
@@ -43,7 +46,10 @@ impl SimulateArgs {
         let (threads, undecided_allowed) = (threads.map(usize::from), undecided.map(UndecidedArg::is_allowed));
         let overrides =
             Profile { threads, max_states, time, time_in_all, memory_bytes, undecided_allowed, ..Profile::default() };
-        self.selection.with(&self.targets, &self.instance, overrides).purpose(Purpose::Walks)
+        self.selection
+            .with(&self.targets, &self.instance, overrides)
+            .properties(self.properties.clone())
+            .purpose(Purpose::Walks)
     }
 
     pub(crate) fn settings(&self, profile: &Profile) -> Result<Settings, Error> {
@@ -90,14 +96,14 @@ pub(crate) struct WalkArgs {
     /// Time limit for the whole run; checks that have not started are undecided
     #[arg(long = "total-time", alias = "time-in-all", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time_in_all: Option<Duration>,
-    /// Memory limit for each check: `512M`, `2G`; a check that reaches it is undecided [default: three quarters of the
-    /// free memory]
+    /// Memory limit for each check: `512M`, `2G`; walks that cannot continue within it are undecided [default: three
+    /// quarters of the free memory]
     #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]
     pub(crate) memory: Option<u64>,
     /// Undecided checks end the run with exit code 3 (refused), or are ignored (allowed) [default: refused]
     #[arg(long, value_name = "WORD")]
     pub(crate) undecided: Option<UndecidedArg>,
-    /// How to choose steps [default: pct; weighted with --estimate or --weights]
+    /// How to choose steps [default: mixed; weighted with --estimate or --weights, pct with --pct-depth]
     #[arg(long, value_name = "STRATEGY")]
     pub(crate) strategy: Option<StrategyArg>,
     /// Weights of the kinds of step, for `weighted`: `crash=0.1,deliver=20`
@@ -142,20 +148,24 @@ pub(crate) enum StrategyArg {
     Pct,
     /// Prefer transitions that occurred rarely so far
     Coverage,
+    /// One step of one node, then the messages that it causes among some of the nodes
+    Bursts,
+    /// Each walk draws one of bursts, uniform, weighted and pct
+    Mixed,
 }
 
-/// Estimates are about the distribution that weights describe. All other runs look for violations, for which PCT does
-/// best.
+/// Estimates are about the distribution that weights describe. All other runs look for violations, and each strategy
+/// finds some that the others miss.
 fn strategy(args: &WalkArgs, estimating: bool) -> Result<Strategy, Error> {
-    let usual = if estimating || !args.weights.is_empty() { StrategyArg::Weighted } else { StrategyArg::Pct };
+    let usual = match args.pct_depth {
+        _ if estimating || !args.weights.is_empty() => StrategyArg::Weighted,
+        Some(_) => StrategyArg::Pct,
+        None => StrategyArg::Mixed,
+    };
     let strategy = args.strategy.unwrap_or(usual);
     let usage = |sentence: &str| Err(Error::Usage(sentence.to_owned()));
-    match strategy {
-        StrategyArg::Weighted => {}
-        StrategyArg::Uniform | StrategyArg::Pct | StrategyArg::Coverage if args.weights.is_empty() => {}
-        StrategyArg::Uniform | StrategyArg::Pct | StrategyArg::Coverage => {
-            return usage("--weights requires --strategy weighted");
-        }
+    if !args.weights.is_empty() && strategy != StrategyArg::Weighted {
+        return usage("--weights requires --strategy weighted");
     }
     if args.pct_depth.is_some() && strategy != StrategyArg::Pct {
         return usage("--pct-depth requires --strategy pct");
@@ -165,6 +175,8 @@ fn strategy(args: &WalkArgs, estimating: bool) -> Result<Strategy, Error> {
         StrategyArg::Weighted => Strategy::Weighted(weights(&args.weights)?),
         StrategyArg::Pct => Strategy::Pct { depth: args.pct_depth.unwrap_or(PCT_DEPTH) },
         StrategyArg::Coverage => Strategy::Coverage,
+        StrategyArg::Bursts => Strategy::BURSTS,
+        StrategyArg::Mixed => Strategy::MIXED,
     })
 }
 

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use super::forecast::{Forecast, forecast};
 use crate::cli::{Session, Streams};
-use crate::engine::Statistics;
+use crate::engine::{Phase, Statistics};
 use crate::report::numbers::{bytes, count};
 use crate::report::{cut, width as width_of};
 use crate::run::{Board, Listener, Live, Update};
@@ -47,13 +47,22 @@ fn line(board: &Board<'_>, width: usize) -> Option<String> {
             0 => String::new(),
             disk_bytes => format!(", {} on disk", bytes(disk_bytes)),
         };
-        let numbers = format!(
-            "{} distinct, {}/s, {}, {}{disk}",
-            count(sum(|live| live.statistics.distinct)),
-            count(sum(rate)),
-            position(first),
-            bytes(sum(|live| live.frontier.memory_bytes)),
-        );
+        let (distinct, phase) = (count(sum(|live| live.statistics.distinct)), first.phase.words());
+        let memory = bytes(sum(|live| live.frontier.memory_bytes));
+        let numbers = match first.phase {
+            Phase::Search => {
+                format!("{distinct} distinct, {}/s, {}, {memory}{disk}", count(sum(rate)), position(first))
+            }
+            Phase::MissedMessages => format!("{phase}: {distinct} distinct, {}, {memory}", position(first)),
+            // Both may run at once, and only the reduced search has states.
+            Phase::Reduced | Phase::Walks => match first.statistics.distinct {
+                0 => format!("{}: {} steps", Phase::Walks.words(), count(first.statistics.generated)),
+                states => {
+                    format!("{}: {} states, {} queued", Phase::Reduced.words(), count(states), count(first.queued))
+                }
+            },
+            _ => format!("{distinct} distinct, {phase}, {memory}{disk}"),
+        };
         let others = if live.len() > 1 { format!(" and {} more", live.len() - 1) } else { String::new() };
         let counter = if total > 1 { format!("[{done}/{total}] ") } else { String::new() };
         let room = width.saturating_sub(counter.len() + numbers.len() + others.len() + 4);
@@ -173,6 +182,9 @@ mod tests {
         assert_eq!(reported(&board, 93), format!("[0/2] paxos: three …: {numbers}"));
         assert_eq!(reported(&board, 80), format!("[0/2] {numbers}"));
         assert_eq!(reported(&board, 20).chars().count(), 19);
+        first.phase(Phase::Liveness);
+        assert_eq!(reported(&board, 120), "[0/2] paxos: three acceptors: 1,500 distinct, checking liveness, 1.0 MiB");
+        first.phase(Phase::Search);
         let second = board.watch(1, None);
         second.tick(&statistics, 1);
         assert!(reported(&board, 130).starts_with("[0/2] paxos: three acceptors and 1 more: 3,000 distinct, 6,000/s"));

@@ -35,7 +35,7 @@ use serde::Serialize;
 use serde_json::Value as Json;
 
 use crate::cluster::Instance;
-use crate::engine::{Ended, Statistics, Verdict};
+use crate::engine::{Ended, Method, Statistics, Verdict};
 use crate::exit::Exit;
 use crate::report::assurance::Assurance;
 use crate::report::run::Run;
@@ -139,6 +139,12 @@ struct PropertyRow<'a> {
     not_tested: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     steps: Option<u32>,
+    /// Only if it is not the full search.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    search: Option<Method>,
+    /// Only if it is `false`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    shortest: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     trace: Option<&'a Trace>,
 }
@@ -274,6 +280,11 @@ fn property(outcome: &Outcome, ix: usize) -> PropertyRow<'_> {
         why,
         not_tested: None,
         steps: outcome.steps(ix),
+        search: Some(outcome.exploration.method_of(ix)).filter(|method| *method != Method::Full),
+        shortest: outcome
+            .steps(ix)
+            .map(|_| outcome.exploration.is_shortest(ix, card.kind))
+            .filter(|is_shortest| !is_shortest),
         trace: outcome.traces[ix].as_ref(),
     }
 }

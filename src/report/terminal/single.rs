@@ -1,9 +1,10 @@
 //! The text report of a single check: a line for each property, then the counterexamples.
 
 use super::detail::{Detail, Layout};
-use crate::engine::{Ended, Statistics, StopReason, Verdict};
+use crate::engine::Verdict;
 use crate::report::assurance::footer;
-use crate::report::numbers::{bytes, count, counted, elapsed};
+use crate::report::numbers::counted;
+use crate::report::searches::{numbers, origin, undecided};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::report::verdicts::{clear, kind_width};
 use crate::spec::{Checked, Conclusion, Failure, Outcome, Warning};
@@ -49,7 +50,7 @@ fn properties(checked: &Checked, outcome: &Outcome) -> String {
             Verdict::Unreachable | Verdict::Undecided(_) => DOUBTFUL,
         };
         let more = match (verdict, outcome.steps(ix)) {
-            (Verdict::Undecided(cut), _) => format!(": {cut}{}", clear(outcome, ix)),
+            (Verdict::Undecided(cut), _) => format!(": {}{}", undecided(outcome, cut), clear(outcome, ix)),
             (_, Some(steps)) => format!(" in {}", counted(u64::from(steps), "step")),
             (Verdict::Unreachable, None) => ": other properties may hold vacuously".to_owned(),
             (Verdict::Holds, None) => not_tested.map(|reason| format!(": {reason}")).unwrap_or_default(),
@@ -62,7 +63,7 @@ fn properties(checked: &Checked, outcome: &Outcome) -> String {
             }
             _ => None,
         });
-        let more = more + &assumed.unwrap_or_default();
+        let more = more + origin(outcome, ix) + &assumed.unwrap_or_default();
         format!(
             "  {:width$}  {}  {}{more}{}\n",
             card.name,
@@ -72,22 +73,6 @@ fn properties(checked: &Checked, outcome: &Outcome) -> String {
         )
     };
     outcome.properties.iter().enumerate().map(line).collect()
-}
-
-fn numbers(outcome: &Outcome) -> String {
-    let Statistics { distinct, generated, depth, peak_bytes, elapsed_us, .. } = &outcome.exploration.statistics;
-    let ended = match outcome.exploration.ended {
-        Ended::Complete => "every reachable state was seen".to_owned(),
-        Ended::Stopped => StopReason::Stopped.to_string(),
-        Ended::Cut(cut) => cut.to_string(),
-    };
-    format!(
-        "  {}, {} generated, depth {depth}, {}, {}; {ended}\n",
-        counted(*distinct, "distinct state"),
-        count(*generated),
-        elapsed(*elapsed_us),
-        bytes(*peak_bytes),
-    )
 }
 
 /// The deviations and assumptions without effect.

@@ -9,7 +9,7 @@ use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Entry, Instance};
-use crate::engine::{Effort, Ended, Exploration, Finding, FutureSearch, Limits, Statistics, StopReason};
+use crate::engine::{Effort, Ended, Exploration, Finding, FutureSearch, Limits, Method, Statistics, StopReason};
 use crate::model::{NoOpDelivery, Reductions};
 use crate::run::checked::{Checked, Conclusion, Outcome};
 use crate::run::judge::Failure;
@@ -173,8 +173,10 @@ impl SearchRecord {
     fn restore(self, entry: &dyn Entry, instance: &Instance) -> Result<Exploration, String> {
         let future = self.future.map(|future| {
             let mut instance = instance.clone();
-            instance.environment.no_op = NoOpDelivery::Consume;
             let exploration = Box::new(future.restore(entry, &instance)?);
+            if exploration.method() == Method::Full {
+                instance.environment.no_op = NoOpDelivery::Consume;
+            }
             entry.build(&instance).map(|system| FutureSearch { exploration, system: Arc::from(system) })
         });
         Ok(Exploration {

@@ -6,7 +6,7 @@ use super::record::CheckDef;
 use crate::cluster::Entry;
 use crate::engine::Limits;
 use crate::run::runner::Runner;
-use crate::run::walks::{ReportOptions, Simulated, conclude_walks};
+use crate::run::walks::{NOT_REPEATED, ReportOptions, Simulated, conclude_walks, walks_of};
 use crate::simulate::Settings;
 use crate::simulate::tally::{self, SettingsDef, Tally};
 use crate::spec::Check;
@@ -36,8 +36,8 @@ impl WalkJob {
     pub(crate) fn conclude(&self, entry: &dyn Entry, answers: Vec<Answer>, reporting: ReportOptions) -> Simulated {
         let conclude = |tallies: Vec<Tally>| {
             let system = entry.build(&self.check.instance)?;
-            let simulation = tally::combine(&*system, &self.settings, &tallies)
-                .ok_or("a walk cannot be repeated: the protocol has changed, or it is not deterministic")?;
+            let simulation =
+                tally::combine(&*system, walks_of(&self.check, &self.settings), &tallies).ok_or(NOT_REPEATED)?;
             Ok(conclude_walks(self.check.clone(), entry, &*system, simulation, &[], reporting))
         };
         let simulated = answers.into_iter().collect::<Result<_, _>>().and_then(conclude);

@@ -36,7 +36,7 @@ pub fn agree<P: Protocol>(
         }
         // The reference finds the deadlocks in which no step is left. `drawn_runs` tests the others.
         for (ix, card) in cluster.properties().iter().enumerate() {
-            if card.kind == PropertyKind::NoDeadlock && expected.complete && expected.nearest[ix].is_none() {
+            if card.kind == PropertyKind::NoDeadlock && expected.nearest[ix].is_none() {
                 found.findings[ix] = None;
             }
         }

@@ -152,7 +152,7 @@ impl Judge {
     }
 
     /// The name of an assumption that is broken in `state`, if one is.
-    pub(super) fn broken_assumption(&self, state: &[Word]) -> Option<&'static str> {
+    pub(crate) fn broken_assumption(&self, state: &[Word]) -> Option<&'static str> {
         let readings = StateReadings::of(state);
         let at = self.conditions.assumed_ix.clone().position(|condition_ix| self.finds(&readings, condition_ix));
         self.compare_assumptions_with_images(state, at);

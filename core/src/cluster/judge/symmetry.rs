@@ -70,12 +70,33 @@ impl Judge {
     /// Under symmetry, compares the findings in a step with those in its images.
     pub(super) fn compare_with_images_of_step(&self, ends: [&[Word]; 2], found: PropertySet, open: PropertySet) {
         let Some(orbits) = &self.orbits() else { return };
+        let open = open.filter(|ix| self.conditions.is_of_protocol(ix) && self.is_new_step(ends, ix));
+        if open.is_empty() {
+            return;
+        }
         self.graphs().compare_images(|_, permutation| {
             let [before, after] = ends.map(|state| orbits.orbit(state).image(permutation));
             let of_image = self.find_in_step_here(&before, &after, open);
             let differs = |ix: &usize| found.contains(*ix) != of_image.contains(*ix);
             open.iter().find(differs).map(|property_ix| self.described_asymmetry(property_ix))
         });
+    }
+
+    /// Whether a step condition reads something in this step that was not compared yet. It counts as compared then.
+    fn is_new_step(&self, ends: [&[Word]; 2], condition_ix: usize) -> bool {
+        let remembered = &self.conditions.remembered[condition_ix];
+        let [before, after] = match remembered.info.reads {
+            _ if !remembered.info.of_steps => return false,
+            Reads::World => return true,
+            Reads::History => ends.map(|state| vec![state[self.layout().history()]]),
+            Reads::Nodes => ends.map(|state| self.readings(remembered, state)),
+        };
+        let read: Box<[u32]> = [&before[..], &after].concat().into();
+        if before == after || remembered.symmetric.read().unwrap_or_else(PoisonError::into_inner).contains(&read) {
+            return false;
+        }
+        let mut symmetric = remembered.symmetric.write().unwrap_or_else(PoisonError::into_inner);
+        symmetric.len() >= CACHED_READINGS_MAX || symmetric.insert(read)
     }
 
     /// Under symmetry, compares the assumptions in a state and its images. `broken` is the index of the first violated
@@ -99,7 +120,8 @@ impl Judge {
         }
     }
 
-    /// Describes the first condition whose result differs between a history and one of its images.
+    /// Describes the first condition whose result differs between a history and one of its images, which must all be in
+    /// the tables.
     pub(crate) fn asymmetric_history(&self, group: &Group, go_on: &dyn Fn() -> bool) -> Option<String> {
         let remembered = self.conditions.remembered.iter();
         let of_history =
@@ -108,8 +130,8 @@ impl Judge {
         of_history.map(|remembered| remembered.ix).find_map(|condition| {
             let differs = |history: &u32| {
                 let found = finds(condition, *history);
-                group.others().any(|permutation| {
-                    let images = group.images(permutation);
+                group.exchanges().iter().any(|exchange| {
+                    let images = group.images(*exchange);
                     finds(condition, self.graphs().behaviour().rename(Kind::History, *history, images)) != found
                 })
             };
@@ -127,7 +149,7 @@ impl Judge {
         let mut pairs = reading.flat_map(|remembered| nodes.clone().map(move |node| (remembered, node)));
         pairs.find_map(|(remembered, node)| {
             let differing = |permutation| self.state_read_differently(group, remembered, node, permutation, go_on);
-            let state = group.others().find_map(differing)?;
+            let state = group.exchanges().iter().copied().find_map(differing)?;
             let state = self.graphs().described(self.graphs().state(node, state));
             Some(format!("a condition reads {state} differently when members are swapped"))
         })

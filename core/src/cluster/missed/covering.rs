@@ -42,12 +42,10 @@ pub(super) fn deadlocks(any: &AnyCluster, open: PropertySet, has_room: &dyn Fn(u
         let is_covered = successors.iter().any(|successor| {
             next.clone_from(&state);
             successor.apply(&mut next);
-            arrivals.covers(&next, &state) && {
-                arrivals.normalise(&mut next);
-                arrivals.covers(&next, &state)
-            }
+            arrivals.covers(&next, &state)
         });
         if is_covered {
+            arrivals.normalise(&mut next);
             maxima.insert_first(&next);
             continue;
         }
@@ -102,7 +100,14 @@ impl Arrivals<'_> {
                 }
             }
         }
-        self.any.represent(state);
+        // The arrivals must not decide the order of the nodes, or states that cover each other would look different.
+        let Some(orbits) = self.any.steps.judge().orbits() else { return };
+        let (mut rest, mut permutations) = (state.to_vec(), Vec::new());
+        (0..self.of_word.len()).for_each(|node| rest[node] = self.of_word(node, state[node]).rest);
+        orbits.orient(&mut rest, &mut permutations);
+        let orbit = orbits.orbit(state);
+        let least = permutations.iter().map(|permutation| orbit.image(*permutation)).min();
+        state.copy_from_slice(&least.expect("some permutation gives the least image"));
     }
 
     fn covers(&self, one: &[Word], other: &[Word]) -> bool {

@@ -11,7 +11,7 @@ use crate::machine::{alive, live_inputs};
 use crate::running::{self, Handler};
 
 /// Everything that a handler is called with.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct NodeCall {
     pub(crate) node: usize,
     pub(crate) before: NodeState,
@@ -69,7 +69,7 @@ impl NodeGraphs {
 
     /// Runs the handler once.
     #[inline]
-    pub(super) fn run_once(&self, call: &NodeCall) -> CallResult {
+    pub(crate) fn run_once(&self, call: &NodeCall) -> CallResult {
         self.caught(call, || Ok(self.conclude(call, self.act(call))))
     }
 

@@ -131,21 +131,17 @@ impl NodeGraphs {
 
     /// Whether a message is declared stale for `node` in a state.
     pub(crate) fn is_stale(&self, node: usize, state: u32, message: u32) -> bool {
-        let is_stale = |node: usize, state: u32, message: u32| {
-            self.behaviour.is_stale(node, self.state(node, state).view(), self.message(node, message).message)
-        };
         let declared = self.nodes[node].stale.get_or_compute(state, message, || {
-            let declared = is_stale(node, state, message);
-            self.journal.add(Logged::Declared { node, state, message, is_stale: declared });
-            self.compare_images(|group, permutation| {
-                let state = self.image_of_state(group, node, state, permutation);
-                let message = self.image_of_message(group, node, message, permutation);
-                let agrees = is_stale(group.image_of_node(node, permutation), state, message) == declared;
-                (!agrees).then(|| "`is_stale` gives a different result when members are swapped".to_owned())
-            });
-            u32::from(declared)
+            let is_stale = self.is_declared_stale(node, state, message);
+            self.journal.add(Logged::Declared { node, state, message, is_stale });
+            u32::from(is_stale)
         });
         declared != 0
+    }
+
+    /// Like [`is_stale`](Self::is_stale), without caching.
+    pub(crate) fn is_declared_stale(&self, node: usize, state: u32, message: u32) -> bool {
+        self.behaviour.is_stale(node, self.state(node, state).view(), self.message(node, message).message)
     }
 
     /// Whether the sender of a message to `node` retransmits it in this state of its actor.

@@ -122,6 +122,11 @@ impl NodeGraphs {
         (Effect { state, sends: sends.into_boxed_slice(), facts }, sent, is_new)
     }
 
+    /// Those of some facts that one of the named conditions reads. `None` if there are none.
+    pub(crate) fn select_facts(&self, facts: u32, readers: &[&str]) -> Option<u32> {
+        Some(self.facts.intern(self.behaviour.select_facts(*self.facts.get(facts), readers)?))
+    }
+
     /// The history's word after some facts.
     #[inline]
     pub(crate) fn record(&self, history: Word, facts: u32) -> Word {

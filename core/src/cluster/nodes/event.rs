@@ -6,7 +6,7 @@ use crate::system::ActionKind;
 
 /// An event at one node. A message is identified by its number among those ever sent to the node. A timer or option is
 /// identified by its index in the node state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum NodeEvent {
     Start,
     Crash,

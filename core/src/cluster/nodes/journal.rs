@@ -34,7 +34,7 @@ pub(crate) enum Logged<'a> {
 }
 
 /// What was renamed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Renamed {
     /// A state of this node.
     State(usize),

@@ -27,7 +27,7 @@ pub(crate) use self::event::NodeEvent;
 use self::graph::NodeGraph;
 pub(crate) use self::graph::{Effect, Sent};
 use self::journal::Journal;
-pub(crate) use self::journal::{Logged, Reader, entries};
+pub(crate) use self::journal::{Logged, Reader, Renamed, entries};
 pub(crate) use self::saved::{CHANGED, restore_lists, restore_pairs, save_lists, save_pairs};
 use self::state::Lists;
 pub(crate) use self::state::{Life, NodeState, OpenChoice, Pace};
@@ -148,6 +148,10 @@ impl NodeGraphs {
     /// The number of a history in the behaviour.
     pub(crate) fn history(&self, history: Word) -> u32 {
         *self.histories.get(history)
+    }
+
+    pub(crate) fn history_count(&self) -> usize {
+        self.histories.len()
     }
 
     /// All histories so far, by their numbers in the behaviour.

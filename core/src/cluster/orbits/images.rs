@@ -112,9 +112,9 @@ impl<'a> Orbits<'a> {
         orbit
     }
 
-    /// Replaces `state` with the representative of its orbit.
-    pub(crate) fn represent(&self, state: &mut [Word], text: Text<'_>) {
-        let orbit = self.orbit(state);
+    /// Calls `each` with the permutations that sort the members of each group by their classes.
+    #[inline]
+    fn each_sorting(&self, state: &[Word], each: &mut impl FnMut(usize)) {
         let (mut classes, mut sorted) = ([0; NODES_MAX], [0; NODES_MAX]);
         for group in &self.group.groups {
             for node in group {
@@ -130,9 +130,27 @@ impl<'a> Orbits<'a> {
                 }
             }
         }
-        let fits = |node: usize, place: usize| classes[node] == sorted[place];
-        let mut best: Option<usize> = None;
-        self.group.each_fitting(&fits, &mut |permutation| {
+        self.group.each_fitting(&|node: usize, place: usize| classes[node] == sorted[place], each);
+    }
+
+    /// Replaces `state` with the least of its images by number, and lists the permutations that give it. Numbers depend
+    /// on the order in which values are found, so this suits only a search on one thread.
+    pub(crate) fn orient(&self, state: &mut [Word], permutations: &mut Vec<usize>) {
+        let (orbit, places) = (self.orbit(state), 0..state.len());
+        permutations.clear();
+        self.each_sorting(state, &mut |permutation| permutations.push(permutation));
+        let mut least = [0; WORDS_MAX];
+        for at in places.clone() {
+            least[at] = permutations.iter().map(|permutation| orbit.word(*permutation, at)).min().unwrap_or_default();
+            permutations.retain(|permutation| orbit.word(*permutation, at) == least[at]);
+        }
+        state.copy_from_slice(&least[places]);
+    }
+
+    /// Replaces `state` with the representative of its orbit.
+    pub(crate) fn represent(&self, state: &mut [Word], text: Text<'_>) {
+        let (orbit, mut best) = (self.orbit(state), None::<usize>);
+        self.each_sorting(state, &mut |permutation| {
             if best.is_none_or(|best| orbit.is_less([permutation, best], text)) {
                 best = Some(permutation);
             }

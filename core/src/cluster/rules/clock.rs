@@ -47,7 +47,7 @@ impl Span {
 }
 
 /// Which clocks advance in a tick at a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Passing {
     /// True time alone: the node's clock misses the tick.
     World,

@@ -18,6 +18,7 @@ pub(crate) struct Group {
     images: Vec<Box<[u8]>>,
     /// The preimage of each node, indexed by permutation.
     sources: Vec<Box<[u8]>>,
+    exchanges: Vec<usize>,
 }
 
 /// The permutation that changes nothing.
@@ -56,7 +57,11 @@ impl Group {
             images = images.iter().flat_map(|images| with_group_permuted(images, group)).collect();
         }
         let sources = images.iter().map(|images| inverse(images)).collect();
-        Ok(Self { groups, images, sources })
+        let neighbours: Vec<&[usize]> = groups.iter().flat_map(|members| members.windows(2)).collect();
+        let moved = |images: &[u8]| (0..node_count).filter(|node| usize::from(images[*node]) != *node).collect::<Vec<_>>();
+        let is_exchange = |moved: &[usize]| moved.len() == 2 && neighbours.iter().any(|pair| moved.iter().all(|node| pair.contains(node)));
+        let exchanges = (0..images.len()).filter(|ix| is_exchange(&moved(&images[*ix]))).collect();
+        Ok(Self { groups, images, sources, exchanges })
     }
 
     /// Number of permutations.
@@ -106,6 +111,11 @@ impl Group {
             }
             digit += 1;
         }
+    }
+
+    /// The permutations that exchange two neighbours in a group. They generate all others.
+    pub(crate) fn exchanges(&self) -> &[usize] {
+        &self.exchanges
     }
 
     /// All but the identity.

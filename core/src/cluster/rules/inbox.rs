@@ -78,7 +78,7 @@ impl InboxRules {
     }
 
     /// What a message has left when it is sent.
-    fn first_left(self) -> u8 {
+    pub(crate) fn first_left(self) -> u8 {
         self.last_left() + self.delay.at_most.unwrap_or(self.delay.at_least)
     }
 

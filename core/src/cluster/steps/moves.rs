@@ -160,6 +160,12 @@ impl Move<'_> {
         self.within.map_or((self.kind, self.number), |within| (within.kind, within.number))
     }
 
+    /// The place in the inbox of the message that it begins with, if it delivers one.
+    pub(crate) fn place(&self) -> Option<usize> {
+        let (kind, number) = self.begun();
+        delivered(kind, number)
+    }
+
     /// What it sends: receiver and bundle, each receiver once.
     #[inline]
     pub(crate) fn sends(&self) -> impl Iterator<Item = (usize, u32)> {

@@ -20,6 +20,7 @@ pub(crate) fn confirm_reductions(judge: &Judge, go_on: GoOn<'_>) -> Result<bool,
     }
     let numbers = graphs.journal().numbers();
     let log: Vec<Logged<'_>> = entries(&numbers).collect();
-    let wrong = rules.drops_stale().then(|| not_stale(graphs, &log, go_on)).flatten();
-    wrong.or_else(|| not_symmetric(judge, rules.group()?, &log, go_on)).map_or_else(|| Ok(go_on()), Err)
+    let wrong = rules.group().and_then(|group| not_symmetric(judge, group, &log, go_on));
+    let wrong = wrong.or_else(|| (rules.drops_stale() && go_on()).then(|| not_stale(graphs, &log, go_on))?);
+    wrong.map_or_else(|| Ok(go_on()), Err)
 }

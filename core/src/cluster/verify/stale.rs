@@ -1,17 +1,23 @@
 //! Verifies the messages that are declared stale.
 //!
 //! Wherever a message was stale for a node that could take it, its delivery must change nothing; and no step may make
-//! it useful again. By induction, it would never have changed anything.
+//! it useful again. By induction, it would never have changed anything. Under symmetry the tables must have all images.
 
-use super::symmetry::handled_differently;
+use super::symmetry::{described, run};
 use super::{GoOn, first};
 use crate::behaviour::Kind;
 use crate::cluster::nodes::{Logged, NodeEvent, NodeGraphs};
+use crate::cluster::rules::Group;
 use crate::parallel;
 use crate::system::Word;
 
+const ASYMMETRIC_STALENESS: &str = "`is_stale` gives a different result when members are swapped";
+
 pub(super) fn not_stale(graphs: &NodeGraphs, log: &[Logged<'_>], go_on: GoOn<'_>) -> Option<String> {
-    let sets: Vec<Vec<Vec<u64>>> = (0..graphs.rules().node_count()).map(|node| stale_sets(graphs, node)).collect();
+    let sets: Vec<Vec<Vec<u64>>> = (0..graphs.rules().node_count()).map(|node| stale_sets(graphs, node, go_on)).collect();
+    if !go_on() {
+        return None;
+    }
     let awakes = |ix: usize| {
         let Logged::Handled { node, state, after, .. } = log[ix] else { return None };
         let [before, then] = [state, after].map(|state| &sets[node][state as usize]);
@@ -26,15 +32,33 @@ pub(super) fn not_stale(graphs: &NodeGraphs, log: &[Logged<'_>], go_on: GoOn<'_>
         let changes = |state: usize| changed_by_stale(graphs, node, state as u32, &sets[node][state]);
         first(sets[node].len(), go_on, &changes)
     };
-    first(log.len(), go_on, &awakes).or_else(|| (0..graphs.rules().node_count()).find_map(changes))
+    let wrong = first(log.len(), go_on, &awakes).or_else(|| (0..graphs.rules().node_count()).find_map(changes));
+    wrong.or_else(|| is_asymmetric(graphs, graphs.rules().group()?, &sets).then(|| described(ASYMMETRIC_STALENESS)))
+}
+
+/// Whether a message is stale in a state, and its image is not in the image of the state.
+fn is_asymmetric(graphs: &NodeGraphs, group: &Group, sets: &[Vec<Vec<u64>>]) -> bool {
+    let differs = |node: usize, exchange: usize| {
+        let messages = 0..graphs.message_count(node) as u32;
+        let images: Vec<u32> = messages.map(|message| graphs.image_of_message(group, node, message, exchange)).collect();
+        (0..).zip(&sets[node]).any(|(state, here)| {
+            let there = &sets[group.image_of_node(node, exchange)][graphs.image_of_state(group, node, state, exchange) as usize];
+            (0..).zip(&images).any(|(message, image)| has_bit(here, message) != has_bit(there, *image))
+        })
+    };
+    (0..sets.len()).any(|node| group.exchanges().iter().any(|exchange| differs(node, *exchange)))
+}
+
+fn has_bit(bits: &[u64], message: u32) -> bool {
+    bits[message as usize / 64] >> (message % 64) & 1 == 1
 }
 
 /// By state of `node`: which messages are stale, as bits.
-pub(super) fn stale_sets(graphs: &NodeGraphs, node: usize) -> Vec<Vec<u64>> {
+fn stale_sets(graphs: &NodeGraphs, node: usize, go_on: GoOn<'_>) -> Vec<Vec<u64>> {
     let count = graphs.message_count(node) as u32;
     let set = |state: usize| {
         let mut bits = vec![0; (count as usize).div_ceil(64)];
-        for message in (0..count).filter(|message| graphs.is_stale(node, state as u32, *message)) {
+        for message in (0..if go_on() { count } else { 0 }).filter(|message| graphs.is_declared_stale(node, state as u32, *message)) {
             bits[message as usize / 64] |= 1 << (message % 64);
         }
         bits
@@ -47,10 +71,9 @@ fn changed_by_stale(graphs: &NodeGraphs, node: usize, state: u32, stale: &[u64])
     if !here.is_going() {
         return None;
     }
-    let is_stale = |message: &u32| stale[*message as usize / 64] >> (message % 64) & 1 == 1;
-    (0..graphs.message_count(node) as u32).filter(is_stale).find_map(|message| {
+    (0..graphs.message_count(node) as u32).filter(|message| has_bit(stale, *message)).find_map(|message| {
         let call = graphs.call(node, here, NodeEvent::Deliver(message));
-        let outcome = graphs.run(&call);
+        let outcome = run(graphs, &call);
         let mut sent = outcome.sent.iter().filter(|message| graphs.received(**message).is_some());
         let change = if let Some(sent) = sent.next() {
             format!("makes it send {}", graphs.behaviour().text(Kind::Message, *sent))
@@ -59,8 +82,7 @@ fn changed_by_stale(graphs: &NodeGraphs, node: usize, state: u32, stale: &[u64])
         } else if outcome.facts.is_some() {
             format!("is observed: {}", graphs.described_facts(outcome.facts))
         } else {
-            // No handler was called for it in the search, so this is the only place where its images are compared.
-            return handled_differently(graphs, graphs.rules().group()?, call);
+            return None;
         };
         let stale = described_stale(graphs, node, message);
         Some(format!("{stale}, and changes something in {}: it {change}", graphs.described(here)))

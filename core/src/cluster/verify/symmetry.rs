@@ -1,12 +1,12 @@
 //! Verifies the declared symmetry.
 //!
-//! Every call into protocol code (handlers, the observer, corruption) is repeated for each permutation with renamed
-//! input, and must give the renamed result. Conditions must give the same result for a state and its images. States are
-//! compared during the search, and histories and node readings here. Renaming must also be a
-//! [group action](super::naming). By induction over steps, the images of a run are runs, and the omitted states differ
-//! from visited ones only in names.
+//! Every call into protocol code (handlers, the observer, corruption) is repeated with two neighbours
+//! [exchanged](super::naming), and must give the renamed result. So is each of these calls in turn, which covers every
+//! permutation. Conditions must give the same result for a state and its images. States are compared during the search,
+//! and histories and node readings here. By induction over steps, the images of a run are runs, and the omitted states
+//! differ from visited ones only in names.
 
-use super::naming::misnamed;
+use super::naming::{misnamed, visit_all};
 use super::{GoOn, first};
 use crate::behaviour::Kind;
 use crate::cluster::judge::Judge;
@@ -15,75 +15,101 @@ use crate::cluster::rules::Group;
 use crate::model::NetworkKind;
 use crate::sort::Arrange;
 
+/// The entries of the journal that are compared before anything else.
+const FIRST_CALLS: usize = 1 << 12;
+
+/// A call into protocol code. Values have their numbers in the behaviour.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Called {
+    Handler(NodeCall),
+    Corrupt { message: u32 },
+    Record { history: u32, facts: u32 },
+}
+
+/// Describes what is not symmetric. If there is nothing, the tables have all images of their values afterwards.
 pub(super) fn not_symmetric(judge: &Judge, group: &Group, log: &[Logged<'_>], go_on: GoOn<'_>) -> Option<String> {
+    let graphs = judge.graphs();
+    let called = |entry: &Logged<'_>| match *entry {
+        // All crashes within a step are compared together with that step.
+        Logged::Handled { event: NodeEvent::Interrupted(_), .. } | Logged::Declared { .. } | Logged::Renamed { .. } => None,
+        Logged::Handled { node, state, event, .. } => Some(handler(graphs.call(node, graphs.state(node, state), event))),
+        Logged::Corrupted { node, message, .. } => Some(Called::Corrupt { message: graphs.message(node, message).message }),
+        Logged::Recorded { history, facts, .. } => Some(Called::Record { history: graphs.history(history), facts: graphs.facts(facts) }),
+    };
+    // A renaming that is no group action may have images without end. So a few calls come first, whose differences
+    // are easier to understand, and then the renaming.
+    let is_wrong = |ix: usize| images_of_call(graphs, group, called(&log[ix])?).err();
+    let wrong = first(log.len().min(FIRST_CALLS), go_on, &is_wrong).or_else(|| misnamed(graphs, group, log, go_on));
+    let wrong = wrong.or_else(|| visit_all(log.iter().filter_map(called), go_on, &|call| images_of_call(graphs, group, call)).err());
     // Report readings before verdicts, because they explain why a verdict differs.
-    let wrong = first(log.len(), go_on, &|ix| called_differently(judge.graphs(), group, log[ix]));
-    let wrong = wrong.or_else(|| misnamed(judge.graphs(), group, go_on));
     let wrong = wrong.or_else(|| judge.asymmetric_reading(group, go_on));
     let wrong = wrong.or_else(|| judge.asymmetric_history(group, go_on));
-    let wrong = wrong.or_else(|| judge.graphs().asymmetry().cloned())?;
-    Some(format!("the protocol is not symmetric as declared: {wrong}"))
+    Some(described(&wrong.or_else(|| graphs.asymmetry().cloned())?))
 }
 
-/// Describes a logged call whose renamed input does not give the renamed result.
-fn called_differently(graphs: &NodeGraphs, group: &Group, entry: Logged<'_>) -> Option<String> {
-    match entry {
-        Logged::Handled { node, state, event, .. } => {
-            handled_differently(graphs, group, graphs.call(node, graphs.state(node, state), event))
+pub(super) fn described(asymmetry: &str) -> String {
+    format!("the protocol is not symmetric as declared: {asymmetry}")
+}
+
+/// A call has its message by its number in the behaviour, so the node's own number must not distinguish two calls.
+fn handler(call: NodeCall) -> Called {
+    Called::Handler(NodeCall { event: if call.message.is_some() { NodeEvent::Deliver(0) } else { call.event }, ..call })
+}
+
+/// The call with each pair of neighbours exchanged.
+///
+/// # Errors
+/// If one does not give the renamed result.
+fn images_of_call(graphs: &NodeGraphs, group: &Group, called: Called) -> Result<Vec<Called>, String> {
+    let (behaviour, exchanges) = (graphs.behaviour(), group.exchanges().iter());
+    let rename = |kind, number, exchange: usize| behaviour.rename(kind, number, group.images(exchange));
+    let differs = |name: &str, kind, value| format!("`{name}` of {} gives a different result when members are swapped", behaviour.text(kind, value));
+    match called {
+        Called::Handler(call) => {
+            let outcome = run(graphs, &call);
+            exchanges.map(|exchange| image_of_handler(graphs, group, &call, &outcome, *exchange).map(handler)).collect()
         }
-        Logged::Corrupted { node, message, .. } => {
-            let sent = graphs.message(node, message).message;
-            let payloads = graphs.behaviour().corrupt(sent);
-            let differs = |permutation: usize| {
-                let rename =
-                    |message: u32| graphs.behaviour().rename(Kind::Message, message, group.images(permutation));
-                let mut renamed: Vec<_> = payloads.iter().map(|payload| rename(*payload)).collect();
-                let mut of_renamed = graphs.behaviour().corrupt(rename(sent));
+        Called::Corrupt { message } => {
+            let payloads = behaviour.corrupt(message);
+            let image = |exchange: &usize| {
+                let image = rename(Kind::Message, message, *exchange);
+                let mut renamed: Vec<_> = payloads.iter().map(|payload| rename(Kind::Message, *payload, *exchange)).collect();
+                let mut of_image = behaviour.corrupt(image);
                 renamed.sort_unstable();
-                of_renamed.sort_unstable();
-                renamed != of_renamed
+                of_image.sort_unstable();
+                (renamed == of_image).then_some(Called::Corrupt { message: image }).ok_or_else(|| differs("corrupt", Kind::Message, message))
             };
-            let differs = group.others().any(differs);
-            let text = || graphs.behaviour().text(Kind::Message, sent);
-            differs.then(|| format!("`corrupt` of {} gives a different result when members are swapped", text()))
+            exchanges.map(image).collect()
         }
-        Logged::Recorded { history, facts, after } => {
-            let facts = graphs.facts(facts);
-            let [history, after] = [history, after].map(|number| graphs.history(number));
-            let differs = |permutation: usize| {
-                let images = group.images(permutation);
-                let rename = |kind, number| graphs.behaviour().rename(kind, number, images);
-                let recorded = graphs.behaviour().record(rename(Kind::History, history), rename(Kind::Facts, facts));
-                recorded != rename(Kind::History, after)
+        Called::Record { history, facts } => {
+            let after = behaviour.record(history, facts);
+            let image = |exchange: &usize| {
+                let (history, renamed) = (rename(Kind::History, history, *exchange), rename(Kind::Facts, facts, *exchange));
+                let is_same = behaviour.record(history, renamed) == rename(Kind::History, after, *exchange);
+                is_same.then_some(Called::Record { history, facts: renamed }).ok_or_else(|| differs("record", Kind::Facts, facts))
             };
-            let differs = group.others().any(differs);
-            let text = || graphs.behaviour().text(Kind::Facts, facts);
-            differs.then(|| format!("`record` of {} gives a different result when members are swapped", text()))
+            exchanges.map(image).collect()
         }
-        Logged::Declared { .. } | Logged::Renamed { .. } => None,
     }
 }
 
-pub(super) fn handled_differently(graphs: &NodeGraphs, group: &Group, call: NodeCall) -> Option<String> {
-    let NodeCall { node, event, .. } = call;
-    if let NodeEvent::Interrupted(_) = event {
-        // All crashes within a step are compared together with that step.
-        return None;
-    }
+/// The search has run each handler twice, so once is enough unless that has shown a difference.
+pub(super) fn run(graphs: &NodeGraphs, call: &NodeCall) -> CallResult {
+    if graphs.some_failed() { graphs.run(call) } else { graphs.run_once(call) }
+}
 
-    let outcome = graphs.run(&call);
-    group.others().find_map(|permutation| {
-        let (images, image) = (group.images(permutation), group.image_of_node(node, permutation));
-        let message = call.message.map(|message| graphs.behaviour().rename(Kind::Message, message, images));
-        let there = NodeCall { node: image, before: graphs.renamed_state(&call.before, images), message, event };
-        let same = |event: NodeEvent| is_renamed(graphs, &outcome, &graphs.run(&NodeCall { event, ..there }), images);
-        let same = image_of_event(graphs, &call, &there, images).is_some_and(same)
-            && (event != NodeEvent::Crash || are_tears_symmetric(graphs, &call, &there, images))
-            && are_crashes_symmetric(graphs, &call, &there, images);
-        (!same).then(|| {
-            let [name, of_image] = [node, image].map(|node| graphs.name(node));
-            format!("{name} handles {} differently from {of_image} when they are swapped", graphs.described_call(&call))
-        })
+fn image_of_handler(graphs: &NodeGraphs, group: &Group, call: &NodeCall, outcome: &CallResult, exchange: usize) -> Result<NodeCall, String> {
+    let (images, node) = (group.images(exchange), group.image_of_node(call.node, exchange));
+    let message = call.message.map(|message| graphs.behaviour().rename(Kind::Message, message, images));
+    let there = NodeCall { node, before: graphs.renamed_state(&call.before, images), message, event: call.event };
+    let is_same = |image: &NodeCall| {
+        is_renamed(graphs, outcome, &run(graphs, image), images)
+            && (call.event != NodeEvent::Crash || are_tears_symmetric(graphs, call, &there, images))
+            && are_crashes_symmetric(graphs, call, &there, images)
+    };
+    image_of_event(graphs, call, &there, images).map(|event| NodeCall { event, ..there }).filter(is_same).ok_or_else(|| {
+        let [name, of_image] = [call.node, node].map(|node| graphs.name(node));
+        format!("{name} handles {} differently from {of_image} when they are swapped", graphs.described_call(call))
     })
 }
 

@@ -15,7 +15,6 @@ use rustc_hash::FxBuildHasher;
 
 use super::paths::Graph;
 use super::solo::{STEPS_MAX, explore};
-use super::stale::stale_sets;
 use super::{GoOn, first};
 use crate::behaviour::{Command, Input, Kind, Reaction, Reason};
 use crate::cluster::nodes::{Logged, NodeCall, NodeEvent, NodeGraphs, entries};
@@ -183,8 +182,10 @@ pub(crate) fn confirm_on_live_nodes(steps: &Steps, states: &[Box<[Word]>], index
 fn real_steps(graphs: &NodeGraphs) -> IndexMap<LiveStep, Option<u32>, FxBuildHasher> {
     let is_real: Vec<bool> = (0..graphs.rules().node_count()).map(|node| graphs.is_real(node)).collect();
     // A message that was discarded as stale counts as an input in every later state. Asking logs the declarations.
-    if graphs.rules().drops_stale() {
-        (0..graphs.rules().node_count()).filter(|node| is_real[*node]).for_each(|node| drop(stale_sets(graphs, node)));
+    for node in (0..is_real.len()).filter(|node| is_real[*node] && graphs.rules().drops_stale()) {
+        let messages = 0..graphs.message_count(node) as u32;
+        let declare = |state: usize| messages.clone().for_each(|message| _ = graphs.is_stale(node, state as u32, message));
+        crate::parallel::for_each(0..graphs.state_count(node), declare);
     }
     let mut steps = IndexMap::default();
     for entry in entries(&graphs.journal().numbers()) {

@@ -3,9 +3,10 @@
 use super::super::block::Block;
 use super::super::dictionary::UNKNOWN;
 use super::super::expand::{Expander, Open, Tally};
-use super::super::exploration::{Frontier, StopReason};
+use super::super::exploration::StopReason;
 use super::super::halt::Halt;
 use super::super::level::Level;
+use super::super::progress::Frontier;
 use super::super::space::{Space, store};
 use super::member::{BATCH, Member};
 use super::message::{self, Definition, Link, MESSAGE_BLOCKS, Order, Reply};

@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use super::super::block::Block;
 use super::super::expand::{Counts, Open};
-use super::super::exploration::Frontier;
 use super::super::halt::{Halt, Poll};
 use super::super::key::SHARD_COUNT;
 use super::super::packing::Packing;
+use super::super::progress::Frontier;
 use crate::system::{PropertySet, Word};
 
 /// Each process owns at least one shard.

@@ -14,7 +14,7 @@ use super::region::{Marks, Region};
 use super::watch::Watch;
 use crate::engine::StopReason;
 use crate::parallel;
-use crate::system::{FairInstance, Fairness, Level};
+use crate::system::{FairInstance, FairInstances, Fairness, Level, Successors};
 
 /// States that a worker takes at once.
 const CHUNK_STATES: usize = 1 << 12;
@@ -37,12 +37,11 @@ pub(super) struct Component {
     pub(super) fairness: Fairness,
 }
 
-/// The distinct weakly or strongly fair instances that have a step which is not optional, in the state whose
-/// instances are in `scratch`.
-pub(super) fn obligations(scratch: &Scratch, fairness: Fairness) -> Vec<FairInstance> {
-    let steps = scratch.instances.taken_by.iter().zip(scratch.successors.iter());
+/// The distinct weakly or strongly fair instances of a state that have a step which is not optional.
+pub(crate) fn obligations(successors: &Successors, instances: &FairInstances, fairness: Fairness) -> Vec<FairInstance> {
+    let steps = instances.taken_by.iter().zip(successors.iter());
     let required = steps.filter(|(_, successor)| !successor.optional).map(|(instance, _)| instance);
-    let all = required.chain(&scratch.instances.ruled_out).copied();
+    let all = required.chain(&instances.ruled_out).copied();
     let mut instances: Vec<FairInstance> =
         all.filter(|instance| fairness.of_kind(instance.kind) >= Level::Weak).collect();
     instances.sort_unstable();
@@ -62,7 +61,7 @@ fn chances(
         for state in states {
             graph.expand(*state, &mut scratch);
             graph.list_instances(&mut scratch);
-            for instance in obligations(&scratch, fairness) {
+            for instance in obligations(&scratch.successors, &scratch.instances, fairness) {
                 chances.entry(instance).or_default().possible_in += 1;
             }
             for (instance, target) in scratch.instances.taken_by.iter().zip(&scratch.targets) {
@@ -126,7 +125,9 @@ pub(super) fn fair_components(
         let mut scratch = Scratch::default();
         let is_possible = |state: StateIx| {
             graph.load_instances(state, &mut scratch);
-            obligations(&scratch, fairness).iter().any(|instance| avoided.contains(instance))
+            obligations(&scratch.successors, &scratch.instances, fairness)
+                .iter()
+                .any(|instance| avoided.contains(instance))
         };
         let impossible_in: Vec<bool> = members.iter().copied().map(is_possible).map(|possible| !possible).collect();
         let pick = |wanted: bool| {

@@ -149,7 +149,7 @@ impl<'a> Basin<'a> {
                     return true;
                 }
                 self.graph.load_instances(state, scratch);
-                !obligations(scratch, self.fairness).contains(&instance)
+                !obligations(&scratch.successors, &scratch.instances, self.fairness).contains(&instance)
             }
         }
     }
@@ -225,7 +225,9 @@ impl<'t, 'a> Tour<'t, 'a> {
 
     fn possible_in(&self, state: StateIx, scratch: &mut Scratch) -> u64 {
         self.basin.graph.load_instances(state, scratch);
-        obligations(scratch, self.basin.fairness).into_iter().fold(0, |bits, instance| bits | self.bit(instance))
+        obligations(&scratch.successors, &scratch.instances, self.basin.fairness)
+            .into_iter()
+            .fold(0, |bits, instance| bits | self.bit(instance))
     }
 
     /// Whether the path is back at its start with no open obligation.

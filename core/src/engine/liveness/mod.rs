@@ -52,9 +52,11 @@ mod trap;
 mod watch;
 mod ways;
 
+pub(crate) use fair::obligations;
 pub(super) use graph::Graph;
 use graph::StateIx;
 use lasso::Basin;
+pub(crate) use region::may_stop;
 use region::{Marks, Region};
 use stem::Ends;
 pub(super) use watch::Watch;

@@ -200,7 +200,7 @@ fn harvest(graph: &Graph<'_>, marks: &Marks, fairness: Fairness, states: &[State
 }
 
 /// Whether fairness lets a run stop in a state with these successors.
-pub(super) fn may_stop(successors: &Successors, fairness: Fairness) -> bool {
+pub(crate) fn may_stop(successors: &Successors, fairness: Fairness) -> bool {
     let is_owed = |kind: ActionKind| fairness.of_kind(kind) > Level::Nothing;
     successors.iter().all(|successor| successor.optional || !is_owed(successor.kind))
         && !ActionKind::ALL.into_iter().any(|kind| successors.leads_beyond(kind) && is_owed(kind))

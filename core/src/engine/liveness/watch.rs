@@ -2,7 +2,8 @@
 
 use std::time::Instant;
 
-use crate::engine::exploration::{Limits, Progress, Statistics, StopReason};
+use crate::engine::exploration::{Limits, Statistics, StopReason};
+use crate::engine::progress::Progress;
 use crate::memory::Meter;
 
 /// Enforces the limits of the search during liveness checking.

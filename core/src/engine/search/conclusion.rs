@@ -4,11 +4,10 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use super::super::confirm::{Doubt, Unconfirmed, confirm, evaluate_everywhere, keep_confirmed};
-use super::super::exploration::{
-    Effort, Ended, Exploration, Finding, FutureSearch, Limits, Path, Paths, Phase, StopReason,
-};
+use super::super::exploration::{Effort, Ended, Exploration, Finding, FutureSearch, Limits, Path, Paths, StopReason};
 use super::super::level::Level;
 use super::super::liveness::{self, Graph, Watch};
+use super::super::progress::Phase;
 use super::super::retrace::{Target, retrace, with_step};
 use super::Search;
 use crate::system::{Explain, Fairness, PropertySet, ShowsIn};

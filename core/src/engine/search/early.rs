@@ -2,8 +2,9 @@
 //!
 //! A step out of the last level may lead anywhere. So every violation that ends before it is one of the whole graph.
 
-use super::super::exploration::{Finding, Paths, Phase, StopReason};
+use super::super::exploration::{Finding, Paths, StopReason};
 use super::super::liveness;
+use super::super::progress::Phase;
 use super::Search;
 use super::looks::Looks;
 use crate::system::{PropertySet, ShowsIn};
@@ -18,7 +19,7 @@ impl Search<'_> {
             return Ok(());
         }
         let looked = self.look(self.space.levels.len(), self.unfound());
-        self.progress.phase(Phase::Search);
+        self.progress.phase(if self.wanted == PropertySet::ALL { Phase::Search } else { Phase::MissedMessages });
         // The search itself may still fit.
         looked.or_else(|reason| if reason == StopReason::Memory { Ok(()) } else { Err(reason) })
     }
@@ -43,7 +44,7 @@ impl Search<'_> {
     /// The deadlock and liveness properties without a finding.
     fn unfound(&self) -> PropertySet {
         let deadlocks = self.that_show_in(ShowsIn::Deadlock).filter(|ix| self.system.preserves(ix));
-        deadlocks.union(self.asked_of_graph()).filter(|ix| self.early[ix].is_none() && self.found[ix].is_none())
+        deadlocks.union(self.asked_of_graph()).intersection(self.without_finding())
     }
 
     /// Looks for violations of the properties in `open` among the first levels.

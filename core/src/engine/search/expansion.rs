@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use super::super::block::{self, Block};
 use super::super::expand::{Open, Tally};
-use super::super::exploration::{Frontier, Statistics, StopReason};
+use super::super::exploration::{Statistics, StopReason};
 use super::super::halt::Halt;
+use super::super::progress::Frontier;
 use super::Search;
 use crate::system::ShowsIn;
 

@@ -1,9 +1,10 @@
 //! Deadlocks and liveness that the system [delegates](crate::system::Explain::future) to another one.
 
 use super::super::exploration::{
-    Ended, Exploration, Finding, FutureSearch, Limits, Paths, Phase, Settings, StopReason, StopWhen,
+    Ended, Exploration, Finding, FutureSearch, Limits, Paths, Settings, StopReason, StopWhen,
 };
 use super::super::liveness::{self, Graph, Watch};
+use super::super::progress::Phase;
 use super::Search;
 use super::looks::Looks;
 use super::shown::shown_path;

@@ -28,13 +28,12 @@ use super::checkpoint::{CheckpointError, Checkpoints, Keeper, Kernel};
 use super::disk::{ScratchFile, reading};
 use super::distributed::{Leader, Link};
 use super::expand::Found;
-use super::exploration::{
-    Effort, Ended, Exploration, Finding, Paths, Progress, Settings, Statistics, StopReason, StopWhen,
-};
+use super::exploration::{Effort, Ended, Exploration, Finding, Paths, Settings, Statistics, StopReason, StopWhen};
 use super::halt::Halt;
 use super::key::Share;
 use super::level::Level;
 use super::packing::{Packing, raise};
+use super::progress::Progress;
 use super::retrace::Target;
 use super::space::{Room, Space};
 use crate::memory::Meter;
@@ -64,6 +63,24 @@ pub struct Workers<'a> {
     pub job: &'a str,
 }
 
+/// The properties that other searches have decided.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Elsewhere {
+    pub(crate) found: PropertySet,
+    /// Those without a finding in any run.
+    pub(crate) cleared: PropertySet,
+}
+
+type Others<'a> = &'a (dyn Fn(&Statistics, PropertySet) -> Elsewhere + Sync);
+
+#[derive(Clone, Copy, Default)]
+struct Extras<'a> {
+    checkpoints: Option<&'a Checkpoints>,
+    disk: Option<&'a Arc<ScratchFile>>,
+    workers: Option<Workers<'a>>,
+    others: Option<Others<'a>>,
+}
+
 /// Visits every reachable state of `system`, breadth first.
 ///
 /// The verdicts are about the model. Its author must check, with witnesses, that it matches the real protocol.
@@ -71,7 +88,19 @@ pub struct Workers<'a> {
 /// # Panics
 /// If the threads cannot be started.
 pub fn explore(system: &dyn Explain, settings: &Settings, progress: &dyn Progress) -> Exploration {
-    search(system, settings, progress, None, None, None).expect("only checkpoints fail")
+    search(system, settings, progress, Extras::default()).expect("only checkpoints fail")
+}
+
+/// Like [`explore`], beside other searches. Before each level, it calls `others` with its counts and the properties
+/// without a finding. It stops when every property is decided somewhere.
+pub(crate) fn explore_beside(
+    system: &dyn Explain,
+    settings: &Settings,
+    progress: &dyn Progress,
+    others: Others<'_>,
+) -> Exploration {
+    search(system, settings, progress, Extras { others: Some(others), ..Extras::default() })
+        .expect("only checkpoints fail")
 }
 
 /// Like [`explore`], with checkpoints. They are written periodically, at a limit and on interruption, and can be
@@ -91,7 +120,7 @@ pub fn explore_keeping(
     progress: &dyn Progress,
     checkpoints: &Checkpoints,
 ) -> Result<Exploration, CheckpointError> {
-    search(system, settings, progress, Some(checkpoints), None, None)
+    search(system, settings, progress, Extras { checkpoints: Some(checkpoints), ..Extras::default() })
 }
 
 /// Like [`explore_keeping`], with a disk and other processes.
@@ -107,7 +136,8 @@ pub fn explore_with(
     resources: Resources<'_>,
 ) -> Result<Exploration, String> {
     let disk = resources.disk.map(ScratchFile::new).transpose().map_err(|error| error.to_string())?;
-    let searched = reading(|| search(system, settings, progress, checkpoints, disk.as_ref(), resources.workers))?;
+    let extras = Extras { checkpoints, disk: disk.as_ref(), workers: resources.workers, others: None };
+    let searched = reading(|| search(system, settings, progress, extras))?;
     searched.map_err(|error| error.to_string())
 }
 
@@ -115,9 +145,7 @@ fn search(
     system: &dyn Explain,
     settings: &Settings,
     progress: &dyn Progress,
-    checkpoints: Option<&Checkpoints>,
-    disk: Option<&Arc<ScratchFile>>,
-    workers: Option<Workers<'_>>,
+    Extras { checkpoints, disk, workers, others }: Extras<'_>,
 ) -> Result<Exploration, CheckpointError> {
     let memory = Meter::start(settings.limits.memory_bytes);
     let (keeper, kernel) = checkpoints.map(|checkpoints| Keeper::new(checkpoints, system, disk)).transpose()?.unzip();
@@ -135,8 +163,11 @@ fn search(
     };
     parallel::with_threads(settings.threads, || {
         let mut search = Search::new(system, settings, progress, Room { memory: &memory, disk, poll: &poll });
-        (search.keeper, search.workers) = (keeper, workers);
-        search.looks = (settings.stop_when == StopWhen::Violated).then(Looks::of_first_search);
+        (search.keeper, search.workers, search.others) = (keeper, workers, others);
+        // Otherwise the counts may be locked.
+        let may_stop =
+            settings.stop_when == StopWhen::Violated || others.is_some() && settings.stop_when != StopWhen::Never;
+        search.looks = may_stop.then(Looks::of_first_search);
         match kernel.zip(checkpoints.and_then(|checkpoints| checkpoints.resume.as_deref())) {
             Some((kernel, path)) => search.resume(kernel).map_err(|reason| CheckpointError::changed(path, &reason))?,
             None => search.begin(),
@@ -180,6 +211,8 @@ struct Search<'a> {
     looks: Option<Looks>,
     /// By property: the violation that such a look has found.
     early: Vec<Option<Finding>>,
+    others: Option<Others<'a>>,
+    elsewhere: Elsewhere,
 }
 
 impl<'a> Search<'a> {
@@ -212,6 +245,8 @@ impl<'a> Search<'a> {
             ended: None,
             looks: None,
             early: vec![None; cards.len()],
+            others: None,
+            elsewhere: Elsewhere::default(),
         }
     }
 
@@ -281,6 +316,9 @@ impl<'a> Search<'a> {
         self.judge(depth);
         if let Err(reason) = self.look_if_due() {
             return Some(Ended::Cut(reason));
+        }
+        if let Some(others) = self.others.filter(|_| !self.found_enough()) {
+            self.elsewhere = others(&self.statistics, self.without_finding());
         }
         if self.found_enough() {
             return Some(Ended::Stopped);
@@ -352,8 +390,18 @@ impl<'a> Search<'a> {
             || self.system.observation().is_some()
     }
 
+    /// The properties for which this search has no finding.
+    fn without_finding(&self) -> PropertySet {
+        PropertySet::of(self.found.len(), |ix| self.found[ix].is_none() && self.early[ix].is_none())
+    }
+
     fn found_enough(&self) -> bool {
-        let found = |ix: usize| self.found[ix].is_some() || self.early[ix].is_some();
+        let (unfound, Elsewhere { found, cleared }) = (self.without_finding(), self.elsewhere);
+        let is_open = |ix: usize| !found.union(cleared).contains(ix) && self.system.preserves(ix);
+        if !found.union(cleared).is_empty() && !unfound.iter().any(is_open) {
+            return true;
+        }
+        let found = |ix: usize| found.contains(ix) || !unfound.contains(ix);
         match self.settings.stop_when {
             StopWhen::Never => false,
             StopWhen::Violated => {

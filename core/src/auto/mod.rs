@@ -1,0 +1,140 @@
+//! The choice between the full search, the reduced search and walks, and all three together.
+//!
+//! | search | decides | counterexamples |
+//! |---|---|---|
+//! | [full](crate::engine) | every property | shortest |
+//! | reduced | safety properties that do not read the messages in flight | minimised |
+//! | walks | only that a property is violated, or that a witness is reachable | minimised |
+//!
+//! [`Method::Auto`] begins with the full search alone, so that a small check has its exact counts. After a million
+//! states it gives shares of work to the other two before each level. Shares are counted in steps and not in seconds,
+//! so the result is the same on every machine and for any number of threads.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `task` | what all searches of a check share, and their findings |
+//! | `proving` | the reduced search, on a thread that runs when it has a share |
+//! | `walking` | walks, in batches |
+//! | `shares` | the three together |
+
+mod proving;
+mod shares;
+mod task;
+mod walking;
+
+use self::task::{Coverage, Subject, Task};
+use crate::cluster::{Entry, Instance};
+use crate::engine::{Exploration, Method, Progress, Settings, explore};
+use crate::model::Reductions;
+use crate::system::{Explain, PropertySet, Vacuity};
+
+/// The searches of one instance.
+#[derive(Clone, Copy)]
+pub struct Searches<'a> {
+    subject: Subject<'a>,
+    method: Method,
+}
+
+/// The result of [`Searches`].
+#[derive(Clone, Debug)]
+pub struct Searched {
+    exploration: Exploration,
+    coverage: Coverage,
+}
+
+impl From<Exploration> for Searched {
+    fn from(exploration: Exploration) -> Self {
+        Self { exploration, coverage: Coverage::default() }
+    }
+}
+
+impl Searched {
+    /// The verdicts. [`Exploration::deciding`] says which search decided a property, and to which system its path
+    /// belongs.
+    pub fn exploration(&self) -> &Exploration {
+        &self.exploration
+    }
+
+    /// The verdicts alone.
+    pub fn into_exploration(self) -> Exploration {
+        self.exploration
+    }
+
+    /// What a property that holds by the reduced search had no occasion to judge.
+    pub fn vacuity(&self, property_ix: usize) -> Option<Vacuity> {
+        self.coverage.vacuities.iter().find(|(ix, _)| *ix == property_ix).map(|(_, vacuity)| *vacuity)
+    }
+
+    /// If the searches were [`compared`](Searches::compared) and the reduced one has proved something: a hash of the
+    /// calls of handlers that it made, and their results.
+    pub fn fingerprint(&self) -> Option<u64> {
+        self.coverage.fingerprint
+    }
+}
+
+impl<'a> Searches<'a> {
+    /// [`Method::Auto`], without reductions.
+    pub fn new(entry: &'a dyn Entry, instance: &'a Instance) -> Self {
+        Self {
+            subject: Subject { entry, instance, reductions: Reductions::NONE, is_compared: false },
+            method: Method::Auto,
+        }
+    }
+
+    /// Chooses the search.
+    #[must_use]
+    pub fn by(self, method: Method) -> Self {
+        Self { method, ..self }
+    }
+
+    /// Sets the reductions. The reduced search takes only the symmetry, because it finds stale messages itself.
+    #[must_use]
+    pub fn with(self, reductions: Reductions) -> Self {
+        Self { subject: Subject { reductions, ..self.subject }, ..self }
+    }
+
+    /// Asks for a [fingerprint](Searched::fingerprint).
+    #[must_use]
+    pub fn compared(self) -> Self {
+        Self { subject: Subject { is_compared: true, ..self.subject }, ..self }
+    }
+
+    /// The properties of `system` that this search can decide in some way.
+    pub fn decidable(&self, system: &dyn Explain) -> PropertySet {
+        let (count, nodes) = (system.properties().len(), (self.method == Method::Reduced).then(|| system.nodes()));
+        PropertySet::of(count, |ix| match &nodes {
+            Some(nodes) => nodes.as_ref().is_ok_and(|nodes| nodes.decides(ix)),
+            None => self.method == Method::Walks || system.preserves(ix),
+        })
+    }
+
+    /// Decides the properties of `system`, which the entry must have built for this instance and these reductions.
+    ///
+    /// A limit on states counts the maximal states of the reduced search, and the steps of walks.
+    ///
+    /// # Errors
+    /// Says why the search does not apply.
+    ///
+    /// # Panics
+    /// If the threads cannot be started.
+    pub fn explore(
+        &self,
+        system: &dyn Explain,
+        settings: &Settings,
+        progress: &dyn Progress,
+    ) -> Result<Searched, String> {
+        let task = Task::new(self.subject, system, settings, progress);
+        let exploration = match self.method {
+            Method::Auto if settings.limits.states.is_none() && settings.limits.depth.is_none() => {
+                Ok(shares::explore(&task))
+            }
+            Method::Auto | Method::Full => Ok(explore(system, settings, progress)),
+            Method::Reduced | Method::Walks if settings.limits.depth.is_some() => {
+                Err("only the full search has a limit on depth".to_owned())
+            }
+            Method::Reduced => proving::explore(&task),
+            Method::Walks => Ok(walking::explore(&task)),
+        }?;
+        Ok(Searched { exploration, coverage: task.into_coverage() })
+    }
+}

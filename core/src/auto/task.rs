@@ -1,0 +1,250 @@
+//! What all searches of a check share, and their findings.
+
+use std::hash::BuildHasher;
+use std::sync::atomic::{AtomicI32, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::time::Instant;
+
+use rustc_hash::FxBuildHasher;
+
+use crate::cluster::{Entry, Instance};
+use crate::engine::{
+    Effort, Ended, Exploration, Finding, FutureSearch, Path, Phase, Progress, Settings, Statistics, StopReason,
+    StopWhen,
+};
+use crate::model::Reductions;
+use crate::system::{Explain, PropertyCard, PropertySet, Successors, Vacuity};
+use crate::trace::{Bounds, minimise_within};
+
+/// How many candidates are tried to shorten a violation, and a witness.
+const VIOLATION_TRIES: i32 = 20_000;
+const WITNESS_TRIES: i32 = 1_000;
+
+/// What is checked.
+#[derive(Clone, Copy)]
+pub(super) struct Subject<'a> {
+    pub(super) entry: &'a dyn Entry,
+    pub(super) instance: &'a Instance,
+    pub(super) reductions: Reductions,
+    /// Whether the result needs a [fingerprint](Coverage::fingerprint).
+    pub(super) is_compared: bool,
+}
+
+/// A check.
+pub(super) struct Task<'a> {
+    subject: Subject<'a>,
+    system: &'a dyn Explain,
+    settings: &'a Settings,
+    progress: &'a dyn Progress,
+    started: Instant,
+    /// The system without reductions, to which the paths of findings belong.
+    shown: OnceLock<Arc<dyn Explain>>,
+    coverage: OnceLock<Coverage>,
+}
+
+/// What a finished reduced search has and has not met.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Coverage {
+    /// The cleared properties that had nothing to judge.
+    pub(super) vacuities: Vec<(usize, Vacuity)>,
+    /// A hash of all calls of handlers and their results.
+    pub(super) fingerprint: Option<u64>,
+}
+
+/// A system with some of the properties of a check. Its tables are its own, and go when it goes.
+pub(super) struct Part {
+    system: Box<dyn Explain>,
+    /// By its property: the index in the check.
+    indices: Vec<usize>,
+}
+
+/// Paths of the shown system, by property.
+#[derive(Clone, Default)]
+pub(super) struct Found(Vec<(usize, Path)>);
+
+impl<'a> Task<'a> {
+    pub(super) fn new(
+        subject: Subject<'a>,
+        system: &'a dyn Explain,
+        settings: &'a Settings,
+        progress: &'a dyn Progress,
+    ) -> Self {
+        Self {
+            subject,
+            system,
+            settings,
+            progress,
+            started: Instant::now(),
+            shown: OnceLock::new(),
+            coverage: OnceLock::new(),
+        }
+    }
+
+    pub(super) fn system(&self) -> &'a dyn Explain {
+        self.system
+    }
+
+    pub(super) fn settings(&self) -> &'a Settings {
+        self.settings
+    }
+
+    pub(super) fn progress(&self) -> &'a dyn Progress {
+        self.progress
+    }
+
+    pub(super) fn cards(&self) -> &'a [PropertyCard] {
+        self.system.properties()
+    }
+
+    pub(super) fn all(&self) -> PropertySet {
+        PropertySet::of(self.cards().len(), |_| true)
+    }
+
+    /// The properties that can be evaluated on the steps of nodes.
+    ///
+    /// # Errors
+    /// Says why the system has no such steps.
+    pub(super) fn of_nodes(&self) -> Result<PropertySet, String> {
+        let nodes = self.system.nodes()?;
+        Ok(self.all().filter(|ix| nodes.decides(ix)))
+    }
+
+    /// A new system with these properties, and with the symmetry of the check if `is_symmetric`.
+    pub(super) fn part(&self, properties: PropertySet, is_symmetric: bool) -> Part {
+        let Subject { entry, instance, reductions, .. } = self.subject;
+        let names: Vec<String> = properties.iter().map(|ix| self.cards()[ix].name.clone()).collect();
+        let reductions = Reductions { symmetry: is_symmetric && reductions.symmetry, stale_messages: false };
+        let system = entry.build_for(&names, instance, reductions).expect("the instance was built before");
+        let index =
+            |card: &PropertyCard| self.cards().iter().position(|other| other.name == card.name).unwrap_or(usize::MAX);
+        Part { indices: system.properties().iter().map(index).collect(), system }
+    }
+
+    fn shown(&self) -> &Arc<dyn Explain> {
+        let Subject { entry, instance, .. } = self.subject;
+        self.shown.get_or_init(|| entry.build(instance).expect("the instance was built before").into())
+    }
+
+    /// Takes a path of a part in the shown system, and adds it to `found` if it is a run there, also of live nodes.
+    pub(super) fn confirm(&self, part: &Part, property_ix: usize, path: &Path, found: &mut Found) -> bool {
+        let (shown, mut successors) = (&**self.shown(), Successors::default());
+        let start = part.system.initial().iter().position(|state| *state == path.states[0]);
+        let mut taken = Path {
+            states: vec![shown.initial().swap_remove(start.unwrap_or(0))],
+            steps: Vec::new(),
+            ending: path.ending,
+        };
+        for (state, index) in path.states.iter().zip(&path.steps) {
+            let (action, mut next) = (part.system.action(state, *index), taken.states[taken.steps.len()].clone());
+            shown.successors(&next, &mut successors);
+            // Both have the same steps in the same order, unless the protocol is not deterministic.
+            let Some(successor) = successors.iter().nth(*index).filter(|_| shown.action(&next, *index) == action)
+            else {
+                return false;
+            };
+            successor.apply(&mut next);
+            taken.states.push(next);
+            taken.steps.push(*index);
+        }
+        let is_real = shown.confirm_path(&taken.states, &taken.steps).is_ok();
+        found.0.extend(is_real.then_some((part.indices[property_ix], taken)));
+        is_real
+    }
+
+    /// Notes what the reduced search has met in `part`, where it has cleared these properties.
+    pub(super) fn note_coverage(&self, part: &Part, cleared: PropertySet) {
+        let vacuities = cleared.iter().filter_map(|ix| Some((part.indices[ix], part.system.vacuity(ix)?))).collect();
+        let hash = |sum: u64, call: &(u64, u64)| sum.wrapping_add(FxBuildHasher.hash_one(call));
+        let fingerprint = self.subject.is_compared.then(|| part.system.hashed_calls().iter().fold(0, hash));
+        self.coverage.get_or_init(|| Coverage { vacuities, fingerprint });
+    }
+
+    pub(super) fn into_coverage(self) -> Coverage {
+        self.coverage.into_inner().unwrap_or_default()
+    }
+
+    /// Whether the check may stop with these findings.
+    pub(super) fn has_found_enough(&self, found: PropertySet) -> bool {
+        match self.settings.stop_when {
+            StopWhen::Never => false,
+            StopWhen::Violated => found.iter().any(|ix| !self.cards()[ix].kind.is_witness()),
+            StopWhen::AllFound(wanted) => wanted.without(found).is_empty(),
+        }
+    }
+
+    /// Checks the limit on time, and for a signal.
+    pub(super) fn check(&self) -> Result<(), StopReason> {
+        match self.settings.limits.time {
+            _ if self.progress.interrupted() => Err(StopReason::Interrupted),
+            Some(limit) if self.started.elapsed() > limit => Err(StopReason::Time),
+            Some(_) | None => Ok(()),
+        }
+    }
+
+    pub(super) fn elapsed_us(&self) -> u64 {
+        self.started.elapsed().as_micros() as u64
+    }
+
+    /// The result of a search that is responsible for the `decided` properties, with its findings minimised.
+    pub(super) fn result(
+        &self,
+        ended: Ended,
+        statistics: Statistics,
+        decided: PropertySet,
+        found: &Found,
+    ) -> FutureSearch {
+        self.progress.phase(Phase::Explaining);
+        let mut findings = vec![None; self.cards().len()];
+        for (ix, path) in found.0.iter().filter(|(ix, _)| decided.contains(*ix)) {
+            let kind = self.cards()[*ix].kind;
+            let tries = AtomicI32::new(if kind.is_witness() { WITNESS_TRIES } else { VIOLATION_TRIES });
+            let go_on = || tries.fetch_sub(1, Ordering::Relaxed) > 0 && self.check().is_ok();
+            let bounds = Bounds { go_on: &go_on, memory_bytes: self.settings.limits.memory_bytes };
+            let short = minimise_within(&**self.shown(), path, self.subject.instance, *ix, &bounds);
+            let path =
+                if self.shown().confirm_path(&short.states, &short.steps).is_ok() { short } else { path.clone() };
+            findings[*ix] = Some(Finding {
+                depth: path.steps.len() as u32,
+                path: self.settings.paths.include(kind).then_some(path),
+            });
+        }
+        let exploration = Exploration {
+            ended,
+            findings,
+            graph_cut: None,
+            unpreserved: self.all().without(decided),
+            future: None,
+            refused: None,
+            statistics: Statistics { elapsed_us: self.elapsed_us(), ..statistics },
+            effort: Effort::default(),
+        };
+        FutureSearch { exploration: Box::new(exploration), system: Arc::clone(self.shown()) }
+    }
+
+    /// The result of a check that only one of these searches has worked on.
+    pub(super) fn alone(&self, search: FutureSearch) -> Exploration {
+        Exploration { unpreserved: self.all(), future: Some(search.clone()), ..*search.exploration }
+    }
+}
+
+impl Part {
+    pub(super) fn system(&self) -> &dyn Explain {
+        &*self.system
+    }
+
+    /// Its own indices of properties of the check.
+    pub(super) fn own(&self, properties: PropertySet) -> PropertySet {
+        PropertySet::of(self.indices.len(), |ix| properties.iter().any(|other| other == self.indices[ix]))
+    }
+
+    /// The indices in the check of its own properties.
+    pub(super) fn in_check(&self, properties: PropertySet) -> PropertySet {
+        properties.iter().fold(PropertySet::EMPTY, |all, ix| all.with(self.indices[ix]))
+    }
+}
+
+impl Found {
+    pub(super) fn properties(&self) -> PropertySet {
+        self.0.iter().fold(PropertySet::EMPTY, |all, (ix, _)| all.with(*ix))
+    }
+}

@@ -1,0 +1,202 @@
+//! The walks of a check, in batches.
+//!
+//! Most are [`Bursts`] on the steps of nodes. The others are [mixed walks](Strategy::MIXED) of the whole system, which
+//! are slower but have every fault, time, and every kind of property.
+
+use std::sync::Mutex;
+
+use super::task::{Found, Part, Task};
+use crate::engine::{Ended, Exploration, FutureSearch, Phase, Silent, Statistics, StopReason};
+use crate::parallel;
+use crate::reduced::{Bursts, Cache};
+use crate::simulate::{self, Strategy, Walks};
+use crate::system::PropertySet;
+
+/// The walks of one batch. A batch is the unit after which findings count, so it does not depend on the threads.
+const BURSTS_PER_BATCH: u64 = 1 << 8;
+const MIXED_PER_BATCH: u64 = 1 << 5;
+const MIXED_STEPS_MAX: u32 = 200;
+/// Work is counted in steps of the full search: for a step of a mixed walk, for one of a burst, and for running the
+/// handlers of a new node state.
+const MIXED_STEP_WORK: u64 = 200;
+const BURST_STEP_WORK: u64 = 3;
+const VALUE_WORK: u64 = 200;
+/// Where bursts apply, mixed walks get one part in so many of the work.
+const MIXED_DIVISOR: u64 = 6;
+/// Walks fill tables without end, so they start again with empty ones at this size, or at an eighth of the memory.
+const TABLE_BYTES_MAX: u64 = 512 << 20;
+/// Bursts do so earlier, at this many node states. Unlike bytes, these do not depend on threads.
+const VALUES_MAX: u64 = 300_000;
+/// The steps of walks alone, if there is no limit on states or time.
+const STEPS_BY_DEFAULT: u64 = 20_000_000;
+/// The work of walks alone between two reports.
+const ALONE_WORK: u64 = 1 << 22;
+
+pub(super) struct Walking<'a> {
+    task: &'a Task<'a>,
+    /// The properties that bursts can evaluate.
+    of_nodes: PropertySet,
+    bursts: Series,
+    mixed: Series,
+    found: Found,
+    statistics: Statistics,
+}
+
+/// The walks of one kind.
+#[derive(Default)]
+struct Series {
+    /// The system, and the properties that it was built for.
+    part: Option<(Part, PropertySet)>,
+    /// For bursts: the tables of each thread.
+    caches: Vec<Cache>,
+    walk_count: u64,
+    /// The work that is left of its shares. It may be in debt.
+    credit: i64,
+}
+
+impl<'a> Walking<'a> {
+    pub(super) fn new(task: &'a Task<'a>) -> Self {
+        let (bursts, mixed, of_nodes) = (Series::default(), Series::default(), task.of_nodes().unwrap_or_default());
+        Self { task, of_nodes, bursts, mixed, found: Found::default(), statistics: Statistics::default() }
+    }
+
+    pub(super) fn found(&self) -> PropertySet {
+        self.found.properties()
+    }
+
+    /// Looks for findings of the `wanted` properties.
+    pub(super) fn work(&mut self, work: u64, wanted: PropertySet) {
+        let for_mixed = if self.of_nodes.is_empty() { work } else { work / MIXED_DIVISOR };
+        self.bursts.credit += (work - for_mixed) as i64;
+        self.mixed.credit += for_mixed as i64;
+        while let Some(open) = self.open(wanted.intersection(self.of_nodes), self.bursts.credit) {
+            let part = self.bursts.part_for(self.task, open);
+            self.bursts.part = self.walk_in_bursts(&part, wanted).then_some((part, open));
+        }
+        while let Some(open) = self.open(wanted, self.mixed.credit) {
+            let part = self.mixed.part_for(self.task, open);
+            self.walk_mixed(&part, open);
+            self.mixed.part = self.has_room(part.system().table_bytes()).then_some((part, open));
+        }
+    }
+
+    /// The properties to look for with this credit, unless the walks must pause.
+    fn open(&self, wanted: PropertySet, credit: i64) -> Option<PropertySet> {
+        let open = wanted.without(self.found());
+        let is_within = self.task.settings().limits.states.is_none_or(|limit| self.statistics.generated < limit);
+        let continues = is_within && self.task.check().is_ok() && !self.task.has_found_enough(self.found());
+        (credit > 0 && continues && !open.is_empty()).then_some(open)
+    }
+
+    fn has_room(&mut self, bytes: usize) -> bool {
+        self.statistics.peak_bytes = self.statistics.peak_bytes.max(bytes as u64);
+        let limit =
+            self.task.settings().limits.memory_bytes.map_or(TABLE_BYTES_MAX, |limit| TABLE_BYTES_MAX.min(limit / 8));
+        bytes as u64 <= limit
+    }
+
+    /// Takes batches until it must pause or has found something. Returns whether the part has room for more.
+    fn walk_in_bursts(&mut self, part: &Part, wanted: PropertySet) -> bool {
+        let (system, nodes) = (part.system(), part.system().nodes().expect("the whole system has nodes"));
+        self.bursts.caches.resize_with(parallel::thread_count(), Cache::default);
+        let lanes: Vec<_> = self.bursts.caches.drain(..).map(|cache| Mutex::new(Bursts::new(system, &*nodes, cache))).collect();
+        let (found_before, open) = (self.found(), part.own(wanted.intersection(self.of_nodes).without(self.found())));
+        while self.found() == found_before && self.open(wanted, self.bursts.credit).is_some() {
+            let (first, value_count) = (self.bursts.walk_count, nodes.value_count());
+            let batch = parallel::map(lanes.iter().enumerate(), |(lane, bursts)| {
+                let mut bursts = bursts.lock().expect("one thread has the lane");
+                let numbers = (first + lane as u64..first + BURSTS_PER_BATCH).step_by(lanes.len());
+                let (mut steps, mut paths) = (0, Vec::new());
+                for number in numbers {
+                    let (count, found) = bursts.walk(number, open);
+                    steps += count;
+                    paths.extend(found.into_iter().map(|(ix, path)| (path.steps.len(), number, ix, path)));
+                }
+                (steps, paths, bursts.bytes())
+            });
+            let steps: u64 = batch.iter().map(|(steps, ..)| steps).sum();
+            let bytes = system.table_bytes() + batch.iter().map(|(.., bytes)| bytes).sum::<usize>();
+            let mut paths: Vec<_> = batch.iter().flat_map(|(_, paths, _)| paths).collect();
+            paths.sort_unstable_by_key(|(length, number, ix, _)| (*length, *number, *ix));
+            for (_, _, ix, path) in paths {
+                let _ = part.own(self.found()).contains(*ix) || self.task.confirm(part, *ix, path, &mut self.found);
+            }
+            self.bursts.spend(BURSTS_PER_BATCH, steps * BURST_STEP_WORK + (nodes.value_count() - value_count) * VALUE_WORK);
+            self.count(BURSTS_PER_BATCH, steps);
+            if !self.has_room(bytes) || nodes.value_count() > VALUES_MAX {
+                return false;
+            }
+        }
+        self.bursts.caches = lanes.into_iter().filter_map(|lane| Some(lane.into_inner().ok()?.into_cache())).collect();
+        true
+    }
+
+    fn walk_mixed(&mut self, part: &Part, open: PropertySet) {
+        let settings = simulate::Settings {
+            threads: self.task.settings().threads,
+            strategy: Strategy::MIXED,
+            steps_max: MIXED_STEPS_MAX,
+            first_walk: self.mixed.walk_count,
+            walks_max: MIXED_PER_BATCH,
+            stop_at_violation: false,
+            states_max: 0,
+            ..simulate::Settings::default()
+        };
+        let own = part.own(open);
+        let mut walked = Walks::new(&settings).judging(own, self.task.settings().fairness).take(part.system(), &Silent);
+        walked.meetings.sort_by_key(|meeting| meeting.path.steps.len());
+        for meeting in walked.meetings.iter().filter(|meeting| own.contains(meeting.property_ix)) {
+            let ix = meeting.property_ix;
+            let _ = part.own(self.found()).contains(ix) || self.task.confirm(part, ix, &meeting.path, &mut self.found);
+        }
+        self.mixed.spend(MIXED_PER_BATCH, walked.steps * MIXED_STEP_WORK);
+        self.count(MIXED_PER_BATCH, walked.steps);
+    }
+
+    /// A walk counts as one more step, so that walks without steps end too.
+    fn count(&mut self, walks: u64, steps: u64) {
+        self.statistics.generated += walks + steps;
+        self.statistics.elapsed_us = self.task.elapsed_us();
+        self.task.progress().tick(&self.statistics, 0);
+    }
+
+    /// Their result for these properties.
+    pub(super) fn result(self, ended: Ended, decided: PropertySet) -> FutureSearch {
+        self.task.result(ended, self.statistics, decided, &self.found)
+    }
+}
+
+impl Series {
+    /// Its system, or a new one if that has properties which are no longer open: each may need facts.
+    fn part_for(&mut self, task: &Task<'_>, open: PropertySet) -> Part {
+        self.part.take().filter(|(_, built_for)| *built_for == open).map(|(part, _)| part).unwrap_or_else(|| {
+            self.caches.clear();
+            task.part(open, false)
+        })
+    }
+
+    fn spend(&mut self, walks: u64, work: u64) {
+        self.walk_count += walks;
+        self.credit -= (walks + work) as i64;
+    }
+}
+
+/// Walks alone.
+pub(super) fn explore(task: &Task<'_>) -> Exploration {
+    task.progress().phase(Phase::Walks);
+    let (limits, mut walking) = (task.settings().limits, Walking::new(task));
+    let steps_max = limits.states.or(limits.time.is_none().then_some(STEPS_BY_DEFAULT)).unwrap_or(u64::MAX);
+    let ended = parallel::with_threads(task.settings().threads, || {
+        for share in 0.. {
+            walking.work((ALONE_WORK / 16) << share.min(8), task.all());
+            match task.check() {
+                _ if task.has_found_enough(walking.found()) || walking.found() == task.all() => break,
+                Err(reason) => return Ended::Cut(reason),
+                Ok(()) if walking.statistics.generated >= steps_max => return Ended::Cut(StopReason::States),
+                Ok(()) => {}
+            }
+        }
+        Ended::Stopped
+    });
+    task.alone(walking.result(ended, task.all()))
+}

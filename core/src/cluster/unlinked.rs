@@ -1,0 +1,267 @@
+//! A cluster without its network, for the [reduced search](crate::auto) and for bursts.
+
+use super::judge::Judge;
+use super::nodes::{Effect, NodeEvent, NodeGraphs};
+use super::rules::{Cost, message_of, with_message};
+use super::steps::{Move, Step, Steps, read_moves};
+use super::words::Words;
+use crate::behaviour::{Kind, Reads};
+use crate::model::NetworkKind;
+use crate::store::memo::PairMemo;
+use crate::system::{ActionKind, Delivery, NodeStep, NodeSystem, Receipt, ShowsIn, Successors, Word};
+
+/// The nodes are bits of one number.
+const NODES_MAX: usize = u64::BITS as usize;
+/// More than any step takes of a budget.
+const PLENTY: Word = 1 << 20;
+const NO_FACTS: u32 = u32::MAX - 1;
+
+/// The steps of a cluster's nodes. Their words have empty inboxes.
+pub(super) struct Unlinked<'a> {
+    steps: &'a Steps,
+    judge: &'a Judge,
+    words: &'a Words,
+    graphs: &'a NodeGraphs,
+    /// The names of the properties and assumptions that read the history.
+    readers: Vec<&'a str>,
+    /// (facts, 0) -> those of them that the readers need.
+    read_facts: PairMemo,
+}
+
+impl<'a> Unlinked<'a> {
+    /// # Errors
+    /// If a state without messages lacks something that the steps depend on.
+    pub(super) fn new(steps: &'a Steps) -> Result<Self, String> {
+        let (judge, outline) = (steps.judge(), steps.graphs().behaviour().outline());
+        let assumed = (outline.conditions.len() - outline.assumptions.len()..).zip(outline.assumptions.iter().copied());
+        if steps.rules().environment().timing().is_some() {
+            return Err("in timed mode, more messages can forbid a step".to_owned());
+        } else if let Some((_, name)) = assumed.clone().find(|(ix, _)| outline.conditions[*ix].reads == Reads::World) {
+            return Err(format!("assumption `{name}` may read the messages in flight"));
+        } else if !(1..=NODES_MAX).contains(&outline.members.len()) {
+            return Err(format!("it supports 1 to {NODES_MAX} nodes"));
+        }
+        let conditions = outline.properties.iter().map(|card| card.name.as_str()).enumerate().chain(assumed);
+        let readers = conditions
+            .filter(|(ix, _)| outline.conditions[*ix].reads == Reads::History)
+            .map(|(_, name)| name)
+            .collect();
+        Ok(Self {
+            steps,
+            judge,
+            words: steps.words(),
+            graphs: steps.graphs(),
+            readers,
+            read_facts: PairMemo::default(),
+        })
+    }
+
+    fn without_inbox(&self, node: usize, state: u32) -> Word {
+        self.words.intern(node, state, Box::default())
+    }
+
+    fn read_facts(&self, facts: Option<u32>) -> Option<u32> {
+        let facts = facts.filter(|_| !self.readers.is_empty())?;
+        let select = || self.graphs.select_facts(facts, &self.readers).unwrap_or(NO_FACTS);
+        Some(self.read_facts.get_or_compute(facts, 0, select)).filter(|facts| *facts != NO_FACTS)
+    }
+
+    /// The messages of some bundles. Unless the network keeps their order, it is that of their content.
+    fn receipts(&self, sends: impl Iterator<Item = (usize, u32)>) -> Box<[Receipt]> {
+        let mut receipts = Vec::new();
+        for (receiver, bundle) in sends {
+            let (start, number) =
+                (receipts.len(), |(_, message): &Receipt| self.graphs.message(receiver, *message).message);
+            receipts.extend(self.graphs.bundle(receiver, bundle).iter().map(|message| (receiver as u32, *message)));
+            if !self.steps.rules().has_channels() {
+                receipts[start..]
+                    .sort_by(|one, other| self.graphs.behaviour().compare(Kind::Message, number(one), number(other)));
+            }
+        }
+        receipts.into()
+    }
+
+    /// A step without costs, from one state of a node to another.
+    fn step(
+        &self,
+        node: usize,
+        [before, after]: [u32; 2],
+        facts: Option<u32>,
+        sends: impl Iterator<Item = (usize, u32)>,
+    ) -> NodeStep {
+        NodeStep {
+            word: self.without_inbox(node, after),
+            sends: self.receipts(sends),
+            facts: self.read_facts(facts),
+            costs: Box::default(),
+            is_fault: false,
+            is_visible: self.judge.sees_difference(node, before, after),
+        }
+    }
+
+    fn of_move(&self, node: usize, before: u32, step: &Move<'_>) -> NodeStep {
+        let (layout, mut costs) = (self.steps.layout(), Vec::new());
+        let cost = Cost { kind: step.kind, number: step.number, within: step.within.as_ref() };
+        layout.spend(cost, &vec![PLENTY; layout.word_count()], |position, left| {
+            costs.push((position as u32, left as i32 - PLENTY as i32))
+        });
+        let states = [before, self.words.state_number(node, step.word)];
+        NodeStep {
+            costs: costs.into(),
+            is_fault: step.kind.is_fault(),
+            ..self.step(node, states, step.facts, step.sends())
+        }
+    }
+
+    /// The real steps of a node, each with its index among the successors.
+    fn real_moves(&self, state: &[Word], node: usize) -> impl Iterator<Item = (usize, Move<'a>)> {
+        let mut successors = Successors::default();
+        self.steps.successors(state, &mut successors);
+        (0..successors.len()).filter_map(move |index| match self.steps.nth_step(state, index) {
+            Step::OfNode(other, step) if other == node => Some((index, step)),
+            _ => None,
+        })
+    }
+
+    /// The message that a move begins with.
+    fn taken(&self, node: usize, word: Word, step: &Move<'_>) -> Option<u32> {
+        step.place().map(|place| self.words.message_at(node, word, place))
+    }
+}
+
+impl NodeSystem for Unlinked<'_> {
+    fn node_count(&self) -> usize {
+        self.steps.rules().node_count()
+    }
+
+    fn start(&self) -> (Box<[Word]>, Vec<Receipt>) {
+        let (mut state, mut sent, history) = (self.words.initial(), Vec::new(), self.node_count());
+        state[history] = self.graphs.first_history();
+        for node in 0..self.node_count() {
+            let Effect { state: started, sends, facts } = &*self.graphs.start(node);
+            state[node] = self.without_inbox(node, *started);
+            sent.extend(self.receipts(sends.iter().map(|(receiver, bundle)| (*receiver as usize, *bundle))));
+            state[history] = self.read_facts(*facts).map_or(state[history], |facts| self.record(state[history], facts));
+        }
+        (state, sent)
+    }
+
+    fn steps(&self, node: usize, word: Word, message: Option<u32>) -> Vec<NodeStep> {
+        let (rules, state) = (self.steps.rules(), self.words.state_number(node, word));
+        let mut steps: Vec<NodeStep> = match message {
+            Some(_) if !self.graphs.state(node, state).is_going() => return Vec::new(),
+            // Most messages have no effect, and a row for each would take longer than the handler.
+            Some(message) if !rules.targets().corrupting[node] && !rules.may_interrupt(node) => {
+                let effect = self.graphs.effect(node, state, NodeEvent::Deliver(message));
+                let sends = effect.sends.iter().map(|(receiver, bundle)| (*receiver as usize, *bundle));
+                effect
+                    .changes(state)
+                    .then(|| self.step(node, [state, effect.state], effect.facts, sends))
+                    .into_iter()
+                    .collect()
+            }
+            _ => {
+                let inbox = message.map(|message| with_message(message, rules.inbox().first_left()));
+                let moves =
+                    read_moves(self.steps.moves(node, self.words.intern(node, state, inbox.into_iter().collect())));
+                let is_wanted = |step: &Move<'_>| {
+                    !matches!(step.begun().0, ActionKind::Drop | ActionKind::Duplicate | ActionKind::Pause)
+                        && step.place().is_some() == message.is_some()
+                };
+                moves.filter(is_wanted).map(|step| self.of_move(node, state, &step)).collect()
+            }
+        };
+        // A step that only uses up a budget allows nothing.
+        steps.retain(|step| step.word != word || step.facts.is_some() || !step.sends.is_empty());
+        steps
+    }
+
+    fn sender(&self, (node, message): Receipt) -> usize {
+        self.graphs.sender(node as usize, message)
+    }
+
+    fn delivery(&self) -> Delivery {
+        match self.steps.rules().environment().network {
+            NetworkKind::Unordered => Delivery::Once,
+            NetworkKind::Fifo => Delivery::InOrder,
+            NetworkKind::Duplicating => Delivery::Repeated,
+        }
+    }
+
+    fn record(&self, history: Word, facts: u32) -> Word {
+        self.graphs.record(history, facts)
+    }
+
+    fn value_count(&self) -> u64 {
+        ((0..self.node_count()).map(|node| self.graphs.state_count(node)).sum::<usize>() + self.graphs.history_count()) as u64
+    }
+
+    fn decides(&self, property_ix: usize) -> bool {
+        let kind = self.judge.conditions().cards()[property_ix].kind;
+        matches!(kind.shows_in(), ShowsIn::State | ShowsIn::Step) && !self.judge.reads_world(property_ix)
+    }
+
+    fn has_assumptions(&self) -> bool {
+        self.judge.conditions().assume_any()
+    }
+
+    fn is_assumed_away(&self, state: &[Word]) -> bool {
+        self.judge.broken_assumption(state).is_some()
+    }
+
+    fn real_step(
+        &self,
+        state: &[Word],
+        node: usize,
+        step: &NodeStep,
+        message: Option<u32>,
+        is_needed_again: bool,
+    ) -> Option<usize> {
+        let before = self.words.state_number(node, state[node]);
+        let fitting = self.real_moves(state, node).filter(|(_, real)| {
+            let NodeStep { word, sends, facts, .. } = self.of_move(node, before, real);
+            (word, &sends, facts) == (step.word, &step.sends, step.facts)
+        });
+        let best = fitting.min_by_key(|(_, real)| {
+            let is_duplicate = real.kind == ActionKind::Duplicate;
+            (
+                self.taken(node, state[node], real) != message,
+                is_duplicate != is_needed_again,
+                real.kind.is_fault() != step.is_fault,
+            )
+        });
+        best.map(|(index, _)| index)
+    }
+
+    fn unblocking_step(&self, state: &[Word], (node, message): Receipt) -> Option<usize> {
+        let (node, sender) = (node as usize, self.sender((node, message)));
+        let is_in_flight = self.words.inbox(node, state[node]).iter().any(|flight| message_of(*flight) == message);
+        let is_ahead = |other: u32| other != message && self.graphs.sender(node, other) == sender;
+        let unblocks = |(_, step): &(usize, Move<'_>)| {
+            step.kind == ActionKind::Deliver && self.taken(node, state[node], step).is_some_and(is_ahead)
+        };
+        (self.steps.rules().has_channels() && is_in_flight)
+            .then(|| Some(self.real_moves(state, node).find(unblocks)?.0))?
+    }
+
+    fn generators(&self) -> Vec<usize> {
+        self.steps.rules().group().map_or_else(Vec::new, |group| group.exchanges().to_vec())
+    }
+
+    fn orient(&self, state: &mut [Word], permutations: &mut Vec<usize>) {
+        self.judge.orbits().expect("the cluster is symmetric").orient(state, permutations);
+    }
+
+    fn image(&self, node: usize, word: Word, permutation: usize) -> (usize, Word) {
+        let group = self.steps.rules().group().expect("the cluster is symmetric");
+        let state = self.graphs.image_of_state(group, node, self.words.state_number(node, word), permutation);
+        let image = group.image_of_node(node, permutation);
+        (image, self.without_inbox(image, state))
+    }
+
+    fn image_of_message(&self, (node, message): Receipt, permutation: usize) -> Receipt {
+        let group = self.steps.rules().group().expect("the cluster is symmetric");
+        let image = self.graphs.image_of_message(group, node as usize, message, permutation);
+        (group.image_of_node(node as usize, permutation) as u32, image)
+    }
+}

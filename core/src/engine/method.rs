@@ -1,0 +1,30 @@
+//! The kinds of search.
+
+use serde::Serialize;
+
+/// A kind of search. [`Searches`](crate::auto::Searches) runs them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Method {
+    /// The full search, and in a large model the other two beside it.
+    #[default]
+    Auto,
+    /// Every reachable state, breadth first.
+    Full,
+    /// Only the states with the most messages, on a network that keeps them all. It decides safety properties.
+    Reduced,
+    /// Random walks. They find violations, and prove nothing.
+    Walks,
+}
+
+impl Method {
+    /// Every method with its keyword.
+    pub const WORDS: [(&'static str, Self); 4] =
+        [("auto", Self::Auto), ("full", Self::Full), ("reduced", Self::Reduced), ("walks", Self::Walks)];
+
+    /// The keyword used in specs and reports.
+    pub const fn word(self) -> &'static str {
+        Self::WORDS[self as usize].0
+    }
+}

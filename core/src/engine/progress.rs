@@ -1,0 +1,104 @@
+//! Observing a running search.
+
+use serde::{Deserialize, Serialize};
+
+use super::exploration::Statistics;
+
+/// How far a search is in its current level, summed over all its processes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Frontier {
+    /// The states of the level that have been expanded.
+    pub expanded: u64,
+    /// The states that are known to be in the next level. A search on disk knows them only when the level ends.
+    pub next: u64,
+    /// Bytes of states and tables in memory.
+    pub memory_bytes: u64,
+    /// Bytes of states on disk.
+    pub disk_bytes: u64,
+}
+
+impl Frontier {
+    pub(super) fn add(&mut self, other: Self) {
+        self.expanded += other.expanded;
+        self.next += other.next;
+        self.memory_bytes += other.memory_bytes;
+        self.disk_bytes += other.disk_bytes;
+    }
+}
+
+/// What a check is doing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[non_exhaustive]
+pub enum Phase {
+    /// Visiting states, breadth first.
+    #[default]
+    Search,
+    /// The [reduced search](super::Method::Reduced). Its statistics count maximal states.
+    Reduced,
+    /// [Walks](super::Method::Walks). Their statistics count only steps.
+    Walks,
+    /// Verifying the reductions.
+    Confirming,
+    /// Testing the observation of real nodes.
+    Twins,
+    /// Looking for deadlocks in which idle steps are still possible, or messages were missed.
+    Deadlocks,
+    /// Looking for fair runs and traps.
+    Liveness,
+    /// The second search, in which ignored messages are gone.
+    MissedMessages,
+    /// Computing counterexamples and their causes.
+    Explaining,
+}
+
+impl Phase {
+    /// The words for a progress line.
+    pub const fn words(self) -> &'static str {
+        match self {
+            Self::Search => "searching",
+            Self::Reduced => "reduced search",
+            Self::Walks => "walking",
+            Self::Confirming => "confirming reductions",
+            Self::Twins => "comparing twins",
+            Self::Deadlocks => "checking deadlocks",
+            Self::Liveness => "checking liveness",
+            Self::MissedMessages => "checking missed messages",
+            Self::Explaining => "explaining",
+        }
+    }
+}
+
+/// Observes a running search, and can interrupt it.
+pub trait Progress: Sync {
+    /// Called many times a second. `queued` states are still to be expanded at depth `depth`.
+    fn tick(&self, statistics: &Statistics, queued: u64);
+
+    /// Called before [`tick`](Self::tick) while a level is expanded.
+    fn frontier(&self, frontier: Frontier) {
+        let _ = frontier;
+    }
+
+    /// Called when a phase begins. A check begins with [`Phase::Search`], without a call.
+    fn phase(&self, phase: Phase) {
+        let _ = phase;
+    }
+
+    /// Reports a message for the user.
+    fn note(&self, sentence: String) {
+        drop(sentence);
+    }
+
+    /// Whether the search should stop now.
+    fn interrupted(&self) -> bool {
+        false
+    }
+}
+
+/// Ignores all progress.
+#[derive(Clone, Copy, Debug)]
+pub struct Silent;
+
+impl Progress for Silent {
+    fn tick(&self, _: &Statistics, _: u64) {}
+}

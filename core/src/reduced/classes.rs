@@ -1,0 +1,254 @@
+//! The graph of each node, and the classes of letters that follow from it.
+//!
+//! Two letters of a channel are in one class at a slot if they have the same steps there and at every later slot. Only
+//! steps that were taken are edges, because giving every letter to every slot does not end. But every letter is *tried*
+//! at every slot of the graph, also where it never arrives.
+
+use rustc_hash::FxHashMap;
+
+use super::tables::{Letter, NO_STEPS, Numbered, Tables, grown};
+use crate::system::Word;
+
+/// In a filter: the letter has no effect any more.
+const DEAD: u32 = u32::MAX;
+/// The filter that changes nothing.
+const IDENTITY: u32 = 0;
+/// The distance of neighbours in the topological order, which leaves room for slots that are found later.
+const RANK_GAP: u32 = 4;
+
+#[derive(Clone, Default)]
+struct Slot {
+    next: Vec<Word>,
+    /// `None` until it is reached.
+    rank: Option<u32>,
+    /// By sender: the filter in use. Empty if nothing is known.
+    filters: Box<[u32]>,
+    /// By sender: the filter by the steps of this slot alone.
+    own_filters: Box<[u32]>,
+    /// A bit for each column: whether the filters have replaced or dropped that letter since the last inference.
+    filtered: Vec<u64>,
+}
+
+/// What is known of the nodes' graphs.
+pub(super) struct Classes {
+    /// By node and slot.
+    slots: Vec<Vec<Slot>>,
+    starts: Box<[Word]>,
+    /// A filter maps each place of a channel to the first place of its class, or to [`DEAD`].
+    filters: Numbered<Box<[u32]>>,
+    meets: FxHashMap<(u32, u32), u32>,
+    /// (node, slot, next slot), for edges whose symmetric images are not added yet.
+    new_edges: Vec<(usize, Word, Word)>,
+    edge_count: usize,
+}
+
+impl Classes {
+    /// `starts` has the first slot of each node.
+    pub(super) fn new(starts: &[Word]) -> Self {
+        let mut slots = vec![Vec::new(); starts.len()];
+        for (slots, start) in slots.iter_mut().zip(starts) {
+            grown(slots, *start as usize, Slot::default).rank = Some(0);
+        }
+        let (filters, meets) = (Numbered::from_iter([Box::default()]), FxHashMap::default());
+        Self { slots, starts: starts.into(), filters, meets, new_edges: Vec::new(), edge_count: 0 }
+    }
+
+    pub(super) fn edge_count(&self) -> usize {
+        self.edge_count
+    }
+
+    /// Adds a step that was taken.
+    pub(super) fn add_edge(&mut self, node: usize, from: Word, to: Word) {
+        self.guess(node, from, to);
+        let next = &mut self.slots[node][from as usize].next;
+        if from != to && !next.contains(&to) {
+            next.push(to);
+            self.new_edges.push((node, from, to));
+            self.edge_count += 1;
+        }
+    }
+
+    /// A slot that is new borrows the filters of the one before it, until [`infer`](Self::infer) has seen it.
+    pub(super) fn guess(&mut self, node: usize, from: Word, to: Word) {
+        let slots = &mut self.slots[node];
+        grown(slots, from.max(to) as usize, Slot::default);
+        if slots[to as usize].rank.is_none() {
+            let Slot { rank, filters, .. } = &slots[from as usize];
+            (slots[to as usize].rank, slots[to as usize].filters) = (Some(rank.unwrap_or(0) + 1), filters.clone());
+        }
+    }
+
+    /// The place of a slot in an order that most edges follow.
+    pub(super) fn rank(&self, node: usize, slot: Word) -> u32 {
+        self.slots[node].get(slot as usize).and_then(|slot| slot.rank).unwrap_or(0)
+    }
+
+    /// The letter that stands for this one at a slot of its receiver. `None` if it has no effect any more.
+    pub(super) fn filter(&mut self, tables: &Tables<'_>, slot: Word, letter: Letter) -> Option<Letter> {
+        let address = tables.address(letter);
+        let slot = grown(&mut self.slots[address.receiver as usize], slot as usize, Slot::default);
+        let filter = slot.filters.get(address.sender as usize).copied().unwrap_or(IDENTITY);
+        let first = self.filters[filter as usize].get(address.place as usize).copied().unwrap_or(address.place);
+        if first == address.place {
+            return Some(letter);
+        }
+        *grown(&mut slot.filtered, address.column as usize / 64, || 0) |= 1 << (address.column % 64);
+        (first != DEAD).then(|| tables.channel(address.sender as usize, address.receiver as usize)[first as usize])
+    }
+
+    /// Computes ranks and filters from the graphs. Returns whether all uses of the earlier filters were right, or
+    /// `None` as soon as `continues` returns `false`.
+    pub(super) fn infer(
+        &mut self,
+        tables: &mut Tables<'_>,
+        continues: &mut dyn FnMut(&Tables<'_>) -> bool,
+    ) -> Option<bool> {
+        self.add_images(tables);
+        let mut were_right = true;
+        for node in 0..self.slots.len() {
+            let order = self.post_order(node);
+            // By slot, then sender.
+            let (node_count, mut filters) =
+                (self.slots.len(), vec![IDENTITY; self.slots[node].len() * self.slots.len()]);
+            for &slot in &order {
+                self.try_letters(tables, node, slot);
+                filters[slot * node_count..][..node_count].copy_from_slice(&self.slots[node][slot].own_filters);
+                continues(tables).then_some(())?;
+            }
+            self.spread(node, &order, &mut filters);
+            for (rank, &slot) in (0..).zip(order.iter().rev()) {
+                let filters = &filters[slot * node_count..][..node_count];
+                were_right &= self.was_right(tables, node, slot, filters);
+                let slot = &mut self.slots[node][slot];
+                (slot.rank, slot.filters, slot.filtered) = (Some(rank * RANK_GAP), filters.into(), Vec::new());
+            }
+        }
+        Some(were_right)
+    }
+
+    /// Under symmetry, a search takes each step for only one of the interchangeable nodes. This adds it for the others.
+    fn add_images(&mut self, tables: &mut Tables<'_>) {
+        let (system, generators) = (tables.system(), tables.system().generators());
+        while let Some((node, from, to)) = self.new_edges.pop() {
+            for &permutation in &generators {
+                let [(image, from), (_, to)] = [from, to].map(|slot| system.image(node, slot, permutation));
+                self.add_edge(image, from, to);
+            }
+        }
+        let mut letter = 0;
+        while (letter as usize) < tables.letter_count() {
+            for &permutation in &generators {
+                tables.letter(system.image_of_message(tables.receipt(letter), permutation));
+            }
+            letter += 1;
+        }
+    }
+
+    /// The slots of a node's graph, each after those that follow it, as far as cycles allow.
+    fn post_order(&self, node: usize) -> Vec<usize> {
+        let (slots, start) = (&self.slots[node], self.starts[node] as usize);
+        let (mut order, mut is_seen, mut stack) = (Vec::new(), vec![false; slots.len()], vec![(start, 0)]);
+        is_seen[start] = true;
+        while let Some((slot, index)) = stack.pop() {
+            let Some(&next) = slots[slot].next.get(index) else {
+                order.push(slot);
+                continue;
+            };
+            stack.push((slot, index + 1));
+            if !std::mem::replace(&mut is_seen[next as usize], true) {
+                stack.push((next as usize, 0));
+            }
+        }
+        order
+    }
+
+    /// Brings the slot's own filters up to date with the letters.
+    fn try_letters(&mut self, tables: &mut Tables<'_>, node: usize, slot: usize) {
+        let mut own = std::mem::take(&mut self.slots[node][slot].own_filters).into_vec();
+        own.resize(self.slots.len(), IDENTITY);
+        for (sender, filter) in own.iter_mut().enumerate() {
+            let count = tables.channel(sender, node).len();
+            if self.filters[*filter as usize].len() != count {
+                let mut key =
+                    |place: usize| match tables.list(node, slot as Word, Some(tables.channel(sender, node)[place])) {
+                        NO_STEPS => (DEAD, DEAD),
+                        list => (list, 0),
+                    };
+                let keys: Vec<_> = (0..count).map(&mut key).collect();
+                *filter = self.by_keys(&keys);
+            }
+        }
+        self.slots[node][slot].own_filters = own.into();
+    }
+
+    /// The filter in which places with equal keys are one class.
+    fn by_keys(&mut self, keys: &[(u32, u32)]) -> u32 {
+        let mut firsts = FxHashMap::default();
+        let first = |(place, key): (u32, &(u32, u32))| {
+            if *key == (DEAD, DEAD) { DEAD } else { *firsts.entry(*key).or_insert(place) }
+        };
+        self.filters.insert_full((0..).zip(keys).map(first).collect()).0 as u32
+    }
+
+    /// The filter that keeps apart what either does.
+    fn meet(&mut self, one: u32, other: u32) -> u32 {
+        if one == other {
+            return one;
+        }
+        if let Some(met) = self.meets.get(&(one, other)) {
+            return *met;
+        }
+        let keys: Vec<_> =
+            self.filters[one as usize].iter().copied().zip(self.filters[other as usize].iter().copied()).collect();
+        let met = self.by_keys(&keys);
+        self.meets.insert((one, other), met);
+        met
+    }
+
+    /// Refines the filters of each slot by those of all later slots.
+    fn spread(&mut self, node: usize, order: &[usize], filters: &mut [u32]) {
+        let node_count = self.slots.len();
+        // By slot: the last pass in which its filters changed.
+        let (mut changed_in, mut has_changed) = (vec![0_u32; self.slots[node].len()], true);
+        for pass in 1.. {
+            if !std::mem::take(&mut has_changed) {
+                return;
+            }
+            for &slot in order {
+                for index in 0..self.slots[node][slot].next.len() {
+                    let next = self.slots[node][slot].next[index] as usize;
+                    if changed_in[next] + 1 < pass {
+                        continue;
+                    }
+                    for sender in 0..node_count {
+                        let met = self.meet(filters[slot * node_count + sender], filters[next * node_count + sender]);
+                        if std::mem::replace(&mut filters[slot * node_count + sender], met) != met {
+                            (changed_in[slot], has_changed) = (pass, true);
+                        }
+                    }
+                }
+            }
+        }
+    }
+
+    /// Whether each letter that was replaced or dropped at a slot still would be with these filters.
+    fn was_right(&self, tables: &Tables<'_>, node: usize, slot: usize, filters: &[u32]) -> bool {
+        let Slot { filters: used, filtered, .. } = &self.slots[node][slot];
+        let was_filtered =
+            |column: u32| filtered.get(column as usize / 64).is_some_and(|bits| bits >> (column % 64) & 1 == 1);
+        used.iter().zip(filters).enumerate().filter(|(_, (used, new))| used != new).all(|(sender, (used, new))| {
+            let (used, new) = (&self.filters[*used as usize], &self.filters[*new as usize]);
+            let class = |first: u32| if first == DEAD { DEAD } else { new[first as usize] };
+            let places = used.iter().zip(new).zip(tables.channel(sender, node));
+            places
+                .filter(|(_, letter)| was_filtered(tables.address(**letter).column))
+                .all(|((first, new), _)| class(*first) == *new)
+        })
+    }
+
+    /// An estimate of the bytes in use.
+    pub(super) fn bytes(&self) -> usize {
+        let slots = self.slots.iter().map(Vec::len).sum::<usize>() * (size_of::<Slot>() + 8 * self.slots.len());
+        slots + self.edge_count * 8 + self.filters.len() * 128 + self.meets.capacity() * 16
+    }
+}

@@ -1,0 +1,157 @@
+//! From a path of a round to a run of the real system.
+//!
+//! A path of a round lacks the answers, and its letters stand for their classes. [`events`] repeats it with all letters,
+//! and keeps the answers that it needs. [`replay`] then takes these events on the real network.
+
+use indexmap::IndexMap;
+use rustc_hash::FxBuildHasher;
+
+use super::tables::{Letter, Tables, is_answer};
+use crate::engine::{Ending, Path};
+use crate::system::{NodeStep, NodeSystem, PropertySet, Successors, TransitionSystem, Word};
+
+/// A step of the relaxed system.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Event {
+    pub(super) node: usize,
+    /// Its number in the tables.
+    pub(super) step: u32,
+    pub(super) letter: Option<Letter>,
+}
+
+/// A step by its effect alone.
+pub(super) struct Wanted {
+    node: usize,
+    step: NodeStep,
+}
+
+impl Wanted {
+    pub(super) fn new(node: usize, step: &NodeStep) -> Self {
+        Self { node, step: step.clone() }
+    }
+
+    /// Lets the nodes change places. The facts keep their names.
+    pub(super) fn rename(&mut self, nodes: &dyn NodeSystem, permutation: usize) {
+        (self.node, self.step.word) = nodes.image(self.node, self.step.word, permutation);
+        self.step.sends.iter_mut().for_each(|receipt| *receipt = nodes.image_of_message(*receipt, permutation));
+    }
+
+    /// Whether a step has this effect, whatever its facts are.
+    fn fits(&self, step: &NodeStep) -> bool {
+        let NodeStep { word, sends, costs, facts, .. } = &self.step;
+        (*word, costs, sends.len(), facts.is_some()) == (step.word, &step.costs, step.sends.len(), step.facts.is_some())
+            && sends.iter().all(|receipt| step.sends.contains(receipt))
+    }
+}
+
+/// A run of the relaxed system in which every letter has a cause.
+struct Run<'r, 'a> {
+    tables: &'r mut Tables<'a>,
+    slots: Box<[Word]>,
+    /// By node: its letters, each with the index of the event that first sent it.
+    inboxes: Vec<IndexMap<Letter, Option<usize>, FxBuildHasher>>,
+    /// Each with whether it is an answer.
+    events: Vec<(Event, bool)>,
+}
+
+impl Run<'_, '_> {
+    /// The steps of a node. Letters that were not delivered yet come first, because a real network may deliver each
+    /// only once.
+    fn enabled(&mut self, node: usize) -> Vec<Event> {
+        let is_used =
+            |letter: &Letter| self.events.iter().any(|(event, is_answer)| !is_answer && event.letter == Some(*letter));
+        let (used, mut inbox): (Vec<Letter>, Vec<Letter>) = self.inboxes[node].keys().copied().partition(is_used);
+        inbox.extend(used);
+        let mut enabled = Vec::new();
+        self.tables.enabled(node, self.slots[node], &inbox, &mut enabled);
+        enabled.into_iter().map(|(step, letter)| Event { node, step, letter }).collect()
+    }
+
+    /// Takes a step, unless it is an answer without a new letter. Returns whether it did.
+    fn take(&mut self, event: Event) -> bool {
+        let (is_answer, mut is_new) = (is_answer(self.tables.step(event.step), self.slots[event.node]), false);
+        for index in 0.. {
+            let Some(letter) = self.tables.sent(event.step, index) else { break };
+            let inbox = &mut self.inboxes[self.tables.address(letter).receiver as usize];
+            is_new |= *inbox.entry(letter).or_insert(Some(self.events.len())) == Some(self.events.len());
+        }
+        self.slots[event.node] = self.tables.step(event.step).word;
+        self.events.extend((is_new || !is_answer).then_some((event, is_answer)));
+        is_new || !is_answer
+    }
+
+    fn answer(&mut self) {
+        let mut has_changed = true;
+        while std::mem::take(&mut has_changed) {
+            for node in 0..self.inboxes.len() {
+                for event in self.enabled(node) {
+                    has_changed |= is_answer(self.tables.step(event.step), self.slots[node]) && self.take(event);
+                }
+            }
+        }
+    }
+}
+
+/// A run of the relaxed system with these steps and the answers that they need. `None` if there is none, because the
+/// round had wrong classes.
+pub(super) fn events(tables: &mut Tables<'_>, steps: &[Wanted]) -> Option<Vec<Event>> {
+    let (slots, sent) = tables.system().start();
+    let mut inboxes = vec![IndexMap::default(); tables.node_count()];
+    for receipt in sent {
+        inboxes[receipt.0 as usize].insert(tables.letter(receipt), None);
+    }
+    let mut run = Run { tables, slots, inboxes, events: Vec::new() };
+    for wanted in steps {
+        run.answer();
+        let fitting = run.enabled(wanted.node).into_iter().filter(|event| wanted.fits(run.tables.step(event.step)));
+        let event = fitting.min_by_key(|event| run.tables.step(event.step).facts != wanted.step.facts)?;
+        run.take(event);
+    }
+    let mut is_needed: Vec<bool> = run.events.iter().map(|(_, is_answer)| !is_answer).collect();
+    for (index, (event, _)) in run.events.iter().enumerate().rev() {
+        if let Some(cause) =
+            event.letter.filter(|_| is_needed[index]).and_then(|letter| run.inboxes[event.node][&letter])
+        {
+            is_needed[cause] = true;
+        }
+    }
+    Some(run.events.iter().zip(is_needed).filter(|(_, is_needed)| *is_needed).map(|((event, _), _)| *event).collect())
+}
+
+/// Takes the events on the real network, and skips those that it does not allow. Returns the path to the first finding
+/// of the property, if there is one.
+pub(super) fn replay(
+    system: &dyn TransitionSystem,
+    tables: &Tables<'_>,
+    events: &[Event],
+    property_ix: usize,
+) -> Option<Path> {
+    let (nodes, open, mut successors) = (tables.system(), PropertySet::EMPTY.with(property_ix), Successors::default());
+    let mut path = Path { states: vec![system.initial().pop()?], steps: Vec::new(), ending: Ending::Found };
+    let (mut left, mut unblocked_count) = (events, 0);
+    while system.findings(path.states.last()?, open).is_empty() {
+        let (&Event { node, step, letter }, later) = left.split_first()?;
+        let (state, receipt) = (path.states.last()?, letter.map(|letter| tables.receipt(letter)));
+        let is_needed_again = letter.is_some() && later.iter().any(|event| event.letter == letter);
+        let taken =
+            nodes.real_step(state, node, tables.step(step), receipt.map(|(_, message)| message), is_needed_again);
+        // A message that causes others to itself could be unblocked forever.
+        let may_unblock = taken.is_none() && unblocked_count < 8 * events.len();
+        let unblocking = receipt.filter(|_| may_unblock).and_then(|receipt| nodes.unblocking_step(state, receipt));
+        match unblocking {
+            Some(_) => unblocked_count += 1,
+            None => left = later,
+        }
+        let Some(index) = taken.or(unblocking) else { continue };
+        let mut next = state.clone();
+        system.successors(state, &mut successors);
+        successors.iter().nth(index)?.apply(&mut next);
+        let is_found = !system.step_findings(state, &next, open).is_empty();
+        path.states.push(next);
+        path.steps.push(index);
+        if is_found {
+            break;
+        }
+    }
+    Some(path)
+}

@@ -1,0 +1,221 @@
+//! The steps of each slot, computed once, and the letters.
+
+use std::ops::Range;
+
+use indexmap::IndexSet;
+use rustc_hash::FxBuildHasher;
+
+use crate::system::{NodeStep, NodeSystem, Receipt, Word};
+
+/// Values by the order in which they were first seen.
+pub(super) type Numbered<T> = IndexSet<T, FxBuildHasher>;
+
+/// The number of a message that was really sent.
+pub(super) type Letter = u32;
+
+/// The list without steps.
+pub(super) const NO_STEPS: u32 = 0;
+const UNKNOWN: u32 = u32::MAX;
+
+/// Where a letter goes.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Address {
+    pub(super) receiver: u32,
+    pub(super) sender: u32,
+    /// Its number in the system.
+    pub(super) message: u32,
+    /// Its index among the letters to the receiver.
+    pub(super) column: u32,
+    /// Its index among the letters of its channel.
+    pub(super) place: u32,
+}
+
+/// A cache in front of a [`NodeSystem`], for one thread.
+pub(super) struct Tables<'a> {
+    system: &'a dyn NodeSystem,
+    node_count: usize,
+    cache: Cache,
+}
+
+/// The contents of the tables of one system.
+#[derive(Default)]
+pub(crate) struct Cache {
+    steps: Numbered<NodeStep>,
+    /// Lists of steps. Two letters with the same list have the same effects.
+    lists: Numbered<Box<[u32]>>,
+    /// By node and slot: the list of its own steps, then the list for each column.
+    cells: Vec<Vec<Vec<u32>>>,
+    /// By node and message.
+    letters: Vec<Vec<Letter>>,
+    addresses: Vec<Address>,
+    /// By receiver, then sender.
+    channels: Vec<Vec<Letter>>,
+    column_counts: Vec<u32>,
+    computed_count: u64,
+}
+
+impl<'a> Tables<'a> {
+    /// `cache` must be empty, or belong to this system.
+    pub(super) fn new(system: &'a dyn NodeSystem, mut cache: Cache) -> Self {
+        let node_count = system.node_count();
+        cache.lists.insert(Box::default());
+        cache.cells.resize(node_count, Vec::new());
+        cache.letters.resize(node_count, Vec::new());
+        cache.channels.resize(node_count * node_count, Vec::new());
+        cache.column_counts.resize(node_count, 0);
+        Self { system, node_count, cache }
+    }
+
+    pub(super) fn into_cache(self) -> Cache {
+        self.cache
+    }
+
+    pub(super) fn system(&self) -> &'a dyn NodeSystem {
+        self.system
+    }
+
+    pub(super) fn node_count(&self) -> usize {
+        self.node_count
+    }
+
+    /// The number of the list of steps that deliver a letter to its receiver, or that need none.
+    #[inline]
+    pub(super) fn list(&mut self, node: usize, slot: Word, letter: Option<Letter>) -> u32 {
+        let cell = letter.map_or(0, |letter| 1 + self.cache.addresses[letter as usize].column as usize);
+        match self.cache.cells[node].get(slot as usize).and_then(|cells| cells.get(cell)) {
+            Some(&list) if list != UNKNOWN => list,
+            Some(_) | None => self.compute(node, slot, letter, cell),
+        }
+    }
+
+    #[cold]
+    fn compute(&mut self, node: usize, slot: Word, letter: Option<Letter>, cell: usize) -> u32 {
+        self.cache.computed_count += 1;
+        let steps = self.system.steps(node, slot, letter.map(|letter| self.address(letter).message));
+        let mut list = NO_STEPS;
+        if !steps.is_empty() {
+            let steps = steps.into_iter().map(|step| self.cache.steps.insert_full(step).0 as u32).collect();
+            list = self.cache.lists.insert_full(steps).0 as u32;
+        }
+        let cells = grown(&mut self.cache.cells[node], slot as usize, Vec::new);
+        *grown(cells, cell, || UNKNOWN) = list;
+        list
+    }
+
+    /// The indices that [`step_of`](Self::step_of) takes for a list.
+    #[inline]
+    pub(super) fn indices(&self, list: u32) -> Range<usize> {
+        0..if list == NO_STEPS { 0 } else { self.cache.lists[list as usize].len() }
+    }
+
+    /// The number of a step in a list.
+    #[inline]
+    pub(super) fn step_of(&self, list: u32, index: usize) -> u32 {
+        self.cache.lists[list as usize][index]
+    }
+
+    #[inline]
+    pub(super) fn step(&self, step: u32) -> &NodeStep {
+        &self.cache.steps[step as usize]
+    }
+
+    /// The distinct steps of a slot with these letters, each with a letter that causes it.
+    pub(super) fn enabled(&mut self, node: usize, slot: Word, inbox: &[Letter], out: &mut Vec<(u32, Option<Letter>)>) {
+        out.clear();
+        for letter in std::iter::once(None).chain(inbox.iter().copied().map(Some)) {
+            let list = self.list(node, slot, letter);
+            for step in self.indices(list).map(|index| self.step_of(list, index)) {
+                if out.iter().all(|(other, _)| *other != step) {
+                    out.push((step, letter));
+                }
+            }
+        }
+    }
+
+    /// The letter of a message, if it was sent before.
+    #[inline]
+    pub(super) fn known_letter(&self, (node, message): Receipt) -> Option<Letter> {
+        self.cache.letters[node as usize].get(message as usize).copied().filter(|letter| *letter != UNKNOWN)
+    }
+
+    /// The letter of a message that is sent.
+    #[inline]
+    pub(super) fn letter(&mut self, receipt: Receipt) -> Letter {
+        self.known_letter(receipt).unwrap_or_else(|| self.new_letter(receipt))
+    }
+
+    #[cold]
+    fn new_letter(&mut self, (receiver, message): Receipt) -> Letter {
+        let (letter, node) = (self.cache.addresses.len() as Letter, receiver as usize);
+        let sender = self.system.sender((receiver, message));
+        let (channel, column) = (&mut self.cache.channels[node * self.node_count + sender], self.cache.column_counts[node]);
+        self.cache.addresses.push(Address { receiver, sender: sender as u32, message, column, place: channel.len() as u32 });
+        channel.push(letter);
+        self.cache.column_counts[node] += 1;
+        *grown(&mut self.cache.letters[node], message as usize, || UNKNOWN) = letter;
+        letter
+    }
+
+    /// The letter that a step sends at this index.
+    #[inline]
+    pub(super) fn sent(&mut self, step: u32, index: usize) -> Option<Letter> {
+        self.step(step).sends.get(index).copied().map(|receipt| self.letter(receipt))
+    }
+
+    #[inline]
+    pub(super) fn address(&self, letter: Letter) -> Address {
+        self.cache.addresses[letter as usize]
+    }
+
+    pub(super) fn receipt(&self, letter: Letter) -> Receipt {
+        let Address { receiver, message, .. } = self.address(letter);
+        (receiver, message)
+    }
+
+    pub(super) fn letter_count(&self) -> usize {
+        self.cache.addresses.len()
+    }
+
+    /// The letters from one node to another, by their places.
+    pub(super) fn channel(&self, sender: usize, receiver: usize) -> &[Letter] {
+        &self.cache.channels[receiver * self.node_count + sender]
+    }
+
+    /// How often the system was asked for steps.
+    pub(super) fn computed_count(&self) -> u64 {
+        self.cache.computed_count
+    }
+
+    /// An estimate of the bytes in use.
+    pub(super) fn bytes(&self) -> usize {
+        self.cache.computed_count as usize * 2 * size_of::<u32>() + self.cache.steps.len() * 128 + self.cache.lists.len() * 64
+    }
+}
+
+/// The element at an index, after the list has grown to have one.
+#[inline]
+pub(super) fn grown<T>(list: &mut Vec<T>, index: usize, new: impl FnMut() -> T) -> &mut T {
+    if index >= list.len() {
+        list.resize_with(index + 1, new);
+    }
+    &mut list[index]
+}
+
+/// Whether a step does nothing but send.
+pub(super) fn is_answer(step: &NodeStep, slot: Word) -> bool {
+    step.word == slot && step.facts.is_none() && step.costs.is_empty()
+}
+
+/// Whether the budgets of a state allow a step.
+#[inline]
+pub(super) fn is_affordable(costs: &[(u32, i32)], state: &[Word]) -> bool {
+    costs.iter().all(|(position, change)| state[*position as usize].checked_add_signed(*change).is_some())
+}
+
+/// Charges an [affordable](is_affordable) step to the budgets.
+#[inline]
+pub(super) fn pay(costs: &[(u32, i32)], state: &mut [Word]) {
+    for (position, change) in costs {
+        state[*position as usize] = state[*position as usize].wrapping_add_signed(*change);
+    }
+}

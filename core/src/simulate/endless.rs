@@ -1,0 +1,145 @@
+//! Deadlocks and liveness on one walk.
+//!
+//! A walk violates a liveness property if it misses the goal and either reaches a state in which fairness lets a run
+//! stop, or returns to an earlier state by a fair loop.
+
+use hashbrown::HashMap;
+use rustc_hash::FxBuildHasher;
+
+use crate::engine::{Ending, may_stop, obligations};
+use crate::system::{
+    Explain, FairInstance, FairInstances, Fairness, FairnessOverride, Level, PropertyKind, PropertySet, ShowsIn,
+    Successors, Word, deadlocked,
+};
+
+/// For each step of a walk, the tests of loops may read this many steps.
+const LOOP_STEPS_PER_STEP: usize = 16;
+/// The state limit of a test for a deadlock with idle steps.
+const IDLE_STATES_MAX: usize = 256;
+
+/// The states of a walk, and since when it misses each goal.
+pub(super) struct Endless<'a> {
+    system: &'a dyn Explain,
+    fairness: FairnessOverride,
+    states: Vec<Box<[Word]>>,
+    /// The indices at which each state was visited.
+    visits: HashMap<Box<[Word]>, Vec<usize>, FxBuildHasher>,
+    /// By property: the first state since which a request waits. For `eventually-always`, the last that misses the goal.
+    missed_at: Vec<Option<usize>>,
+    /// By state, once a loop has needed them.
+    instances: Vec<Option<Instances>>,
+    steps_read: usize,
+}
+
+/// The fairness instances that are enabled in a state, and the one that the walk took.
+struct Instances {
+    enabled: Vec<FairInstance>,
+    taken: FairInstance,
+}
+
+impl<'a> Endless<'a> {
+    pub(super) fn new(system: &'a dyn Explain, fairness: FairnessOverride) -> Self {
+        let missed_at = vec![None; system.properties().len()];
+        Self {
+            system,
+            fairness,
+            states: Vec::new(),
+            visits: HashMap::default(),
+            missed_at,
+            instances: Vec::new(),
+            steps_read: 0,
+        }
+    }
+
+    /// Adds the state after `steps`, which has these successors. Returns the `open` properties that it could evaluate,
+    /// and the violations.
+    pub(super) fn visit(
+        &mut self,
+        state: &[Word],
+        successors: &Successors,
+        steps: &[u32],
+        open: PropertySet,
+    ) -> (PropertySet, Vec<(usize, Ending)>) {
+        let (system, cards, at) = (self.system, self.system.properties(), self.states.len());
+        self.states.push(state.into());
+        self.instances.push(None);
+        let visits = self.visits.entry(state.into()).or_default();
+        let earlier = visits.clone();
+        visits.push(at);
+        let live = open.filter(|ix| cards[ix].kind.shows_in() == ShowsIn::Graph);
+        let (missing, mut found) = (system.findings(state, live), Vec::new());
+        for ix in live.iter() {
+            self.follow(ix, missing.contains(ix));
+            let fairness = self.fairness.over(cards[ix].fairness);
+            let ending = match cards[ix].kind {
+                _ if missing.contains(ix) && system.panics(state, ix) => Some(Ending::Found),
+                PropertyKind::AlwaysPossible => (missing.contains(ix) && !successors.goes_on()).then_some(Ending::Trap),
+                _ if self.missed_at[ix].is_none() => None,
+                _ if missing.contains(ix) && may_stop(successors, fairness) => Some(Ending::Stop { fairness }),
+                _ => self.fair_loop(ix, &earlier, steps, fairness).map(|from| Ending::Loop { from, fairness }),
+            };
+            found.extend(ending.map(|ending| (ix, ending)));
+        }
+        if earlier.len() == 1 && system.may_idle(state) {
+            let idle = deadlocked(system, state, open.without(live), IDLE_STATES_MAX, &mut Successors::default());
+            found.extend(idle.iter().map(|ix| (ix, Ending::Found)));
+        }
+        let violated = PropertySet::of(cards.len(), |ix| found.iter().any(|(other, _)| *other == ix));
+        (if earlier.is_empty() && successors.goes_on() { violated } else { live.union(violated) }, found)
+    }
+
+    /// Updates [`missed_at`](Self::missed_at) for the last state.
+    fn follow(&mut self, property_ix: usize, is_missing: bool) {
+        let (at, before) = (self.states.len() - 1, self.missed_at[property_ix]);
+        let is_asked = || !self.system.asks(&self.states[at], PropertySet::EMPTY.with(property_ix)).is_empty();
+        self.missed_at[property_ix] = match self.system.properties()[property_ix].kind {
+            PropertyKind::EventuallyAlways => is_missing.then_some(at).or(before),
+            _ if !is_missing => None,
+            PropertyKind::LeadsTo => before.or_else(|| is_asked().then_some(at)),
+            _ => before.or((at == 0).then_some(0)),
+        };
+    }
+
+    /// The start of a fair loop that misses the goal and ends in the last state, whose `earlier` visits are given. It
+    /// tries the shortest loop, and the longest, which has taken the most steps.
+    fn fair_loop(&mut self, property_ix: usize, earlier: &[usize], steps: &[u32], fairness: Fairness) -> Option<usize> {
+        let missed_at = self.missed_at[property_ix]?;
+        let starts = match self.system.properties()[property_ix].kind {
+            PropertyKind::EventuallyAlways => &earlier[..earlier.partition_point(|from| *from <= missed_at)],
+            _ => &earlier[earlier.partition_point(|from| *from < missed_at)..],
+        };
+        let longest = starts.first().filter(|_| starts.len() > 1);
+        starts.last().into_iter().chain(longest).copied().find(|from| {
+            let is_affordable = self.steps_read + steps.len() - from <= LOOP_STEPS_PER_STEP * steps.len();
+            is_affordable && self.is_fair(*from, steps, fairness)
+        })
+    }
+
+    fn is_fair(&mut self, from: usize, steps: &[u32], fairness: Fairness) -> bool {
+        let (system, states) = (self.system, &self.states[from..steps.len()]);
+        self.steps_read += states.len();
+        // Time may stand still on such a loop, which only a complete search can decide.
+        if system.can_stall() && states.iter().all(|state| system.is_urgent(state)) {
+            return false;
+        }
+        let is_idle = states.iter().all(|state| system.is_idle(&states[0], state));
+        let fairness = if is_idle { fairness.while_idle() } else { fairness };
+        let mut counts = HashMap::<FairInstance, (usize, bool), FxBuildHasher>::default();
+        for at in from..steps.len() {
+            let Instances { enabled, taken } = self.instances[at].get_or_insert_with(|| {
+                let (mut successors, mut instances) = (Successors::default(), FairInstances::default());
+                system.successors(&self.states[at], &mut successors);
+                system.fair_instances(&self.states[at], &mut instances);
+                let enabled = obligations(&successors, &instances, Fairness::all(Level::Weak));
+                Instances { enabled, taken: instances.taken_by[steps[at] as usize] }
+            });
+            enabled.iter().for_each(|instance| counts.entry(*instance).or_default().0 += 1);
+            counts.entry(*taken).or_default().1 = true;
+        }
+        counts.iter().all(|(instance, (enabled_count, is_taken))| match fairness.of_kind(instance.kind) {
+            Level::Nothing | Level::Progress => true,
+            Level::Weak => *is_taken || *enabled_count < states.len(),
+            Level::Strong => *is_taken,
+        })
+    }
+}

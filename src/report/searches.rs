@@ -1,0 +1,68 @@
+//! Which search decided a property, and how far each search has come.
+
+use super::numbers::{bytes, count, counted, elapsed};
+use crate::engine::{Ended, Exploration, Method, Statistics, StopReason, Verdict};
+use crate::spec::Outcome;
+
+/// What follows a verdict that the full search did not give, or a path that may not be a shortest one.
+pub(super) fn origin(outcome: &Outcome, property_ix: usize) -> &'static str {
+    let is_shortest = outcome.exploration.is_shortest(property_ix, outcome.properties[property_ix].kind);
+    match (outcome.verdict(property_ix), outcome.exploration.method_of(property_ix)) {
+        (Verdict::Undecided(_), _) => "",
+        (Verdict::Holds | Verdict::Unreachable, Method::Reduced) => ", by the reduced search",
+        (Verdict::Holds | Verdict::Unreachable, _) => "",
+        (_, Method::Reduced) => ", found by the reduced search; a shorter run may exist",
+        (_, Method::Walks) => ", found by a walk; a shorter run may exist",
+        _ if is_shortest || outcome.exploration.refused.is_some() => "",
+        _ => ", found before the search was complete; a shorter run may exist",
+    }
+}
+
+/// Why a property is undecided.
+pub(super) fn undecided(outcome: &Outcome, reason: StopReason) -> String {
+    match (reason, outcome.exploration.method()) {
+        (StopReason::Reduced, Method::Reduced) => "the reduced search cannot decide it".to_owned(),
+        (StopReason::States | StopReason::Time, Method::Walks) => {
+            "no walk found anything, which proves nothing".to_owned()
+        }
+        _ => reason.to_string(),
+    }
+}
+
+fn is_any_violated(outcome: &Outcome) -> bool {
+    (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Violated)
+}
+
+/// The counts of the first search, and of each other one that has decided something, a line each.
+pub(super) fn numbers(outcome: &Outcome) -> String {
+    let first = &outcome.exploration;
+    let Statistics { distinct, generated, depth, peak_bytes, elapsed_us, .. } = &first.statistics;
+    let ended = match (first.ended, first.method()) {
+        (Ended::Complete, Method::Reduced) => "the search is complete".to_owned(),
+        (Ended::Complete, _) => "every reachable state was seen".to_owned(),
+        (Ended::Stopped, _) if !is_any_violated(outcome) => "stopped when every property was decided".to_owned(),
+        (Ended::Stopped, _) => StopReason::Stopped.to_string(),
+        (Ended::Cut(StopReason::States), Method::Walks) => "the limit on steps was reached".to_owned(),
+        (Ended::Cut(cut), _) => cut.to_string(),
+    };
+    let counts = counts(first).unwrap_or_else(|| {
+        format!("{}, {} generated, depth {depth}", counted(*distinct, "distinct state"), count(*generated))
+    });
+    let others = std::iter::successors(first.future.as_ref(), |search| search.exploration.future.as_ref());
+    let others =
+        others.filter(|_| first.method() == Method::Full).filter_map(|search| self::counts(&search.exploration));
+    let others: String = others.map(|counts| format!("  {counts}\n")).collect();
+    format!("  {counts}, {}, {}; {ended}\n{others}", elapsed(*elapsed_us), bytes(*peak_bytes))
+}
+
+/// The counts of a search that is not the full one.
+fn counts(search: &Exploration) -> Option<String> {
+    let Statistics { distinct, generated, .. } = search.statistics;
+    match search.method() {
+        Method::Reduced => {
+            Some(format!("reduced search: {}, {} generated", counted(distinct, "maximal state"), count(generated)))
+        }
+        Method::Walks => Some(format!("walks: {}", counted(generated, "step"))),
+        _ => None,
+    }
+}
