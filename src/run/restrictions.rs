@@ -4,8 +4,9 @@ use std::collections::{BTreeSet, VecDeque};
 
 use super::checked::{Checked, Conclusion};
 use super::search::unfinished;
+use crate::auto::Searches;
 use crate::cluster::Entry;
-use crate::engine::{Statistics, StopReason};
+use crate::engine::{Method, Statistics, StopReason};
 use crate::spec::Check;
 use crate::system::{ActionKind, Explain, Snapshot, Successors};
 
@@ -47,14 +48,18 @@ pub fn restrictions(check: &Check, entry: &dyn Entry) -> Vec<String> {
     found
 }
 
-/// The result of a check without a search, if properties are `named` and its reductions preserve none of them.
+/// The result of a check without a search, if properties are `named` and its reductions or its search can decide none of
+/// them.
 pub(super) fn undecidable(check: &Check, entry: &dyn Entry, named: &[String]) -> Option<Checked> {
-    if named.is_empty() || check.reductions.is_none() {
+    let method = check.method().unwrap_or(Method::Full);
+    if named.is_empty() || check.reductions.is_none() && method != Method::Reduced {
         return None;
     }
     let system = entry.build_reduced(&check.instance, check.reductions).ok()?;
     let cards = || system.properties().iter().enumerate().filter(|(_, card)| named.contains(&card.name));
-    if cards().any(|(ix, _)| system.preserves(ix)) {
+    let decidable = Searches::new(entry, &check.instance).by(method).decidable(&*system);
+    // If it can decide nothing at all, the search says why.
+    if decidable.is_empty() || cards().any(|(ix, _)| decidable.contains(ix)) {
         return None;
     }
     let cards = cards().map(|(_, card)| card.clone()).collect();

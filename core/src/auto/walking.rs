@@ -99,7 +99,8 @@ impl<'a> Walking<'a> {
     fn walk_in_bursts(&mut self, part: &Part, wanted: PropertySet) -> bool {
         let (system, nodes) = (part.system(), part.system().nodes().expect("the whole system has nodes"));
         self.bursts.caches.resize_with(parallel::thread_count(), Cache::default);
-        let lanes: Vec<_> = self.bursts.caches.drain(..).map(|cache| Mutex::new(Bursts::new(system, &*nodes, cache))).collect();
+        let lanes: Vec<_> =
+            self.bursts.caches.drain(..).map(|cache| Mutex::new(Bursts::new(system, &*nodes, cache))).collect();
         let (found_before, open) = (self.found(), part.own(wanted.intersection(self.of_nodes).without(self.found())));
         while self.found() == found_before && self.open(wanted, self.bursts.credit).is_some() {
             let (first, value_count) = (self.bursts.walk_count, nodes.value_count());
@@ -121,7 +122,8 @@ impl<'a> Walking<'a> {
             for (_, _, ix, path) in paths {
                 let _ = part.own(self.found()).contains(*ix) || self.task.confirm(part, *ix, path, &mut self.found);
             }
-            self.bursts.spend(BURSTS_PER_BATCH, steps * BURST_STEP_WORK + (nodes.value_count() - value_count) * VALUE_WORK);
+            self.bursts
+                .spend(BURSTS_PER_BATCH, steps * BURST_STEP_WORK + (nodes.value_count() - value_count) * VALUE_WORK);
             self.count(BURSTS_PER_BATCH, steps);
             if !self.has_room(bytes) || nodes.value_count() > VALUES_MAX {
                 return false;

@@ -8,8 +8,8 @@ use super::forward::forward;
 use crate::behaviour::Erase;
 use crate::model::{Environment, Protocol, Reductions};
 use crate::system::{
-    Action, Batch, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, NodeSystem, ObservableCard,
-    Observation, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity, Word,
+    Action, Batch, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, NodeSystem,
+    ObservableCard, Observation, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity, Word,
 };
 
 /// The transition system of a protocol in an environment. [The module documentation](super) defines the rules.

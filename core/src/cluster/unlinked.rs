@@ -193,7 +193,8 @@ impl NodeSystem for Unlinked<'_> {
     }
 
     fn value_count(&self) -> u64 {
-        ((0..self.node_count()).map(|node| self.graphs.state_count(node)).sum::<usize>() + self.graphs.history_count()) as u64
+        ((0..self.node_count()).map(|node| self.graphs.state_count(node)).sum::<usize>() + self.graphs.history_count())
+            as u64
     }
 
     fn decides(&self, property_ix: usize) -> bool {

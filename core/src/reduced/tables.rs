@@ -148,8 +148,15 @@ impl<'a> Tables<'a> {
     fn new_letter(&mut self, (receiver, message): Receipt) -> Letter {
         let (letter, node) = (self.cache.addresses.len() as Letter, receiver as usize);
         let sender = self.system.sender((receiver, message));
-        let (channel, column) = (&mut self.cache.channels[node * self.node_count + sender], self.cache.column_counts[node]);
-        self.cache.addresses.push(Address { receiver, sender: sender as u32, message, column, place: channel.len() as u32 });
+        let (channel, column) =
+            (&mut self.cache.channels[node * self.node_count + sender], self.cache.column_counts[node]);
+        self.cache.addresses.push(Address {
+            receiver,
+            sender: sender as u32,
+            message,
+            column,
+            place: channel.len() as u32,
+        });
         channel.push(letter);
         self.cache.column_counts[node] += 1;
         *grown(&mut self.cache.letters[node], message as usize, || UNKNOWN) = letter;
@@ -188,7 +195,9 @@ impl<'a> Tables<'a> {
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
-        self.cache.computed_count as usize * 2 * size_of::<u32>() + self.cache.steps.len() * 128 + self.cache.lists.len() * 64
+        self.cache.computed_count as usize * 2 * size_of::<u32>()
+            + self.cache.steps.len() * 128
+            + self.cache.lists.len() * 64
     }
 }
 

@@ -53,8 +53,8 @@ fn a_test_that_is_written_from_a_trace_names_the_catalogue() {
 
 /// Runs `quorate check` with these words, and expects the exit code and these parts of the output.
 #[track_caller]
-fn assert_check(words: &str, code: i32, parts: &[&str]) {
-    let empty = Empty::new(&format!("check-{}", std::panic::Location::caller().line()));
+pub fn assert_check(words: &str, code: i32, parts: &[&str]) {
+    let empty = Empty::new(&format!("check-{}", std::panic::Location::caller().to_string().replace(['/', ':'], "-")));
     let (found, out, err) = empty.run(&["check"].into_iter().chain(words.split(' ')).collect::<Vec<_>>());
     let text = out + &err;
     assert!(found == Some(code) && parts.iter().all(|part| text.contains(part)), "{found:?}\n{text}");

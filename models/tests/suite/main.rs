@@ -44,5 +44,6 @@ mod pages;
 mod progress;
 mod raft;
 mod runners;
+mod searches;
 mod tendermint;
 mod write_ahead;

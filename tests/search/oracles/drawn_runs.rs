@@ -19,7 +19,8 @@ use quorate::engine::{Ended, Exploration, Limits, Settings, Silent, Verdict, exp
 use quorate::model::{
     Budget, Condition, Delay, Environment, NetworkKind, NoOpDelivery, Property, Protocol, Reductions, Time, Timing,
 };
-use quorate::system::{FairClass, Fairness, FairnessOverride, Level, PropertyKind};
+use quorate::simulate::{self, Walks};
+use quorate::system::{FairClass, Fairness, FairnessOverride, Level, PropertyKind, PropertySet};
 use quorate::trace::{Ending, Replay, Trace, replay};
 use stateright::Model;
 
@@ -358,7 +359,42 @@ fn compare_verdicts(
             counts.add(format!("a second search with the reductions {:?}", reductions.words()));
         }
     }
+    walk(protocol, environment, fairness, &expected, counts)?;
     Ok(properties.into_iter().zip(expected).filter(|(_, is_found)| *is_found).map(|(it, _)| it.card.name).collect())
+}
+
+/// Takes some walks. Whatever they find must be `expected`, and must replay.
+fn walk(
+    protocol: &Lively,
+    environment: &Environment,
+    fairness: FairnessOverride,
+    expected: &[bool],
+    counts: &Counts,
+) -> TestCaseResult {
+    let cluster = Cluster::new(protocol.clone(), environment).unwrap();
+    let settings = simulate::Settings {
+        threads: 1,
+        strategy: simulate::Strategy::MIXED,
+        steps_max: 24,
+        walks_max: 4,
+        walk_on: true,
+        stop_at_violation: false,
+        ..Default::default()
+    };
+    let walked = Walks::new(&settings).judging(PropertySet::ALL, fairness).take(&cluster, &Silent);
+    for (ix, meeting) in (0..expected.len()).filter_map(|ix| Some((ix, walked.first(ix)?))) {
+        let (protocol_name, params, deviations) = Default::default();
+        let instance = Instance { protocol: protocol_name, params, deviations, environment: environment.clone() };
+        let trace = Trace::of(&cluster, &meeting.path, &instance, ix);
+        prop_assert!(expected[ix], "a walk finds something for {}", trace.property);
+        let replayed = replay(&cluster, &trace, ix);
+        prop_assert!(matches!(replayed, Replay::Confirmed { .. }), "a walk for {}: {replayed}", trace.property);
+        trace
+            .ending
+            .iter()
+            .for_each(|ending| counts.add(format!("a walk with the ending {:?}", std::mem::discriminant(ending))));
+    }
+    Ok(())
 }
 
 /// Whether a property finds something, by the naive judge and by every search.
@@ -376,8 +412,9 @@ fn verdicts_match_the_written_definition_and_every_counterexample_replays() {
     let compared = TestRunner::new(config)
         .run(&cases, |(drawn, environment, fairness)| compare(Lively(drawn), &environment, fairness, &counts));
     compared.unwrap();
-    // Each verdict of each property but an unreachable goal, each ending, and a second search with each reduction.
+    // Each verdict of each property but an unreachable goal, each ending, a second search with each reduction, and
+    // each ending of a walk.
     let counts = counts.0.into_inner();
     println!("{counts:#?}");
-    assert_eq!(counts.len(), 2 * Lively::properties().len() - 1 + 4 + 3, "{counts:#?}");
+    assert_eq!(counts.len(), 2 * Lively::properties().len() - 1 + 4 + 3 + 3, "{counts:#?}");
 }

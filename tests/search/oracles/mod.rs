@@ -51,6 +51,7 @@ mod links_and_disks;
 mod missed;
 mod naive;
 mod real_nodes;
+mod reduced;
 mod reference;
 mod rules;
 mod scenarios;

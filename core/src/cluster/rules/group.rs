@@ -58,8 +58,11 @@ impl Group {
         }
         let sources = images.iter().map(|images| inverse(images)).collect();
         let neighbours: Vec<&[usize]> = groups.iter().flat_map(|members| members.windows(2)).collect();
-        let moved = |images: &[u8]| (0..node_count).filter(|node| usize::from(images[*node]) != *node).collect::<Vec<_>>();
-        let is_exchange = |moved: &[usize]| moved.len() == 2 && neighbours.iter().any(|pair| moved.iter().all(|node| pair.contains(node)));
+        let moved =
+            |images: &[u8]| (0..node_count).filter(|node| usize::from(images[*node]) != *node).collect::<Vec<_>>();
+        let is_exchange = |moved: &[usize]| {
+            moved.len() == 2 && neighbours.iter().any(|pair| moved.iter().all(|node| pair.contains(node)))
+        };
         let exchanges = (0..images.len()).filter(|ix| is_exchange(&moved(&images[*ix]))).collect();
         Ok(Self { groups, images, sources, exchanges })
     }

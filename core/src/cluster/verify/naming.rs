@@ -28,7 +28,8 @@ pub(super) fn visit_all<T: Copy + Eq + Hash + Send + Sync>(
     let mut seen = FxHashSet::default();
     let mut open: Vec<T> = start.filter(|item| seen.insert(*item)).collect();
     while !open.is_empty() {
-        let visit = |items: &[T]| items.iter().take_while(|_| go_on()).map(|item| next(*item)).collect::<Result<Vec<_>, _>>();
+        let visit =
+            |items: &[T]| items.iter().take_while(|_| go_on()).map(|item| next(*item)).collect::<Result<Vec<_>, _>>();
         let reached: Vec<Vec<Vec<T>>> = parallel::map(open.chunks(64), visit).into_iter().collect::<Result<_, _>>()?;
         open = reached.into_iter().flatten().flatten().filter(|item| seen.insert(*item)).collect();
     }
@@ -46,8 +47,12 @@ impl Images<'_> {
     fn of(&self, (what, number): Value, permutation: usize) -> Value {
         let (graphs, group, image) = (self.graphs, self.group, |node| self.group.image_of_node(node, permutation));
         match what {
-            Renamed::State(node) => (Renamed::State(image(node)), graphs.image_of_state(group, node, number, permutation)),
-            Renamed::Message(node) => (Renamed::Message(image(node)), graphs.image_of_message(group, node, number, permutation)),
+            Renamed::State(node) => {
+                (Renamed::State(image(node)), graphs.image_of_state(group, node, number, permutation))
+            }
+            Renamed::Message(node) => {
+                (Renamed::Message(image(node)), graphs.image_of_message(group, node, number, permutation))
+            }
             Renamed::History => {
                 let rename = || graphs.image_of_history(group, number, permutation);
                 (what, self.histories.get_or_compute(number, permutation as u32, rename))
@@ -62,7 +67,9 @@ impl Images<'_> {
     fn mistake(&self, (what, number): Value) -> String {
         let text = match what {
             Renamed::State(node) => self.graphs.described(self.graphs.state(node, number)),
-            Renamed::Message(node) => self.graphs.behaviour().text(Kind::Message, self.graphs.message(node, number).message),
+            Renamed::Message(node) => {
+                self.graphs.behaviour().text(Kind::Message, self.graphs.message(node, number).message)
+            }
             Renamed::History => self.graphs.behaviour().text(Kind::History, self.graphs.history(number)),
         };
         format!("renaming {text} by two permutations in turn differs from renaming it by their composition")
@@ -94,9 +101,11 @@ fn decompositions(group: &Group) -> Vec<Vec<usize>> {
 /// Sequences of exchanges that change nothing, and from which all others follow: each pair, repeated up to three times.
 fn relations(group: &Group) -> Vec<Vec<usize>> {
     let exchanges = group.exchanges();
-    let pairs = exchanges.iter().enumerate().flat_map(|(ix, one)| exchanges[ix..].iter().map(move |other| [*one, *other]));
+    let pairs =
+        exchanges.iter().enumerate().flat_map(|(ix, one)| exchanges[ix..].iter().map(move |other| [*one, *other]));
     let is_identity = |word: &Vec<usize>| {
-        *word.iter().fold(Box::from(group.images(IDENTITY)), |images, then| composed(group, &images, *then)) == *group.images(IDENTITY)
+        *word.iter().fold(Box::from(group.images(IDENTITY)), |images, then| composed(group, &images, *then))
+            == *group.images(IDENTITY)
     };
     pairs.filter_map(|pair| (1..=3).map(|times| pair.repeat(times)).find(is_identity)).collect()
 }
@@ -105,17 +114,25 @@ fn relations(group: &Group) -> Vec<Vec<usize>> {
 /// differ from their composition.
 pub(super) fn misnamed(graphs: &NodeGraphs, group: &Group, log: &[Logged<'_>], go_on: GoOn<'_>) -> Option<String> {
     let (images, relations) = (Images { graphs, group, histories: PairMemo::default() }, relations(group));
-    let of_node = |node| [(Renamed::State(node), graphs.state_count(node)), (Renamed::Message(node), graphs.message_count(node))];
-    let counts: Vec<_> = (0..graphs.rules().node_count()).flat_map(of_node).chain([(Renamed::History, graphs.history_count())]).collect();
+    let of_node =
+        |node| [(Renamed::State(node), graphs.state_count(node)), (Renamed::Message(node), graphs.message_count(node))];
+    let counts: Vec<_> = (0..graphs.rules().node_count())
+        .flat_map(of_node)
+        .chain([(Renamed::History, graphs.history_count())])
+        .collect();
     let values = counts.into_iter().flat_map(|(what, count)| (0..count as u32).map(move |number| (what, number)));
-    let closed = visit_all(values, go_on, &|value| match relations.iter().all(|word| images.after(value, word.iter().copied()) == value) {
+    let closed = visit_all(values, go_on, &|value| match relations
+        .iter()
+        .all(|word| images.after(value, word.iter().copied()) == value)
+    {
         true => Ok(group.exchanges().iter().map(|exchange| images.of(value, *exchange)).collect()),
         false => Err(images.mistake(value)),
     });
     let words = decompositions(group);
     let differs = |ix: usize| {
         let Logged::Renamed { what, number, permutation, image } = log[ix] else { return None };
-        (images.after((what, number), words[permutation].iter().copied()).1 != image).then(|| images.mistake((what, number)))
+        (images.after((what, number), words[permutation].iter().copied()).1 != image)
+            .then(|| images.mistake((what, number)))
     };
     closed.err().or_else(|| first(log.len(), go_on, &differs))
 }
@@ -129,7 +146,10 @@ mod tests {
         let group = Group::new(7, vec![vec![0, 2, 3, 6], vec![4, 5]]).unwrap();
         for (permutation, word) in decompositions(&group).iter().enumerate() {
             let start = Box::from(group.images(IDENTITY));
-            assert_eq!(*word.iter().fold(start, |images, then| composed(&group, &images, *then)), *group.images(permutation));
+            assert_eq!(
+                *word.iter().fold(start, |images, then| composed(&group, &images, *then)),
+                *group.images(permutation)
+            );
         }
         // Each of the four exchanges undoes itself, two pairs are neighbours, and four commute.
         let mut lengths: Vec<usize> = relations(&group).iter().map(Vec::len).collect();

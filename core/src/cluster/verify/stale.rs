@@ -14,7 +14,8 @@ use crate::system::Word;
 const ASYMMETRIC_STALENESS: &str = "`is_stale` gives a different result when members are swapped";
 
 pub(super) fn not_stale(graphs: &NodeGraphs, log: &[Logged<'_>], go_on: GoOn<'_>) -> Option<String> {
-    let sets: Vec<Vec<Vec<u64>>> = (0..graphs.rules().node_count()).map(|node| stale_sets(graphs, node, go_on)).collect();
+    let sets: Vec<Vec<Vec<u64>>> =
+        (0..graphs.rules().node_count()).map(|node| stale_sets(graphs, node, go_on)).collect();
     if !go_on() {
         return None;
     }
@@ -40,9 +41,11 @@ pub(super) fn not_stale(graphs: &NodeGraphs, log: &[Logged<'_>], go_on: GoOn<'_>
 fn is_asymmetric(graphs: &NodeGraphs, group: &Group, sets: &[Vec<Vec<u64>>]) -> bool {
     let differs = |node: usize, exchange: usize| {
         let messages = 0..graphs.message_count(node) as u32;
-        let images: Vec<u32> = messages.map(|message| graphs.image_of_message(group, node, message, exchange)).collect();
+        let images: Vec<u32> =
+            messages.map(|message| graphs.image_of_message(group, node, message, exchange)).collect();
         (0..).zip(&sets[node]).any(|(state, here)| {
-            let there = &sets[group.image_of_node(node, exchange)][graphs.image_of_state(group, node, state, exchange) as usize];
+            let there = &sets[group.image_of_node(node, exchange)]
+                [graphs.image_of_state(group, node, state, exchange) as usize];
             (0..).zip(&images).any(|(message, image)| has_bit(here, message) != has_bit(there, *image))
         })
     };
@@ -58,7 +61,9 @@ fn stale_sets(graphs: &NodeGraphs, node: usize, go_on: GoOn<'_>) -> Vec<Vec<u64>
     let count = graphs.message_count(node) as u32;
     let set = |state: usize| {
         let mut bits = vec![0; (count as usize).div_ceil(64)];
-        for message in (0..if go_on() { count } else { 0 }).filter(|message| graphs.is_declared_stale(node, state as u32, *message)) {
+        for message in (0..if go_on() { count } else { 0 })
+            .filter(|message| graphs.is_declared_stale(node, state as u32, *message))
+        {
             bits[message as usize / 64] |= 1 << (message % 64);
         }
         bits

@@ -31,16 +31,25 @@ pub(super) fn not_symmetric(judge: &Judge, group: &Group, log: &[Logged<'_>], go
     let graphs = judge.graphs();
     let called = |entry: &Logged<'_>| match *entry {
         // All crashes within a step are compared together with that step.
-        Logged::Handled { event: NodeEvent::Interrupted(_), .. } | Logged::Declared { .. } | Logged::Renamed { .. } => None,
-        Logged::Handled { node, state, event, .. } => Some(handler(graphs.call(node, graphs.state(node, state), event))),
-        Logged::Corrupted { node, message, .. } => Some(Called::Corrupt { message: graphs.message(node, message).message }),
-        Logged::Recorded { history, facts, .. } => Some(Called::Record { history: graphs.history(history), facts: graphs.facts(facts) }),
+        Logged::Handled { event: NodeEvent::Interrupted(_), .. } | Logged::Declared { .. } | Logged::Renamed { .. } => {
+            None
+        }
+        Logged::Handled { node, state, event, .. } => {
+            Some(handler(graphs.call(node, graphs.state(node, state), event)))
+        }
+        Logged::Corrupted { node, message, .. } => {
+            Some(Called::Corrupt { message: graphs.message(node, message).message })
+        }
+        Logged::Recorded { history, facts, .. } => {
+            Some(Called::Record { history: graphs.history(history), facts: graphs.facts(facts) })
+        }
     };
     // A renaming that is no group action may have images without end. So a few calls come first, whose differences
     // are easier to understand, and then the renaming.
     let is_wrong = |ix: usize| images_of_call(graphs, group, called(&log[ix])?).err();
     let wrong = first(log.len().min(FIRST_CALLS), go_on, &is_wrong).or_else(|| misnamed(graphs, group, log, go_on));
-    let wrong = wrong.or_else(|| visit_all(log.iter().filter_map(called), go_on, &|call| images_of_call(graphs, group, call)).err());
+    let wrong = wrong
+        .or_else(|| visit_all(log.iter().filter_map(called), go_on, &|call| images_of_call(graphs, group, call)).err());
     // Report readings before verdicts, because they explain why a verdict differs.
     let wrong = wrong.or_else(|| judge.asymmetric_reading(group, go_on));
     let wrong = wrong.or_else(|| judge.asymmetric_history(group, go_on));
@@ -63,7 +72,9 @@ fn handler(call: NodeCall) -> Called {
 fn images_of_call(graphs: &NodeGraphs, group: &Group, called: Called) -> Result<Vec<Called>, String> {
     let (behaviour, exchanges) = (graphs.behaviour(), group.exchanges().iter());
     let rename = |kind, number, exchange: usize| behaviour.rename(kind, number, group.images(exchange));
-    let differs = |name: &str, kind, value| format!("`{name}` of {} gives a different result when members are swapped", behaviour.text(kind, value));
+    let differs = |name: &str, kind, value| {
+        format!("`{name}` of {} gives a different result when members are swapped", behaviour.text(kind, value))
+    };
     match called {
         Called::Handler(call) => {
             let outcome = run(graphs, &call);
@@ -73,20 +84,26 @@ fn images_of_call(graphs: &NodeGraphs, group: &Group, called: Called) -> Result<
             let payloads = behaviour.corrupt(message);
             let image = |exchange: &usize| {
                 let image = rename(Kind::Message, message, *exchange);
-                let mut renamed: Vec<_> = payloads.iter().map(|payload| rename(Kind::Message, *payload, *exchange)).collect();
+                let mut renamed: Vec<_> =
+                    payloads.iter().map(|payload| rename(Kind::Message, *payload, *exchange)).collect();
                 let mut of_image = behaviour.corrupt(image);
                 renamed.sort_unstable();
                 of_image.sort_unstable();
-                (renamed == of_image).then_some(Called::Corrupt { message: image }).ok_or_else(|| differs("corrupt", Kind::Message, message))
+                (renamed == of_image)
+                    .then_some(Called::Corrupt { message: image })
+                    .ok_or_else(|| differs("corrupt", Kind::Message, message))
             };
             exchanges.map(image).collect()
         }
         Called::Record { history, facts } => {
             let after = behaviour.record(history, facts);
             let image = |exchange: &usize| {
-                let (history, renamed) = (rename(Kind::History, history, *exchange), rename(Kind::Facts, facts, *exchange));
+                let (history, renamed) =
+                    (rename(Kind::History, history, *exchange), rename(Kind::Facts, facts, *exchange));
                 let is_same = behaviour.record(history, renamed) == rename(Kind::History, after, *exchange);
-                is_same.then_some(Called::Record { history, facts: renamed }).ok_or_else(|| differs("record", Kind::Facts, facts))
+                is_same
+                    .then_some(Called::Record { history, facts: renamed })
+                    .ok_or_else(|| differs("record", Kind::Facts, facts))
             };
             exchanges.map(image).collect()
         }
@@ -98,7 +115,13 @@ pub(super) fn run(graphs: &NodeGraphs, call: &NodeCall) -> CallResult {
     if graphs.some_failed() { graphs.run(call) } else { graphs.run_once(call) }
 }
 
-fn image_of_handler(graphs: &NodeGraphs, group: &Group, call: &NodeCall, outcome: &CallResult, exchange: usize) -> Result<NodeCall, String> {
+fn image_of_handler(
+    graphs: &NodeGraphs,
+    group: &Group,
+    call: &NodeCall,
+    outcome: &CallResult,
+    exchange: usize,
+) -> Result<NodeCall, String> {
     let (images, node) = (group.images(exchange), group.image_of_node(call.node, exchange));
     let message = call.message.map(|message| graphs.behaviour().rename(Kind::Message, message, images));
     let there = NodeCall { node, before: graphs.renamed_state(&call.before, images), message, event: call.event };
@@ -107,10 +130,12 @@ fn image_of_handler(graphs: &NodeGraphs, group: &Group, call: &NodeCall, outcome
             && (call.event != NodeEvent::Crash || are_tears_symmetric(graphs, call, &there, images))
             && are_crashes_symmetric(graphs, call, &there, images)
     };
-    image_of_event(graphs, call, &there, images).map(|event| NodeCall { event, ..there }).filter(is_same).ok_or_else(|| {
-        let [name, of_image] = [call.node, node].map(|node| graphs.name(node));
-        format!("{name} handles {} differently from {of_image} when they are swapped", graphs.described_call(call))
-    })
+    image_of_event(graphs, call, &there, images).map(|event| NodeCall { event, ..there }).filter(is_same).ok_or_else(
+        || {
+            let [name, of_image] = [call.node, node].map(|node| graphs.name(node));
+            format!("{name} handles {} differently from {of_image} when they are swapped", graphs.described_call(call))
+        },
+    )
 }
 
 /// The renamed event, if it exists. Timers, options and torn saves are indices into the node state, so they must be

@@ -184,7 +184,8 @@ fn real_steps(graphs: &NodeGraphs) -> IndexMap<LiveStep, Option<u32>, FxBuildHas
     // A message that was discarded as stale counts as an input in every later state. Asking logs the declarations.
     for node in (0..is_real.len()).filter(|node| is_real[*node] && graphs.rules().drops_stale()) {
         let messages = 0..graphs.message_count(node) as u32;
-        let declare = |state: usize| messages.clone().for_each(|message| _ = graphs.is_stale(node, state as u32, message));
+        let declare =
+            |state: usize| messages.clone().for_each(|message| _ = graphs.is_stale(node, state as u32, message));
         crate::parallel::for_each(0..graphs.state_count(node), declare);
     }
     let mut steps = IndexMap::default();

@@ -3,23 +3,14 @@
 //!
 //! A check whose search then has too many states is left out. `QUORATE_TEST_CONSUMED` sets that limit.
 
-use std::sync::Mutex;
-
 use quorate::cluster::find_entry;
 use quorate::engine::{Limits, Paths, Settings, Silent, StopWhen, Verdict, explore};
 use quorate::model::NoOpDelivery;
-use quorate::spec::{self, Check, Expected, Source};
+use quorate::spec::{Check, Expected};
 use quorate::system::ShowsIn;
 use quorate_models::CATALOGUE;
-use quorate_test_support::root;
 
-fn shipped_checks() -> Vec<Check> {
-    let files = ["specs", "specs/gallery", "specs/incidents"].map(|folder| root().join(folder).read_dir().unwrap());
-    let files = files.into_iter().flatten().map(|file| file.unwrap().path()).filter(|path| path.is_file());
-    let source =
-        |file: std::path::PathBuf| Source::file(file.display().to_string(), std::fs::read_to_string(file).unwrap());
-    files.flat_map(|file| spec::read(source(file), CATALOGUE).unwrap().checks).collect()
-}
+use super::{in_parallel, shipped_checks};
 
 /// The properties whose verdicts are not the expected ones. `None` if none is decided.
 fn differences(mut check: Check, states_max: u64) -> Option<Vec<String>> {
@@ -58,19 +49,8 @@ fn differences(mut check: Check, states_max: u64) -> Option<Vec<String>> {
 #[test]
 fn consuming_ignored_messages_changes_no_verdict_of_a_shipped_check() {
     let states_max = std::env::var("QUORATE_TEST_CONSUMED").map_or(20_000, |states| states.parse().unwrap());
-    let (checks, compared) = (Mutex::new(shipped_checks()), Mutex::new(Vec::new()));
-    let next = || checks.lock().unwrap().pop();
-    std::thread::scope(|scope| {
-        for _ in 0..2 {
-            scope.spawn(|| {
-                while let Some(check) = next() {
-                    let differences = differences(check, states_max);
-                    compared.lock().unwrap().extend(differences);
-                }
-            });
-        }
-    });
-    let compared = compared.into_inner().unwrap();
+    let compared = in_parallel(shipped_checks(), |check| differences(check, states_max));
+    let compared: Vec<Vec<String>> = compared.into_iter().flatten().collect();
     println!("{} checks compared", compared.len());
     assert!(compared.len() > 200, "only {} checks are compared", compared.len());
     assert!(compared.iter().all(Vec::is_empty), "{:#?}", compared.concat());

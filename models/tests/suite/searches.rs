@@ -1,0 +1,148 @@
+//! The choice of a search, as users meet it.
+
+use serde_json::Value as Json;
+
+use crate::binary::{Empty, assert_check};
+
+const FIGURE_8: &str = "raft -p start=empty -p terms=4 --deviation commit-previous-term --property leader-completeness";
+const BLOCKING: &str = r#"two-phase-commit -p participants=3 --crashes {total=1,of=["coordinator"]} --fairness {restarts="none"} --property all-decide"#;
+
+/// The JSON report of the only check.
+fn report(test: &str, words: &str) -> Json {
+    let words = ["check", "--output", "json"].into_iter().chain(words.split(' '));
+    let (_, out, err) = Empty::new(test).run(&words.collect::<Vec<_>>());
+    serde_json::from_str::<Json>(&out).unwrap_or_else(|_| panic!("{out}{err}"))["checks"][0].take()
+}
+
+#[test]
+fn a_large_model_is_proved_by_the_reduced_search_without_options() {
+    let parts = [
+        "election-safety",
+        "holds, by the reduced search",
+        "stopped when every property was decided",
+        "maximal states",
+    ];
+    assert_check("raft --crashes 2 --property election-safety", 0, &parts);
+}
+
+#[test]
+fn a_small_or_limited_check_gets_the_full_search() {
+    assert_check("raft -p terms=1 --property election-safety", 0, &["holds\n", "every reachable state was seen"]);
+    assert_check("raft --property election-safety --max-states 1500000", 3, &["the limit on states was reached"]);
+}
+
+#[test]
+fn figure_8_is_found_from_the_empty_state_with_any_number_of_threads() {
+    let [one, three] =
+        [1, 3].map(|threads| report("figure-8", &format!("{FIGURE_8} --threads {threads}"))["properties"][0].take());
+    assert_eq!(
+        (&one["verdict"], &one["search"], &one["shortest"]),
+        (&"violated".into(), &"walks".into(), &false.into())
+    );
+    assert!(one["steps"].as_u64().unwrap() <= 24, "it is minimised");
+    assert_eq!(one, three);
+}
+
+#[test]
+fn a_run_that_needs_duplicates_is_no_counterexample_on_a_network_without_them() {
+    let words = "paxos --deviation count-duplicates -p learners=0 --property agreement --search reduced --network";
+    assert_check(
+        &format!("{words} unordered"),
+        3,
+        &["the reduced search cannot decide it", "--search full decides it"],
+    );
+    assert_check(&format!("{words} duplicating"), 1, &["found by the reduced search; a shorter run may exist"]);
+}
+
+#[test]
+fn the_reduced_search_says_why_it_does_not_apply() {
+    assert_check("lease-lock --timing timed --search reduced", 2, &["does not apply: in timed mode"]);
+    assert_check("raft --search reduced --max-depth 5", 2, &["only the full search has a limit on depth"]);
+    assert_check("raft --search reduced --checkpoint c", 2, &["cannot use checkpoints"]);
+    assert_check("raft -p terms=9 --search reduced --property progress", 3, &["undecided"]);
+}
+
+#[test]
+fn limits_end_the_reduced_search_and_walks() {
+    let words = "raft -p terms=3 --property leader-completeness --search";
+    assert_check(&format!("{words} reduced --max-states 1000"), 3, &["the limit on states was reached"]);
+    assert_check(&format!("{words} reduced --memory 8M"), 3, &["the limit on memory was reached"]);
+    assert_check(&format!("{words} reduced --time 200ms"), 3, &["the limit on time was reached"]);
+    assert_check(&format!("{words} walks --max-states 1000"), 3, &["no walk found anything, which proves nothing"]);
+}
+
+#[test]
+fn empty_verdicts_of_the_reduced_search_are_not_tested() {
+    assert_check(
+        "raft -p terms=1 --property linearizable --search reduced",
+        3,
+        &["not tested: no recorded call returns"],
+    );
+    assert_check(
+        "raft -p terms=1 --deviation vote-not-persisted -p requests=0 --property election-safety --search reduced",
+        0,
+        &["holds"],
+    );
+    assert_check(
+        "raft -p terms=1 --deviation install-discards --property election-safety --search reduced",
+        3,
+        &["never acted"],
+    );
+}
+
+#[test]
+fn symmetry_combines_with_the_reduced_search() {
+    let states = |reduce: &str| {
+        let check = report("symmetry", &format!("paxos -p acceptors=4 --property agreement --search reduced{reduce}"));
+        assert_eq!(check["properties"][0]["verdict"], "holds");
+        check["statistics"]["distinct"].as_u64().unwrap()
+    };
+    assert!(states(" --reduce symmetry") * 8 < states(""));
+}
+
+#[test]
+fn a_spec_names_its_search_and_cannot_lock_the_reduced_one() {
+    let empty = Empty::new("search-key");
+    let run = |more: &str| {
+        let spec = format!("protocol = \"abd\"\n[[check]]\nname = \"a\"\nsearch = \"reduced\"\n{more}");
+        std::fs::write(empty.0.join("a.toml"), spec).unwrap();
+        empty.run(&["check", "a.toml", "--output", "json"])
+    };
+    let (code, out, err) = run("");
+    assert!(code == Some(0) && out.contains("\"search\": \"reduced\""), "{out}{err}");
+    let (code, _, err) = run("lock = { states = 5, depth = 2 }");
+    assert!(code == Some(2) && err.contains("a.toml:4") && err.contains("has no exact counts"), "{err}");
+}
+
+#[test]
+fn a_short_liveness_bug_ends_the_search_early() {
+    let check = report("early-liveness", BLOCKING);
+    let property = &check["properties"][0];
+    assert_eq!(
+        (&property["verdict"], &property["steps"], &property["shortest"]),
+        (&"violated".into(), &7.into(), &Json::Null)
+    );
+    assert!(check["statistics"]["distinct"].as_u64().unwrap() < 100_000);
+}
+
+#[test]
+fn a_search_that_reaches_a_limit_reports_the_liveness_violations_that_it_has() {
+    for limit in ["--max-states 20000", "--max-depth 9"] {
+        assert_check(&format!("{BLOCKING} --keep-going {limit}"), 1, &["violated in 7 steps", "was reached"]);
+    }
+    assert_check(&format!("{BLOCKING} --max-depth 6"), 3, &["undecided"]);
+}
+
+#[test]
+fn walks_find_violations_of_liveness() {
+    let words = r#"simulate fair-lock --deviation no-recheck -p poll=0 -p place_ttl=0 --timing {mode="timed",delay=0} --walks 2000 --property lockout-free"#;
+    let (code, out, err) = Empty::new("walk-liveness").run(&words.split(' ').collect::<Vec<_>>());
+    assert!(code == Some(1) && out.contains("lockout-free is violated"), "{out}{err}");
+}
+
+#[test]
+fn walks_continue_when_their_tables_are_full() {
+    let words = "simulate raft -p terms=4 --strategy bursts --walks 1500 --max-steps 60 --memory 60M --property election-safety";
+    let (code, out, err) = Empty::new("walk-memory").run(&words.split(' ').collect::<Vec<_>>());
+    assert!(code == Some(0) && out.contains("1,500 walks") && out.contains("at least"), "{out}{err}");
+}
