@@ -36,7 +36,8 @@
 //! | [`project`] | finding specs and profiles, and selecting checks |
 //! | [`spec`] | parsing specs |
 //! | [`logs`] | whether a protocol allows the log of a running system |
-//! | [`engine`], [`mod@simulate`], [`trace`] | the search, in memory, on disk or on several machines; random walks and estimates; counterexamples as data |
+//! | [`auto`], `reduced` | the choice of a search, and shares of work between all three; the reduced search, and walks in bursts |
+//! | [`engine`], [`mod@simulate`], [`trace`] | the full search, in memory, on disk or on several machines; random walks and estimates; counterexamples as data |
 //! | [`cluster`], [`foreign`] | actors, network, faults and time as a transition system, with the exact rules, in six layers; any other stateright model |
 //! | `behaviour` | a protocol's code behind numbers, so that the cluster is compiled once |
 //! | [`machine`] | production code in the place of a model: nodes of real crates |

@@ -108,6 +108,7 @@ impl Status {
     fn finished(runs: &Runs<'_>, outcome: &Outcome) -> Self {
         let exploration = &outcome.exploration;
         let ended = exploration.refused.clone().unwrap_or_else(|| match exploration.ended {
+            Ended::Complete if !exploration.has_seen_all() => "the reduced search is complete".to_owned(),
             Ended::Complete => "every reachable state was seen".to_owned(),
             Ended::Stopped => "stopped at the first violation".to_owned(),
             Ended::Cut(reason) => format!("incomplete: {reason}"),

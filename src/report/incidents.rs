@@ -11,7 +11,7 @@ use super::terminal::detail::Layout;
 use super::terminal::table::status;
 use super::text::visible::visible;
 use super::text::wrap::wrapped;
-use crate::engine::{Ended, Verdict};
+use crate::engine::Verdict;
 use crate::exit::Exit;
 use crate::project::find::Spec;
 use crate::spec::{Check, Checked, Expected, Incident, Outcome};
@@ -115,10 +115,6 @@ fn verdicts(outcome: &Outcome, broken: &[&str]) -> String {
         };
         text += &format!("  {} {verdict}\n", card.name);
     }
-    let extent = match outcome.exploration.ended {
-        Ended::Complete => "every reachable state was seen".to_owned(),
-        Ended::Stopped => "the search stopped at a violation".to_owned(),
-        Ended::Cut(reason) => reason.to_string(),
-    };
+    let extent = super::searches::extent(outcome);
     text + &format!("  {}; {extent}\n", counted(outcome.exploration.statistics.distinct, "state"))
 }

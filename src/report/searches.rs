@@ -1,7 +1,7 @@
 //! Which search decided a property, and how far each search has come.
 
-use super::numbers::{bytes, count, counted, elapsed};
 use crate::engine::{Ended, Exploration, Method, Statistics, StopReason, Verdict};
+use crate::report::numbers::{bytes, count, counted, elapsed};
 use crate::spec::Outcome;
 
 /// What follows a verdict that the full search did not give, or a path that may not be a shortest one.
@@ -14,7 +14,7 @@ pub(super) fn origin(outcome: &Outcome, property_ix: usize) -> &'static str {
         (_, Method::Reduced) => ", found by the reduced search; a shorter run may exist",
         (_, Method::Walks) => ", found by a walk; a shorter run may exist",
         _ if is_shortest || outcome.exploration.refused.is_some() => "",
-        _ => ", found before the search was complete; a shorter run may exist",
+        _ => "; a shorter run may exist",
     }
 }
 
@@ -33,18 +33,23 @@ fn is_any_violated(outcome: &Outcome) -> bool {
     (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Violated)
 }
 
-/// The counts of the first search, and of each other one that has decided something, a line each.
-pub(super) fn numbers(outcome: &Outcome) -> String {
-    let first = &outcome.exploration;
-    let Statistics { distinct, generated, depth, peak_bytes, elapsed_us, .. } = &first.statistics;
-    let ended = match (first.ended, first.method()) {
+/// How the first search ended.
+pub(super) fn extent(outcome: &Outcome) -> String {
+    match (outcome.exploration.ended, outcome.exploration.method()) {
         (Ended::Complete, Method::Reduced) => "the search is complete".to_owned(),
         (Ended::Complete, _) => "every reachable state was seen".to_owned(),
         (Ended::Stopped, _) if !is_any_violated(outcome) => "stopped when every property was decided".to_owned(),
         (Ended::Stopped, _) => StopReason::Stopped.to_string(),
         (Ended::Cut(StopReason::States), Method::Walks) => "the limit on steps was reached".to_owned(),
         (Ended::Cut(cut), _) => cut.to_string(),
-    };
+    }
+}
+
+/// The counts of the first search, and of each other one that has decided something, a line each.
+pub(super) fn numbers(outcome: &Outcome) -> String {
+    let first = &outcome.exploration;
+    let Statistics { distinct, generated, depth, peak_bytes, elapsed_us, .. } = &first.statistics;
+    let ended = extent(outcome);
     let counts = counts(first).unwrap_or_else(|| {
         format!("{}, {} generated, depth {depth}", counted(*distinct, "distinct state"), count(*generated))
     });

@@ -36,7 +36,7 @@ impl Checked {
                 (property == outcome.properties[property_ix].name).then(|| reason.to_string())
             }
             Warning::NeverActed { .. } => Some("the deviation never acted".to_owned()),
-            Warning::UnusedAssumption { .. } | Warning::Retransmission { .. } => None,
+            _ => None,
         })
     }
 
@@ -61,7 +61,7 @@ impl Checked {
                 let is_empty = tests_nothing && !may_be_the_claim(reason, outcome.properties[property_ix].kind);
                 (are_selected || is_empty).then_some(Failure::Undecided { property_ix, cut: StopReason::Refused })
             }
-            Warning::UnusedAssumption { .. } | Warning::Retransmission { .. } => None,
+            _ => None,
         };
         let failures: Vec<Failure> = warnings.into_iter().filter_map(failure).collect();
         outcome.failures.extend(failures);
@@ -84,10 +84,8 @@ impl Repetition<'_> {
         let Checked { check, conclusion: Conclusion::Searched(outcome) } = checked else { return };
         let (mut warnings, deviations) = (check.warnings(), check.instance.deviations.clone());
         if !outcome.exploration.has_seen_all() || outcome.exploration.refused.is_some() {
-            if !deviations.is_empty() && self.is_proved_alike(check, outcome) {
-                warnings.push(Warning::NeverActed { deviations });
-                check.set_warnings(&warnings);
-            }
+            warnings.extend(self.of_proved_deviations(check, outcome));
+            check.set_warnings(&warnings);
             return;
         }
         if !deviations.is_empty() && outcome.fingerprint.is_some() {
@@ -131,15 +129,17 @@ impl Repetition<'_> {
         deviant.iter().all(|call| correct.contains(call) || !inputs.contains(&call.0))
     }
 
-    /// Whether the reduced search has proved something without a violation, and calls the handlers with the same results
-    /// in the correct protocol. Most deviations act early, so a short full search comes first.
-    fn is_proved_alike(&self, check: &Check, outcome: &Outcome) -> bool {
+    /// If the reduced search has proved something without a violation: whether the deviations act. Most do so early,
+    /// which a short full search shows. Otherwise the reduced search is compared with that of the correct protocol. A
+    /// difference there is no proof, because it also calls handlers as no real run does.
+    fn of_proved_deviations(&self, check: &Check, outcome: &Outcome) -> Option<Warning> {
+        let deviations = Some(check.instance.deviations.clone()).filter(|names| !names.is_empty())?;
         let verdicts = || (0..outcome.properties.len()).map(|ix| (ix, outcome.verdict(ix)));
         let is_proved = |(ix, verdict): &(usize, Verdict)| {
             *verdict == Verdict::Holds && outcome.exploration.method_of(*ix) == Method::Reduced
         };
         if !verdicts().any(|it| is_proved(&it)) || verdicts().any(|(_, verdict)| verdict == Verdict::Violated) {
-            return false;
+            return None;
         }
         let correct = Instance { deviations: Vec::new(), ..check.instance.clone() };
         let settings =
@@ -150,8 +150,12 @@ impl Repetition<'_> {
             let searches = Searches::new(self.entry, instance).by(Method::Reduced).with(check.reductions).compared();
             searches.explore(&*system, &settings, self.progress).ok()?.fingerprint()
         };
-        self.calls_agree(check, &correct, Limits { states: Some(COMPARED_STATES / 8), ..self.limits })
-            && fingerprint(&check.instance).is_some_and(|deviant| fingerprint(&correct) == Some(deviant))
+        self.calls_agree(check, &correct, Limits { states: Some(COMPARED_STATES / 8), ..self.limits }).then(|| {
+            match fingerprint(&check.instance).is_some_and(|deviant| fingerprint(&correct) == Some(deviant)) {
+                true => Warning::NeverActed { deviations },
+                false => Warning::MayNotAct { deviations },
+            }
+        })
     }
 
     /// Without an assumption the graph can only grow, so it is the same if it has the same size.

@@ -41,6 +41,13 @@ pub enum Warning {
         /// The declaration.
         assumption: String,
     },
+    /// What the reduced search has proved rests on [`reads_fact`](crate::model::Protocol::reads_fact).
+    NamedFacts,
+    /// Only the reduced search has finished, and the deviations were not seen to act in a real run.
+    MayNotAct {
+        /// Their names.
+        deviations: Vec<String>,
+    },
 }
 
 impl Warning {
@@ -51,12 +58,14 @@ impl Warning {
             Self::NeverActed { .. } => "never-acted",
             Self::UnusedAssumption { .. } => "unused-assumption",
             Self::Retransmission { .. } => "retransmission",
+            Self::NamedFacts => "named-facts",
+            Self::MayNotAct { .. } => "may-not-act",
         }
     }
 
     /// Whether it is only a note, which needs no action.
     pub fn is_note(&self) -> bool {
-        matches!(self, Self::UnusedAssumption { .. } | Self::Retransmission { .. })
+        matches!(self, Self::UnusedAssumption { .. } | Self::Retransmission { .. } | Self::NamedFacts)
     }
 
     /// `note` or `warning`.
@@ -68,7 +77,7 @@ impl Warning {
     pub fn property(&self) -> Option<&str> {
         match self {
             Self::NotTested { property, .. } | Self::Retransmission { property, .. } => Some(property),
-            Self::NeverActed { .. } | Self::UnusedAssumption { .. } => None,
+            Self::NeverActed { .. } | Self::UnusedAssumption { .. } | Self::NamedFacts | Self::MayNotAct { .. } => None,
         }
     }
 }
@@ -84,6 +93,14 @@ impl fmt::Display for Warning {
                 write!(f, "assumption {assumption} removed nothing: the run without it is the same")
             }
             Self::Retransmission { property, assumption } => write!(f, "{property} holds assuming that {assumption}"),
+            Self::NamedFacts => f.write_str("the reduced search recorded only the facts that `reads_fact` names"),
+            Self::MayNotAct { deviations } => {
+                write!(
+                    f,
+                    "{} may never act in a real run: --search full shows whether it does",
+                    deviations.join(" and ")
+                )
+            }
         }
     }
 }
@@ -116,6 +133,7 @@ pub(super) fn warnings_of(
             warnings.push(Warning::Retransmission { property: card.name.clone(), assumption: about.to_owned() });
         }
     }
+    warnings.extend(searched.has_skipped_facts().then_some(Warning::NamedFacts));
     warnings
 }
 

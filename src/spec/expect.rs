@@ -6,7 +6,8 @@ use super::names::Names;
 use super::reader::{Entry, Form, Node, Reader, quoted};
 use super::{Expected, named as meant};
 use crate::cluster::HANDLERS_BEHAVE;
-use crate::system::{ActionKind, PropertyCard, PropertyKind};
+use crate::engine::Method;
+use crate::system::{ActionKind, PropertyCard, PropertyKind, ShowsIn};
 
 const WILDCARD: &str = "*";
 const BOUND_KEYS: &[&str] = &["at_most_steps", "shape"];
@@ -18,8 +19,13 @@ const VERDICTS: [(&str, Expected); 5] = [
     ("undecided", Expected::Undecided),
 ];
 
-/// Reads the expected verdicts, by property name.
-pub(super) fn read(reader: &mut Reader, node: Option<&Node>, names: Option<&Names<'_>>) -> IndexMap<String, Expected> {
+/// Reads the expected verdicts of a check by `method`, by property name.
+pub(super) fn read(
+    reader: &mut Reader,
+    node: Option<&Node>,
+    names: Option<&Names<'_>>,
+    method: Option<Method>,
+) -> IndexMap<String, Expected> {
     let Some(names) = names else {
         // Without a protocol, only the verdicts can be validated.
         let section = node.and_then(|node| reader.open_section(node));
@@ -40,15 +46,17 @@ pub(super) fn read(reader: &mut Reader, node: Option<&Node>, names: Option<&Name
     }
     let violation = named.iter().any(|expected| matches!(expected, Some(Expected::Violated { .. })));
     let expected = |(card, named): (&PropertyCard, Option<Expected>)| {
-        (card.name.clone(), named.unwrap_or_else(|| unnamed(card, violation)))
+        (card.name.clone(), named.unwrap_or_else(|| unnamed(card, violation, method)))
     };
     properties.iter().zip(named).map(expected).collect()
 }
 
 /// The expectation for a property that the check does not name. A check that expects a violation ignores all other
-/// properties except `handlers-behave`.
-fn unnamed(card: &PropertyCard, violation: bool) -> Expected {
+/// properties except `handlers-behave`, and one by the reduced search ignores deadlocks and liveness.
+fn unnamed(card: &PropertyCard, violation: bool, method: Option<Method>) -> Expected {
+    let needs_graph = matches!(card.kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph);
     match violation {
+        false if needs_graph && method == Some(Method::Reduced) => Expected::Anything,
         false => Expected::of_kind(card.kind),
         true if card.name == HANDLERS_BEHAVE => Expected::NotSeen,
         true => Expected::Anything,

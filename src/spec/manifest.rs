@@ -181,7 +181,8 @@ impl<'c> SpecContext<'_, 'c> {
         environment.assume.splice(..0, assumptions);
         let fairness = section.get("fairness").map(|node| fairness::read(reader, node)).unwrap_or_default();
         let reductions = section.get("reduce").map(|node| reductions(reader, node)).unwrap_or_default();
-        let expect = expect::read(reader, section.get("expect"), names);
+        let search = section.get("search").and_then(|node| Some((node, reader.word(node, "search", &Method::WORDS)?)));
+        let expect = expect::read(reader, section.get("expect"), names, search.map(|(_, method)| method));
         let shapes = expect::shapes(reader, section.get("expect"), names);
         let protocol = names?.entry.card().name.to_owned();
         let name = match &cell {
@@ -204,9 +205,7 @@ impl<'c> SpecContext<'_, 'c> {
             lock,
             source,
         };
-        if let Some((node, method)) =
-            section.get("search").and_then(|node| Some((node, reader.word(node, "search", &Method::WORDS)?)))
-        {
+        if let Some((node, method)) = search {
             let mut loose = check.clone();
             loose.loosen();
             if matches!(method, Method::Reduced | Method::Walks) && loose != check {

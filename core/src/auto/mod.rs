@@ -65,6 +65,11 @@ impl Searched {
         self.coverage.vacuities.iter().find(|(ix, _)| *ix == property_ix).map(|(_, vacuity)| *vacuity)
     }
 
+    /// Whether a proof of the reduced search rests on [`reads_fact`](crate::model::Protocol::reads_fact).
+    pub fn has_skipped_facts(&self) -> bool {
+        self.coverage.has_skipped_facts
+    }
+
     /// If the searches were [`compared`](Searches::compared) and the reduced one has proved something: a hash of the
     /// calls of handlers that it made, and their results.
     pub fn fingerprint(&self) -> Option<u64> {

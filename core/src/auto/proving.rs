@@ -15,6 +15,8 @@ use crate::system::PropertySet;
 pub(super) struct Standing {
     proof: Proof,
     found: Found,
+    /// Why a declaration or an observation is wrong.
+    refused: Option<String>,
     is_over: bool,
 }
 
@@ -53,7 +55,7 @@ impl Supervisor for Supervision<'_> {
         while let (Some((reports, shares)), ..0) = (&self.turns, self.credit) {
             let proof = Proof { statistics: statistics.clone(), ..Proof::default() };
             reports
-                .send(Standing { proof, found: self.found.clone(), is_over: false })
+                .send(Standing { proof, found: self.found.clone(), ..Standing::default() })
                 .map_err(|_| StopReason::Stopped)?;
             let (work, wanted) = shares.recv().map_err(|_| StopReason::Stopped)?;
             (self.credit, self.wanted) = (self.credit + work as i64, wanted);
@@ -74,40 +76,51 @@ fn run(task: &Task<'_>, (credit, wanted): Share, turns: Option<(Sender<Standing>
     let memory = turns.is_none().then(|| Meter::start(task.settings().limits.memory_bytes));
     let mut supervision =
         Supervision { task, part: &part, found: Found::default(), wanted, credit: credit as i64, turns, memory };
-    // Handlers also get messages that never reach them, so their panics are no news.
-    let mut proof = running::quietly(|| prove(system, &*nodes, part.own(wanted), &mut supervision));
+    // Protocol code also runs where it never does in a real run, so its panics are no news. Handlers catch their own.
+    let proved = running::quietly(|| running::caught(|| prove(system, &*nodes, part.own(wanted), &mut supervision)));
+    let mut proof = proved.unwrap_or_else(|panic| {
+        task.progress().note(format!(
+            "the reduced search gives up: with duplicates, or without some facts, the protocol panics: {panic}"
+        ));
+        Proof {
+            cut: Some(StopReason::Refused),
+            statistics: Statistics { distinct: 1, ..Statistics::default() },
+            ..Proof::default()
+        }
+    });
+    let (is_full, mut refused) = (|| supervision.memory.as_ref().is_some_and(Meter::is_exhausted), None);
     if !proof.cleared.is_empty() {
-        match running::quietly(|| system.confirm(&|| task.check().is_ok())) {
-            Ok(true) => {}
-            Ok(false) => (proof.cleared, proof.cut) = (PropertySet::EMPTY, task.check().err()),
+        match running::quietly(|| system.confirm(&|| task.check().is_ok() && !is_full())) {
+            Ok(true) => task.note_coverage(&part, proof.cleared, nodes.has_skipped_facts()),
+            Ok(false) => {
+                (proof.cleared, proof.cut) = (PropertySet::EMPTY, task.check().err().or(Some(StopReason::Memory)))
+            }
             Err(sentence) => {
-                task.progress().note(format!("the reduced search proves nothing: {sentence}"));
-                (proof.cleared, proof.cut) = (PropertySet::EMPTY, Some(StopReason::Refused));
+                (proof.cleared, proof.cut, refused) = (PropertySet::EMPTY, Some(StopReason::Refused), Some(sentence))
             }
         }
     }
-    if !proof.cleared.is_empty() {
-        task.note_coverage(&part, proof.cleared);
-    }
     let proof = Proof { cleared: part.in_check(proof.cleared), unreal: part.in_check(proof.unreal), ..proof };
-    Standing { proof, found: supervision.found, is_over: true }
+    Standing { proof, found: supervision.found, refused, is_over: true }
 }
 
 /// The reduced search alone.
 pub(super) fn explore(task: &Task<'_>) -> Result<Exploration, String> {
     let wanted = task.of_nodes().map_err(|reason| format!("the reduced search does not apply: {reason}"))?;
     task.progress().phase(Phase::Reduced);
-    let Standing { proof, found, .. } = run(task, (0, wanted), None);
+    let Standing { proof, found, refused, .. } = run(task, (0, wanted), None);
     for ix in proof.unreal.iter() {
         let name = &task.cards()[ix].name;
-        task.progress().note(format!("`{name}` has a finding if messages are duplicated or reordered, which this network did not repeat; --search full decides it"));
+        let sentence =
+            format!("`{name}` has a finding if messages are duplicated or reordered, and none was found without");
+        task.progress().note(sentence + "; --search full decides it");
     }
     let (ended, decided) = match proof.cut {
         None => (Ended::Complete, proof.cleared.union(found.properties())),
         Some(StopReason::Stopped) => (Ended::Stopped, wanted.without(proof.unreal)),
         Some(reason) => (Ended::Cut(reason), wanted.without(proof.unreal)),
     };
-    Ok(task.alone(task.result(ended, proof.statistics, decided, &found)))
+    Ok(Exploration { refused, ..task.alone(task.result(ended, proof.statistics, decided, &found)) })
 }
 
 /// The reduced search beside others. Dropping it ends its thread.
@@ -142,6 +155,13 @@ impl Proving {
             // If the thread has panicked, its scope will too.
             self.standing = self.reports.recv().unwrap_or_else(|_| Standing { is_over: true, ..Standing::default() });
         }
+    }
+
+    /// Ends it, and frees its memory. Its findings stay.
+    pub(super) fn stop(&mut self) {
+        (self.shares, self.standing.is_over) = (channel().0, true);
+        // The thread reports once more when it has dropped its tables.
+        let _ = self.reports.recv();
     }
 
     pub(super) fn is_over(&self) -> bool {

@@ -14,7 +14,7 @@ const ALONE_STATES: u64 = 1 << 20;
 const REDUCED_SHARE: u64 = 12;
 const WALKS_SHARE: u64 = 7;
 /// While the full search runs, the reduced search pauses at one part in so many of the memory.
-const MEMORY_DIVISOR: u64 = 3;
+const MEMORY_DIVISOR: u64 = 4;
 
 /// The searches beside the full one.
 struct Others<'a> {
@@ -36,10 +36,17 @@ impl Others<'_> {
     fn keep_up(&mut self, statistics: &Statistics, open: PropertySet) -> Elsewhere {
         let width = statistics.widths.last().copied().unwrap_or_default();
         let steps = statistics.generated + width * (statistics.generated / (statistics.distinct - width).max(1));
-        let has_room =
-            self.task.settings().limits.memory_bytes.is_none_or(|limit| self.proving.bytes() < limit / MEMORY_DIVISOR);
+        let limit = self.task.settings().limits.memory_bytes.unwrap_or(u64::MAX);
+        // Only the full search can prove the other properties, so it gets all memory once it may need it.
+        if statistics.peak_bytes > limit / MEMORY_DIVISOR && !open.without(self.of_nodes).is_empty() {
+            self.proving.stop();
+            self.walking.stop();
+        }
         // Small portions, so that neither works on what the other is about to decide.
-        while self.matched < steps && self.work(ALONE_STATES.max(self.matched / 8), open, has_room) {}
+        while self.matched < steps
+            && self.work(ALONE_STATES.max(self.matched / 8), open, self.proving.bytes() < limit / MEMORY_DIVISOR)
+        {
+        }
         self.task.progress().phase(Phase::Search);
         self.decided()
     }
@@ -47,7 +54,8 @@ impl Others<'_> {
     /// Matches some steps of the full search. Returns whether more work could be of use.
     fn work(&mut self, steps: u64, open: PropertySet, may_prove: bool) -> bool {
         let (task, Elsewhere { found, cleared }) = (self.task, self.decided());
-        let open = open.without(found).without(cleared);
+        // A check expects nothing of a property that its reductions do not preserve.
+        let open = open.without(found).without(cleared).filter(|ix| task.system().preserves(ix));
         if open.is_empty() || task.has_found_enough(found) || task.check().is_err() {
             return false;
         }

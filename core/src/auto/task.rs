@@ -47,6 +47,7 @@ pub(super) struct Task<'a> {
 pub(super) struct Coverage {
     /// The cleared properties that had nothing to judge.
     pub(super) vacuities: Vec<(usize, Vacuity)>,
+    pub(super) has_skipped_facts: bool,
     /// A hash of all calls of handlers and their results.
     pub(super) fingerprint: Option<u64>,
 }
@@ -152,11 +153,11 @@ impl<'a> Task<'a> {
     }
 
     /// Notes what the reduced search has met in `part`, where it has cleared these properties.
-    pub(super) fn note_coverage(&self, part: &Part, cleared: PropertySet) {
+    pub(super) fn note_coverage(&self, part: &Part, cleared: PropertySet, has_skipped_facts: bool) {
         let vacuities = cleared.iter().filter_map(|ix| Some((part.indices[ix], part.system.vacuity(ix)?))).collect();
         let hash = |sum: u64, call: &(u64, u64)| sum.wrapping_add(FxBuildHasher.hash_one(call));
         let fingerprint = self.subject.is_compared.then(|| part.system.hashed_calls().iter().fold(0, hash));
-        self.coverage.get_or_init(|| Coverage { vacuities, fingerprint });
+        self.coverage.get_or_init(|| Coverage { vacuities, has_skipped_facts, fingerprint });
     }
 
     pub(super) fn into_coverage(self) -> Coverage {

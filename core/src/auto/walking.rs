@@ -9,6 +9,7 @@ use super::task::{Found, Part, Task};
 use crate::engine::{Ended, Exploration, FutureSearch, Phase, Silent, Statistics, StopReason};
 use crate::parallel;
 use crate::reduced::{Bursts, Cache};
+use crate::running;
 use crate::simulate::{self, Strategy, Walks};
 use crate::system::PropertySet;
 
@@ -25,8 +26,8 @@ const VALUE_WORK: u64 = 200;
 const MIXED_DIVISOR: u64 = 6;
 /// Walks fill tables without end, so they start again with empty ones at this size, or at an eighth of the memory.
 const TABLE_BYTES_MAX: u64 = 512 << 20;
-/// Bursts do so earlier, at this many node states. Unlike bytes, these do not depend on threads.
-const VALUES_MAX: u64 = 300_000;
+/// For bursts this size is estimated from the node states, because their number does not depend on threads.
+const VALUE_BYTES: u64 = 2 << 10;
 /// The steps of walks alone, if there is no limit on states or time.
 const STEPS_BY_DEFAULT: u64 = 20_000_000;
 /// The work of walks alone between two reports.
@@ -40,6 +41,7 @@ pub(super) struct Walking<'a> {
     mixed: Series,
     found: Found,
     statistics: Statistics,
+    is_stopped: bool,
 }
 
 /// The walks of one kind.
@@ -57,7 +59,15 @@ struct Series {
 impl<'a> Walking<'a> {
     pub(super) fn new(task: &'a Task<'a>) -> Self {
         let (bursts, mixed, of_nodes) = (Series::default(), Series::default(), task.of_nodes().unwrap_or_default());
-        Self { task, of_nodes, bursts, mixed, found: Found::default(), statistics: Statistics::default() }
+        Self {
+            task,
+            of_nodes,
+            bursts,
+            mixed,
+            found: Found::default(),
+            statistics: Statistics::default(),
+            is_stopped: false,
+        }
     }
 
     pub(super) fn found(&self) -> PropertySet {
@@ -66,6 +76,18 @@ impl<'a> Walking<'a> {
 
     /// Looks for findings of the `wanted` properties.
     pub(super) fn work(&mut self, work: u64, wanted: PropertySet) {
+        if let Err(panic) = running::caught(|| self.walk(work, wanted)) {
+            self.task.progress().note(format!("the walks give up: the protocol panics: {panic}"));
+            self.stop();
+        }
+    }
+
+    /// Ends the walks, and frees their memory. Their findings stay.
+    pub(super) fn stop(&mut self) {
+        (self.bursts, self.mixed, self.is_stopped) = (Series::default(), Series::default(), true);
+    }
+
+    fn walk(&mut self, work: u64, wanted: PropertySet) {
         let for_mixed = if self.of_nodes.is_empty() { work } else { work / MIXED_DIVISOR };
         self.bursts.credit += (work - for_mixed) as i64;
         self.mixed.credit += for_mixed as i64;
@@ -76,7 +98,7 @@ impl<'a> Walking<'a> {
         while let Some(open) = self.open(wanted, self.mixed.credit) {
             let part = self.mixed.part_for(self.task, open);
             self.walk_mixed(&part, open);
-            self.mixed.part = self.has_room(part.system().table_bytes()).then_some((part, open));
+            self.mixed.part = self.has_room(0, part.system().table_bytes()).then_some((part, open));
         }
     }
 
@@ -85,14 +107,15 @@ impl<'a> Walking<'a> {
         let open = wanted.without(self.found());
         let is_within = self.task.settings().limits.states.is_none_or(|limit| self.statistics.generated < limit);
         let continues = is_within && self.task.check().is_ok() && !self.task.has_found_enough(self.found());
-        (credit > 0 && continues && !open.is_empty()).then_some(open)
+        (credit > 0 && !self.is_stopped && continues && !open.is_empty()).then_some(open)
     }
 
-    fn has_room(&mut self, bytes: usize) -> bool {
+    /// Whether tables with this many node states and histories, or bytes, may grow further.
+    fn has_room(&mut self, value_count: u64, bytes: usize) -> bool {
         self.statistics.peak_bytes = self.statistics.peak_bytes.max(bytes as u64);
         let limit =
             self.task.settings().limits.memory_bytes.map_or(TABLE_BYTES_MAX, |limit| TABLE_BYTES_MAX.min(limit / 8));
-        bytes as u64 <= limit
+        value_count * VALUE_BYTES <= limit && bytes as u64 <= 2 * limit
     }
 
     /// Takes batches until it must pause or has found something. Returns whether the part has room for more.
@@ -125,7 +148,7 @@ impl<'a> Walking<'a> {
             self.bursts
                 .spend(BURSTS_PER_BATCH, steps * BURST_STEP_WORK + (nodes.value_count() - value_count) * VALUE_WORK);
             self.count(BURSTS_PER_BATCH, steps);
-            if !self.has_room(bytes) || nodes.value_count() > VALUES_MAX {
+            if !self.has_room(nodes.value_count(), bytes) {
                 return false;
             }
         }
@@ -194,6 +217,7 @@ pub(super) fn explore(task: &Task<'_>) -> Exploration {
             match task.check() {
                 _ if task.has_found_enough(walking.found()) || walking.found() == task.all() => break,
                 Err(reason) => return Ended::Cut(reason),
+                Ok(()) if walking.is_stopped => return Ended::Cut(StopReason::Refused),
                 Ok(()) if walking.statistics.generated >= steps_max => return Ended::Cut(StopReason::States),
                 Ok(()) => {}
             }

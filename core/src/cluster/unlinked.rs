@@ -1,5 +1,7 @@
 //! A cluster without its network, for the [reduced search](crate::auto) and for bursts.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use super::judge::Judge;
 use super::nodes::{Effect, NodeEvent, NodeGraphs};
 use super::rules::{Cost, message_of, with_message};
@@ -26,6 +28,7 @@ pub(super) struct Unlinked<'a> {
     readers: Vec<&'a str>,
     /// (facts, 0) -> those of them that the readers need.
     read_facts: PairMemo,
+    has_skipped_facts: AtomicBool,
 }
 
 impl<'a> Unlinked<'a> {
@@ -53,6 +56,7 @@ impl<'a> Unlinked<'a> {
             graphs: steps.graphs(),
             readers,
             read_facts: PairMemo::default(),
+            has_skipped_facts: AtomicBool::new(false),
         })
     }
 
@@ -62,7 +66,11 @@ impl<'a> Unlinked<'a> {
 
     fn read_facts(&self, facts: Option<u32>) -> Option<u32> {
         let facts = facts.filter(|_| !self.readers.is_empty())?;
-        let select = || self.graphs.select_facts(facts, &self.readers).unwrap_or(NO_FACTS);
+        let select = || {
+            let selected = self.graphs.select_facts(facts, &self.readers).unwrap_or(NO_FACTS);
+            self.has_skipped_facts.fetch_or(selected != facts, Ordering::Relaxed);
+            selected
+        };
         Some(self.read_facts.get_or_compute(facts, 0, select)).filter(|facts| *facts != NO_FACTS)
     }
 
@@ -190,6 +198,10 @@ impl NodeSystem for Unlinked<'_> {
 
     fn record(&self, history: Word, facts: u32) -> Word {
         self.graphs.record(history, facts)
+    }
+
+    fn has_skipped_facts(&self) -> bool {
+        self.has_skipped_facts.load(Ordering::Relaxed)
     }
 
     fn value_count(&self) -> u64 {

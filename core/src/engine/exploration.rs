@@ -260,8 +260,10 @@ impl Exploration {
         // The levels before the last have every shorter run. But a nearer state may turn out to be a trap too.
         let is_inside =
             self.ended == Ended::Stopped && depth <= self.statistics.depth && kind != PropertyKind::AlwaysPossible;
-        let is_exact = kind.shows_in() != ShowsIn::Graph || self.ended == Ended::Complete || is_inside;
-        self.method_of(property_ix) == Method::Full && self.refused.is_none() && is_exact
+        let is_whole = self.ended == Ended::Complete && self.graph_cut.is_none();
+        let is_exact = kind.shows_in() != ShowsIn::Graph || is_whole || is_inside;
+        // Also a second search for missed messages may stop early, or track only some of them.
+        self.deciding(property_ix).is_none() && self.refused.is_none() && is_exact
     }
 
     /// For a property that a limit left undecided: the number of steps from the start within which nothing was found.

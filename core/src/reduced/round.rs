@@ -9,6 +9,9 @@ use super::tables::{Numbered, Tables, is_affordable, pay};
 use super::words::Words;
 use crate::system::{NodeSystem, PropertySet, TransitionSystem, Word};
 
+/// A node that counts duplicates has no end of steps that wait. Beyond this many, they lead to ordinary states.
+const WAITING_MAX: usize = 256;
+
 /// A word for each node, the history, and the budgets.
 type State = SmallVec<[Word; 16]>;
 
@@ -161,7 +164,8 @@ impl<'r, 'a> Round<'r, 'a> {
                 }
                 let changed = self.words.send(&mut after, &step.sends);
                 let has_answers = self.words.answer(&mut after, changed | 1 << node);
-                if is_visible || has_answers || changed != 0 || step.word.is_none() {
+                let may_wait = self.waiting.len() < WAITING_MAX || self.waiting.contains(&after[node]);
+                if is_visible || has_answers || changed != 0 || step.word.is_none() || !may_wait {
                     self.successors.push(Successor { state: after, from, step: step.step, is_visible });
                 } else if self.waiting.insert(after[node]) {
                     self.ways.push((from, step.step));
@@ -229,6 +233,11 @@ impl<'r, 'a> Round<'r, 'a> {
             steps.iter_mut().for_each(|step| step.rename(self.nodes, permutation));
         }
         Some(())
+    }
+
+    /// Whether answers have caused each other without end. The round then lacks states.
+    pub(super) fn is_endless(&self) -> bool {
+        self.words.is_endless()
     }
 
     pub(super) fn tables(&mut self) -> &mut Tables<'a> {

@@ -154,6 +154,9 @@ impl<'p> Prover<'p> {
             (self.proof.statistics.distinct, self.proof.statistics.generated) = (distinct, generated);
             let (work, bytes) = (round.work(), round.bytes());
             self.report(work, round.tables(), queued, || bytes)?;
+            if round.is_endless() {
+                return Err(StopReason::States);
+            }
             if self.open.is_empty() || !round.expand(open(self.open.without(muted)), &mut sightings) {
                 self.work += work;
                 return Ok(sighted.intersection(self.open));

@@ -7,6 +7,7 @@ use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
 use super::tables::{Letter, Tables, is_answer};
+use super::words::ANSWERS_MAX;
 use crate::engine::{Ending, Path};
 use crate::system::{NodeStep, NodeSystem, PropertySet, Successors, TransitionSystem, Word};
 
@@ -82,7 +83,10 @@ impl Run<'_, '_> {
 
     fn answer(&mut self) {
         let mut has_changed = true;
-        while std::mem::take(&mut has_changed) {
+        for _ in 0..ANSWERS_MAX {
+            if !std::mem::take(&mut has_changed) {
+                break;
+            }
             for node in 0..self.inboxes.len() {
                 for event in self.enabled(node) {
                     has_changed |= is_answer(self.tables.step(event.step), self.slots[node]) && self.take(event);

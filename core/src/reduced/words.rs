@@ -8,6 +8,9 @@ use super::classes::Classes;
 use super::tables::{Letter, Numbered, Tables, is_answer};
 use crate::system::Word;
 
+/// How often nodes may answer in a row.
+pub(super) const ANSWERS_MAX: usize = 2_000;
+
 /// A receiver, and the number of a list of letters to it.
 pub(super) type Send = (u32, u32);
 
@@ -55,6 +58,7 @@ pub(super) struct Words<'r, 'a> {
     /// (word, permutation) -> (node, word).
     images: FxHashMap<(Word, u32), (u32, Word)>,
     heap_bytes: usize,
+    is_endless: bool,
 }
 
 impl<'r, 'a> Words<'r, 'a> {
@@ -70,11 +74,17 @@ impl<'r, 'a> Words<'r, 'a> {
             paid: FxHashMap::default(),
             images: FxHashMap::default(),
             heap_bytes: 0,
+            is_endless: false,
         }
     }
 
     pub(super) fn tables(&mut self) -> &mut Tables<'a> {
         self.tables
+    }
+
+    /// Whether [`answer`](Self::answer) has given up.
+    pub(super) fn is_endless(&self) -> bool {
+        self.is_endless
     }
 
     /// The word of a slot with these letters.
@@ -157,8 +167,13 @@ impl<'r, 'a> Words<'r, 'a> {
     /// was new.
     #[inline]
     pub(super) fn answer(&mut self, state: &mut [Word], mut changed: u64) -> bool {
-        let mut is_new = false;
+        let (mut is_new, mut left) = (false, if self.is_endless { 0 } else { ANSWERS_MAX });
         while changed != 0 {
+            if left == 0 {
+                self.is_endless = true;
+                break;
+            }
+            left -= 1;
             let row = self.row(state[changed.trailing_zeros() as usize]);
             let news = self.send(state, &row.answers);
             (changed, is_new) = (changed & (changed - 1) | news, is_new || news != 0);

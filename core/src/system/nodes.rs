@@ -59,6 +59,9 @@ pub trait NodeSystem: Sync {
     /// The history after some facts.
     fn record(&self, history: Word, facts: u32) -> Word;
 
+    /// Whether a fact was left out only because the protocol says that no condition reads it.
+    fn has_skipped_facts(&self) -> bool;
+
     /// The number of distinct node states and histories so far. It does not depend on threads.
     fn value_count(&self) -> u64;
 

@@ -124,6 +124,8 @@ fn every_count_is_locked() {
     each_protocol(|entry, manifest| {
         let unlocked: Vec<&str> = (manifest.checks.iter())
             .filter(|check| check.lock.is_none() && check.limits == Default::default())
+            // The counts of the reduced search depend on what it has guessed.
+            .filter(|check| check.method() != Some(quorate::engine::Method::Reduced))
             .map(|check| check.name.as_str())
             .collect();
         assert!(unlocked.is_empty(), "{}: {unlocked:?}", entry.card().name);

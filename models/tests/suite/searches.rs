@@ -21,6 +21,7 @@ fn a_large_model_is_proved_by_the_reduced_search_without_options() {
         "holds, by the reduced search",
         "stopped when every property was decided",
         "maximal states",
+        "note: the reduced search recorded only the facts",
     ];
     assert_check("raft --crashes 2 --property election-safety", 0, &parts);
 }
@@ -71,6 +72,13 @@ fn limits_end_the_reduced_search_and_walks() {
     assert_check(&format!("{words} walks --max-states 1000"), 3, &["no walk found anything, which proves nothing"]);
 }
 
+/// Its nodes queue every duplicate, so a network that keeps all messages gives them no end of states.
+#[test]
+fn limits_end_the_reduced_search_of_a_protocol_that_counts_duplicates() {
+    assert_check("clock-sync --search reduced --time 300ms --memory 300M", 3, &["was reached"]);
+    assert_check("fair-lock --search reduced --max-states 2000", 3, &["was reached"]);
+}
+
 #[test]
 fn empty_verdicts_of_the_reduced_search_are_not_tested() {
     assert_check(
@@ -110,6 +118,8 @@ fn a_spec_names_its_search_and_cannot_lock_the_reduced_one() {
     };
     let (code, out, err) = run("");
     assert!(code == Some(0) && out.contains("\"search\": \"reduced\""), "{out}{err}");
+    let (code, out, _) = run("expect = { answered = \"holds\" }");
+    assert!(code == Some(3) && out.contains("undecided"), "{out}");
     let (code, _, err) = run("lock = { states = 5, depth = 2 }");
     assert!(code == Some(2) && err.contains("a.toml:4") && err.contains("has no exact counts"), "{err}");
 }

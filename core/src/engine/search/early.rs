@@ -50,7 +50,8 @@ impl Search<'_> {
     /// Looks for violations of the properties in `open` among the first levels.
     fn look(&mut self, level_count: usize, open: PropertySet) -> Result<(), StopReason> {
         let (mut early, live) = (self.early.clone(), open.intersection(self.asked_of_graph()));
-        if open.is_empty() {
+        // A first search confirms its symmetry only at its end, and under a wrong one the graph has no meaning.
+        if open.is_empty() || self.system.is_quotient() && self.wanted == PropertySet::ALL {
             return Ok(());
         }
         self.progress.phase(if live.is_empty() { Phase::Deadlocks } else { Phase::Liveness });
