@@ -123,7 +123,13 @@ impl<'a> Task<'a> {
 
     fn shown(&self) -> &Arc<dyn Explain> {
         let Subject { entry, instance, .. } = self.subject;
-        self.shown.get_or_init(|| entry.build(instance).expect("the instance was built before").into())
+        self.shown.get_or_init(|| {
+            let whole = entry.build(instance).expect("the instance was built before");
+            match whole.properties() == self.cards() {
+                true => whole.into(),
+                false => self.part(self.all(), false).system.into(),
+            }
+        })
     }
 
     /// Takes a path of a part in the shown system, and adds it to `found` if it is a run there, also of live nodes.

@@ -8,14 +8,12 @@ use rustc_hash::FxBuildHasher;
 
 use crate::engine::{Ending, may_stop, obligations};
 use crate::system::{
-    Explain, FairInstance, FairInstances, Fairness, FairnessOverride, Level, PropertyKind, PropertySet, ShowsIn,
-    Successors, Word, deadlocked,
+    Explain, FairInstance, FairInstances, Fairness, FairnessOverride, IDLE_STATES_MAX, Level, PropertyKind,
+    PropertySet, ShowsIn, Successors, Word, deadlocked,
 };
 
 /// For each step of a walk, the tests of loops may read this many steps.
 const LOOP_STEPS_PER_STEP: usize = 16;
-/// The state limit of a test for a deadlock with idle steps.
-const IDLE_STATES_MAX: usize = 256;
 
 /// The states of a walk, and since when it misses each goal.
 pub(super) struct Endless<'a> {

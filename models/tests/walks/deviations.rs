@@ -3,7 +3,7 @@
 //! `deviations.txt` has a walk for each deviation, and this test replays it. Finding a walk takes up to minutes: only
 //! `QUORATE_BLESS=1` does that, for deviations that have none or whose walk does not find them any more.
 //!
-//! Liveness properties are not here: no single walk shows that they are violated.
+//! Liveness properties are not here: their counterexamples are not minimised.
 
 use std::fmt::Write as _;
 

@@ -167,7 +167,8 @@ impl<'a> Search<'a> {
         analysis.pending = if system.can_stall() { unfound(findings) } else { deadlocks.union(live) };
         self.progress.phase(Phase::Deadlocks);
         let future = (!deadlocks.union(live).is_empty()).then(|| system.future()).flatten();
-        let suspected = self.decide_deadlocks(&self.space.levels, future.as_deref(), deadlocks, findings)?;
+        let suspected =
+            self.decide_deadlocks(&self.space.levels, future.as_deref(), usize::MAX, deadlocks, findings)?;
         let mut suspected = future.as_deref().map_or(suspected, |future| self.still_suspected(future, suspected));
         analysis.pending = if system.can_stall() { unfound(findings) } else { suspected.union(live) };
         if !live.is_empty() || system.can_stall() {

@@ -15,11 +15,12 @@ type Deadlock = (PropertySet, Box<[Word]>);
 
 impl Search<'_> {
     /// Finds the nearest deadlock of each property in `open`. Returns those of the others that may have one if
-    /// messages are missed.
+    /// messages are missed. Idle steps are followed to at most `idle_max` states.
     pub(super) fn decide_deadlocks(
         &self,
         levels: &[Arc<Level>],
         future: Option<&dyn Future>,
+        idle_max: usize,
         mut open: PropertySet,
         findings: &mut [Option<Finding>],
     ) -> Result<PropertySet, StopReason> {
@@ -30,12 +31,14 @@ impl Search<'_> {
             }
             // Every deadlock is one in the cautious system too, so one pass serves both.
             let mut found = match future {
-                Some(future) => deadlocks(future.cautious(), level, open, &|state| !future.surely_goes_on(state)),
-                None => deadlocks(self.system, level, open, &|state| self.system.may_idle(state)),
+                Some(future) => {
+                    deadlocks(future.cautious(), level, open, idle_max, &|state| !future.surely_goes_on(state))
+                }
+                None => deadlocks(self.system, level, open, idle_max, &|state| self.system.may_idle(state)),
             };
             for (properties, state) in &mut found {
                 let Some(future) = future else { break };
-                let real = deadlocked(self.system, state, *properties, usize::MAX, &mut Successors::default());
+                let real = deadlocked(self.system, state, *properties, idle_max, &mut Successors::default());
                 if real != *properties && future.suspect(state) {
                     suspected = suspected.union(*properties);
                 }
@@ -61,13 +64,14 @@ fn deadlocks(
     system: &dyn Explain,
     level: &Level,
     open: PropertySet,
+    idle_max: usize,
     candidate: &(dyn Fn(&[Word]) -> bool + Sync),
 ) -> Vec<Deadlock> {
     let find = |chunk: Chunk<'_>| {
         let (mut found, mut successors) = (Vec::new(), Successors::default());
         chunk.for_each(false, &mut |state| {
             if candidate(state) {
-                let properties = deadlocked(system, state, open, usize::MAX, &mut successors);
+                let properties = deadlocked(system, state, open, idle_max, &mut successors);
                 found.extend((!properties.is_empty()).then(|| (properties, state.into())));
             }
         });

@@ -7,7 +7,7 @@ use super::super::liveness;
 use super::super::progress::Phase;
 use super::Search;
 use super::looks::Looks;
-use crate::system::{PropertySet, ShowsIn};
+use crate::system::{IDLE_STATES_MAX, PropertySet, ShowsIn};
 
 /// After the limit on time, the last looks may take this fraction of it.
 const OVERTIME_DIVISOR: u32 = 4;
@@ -56,7 +56,7 @@ impl Search<'_> {
         }
         self.progress.phase(if live.is_empty() { Phase::Deadlocks } else { Phase::Liveness });
         let levels = self.space.levels[..level_count].to_vec();
-        self.decide_deadlocks(&levels, None, open.without(live), &mut early)?;
+        self.decide_deadlocks(&levels, None, IDLE_STATES_MAX, open.without(live), &mut early)?;
         if !live.is_empty() {
             let (graph, bytes) = self.build_graph(levels)?;
             let (graph, watch) = (graph.with_open_end(), self.watch(bytes));
