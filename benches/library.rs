@@ -68,6 +68,7 @@ fn check(words: &str, limit: Duration) -> Run {
         let status = std::fs::read_to_string(format!("/proc/{}/status", child.id())).unwrap_or_default();
         let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")?.split_whitespace().next()?.parse().ok());
         kibibytes = peak.unwrap_or(kibibytes);
+        #[expect(clippy::disallowed_methods, reason = "the peak size can be read only while the process lives")]
         std::thread::sleep(Duration::from_millis(5));
     }
     let time = started.elapsed();

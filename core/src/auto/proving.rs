@@ -93,10 +93,10 @@ fn run(task: &Task<'_>, (credit, wanted): Share, turns: Option<(Sender<Standing>
         match running::quietly(|| system.confirm(&|| task.check().is_ok() && !is_full())) {
             Ok(true) => task.note_coverage(&part, proof.cleared, nodes.has_skipped_facts()),
             Ok(false) => {
-                (proof.cleared, proof.cut) = (PropertySet::EMPTY, task.check().err().or(Some(StopReason::Memory)))
+                (proof.cleared, proof.cut) = (PropertySet::EMPTY, task.check().err().or(Some(StopReason::Memory)));
             }
             Err(sentence) => {
-                (proof.cleared, proof.cut, refused) = (PropertySet::EMPTY, Some(StopReason::Refused), Some(sentence))
+                (proof.cleared, proof.cut, refused) = (PropertySet::EMPTY, Some(StopReason::Refused), Some(sentence));
             }
         }
     }

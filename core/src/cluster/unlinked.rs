@@ -111,7 +111,7 @@ impl<'a> Unlinked<'a> {
         let (layout, mut costs) = (self.steps.layout(), Vec::new());
         let cost = Cost { kind: step.kind, number: step.number, within: step.within.as_ref() };
         layout.spend(cost, &vec![PLENTY; layout.word_count()], |position, left| {
-            costs.push((position as u32, left as i32 - PLENTY as i32))
+            costs.push((position as u32, left as i32 - PLENTY as i32));
         });
         let states = [before, self.words.state_number(node, step.word)];
         NodeStep {

@@ -123,13 +123,13 @@ impl<'a> Endless<'a> {
         let is_idle = states.iter().all(|state| system.is_idle(&states[0], state));
         let fairness = if is_idle { fairness.while_idle() } else { fairness };
         let mut counts = HashMap::<FairInstance, (usize, bool), FxBuildHasher>::default();
-        for at in from..steps.len() {
+        for (at, step) in steps.iter().enumerate().skip(from) {
             let Instances { enabled, taken } = self.instances[at].get_or_insert_with(|| {
                 let (mut successors, mut instances) = (Successors::default(), FairInstances::default());
                 system.successors(&self.states[at], &mut successors);
                 system.fair_instances(&self.states[at], &mut instances);
                 let enabled = obligations(&successors, &instances, Fairness::all(Level::Weak));
-                Instances { enabled, taken: instances.taken_by[steps[at] as usize] }
+                Instances { enabled, taken: instances.taken_by[*step as usize] }
             });
             enabled.iter().for_each(|instance| counts.entry(*instance).or_default().0 += 1);
             counts.entry(*taken).or_default().1 = true;

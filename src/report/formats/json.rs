@@ -39,6 +39,7 @@ use crate::engine::{Ended, Method, Statistics, Verdict};
 use crate::exit::Exit;
 use crate::report::assurance::Assurance;
 use crate::report::run::Run;
+use crate::report::searches::undecided;
 use crate::report::simulation;
 use crate::spec::{Cell, Checked, Conclusion, Failure, Lock, Outcome, Size, Warning};
 use crate::system::{ActionKind, Fairness, PropertyKind};
@@ -266,7 +267,7 @@ fn properties<'a>(checked: &Checked, outcome: &'a Outcome) -> Vec<PropertyRow<'a
 fn property(outcome: &Outcome, ix: usize) -> PropertyRow<'_> {
     let (card, verdict) = (&outcome.properties[ix], outcome.verdict(ix));
     let why = match verdict {
-        Verdict::Undecided(cut) => Some(cut.to_string()),
+        Verdict::Undecided(cut) => Some(undecided(outcome, cut)),
         Verdict::Holds | Verdict::Violated | Verdict::Reachable | Verdict::Unreachable => None,
     };
     PropertyRow {

@@ -5,6 +5,7 @@ use super::table::status;
 use crate::exit::Exit;
 use crate::program;
 use crate::report::problem::{OUT_OF_TIME, failing_traces};
+use crate::report::searches::undecided;
 use crate::report::style::{BAD, DOUBTFUL, FAINT, STRONG, paint};
 use crate::report::verdicts::clear;
 use crate::report::warnings::warnings;
@@ -55,9 +56,12 @@ fn reasons(outcome: &Outcome) -> String {
     let mut lines: Vec<(String, Vec<&str>, Exit)> = Vec::new();
     for failure in &outcome.failures {
         let name = failure.property_ix().map(|ix| outcome.properties[ix].name.as_str());
-        let known =
-            |ix: usize| if matches!(failure, Failure::Undecided { .. }) { clear(outcome, ix) } else { String::new() };
-        let sentence = failure.to_string() + &failure.property_ix().map(known).unwrap_or_default();
+        let sentence = match failure {
+            Failure::Undecided { property_ix, cut } => {
+                format!("undecided: {}{}", undecided(outcome, *cut), clear(outcome, *property_ix))
+            }
+            _ => failure.to_string(),
+        };
         match lines.iter_mut().find(|(other, _, _)| *other == sentence) {
             Some((_, names, _)) => names.extend(name),
             None => lines.push((sentence, name.into_iter().collect(), failure.exit())),

@@ -199,10 +199,10 @@ fn compare(
                 count(&counts.left_open);
             }
             _ if !matches!(expected, Verdict::Undecided(_)) && verdict != expected => {
-                prop_assert_eq!(verdict, expected, "{}", case)
+                prop_assert_eq!(verdict, expected, "{}", case);
             }
             Verdict::Holds | Verdict::Unreachable => {
-                count(if reductions.symmetry { &counts.symmetric } else { &counts.proved })
+                count(if reductions.symmetry { &counts.symmetric } else { &counts.proved });
             }
             Verdict::Violated | Verdict::Reachable => {
                 let path = searched.findings[ix].as_ref().unwrap().path.as_ref().unwrap();

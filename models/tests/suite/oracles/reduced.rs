@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use quorate::auto::Searches;
+use quorate::auto::{Searched, Searches};
 use quorate::cluster::find_entry;
 use quorate::engine::{Limits, Method, Paths, Settings, Silent, StopWhen, Verdict};
 use quorate::spec::{Check, Expected};
@@ -27,7 +27,7 @@ fn compare(check: &Check, names: &[String], states_max: u64) -> Vec<(Verdict, Op
     let paths = if names.len() == 1 { Paths::All } else { Paths::None };
     let settings = Settings { threads: 1, limits, stop_when, paths, ..Settings::default() };
     let searches = Searches::new(entry, &check.instance).by(Method::Reduced).with(check.reductions);
-    let Ok(searched) = searches.explore(&*system, &settings, &Silent).map(|it| it.into_exploration()) else {
+    let Ok(searched) = searches.explore(&*system, &settings, &Silent).map(Searched::into_exploration) else {
         return Vec::new();
     };
     let compare = |(ix, card): (usize, &quorate::system::PropertyCard)| {
