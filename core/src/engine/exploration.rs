@@ -230,8 +230,8 @@ impl Exploration {
     pub fn method(&self) -> Method {
         match self.statistics {
             // Only the full search has levels, and walks store no states.
-            Statistics { distinct: 1.., .. } if self.statistics.widths.is_empty() => Method::Reduced,
-            Statistics { generated: 1.., .. } if self.statistics.widths.is_empty() => Method::Walks,
+            Statistics { distinct: 1.., depth: 0, .. } if self.statistics.widths.is_empty() => Method::Reduced,
+            Statistics { generated: 1.., depth: 0, .. } if self.statistics.widths.is_empty() => Method::Walks,
             _ => Method::Full,
         }
     }

@@ -76,7 +76,11 @@ fn the_node_of_a_dead_client_blocks_the_queue_despite_timely_sessions() {
 #[test]
 fn a_stuck_run_names_the_step_at_which_the_correct_protocol_differs() {
     let words = "etcd-lock --deviation watch-from-now --assume holders-are-heard --property lockout-free";
-    assert_check(words, 1, &["client0 waits for the lock", "first acts at step 11, where the correct protocol does"]);
+    assert_check(
+        words,
+        1,
+        &["client0 waits for the lock", "first acts at step 11, where client0 sends `watch lock/client1`"],
+    );
 }
 
 #[test]

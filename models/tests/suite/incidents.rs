@@ -89,5 +89,5 @@ fn fix_that_the_project_has_made_is_not_called_proposed() {
 fn member_that_restarts_in_camunda_58304_is_the_one_that_remains() {
     let (code, out, err) = Empty::new("camunda").run(&["check", "incidents/camunda-58304", "--name", "bug"]);
     assert_eq!(code, Some(0), "{out}{err}");
-    assert!(out.contains("server0: Change([server0])") && out.contains("restart   server0"), "{out}");
+    assert!(out.contains("server0: change the members to {server0}") && out.contains("restart   server0"), "{out}");
 }

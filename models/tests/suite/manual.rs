@@ -229,7 +229,14 @@ fn specs_in_the_manual_are_valid() {
 /// So that code in the manual compiles.
 #[test]
 fn rust_in_the_manual_is_from_the_example() {
-    let files = ["lib.rs", "first.rs", "main.rs", "../tests/specs.rs", "../../raft-rs/src/check.rs"];
+    let files = [
+        "lib.rs",
+        "first.rs",
+        "main.rs",
+        "../tests/specs.rs",
+        "../../raft-rs/src/check.rs",
+        "../../../models/locks/redis_lock/mod.rs",
+    ];
     let plain = |text: &str| text.lines().map(str::trim).collect::<Vec<_>>().join("\n");
     let sources = files.map(|file| plain(&read(&Path::new("examples/counter/src").join(file))));
     for page in pages() {

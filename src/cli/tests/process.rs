@@ -213,7 +213,7 @@ fn a_limit_on_file_size_ends_a_search_on_disk_with_a_report() {
 #[test]
 fn the_memory_limit_holds_for_logs_histories_and_audits() {
     let project = Project::new("[[check]]\nname = \"wide\"\nparams = { nodes = 4, limit = 1000 }\n");
-    project.write("log", "{\"node\": \"counter0\", \"event\": \"timeout\"}\n".repeat(200_000));
+    project.write("log", "{\"node\": \"counter0\", \"event\": \"timeout\"}\n".repeat(1_000_000));
     let call = "{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read}\n";
     project.write("history", call.repeat(200_000));
     for command in ["trace check log --protocol=counters", "history check history --model=register"] {

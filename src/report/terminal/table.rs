@@ -1,5 +1,6 @@
 //! The verdict table: one row for each check, by protocol, then one line in total.
 
+use crate::engine::Method;
 use crate::exit::Exit;
 use crate::report::assurance::observation_notes;
 use crate::report::numbers::{count, counted, elapsed};
@@ -76,7 +77,9 @@ impl Table {
         let line = match checked.outcome() {
             Some(outcome) => {
                 let statistics = &outcome.exploration.statistics;
-                let (states, depth) = (count(statistics.distinct), statistics.depth.to_string());
+                let has_levels = outcome.exploration.method() == Method::Full;
+                let depth = if has_levels { statistics.depth.to_string() } else { String::new() };
+                let states = count(statistics.distinct);
                 let numbers = [&states[..], &depth, &elapsed(statistics.elapsed_us)];
                 self.line(&self.label(&checked.check), &verdicts::found(checked), numbers)
             }

@@ -132,7 +132,14 @@ fn wrong_shares_are_refused() {
 fn merged_walks_find_what_one_process_finds() {
     let project = Project::new("shares-walks");
     let mut latest_walk = 0;
-    for options in ["--all", "--all --strategy weighted --as-met", "--seed 1", "--seed 2", "--seed 3"] {
+    for options in [
+        "--all",
+        "--all --strategy weighted --as-met",
+        "--seed 1",
+        "--strategy pct --seed 1",
+        "--strategy pct --seed 2",
+        "--strategy pct --seed 3",
+    ] {
         let command = format!("simulate turnstile --deviation let-all-in --loss 2 --walks 301 {options}");
         let whole = run(&project, &format!("{command} --output json=whole.json"));
         assert_eq!(whole.exit, Exit::Differs);

@@ -18,7 +18,7 @@ fn walks_look_for_violations_unless_they_estimate() {
         let start = ran.out.find("(strategy ").unwrap_or_else(|| panic!("{}{}", ran.out, ran.err));
         ran.out[start + "(strategy ".len()..].split(',').next().unwrap().to_owned()
     };
-    assert_eq!(strategy(&[]), "pct");
+    assert_eq!(strategy(&[]), "mixed");
     assert_eq!(strategy(&["--strategy", "uniform"]), "uniform");
     assert_eq!(strategy(&["--estimate", "steps"]), "weighted");
     assert_eq!(strategy(&["--weights", "crash=2"]), "weighted");

@@ -96,7 +96,22 @@ pub(super) fn decide(
     fairness: Fairness,
     watch: &Watch<'_>,
 ) -> Result<Option<Finding>, StopReason> {
-    violation(graph, property_ix, fairness, watch, &mut |_| {})
+    violation(graph, property_ix, fairness, watch, &mut |_| true)
+}
+
+/// Whether there is a state in which a violation could end. This is cheaper than finding a way there.
+pub(super) fn may_be_violated(
+    graph: &Graph<'_>,
+    property_ix: usize,
+    fairness: Fairness,
+    watch: &Watch<'_>,
+) -> Result<bool, StopReason> {
+    let mut has_end = false;
+    let found = violation(graph, property_ix, fairness, watch, &mut |_| {
+        has_end = true;
+        false
+    })?;
+    Ok(has_end || found.is_some())
 }
 
 /// If the property is violated, calls `look` with every state in which a violation may end: where it stops, loops or
@@ -109,17 +124,21 @@ pub(super) fn any_end(
     look: &dyn Fn(&[Word]) -> bool,
 ) -> Result<bool, StopReason> {
     let mut ends = Vec::new();
-    let is_violated = violation(graph, property_ix, fairness, watch, &mut |state| ends.push(state))?.is_some();
-    Ok(is_violated && ends.into_iter().fold(false, |any, state| look(&graph.words(state)) | any))
+    let found = violation(graph, property_ix, fairness, watch, &mut |state| {
+        ends.push(state);
+        true
+    })?;
+    Ok(found.is_some() && ends.into_iter().fold(false, |any, state| look(&graph.words(state)) | any))
 }
 
-/// A shortest counterexample. `end` gets the states in which any counterexample may end.
+/// A shortest counterexample. `end` gets the states in which any counterexample may end, and returns whether one is
+/// still wanted.
 fn violation(
     graph: &Graph<'_>,
     property_ix: usize,
     fairness: Fairness,
     watch: &Watch<'_>,
-    end: &mut dyn FnMut(StateIx),
+    end: &mut dyn FnMut(StateIx) -> bool,
 ) -> Result<Option<Finding>, StopReason> {
     let kind = graph.system.properties()[property_ix].kind;
     let mut marks = Marks::new(graph, property_ix, watch)?;
@@ -133,18 +152,18 @@ fn violation(
         }
         PropertyKind::AlwaysPossible => {
             let trapped = trap::trapped(graph, &marks, watch)?;
-            trapped.iter().copied().for_each(end);
-            return Ok((!trapped.is_empty()).then(|| stem::way_to(graph, &marks, &trapped, Ending::Trap)));
+            let is_wanted = !trapped.is_empty() && trapped.iter().copied().all(end);
+            return Ok(is_wanted.then(|| stem::way_to(graph, &marks, &trapped, Ending::Trap)));
         }
         PropertyKind::Eventually | PropertyKind::LeadsTo => false,
         PropertyKind::EventuallyAlways => true,
     };
     let region = Region::new(graph, &mut marks, everywhere, fairness, watch)?;
     let fair = fair::fair_components(graph, &region, &marks, fairness, watch)?;
-    if fair.is_empty() && region.stops.is_empty() {
+    let mut ends = fair.iter().flat_map(|component| &component.members).chain(&region.stops).copied().peekable();
+    if ends.peek().is_none() || !ends.all(end) {
         return Ok(None);
     }
-    fair.iter().flat_map(|component| &component.members).chain(&region.stops).copied().for_each(end);
     let basins = fair.into_iter().map(|component| Basin::new(graph, &marks, component)).collect();
     let stops = region.stops.iter().copied().collect();
     Ends { graph, marks: &marks, kind, fairness, basins, stops }.shortest(watch)

@@ -182,6 +182,14 @@ impl<'a> Search<'a> {
                 return Ok(());
             }
             analysis.pending = suspected.union(live);
+            let (graph, live) = match &future {
+                Some(future) => {
+                    let open = live.intersection(unfound(findings));
+                    let (graph, not_cleared) = self.not_cleared(&**future, graph, open, &watch)?;
+                    (graph, live.without(open).union(not_cleared))
+                }
+                None => (graph, live),
+            };
             for property_ix in live.iter() {
                 let finding = liveness::decide(&graph, property_ix, self.fairness(property_ix), &watch)?;
                 let is_wanted = self.settings.paths != Paths::None;

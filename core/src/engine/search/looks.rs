@@ -49,7 +49,7 @@ mod tests {
         let widths: Vec<u64> = (0..30).map(|level| 1 << level.min(40 - level)).collect();
         let mut looks = Looks::of_first_search();
         let due: Vec<usize> = (1..=30).filter(|count| looks.is_due(&widths[..*count])).collect();
-        assert_eq!(due, [16, 20]);
+        assert_eq!(due, [16, 19]);
         let resumed = (1..=30).filter(|count| Looks::of_first_search().is_due(&widths[..*count]));
         assert_eq!(resumed.collect::<Vec<_>>(), due);
     }

@@ -8,7 +8,7 @@ use super::super::progress::Phase;
 use super::Search;
 use super::looks::Looks;
 use super::shown::shown_path;
-use crate::system::{Explain, Future, FutureSystems, PropertySet, Word};
+use crate::system::{Explain, Fairness, Future, FutureSystems, PropertySet, Word};
 
 /// After a smaller search, a [sample](Future::sample) would save little, and could make the counterexample longer.
 const SAMPLED_STATES: u64 = 1 << 11;
@@ -24,15 +24,43 @@ impl<'a> Search<'a> {
         future.may_deadlock(suspected, &|bytes| watch.check().and(watch.room_for(bytes)).is_ok())
     }
 
+    /// The liveness properties in `open` that a pass over the cautious system does not clear. It has every run of this
+    /// one too, so most properties need no other pass.
+    pub(super) fn not_cleared(
+        &self,
+        future: &dyn Future,
+        graph: Graph<'a>,
+        open: PropertySet,
+        watch: &Watch<'_>,
+    ) -> Result<(Graph<'a>, PropertySet), StopReason> {
+        self.filter_cautiously(future, graph, open, |_, graph, ix, fairness| {
+            liveness::may_be_violated(graph, ix, fairness, watch)
+        })
+    }
+
     /// The liveness properties in `open` that may be violated if messages are missed.
     pub(super) fn suspect_liveness(
         &self,
         future: &dyn Future,
-        mut graph: Graph<'a>,
+        graph: Graph<'a>,
         open: PropertySet,
         watch: &Watch<'_>,
     ) -> Result<PropertySet, StopReason> {
-        let mut suspected = PropertySet::EMPTY;
+        let filtered = self.filter_cautiously(future, graph, open, |future, graph, ix, fairness| {
+            liveness::any_end(graph, ix, fairness, watch, &|state: &[Word]| future.suspect(state))
+        });
+        filtered.map(|(_, suspected)| suspected)
+    }
+
+    /// The properties in `open` that pass `test` in the graph of their cautious system.
+    fn filter_cautiously(
+        &self,
+        future: &dyn Future,
+        mut graph: Graph<'a>,
+        open: PropertySet,
+        test: impl Fn(&dyn Future, &Graph<'_>, usize, Fairness) -> Result<bool, StopReason>,
+    ) -> Result<(Graph<'a>, PropertySet), StopReason> {
+        let mut passed = PropertySet::EMPTY;
         for property_ix in open.iter() {
             let fairness = self.fairness(property_ix);
             let is_fair = self.system.properties()[property_ix].kind.assumes_fairness();
@@ -40,13 +68,12 @@ impl<'a> Search<'a> {
             let future = under.as_deref().unwrap_or(future);
             let cautious = graph.with_system(future.cautious());
             // A step that the search lacks can satisfy strong fairness.
-            let suspect = |state: &[Word]| future.suspect(state);
-            if liveness::any_end(&cautious, property_ix, fairness.at_most_weak(), watch, &suspect)? {
-                suspected = suspected.with(property_ix);
+            if test(future, &cautious, property_ix, fairness.at_most_weak())? {
+                passed = passed.with(property_ix);
             }
             graph = cautious.with_system(self.system);
         }
-        Ok(suspected)
+        Ok((graph, passed))
     }
 
     /// Confirms or refutes each suspected violation.
