@@ -5,24 +5,27 @@
 //!
 //! `PROPTEST_CASES=20000` compares more protocols, and `PROPTEST_RNG_SEED` others.
 
+use std::borrow::Cow;
 use std::cell::Cell;
+use std::time::Duration;
 
 use proptest::prelude::*;
 use proptest::test_runner::{Config, TestCaseResult, TestRunner};
 use quorate::auto::Searches;
-use quorate::cluster::{AssumptionCard, Cluster, Entry, Instance, Roles};
+use quorate::cluster::{AssumptionCard, Cluster, Entry, Instance, Roles, entry};
 use quorate::engine::{Ended, Exploration, Limits, Method, Settings, Silent, Verdict, explore};
 use quorate::model::{
-    Assumption, Condition, DeviationCard, Environment, Facts, NetworkKind, Node, Parameter, Property, Protocol,
-    ProtocolInfo, Reductions, Roster, Step, StoragePart, Symmetry, Time,
+    Assumption, Condition, DeviationCard, Deviations, Environment, Facts, NetworkKind, NoDeviation, Node, Parameter,
+    Property, Protocol, ProtocolInfo, Reductions, Roster, Step, StoragePart, Symmetry, Time,
 };
 use quorate::system::{Evidence, Explain, ObservableCard, PropertyCard};
 use quorate::trace::{Replay, Trace, replay};
-use quorate::{Actor, Id};
+use quorate::{Actor, Id, Out};
 
 use super::actors::table::{Drawn, Member, Tally, drawn, talkative};
 use super::agreement::everything;
 use super::environments::{any_environment, calm};
+use crate::peers::plain::NoParams;
 
 const STATES_MAX: u64 = 20_000;
 const ASSUMPTION: &str = "first-not-one";
@@ -236,4 +239,69 @@ fn the_reduced_search_and_walks_agree_with_the_full_search() {
     println!("{counts:?}");
     let Counts { proved, replayed, left_open, symmetric } = counts;
     assert!([proved, replayed, left_open, symmetric].iter().all(|count| count.get() > 100));
+}
+
+/// Counts by its timer, and at each hundred needs another of the messages that it has sent itself at the start.
+#[derive(Clone, Debug)]
+struct Stairs;
+
+const FLOORS: u16 = 8;
+
+impl Actor for Stairs {
+    type Msg = u16;
+    type Timer = ();
+    type State = u16;
+    type Storage = ();
+    type Random = ();
+
+    fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) -> u16 {
+        (0..FLOORS).for_each(|floor| out.send(id, floor));
+        0
+    }
+
+    fn on_msg(&self, id: Id, height: &mut Cow<'_, u16>, _: Id, floor: u16, out: &mut Out<Self>) {
+        if **height == floor * 100 {
+            self.on_timeout(id, height, &(), out);
+        }
+    }
+
+    fn on_timeout(&self, _: Id, height: &mut Cow<'_, u16>, (): &(), out: &mut Out<Self>) {
+        *height.to_mut() += 1;
+        if !height.is_multiple_of(100) {
+            out.set_timer((), Duration::ZERO..Duration::ZERO);
+        }
+    }
+}
+
+impl Protocol for Stairs {
+    const CARD: ProtocolInfo = ProtocolInfo { name: "stairs", ..Probed::CARD };
+    type Params = NoParams;
+    type Deviation = NoDeviation;
+    type Actor = Self;
+    type History = ();
+
+    fn new(_: NoParams, _: Deviations<NoDeviation>) -> Result<Self, String> {
+        Ok(Self)
+    }
+
+    fn roster(&self) -> Roster<Self> {
+        Roster::new().role("climber", [Self])
+    }
+
+    fn history(&self) {}
+
+    fn properties() -> Vec<Property<Self>> {
+        let is_on_top = |_: &Self, node: &Node<'_, Self>| node.state == Some(&(FLOORS * 100));
+        vec![Property::always("never-on-top", "").by_nodes(is_on_top, |_, read| found(read[0]))]
+    }
+}
+
+/// Walks learn the whole graph of a random protocol. Here each round takes one more message for dead than it is.
+#[test]
+fn rounds_repeat_until_their_classes_were_right() {
+    let (entry, (protocol, params, deviations)) = (entry::<Stairs>(), Default::default());
+    let instance = Instance { protocol, params, deviations, environment: calm(NetworkKind::Unordered) };
+    let (searches, system) = (Searches::new(entry, &instance).by(Method::Reduced), entry.build(&instance).unwrap());
+    let searched = searches.explore(&*system, &everything(1), &Silent).unwrap().into_exploration();
+    assert_eq!(searched.findings[0].as_ref().map(|finding| finding.depth), Some(u32::from(FLOORS) * 100));
 }
