@@ -121,8 +121,7 @@ fn library() -> Selected<'static> {
     Selection::default().load(Workspace::new(CATALOGUE, root.as_ref()), &mut |_| {}).expect("the specs are valid")
 }
 
-/// Tries each deviation whose checks all have a prepared start from the initial state, with one more term or round
-/// for the steps that the start stands for.
+/// Tries each deviation whose checks all have a prepared start from the initial state, for 6 U.
 fn deviations(unit: Duration) {
     let selected = library();
     let is_prepared = |check: &Check| {
@@ -146,7 +145,7 @@ fn deviations(unit: Duration) {
             .instance
             .params
             .retain(|name, _| !["start", "candidates", "write_terms", "read_term"].contains(&name.as_str()));
-        check.expect = entry.properties().into_iter().map(|card| (card.name, Expected::Anything)).collect();
+        check.expect.values_mut().for_each(|expected| *expected = Expected::Anything);
         check.expect.insert(property.to_owned(), Expected::Violated { at_most_steps: None });
         (check.limits.time, check.limits.depth, check.limits.states) = (Some(unit * 6), None, None);
         let started = Instant::now();
