@@ -64,6 +64,8 @@ impl<'a> Flying<'a> {
             }
         }
         step.sent.iter().for_each(|message| self.send(message, Some(ix)));
+        // A crash within a delivery can lose the message that it has just read.
+        depends_on.retain(|earlier| *earlier != ix);
         depends_on.sort_unstable();
         depends_on.dedup();
         depends_on
@@ -77,6 +79,15 @@ mod tests {
 
     fn step(action: Action) -> Step {
         Step { action, changes: Vec::new(), sent: Vec::new(), lost: Vec::new() }
+    }
+
+    #[test]
+    fn a_step_that_reads_and_loses_a_message_does_not_depend_on_itself() {
+        let (from, to, message) = ("a".to_owned(), "b".to_owned(), Value::Int(1));
+        let sent = InFlight { from: from.clone(), to: to.clone(), message: message.clone() };
+        let start = Snapshot { network: vec![sent.clone()], ..Snapshot::default() };
+        let steps = [Step { lost: vec![sent], ..step(Action::Deliver { from, to, message }) }];
+        assert_eq!(causes_of(&start, &steps, true), [[0; 0]]);
     }
 
     /// A corrupted delivery keeps the message in flight if a normal one does, so a later drop depends on both.
