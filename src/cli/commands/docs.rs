@@ -1,4 +1,4 @@
-//! `quorate docs`: a website with a page for every protocol.
+//! `quorate docs`: a website with a page for each protocol.
 
 use crate::cli::args::DocsArgs;
 use crate::cli::output::artifacts;

@@ -56,7 +56,7 @@ pub(super) fn show(
 fn open(session: &Session<'_>, args: &ExploreArgs, streams: &mut Streams<'_>) -> Result<Opened, Error> {
     let workspace = session.workspace();
     let of_project = || find::read_all(workspace, &find::all_specs(workspace)?);
-    // An invalid `quorate.toml` is an error for every target.
+    // An invalid `quorate.toml` is an error, whatever the target.
     find::root(workspace)?;
     let target = args.target.as_deref();
     if target.is_none_or(|target| workspace.entry(target).is_none()) && args.instance.options().is_any_given() {

@@ -148,7 +148,7 @@ impl NodeGraphs {
     pub(crate) fn retransmits(&self, node: usize, sender: u32, message: u32) -> bool {
         let is_declared = || {
             let sent = self.message(node, message);
-            // Under symmetry it must be declared for every image too, so a state can represent the others.
+            // Under symmetry it must be declared for each image too, so a state can represent the others.
             let images = self.rules.group().into_iter().flat_map(|it| it.others().map(|other| it.images(other)));
             let rename = |kind, number, images| self.behaviour.rename(kind, number, images);
             let images = images.map(|it| (rename(Kind::State, sender, it), rename(Kind::Message, sent.message, it)));

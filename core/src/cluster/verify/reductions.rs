@@ -1,6 +1,6 @@
 //! Verifies after a search that the declarations behind the reductions are true.
 //!
-//! They are checked for everything that occurred in the search, and that is all that their proofs by induction need. If
+//! They are checked on all values that occurred in the search, and that is all that their proofs by induction need. If
 //! something is not true, the search decides nothing.
 
 use super::GoOn;
