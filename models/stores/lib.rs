@@ -1,9 +1,11 @@
 //! Models of the servers that protocols use. Each is a pure state and the handlers that make it an actor.
 //!
-//! A store is independent of its clients. `quorate conform` compares each with the real server.
+//! A store is independent of its clients. `quorate conform` compares each but the object store with the real
+//! server.
 
 pub mod etcd;
 mod labels;
+pub mod objects;
 pub mod redis;
 pub mod zookeeper;
 

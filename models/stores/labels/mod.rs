@@ -3,6 +3,7 @@
 //! Ids are written with `{:?}`, and reports put the names of the nodes in their place.
 
 mod etcd;
+mod objects;
 mod redis;
 mod zookeeper;
 
