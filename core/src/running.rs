@@ -42,6 +42,8 @@ thread_local! {
     static IS_CAUGHT: Cell<bool> = const { Cell::new(false) };
     /// Whether such a panic is not printed.
     static IS_QUIET: Cell<bool> = const { Cell::new(false) };
+    /// Whether the `on_start` that this thread runs follows a crash.
+    static IS_RESTART: Cell<bool> = const { Cell::new(false) };
     /// From below: the handler, 0 between calls; the node; the protocol; how many calls there were.
     static MINE: OnceCell<Arc<AtomicU64>> = const { OnceCell::new() };
 }
@@ -68,6 +70,24 @@ pub(crate) fn enter(protocol: u16, node: usize, handler: Handler) -> Running {
         mine.store(word(count), Ordering::Relaxed);
     });
     Running(())
+}
+
+/// Runs `on_start`, and notes whether it follows a crash. Its arguments show that only if the node has saved something.
+pub(crate) fn starting<T>(is_restart: bool, on_start: impl FnOnce() -> T) -> T {
+    /// Restores the previous value, even if the handler panics.
+    struct Restore(bool);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            IS_RESTART.set(self.0);
+        }
+    }
+    let _restore = Restore(IS_RESTART.replace(is_restart));
+    on_start()
+}
+
+/// Whether this thread is [`starting`] a node after a crash.
+pub(crate) fn is_restart() -> bool {
+    IS_RESTART.get()
 }
 
 /// Runs code of a protocol that may panic.

@@ -67,7 +67,10 @@ impl Lookup<'_> {
         self.text(|| {
             let commands = match reason {
                 Reason::Input(input) => self.behaviour.react(node, before.state?, input).commands,
-                Reason::Start | Reason::Restart => self.behaviour.start(node, before.storage).commands,
+                Reason::Start => self.behaviour.start(node, before.storage).commands,
+                Reason::Restart => {
+                    crate::running::starting(true, || self.behaviour.start(node, before.storage)).commands
+                }
                 Reason::Crash => Vec::new(),
             };
             let message = |command| if let Command::Send { message, .. } = command { Some(message) } else { None };

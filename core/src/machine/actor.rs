@@ -11,6 +11,7 @@ use super::io::{Effect, Io, normalise};
 use super::live::{self, Run};
 use super::recording::{Recording, record};
 use super::{Machine, Observed};
+use crate::running::is_restart;
 
 /// The key of the choice that supplies the next random number.
 const NEXT_RANDOM: &str = "random";
@@ -163,7 +164,9 @@ impl<M: Machine> Actor for RealNode<M> {
     type Random = u32;
 
     fn on_start(&self, me: Id, disk: &Option<M::Disk>, out: &mut Out<Self>) -> Observed<M> {
-        let boot = Given { input: Input::Boot(disk.clone()), draws: Vec::new() };
+        // Under another checker, only the disk shows a restart.
+        let input = if is_restart() || disk.is_some() { Input::Restart(disk.clone()) } else { Input::Boot };
+        let boot = Given { input, draws: Vec::new() };
         let state = self.step(me, None, boot, MissingDraw::Wait, out).into_owned();
         update_timers(&BTreeSet::new(), &state.timers, out);
         state

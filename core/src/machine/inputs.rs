@@ -13,8 +13,10 @@ use crate::system::Value;
 /// An event that a node handles.
 #[derive(Clone)]
 pub(super) enum Input<M: Machine> {
-    /// The node starts with this disk.
-    Boot(Option<M::Disk>),
+    /// The node starts for the first time.
+    Boot,
+    /// The node starts after a crash, with this disk.
+    Restart(Option<M::Disk>),
     /// A message arrives.
     Message(Id, M::Msg),
     /// A timer fires.
@@ -88,8 +90,9 @@ impl<M: Machine> Drop for Inputs<M> {
 impl<M: Machine> Input<M> {
     fn value(&self) -> Value {
         match self {
-            Self::Boot(None) => Value::variant("boot"),
-            Self::Boot(Some(disk)) => Value::variant("boot").with("disk", disk),
+            Self::Boot => Value::variant("boot"),
+            Self::Restart(None) => Value::variant("restart"),
+            Self::Restart(Some(disk)) => Value::variant("restart").with("disk", disk),
             Self::Message(from, message) => Value::variant("receive").with("from", from).with("message", message),
             Self::Timer(timer) => Value::variant("timeout").with("timer", timer),
         }
@@ -99,7 +102,8 @@ impl<M: Machine> Input<M> {
 impl<M: Machine> PartialEq for Input<M> {
     fn eq(&self, other: &Self) -> bool {
         match (self, other) {
-            (Self::Boot(one), Self::Boot(another)) => one == another,
+            (Self::Boot, Self::Boot) => true,
+            (Self::Restart(one), Self::Restart(another)) => one == another,
             (Self::Message(from, one), Self::Message(from_other, another)) => from == from_other && one == another,
             (Self::Timer(one), Self::Timer(another)) => one == another,
             _ => false,
@@ -116,7 +120,8 @@ impl<M: Machine> PartialEq for Given<M> {
 impl<M: Machine> Hash for Given<M> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         match &self.input {
-            Input::Boot(disk) => (0, disk).hash(hasher),
+            Input::Boot => (0, None::<&M::Disk>).hash(hasher),
+            Input::Restart(disk) => (0, disk).hash(hasher),
             Input::Message(from, message) => (1, from, message).hash(hasher),
             Input::Timer(timer) => (2, timer).hash(hasher),
         }
@@ -127,7 +132,9 @@ impl<M: Machine> Hash for Given<M> {
 impl<M: Machine> fmt::Debug for Given<M> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.input {
-            Input::Boot(disk) => write!(f, "boot with {disk:?}")?,
+            Input::Boot => write!(f, "boot with None")?,
+            Input::Restart(None) => write!(f, "restart")?,
+            Input::Restart(disk) => write!(f, "boot with {disk:?}")?,
             Input::Message(from, message) => write!(f, "{message:?} from {from:?}")?,
             Input::Timer(timer) => write!(f, "timer {timer:?}")?,
         }
@@ -141,7 +148,8 @@ where
 {
     fn rename(&self, names: &Renaming<'_>) -> Self {
         let input = match &self.input {
-            Input::Boot(disk) => Input::Boot(disk.rename(names)),
+            Input::Boot => Input::Boot,
+            Input::Restart(disk) => Input::Restart(disk.rename(names)),
             Input::Message(from, message) => Input::Message(names.id(*from), message.rename(names)),
             Input::Timer(timer) => Input::Timer(timer.rename(names)),
         };

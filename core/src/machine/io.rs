@@ -19,6 +19,7 @@ pub struct Io<Msg, Disk> {
     draws: Vec<u32>,
     /// Whether the step only rebuilds a node, so that its effects are not needed.
     is_replay: bool,
+    pub(super) is_restart: bool,
 }
 
 /// A message or a save.
@@ -36,7 +37,7 @@ pub(super) fn normalise<Msg, Disk>(effects: &mut [Effect<Msg, Disk>]) {
 
 impl<Msg, Disk> Io<Msg, Disk> {
     pub(super) fn new() -> Self {
-        Self { effects: Vec::new(), random: OnceLock::new(), draws: Vec::new(), is_replay: false }
+        Self { effects: Vec::new(), random: OnceLock::new(), draws: Vec::new(), is_replay: false, is_restart: false }
     }
 
     /// Starts a step. Its draws return `chosen`, and then zeros.
@@ -58,6 +59,11 @@ impl<Msg, Disk> Io<Msg, Disk> {
         self.is_replay = true;
         steps(self);
         self.is_replay = false;
+    }
+
+    /// Whether the node booted after a crash. Its disk does not show that if it crashed before its first save.
+    pub fn is_restart(&self) -> bool {
+        self.is_restart
     }
 
     /// Sends a message.

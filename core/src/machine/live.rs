@@ -37,8 +37,13 @@ impl<M: Machine> Run<M> {
 /// Calls the user's code.
 pub(super) fn give<M: Machine>(machine: &M, me: Id, node: &mut Option<M::Node>, given: &Given<M>, io: &mut IoOf<M>) {
     io.start_step(&given.draws);
+    let mut boot = |is_restart, disk| {
+        io.is_restart = is_restart;
+        Some(machine.boot(me, disk, io))
+    };
     match (&given.input, node) {
-        (Input::Boot(disk), node) => *node = Some(machine.boot(me, disk.as_ref(), io)),
+        (Input::Boot, node) => *node = boot(false, None),
+        (Input::Restart(disk), node) => *node = boot(true, disk.as_ref()),
         (Input::Message(from, message), Some(node)) => machine.receive(node, *from, message, io),
         (Input::Timer(timer), Some(node)) => machine.fire(node, timer, io),
         (_, None) => unreachable!("the first input is the boot"),

@@ -74,6 +74,7 @@ pub trait Machine: Clone + Send + Sync + 'static {
     type Seen: Datum;
 
     /// Starts the node `me`, also after a crash: `disk` is what it saved last, if anything.
+    /// [`Io::is_restart`] distinguishes the first start from a restart with an empty disk.
     fn boot(&self, me: Id, disk: Option<&Self::Disk>, io: &mut IoOf<Self>) -> Self::Node;
 
     /// Handles a message.

@@ -52,6 +52,10 @@ quorate::deviations! {
         DrawsForever = "draws-forever" breaks "handlers-behave";
         /// A message draws a number, and cancels the remaining requests.
         Cancels = "cancels" harmless;
+        /// The node panics at a restart with an empty disk.
+        NeedsDisk = "needs-disk" breaks "handlers-behave";
+        /// After a restart, the node answers each message.
+        Wary = "wary" harmless;
     }
 }
 
@@ -88,6 +92,7 @@ impl Machine for Counting {
     type Seen = Seen;
 
     fn boot(&self, me: Id, disk: Option<&u32>, io: &mut IoOf<Self>) -> Counter {
+        assert!(!self.0.has(Quirk::NeedsDisk) || disk.is_some() || !io.is_restart(), "the disk is empty");
         let number = disk.copied().unwrap_or(0);
         io.send(other(me), number);
         Counter { peer: other(me), number, requests: 0, random: io.random(), late: Vec::new() }
@@ -95,7 +100,7 @@ impl Machine for Counting {
 
     fn receive(&self, node: &mut Counter, _: Id, number: &u32, io: &mut IoOf<Self>) {
         assert!(!self.0.has(Quirk::Panics) || *number != 2 || node.requests > 0, "cannot handle {number}");
-        if self.0.has(Quirk::Answers) && !node.late.is_empty() {
+        if self.0.has(Quirk::Answers) && !node.late.is_empty() || self.0.has(Quirk::Wary) && io.is_restart() {
             io.send(node.peer, 77);
         }
         if self.0.has(Quirk::Flaky) && MESSAGES_LEFT.fetch_sub(1, Ordering::Relaxed) == 1 {
@@ -393,6 +398,12 @@ fn a_counterexample_that_live_nodes_do_not_follow_is_not_reported() {
 #[test]
 fn a_panic_is_a_counterexample_with_its_message() {
     assert_check("--deviation panics", Exit::Differs, "panicked: cannot handle 2");
+}
+
+#[test]
+fn a_restart_with_an_empty_disk_differs_from_the_first_start() {
+    assert_check("--deviation needs-disk --crashes 1", Exit::Differs, "violated in 2 steps");
+    assert_check("--deviation wary --crashes 1", Exit::Differs, "is incomplete");
 }
 
 #[test]

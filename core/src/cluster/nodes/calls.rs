@@ -125,7 +125,8 @@ impl NodeGraphs {
         };
         match call.event {
             NodeEvent::Start | NodeEvent::Restart => {
-                after.life = handled(self.behaviour.start(call.node, call.before.storage));
+                let start = || self.behaviour.start(call.node, call.before.storage);
+                after.life = handled(running::starting(call.event == NodeEvent::Restart, start));
             }
             NodeEvent::Deliver(_) | NodeEvent::Timeout(_) | NodeEvent::Choose(_) => {
                 let state = call.before.actor_state().expect("only a running node gets events");

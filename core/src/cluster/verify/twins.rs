@@ -20,6 +20,7 @@ use crate::behaviour::{Command, Input, Kind, Reaction, Reason};
 use crate::cluster::nodes::{Logged, NodeCall, NodeEvent, NodeGraphs, entries};
 use crate::cluster::steps::{Step, Steps};
 use crate::machine::{Recording, alive, live_fingerprint, live_inputs, recorded};
+use crate::running::starting;
 use crate::sort::Arrange;
 use crate::system::{Evidence, Observation, Value, Word};
 
@@ -29,7 +30,7 @@ const BATCH_PATHS: usize = 1 << 12;
 /// A call of a handler. All numbers but `node` are those of the behaviour.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum LiveStep {
-    Boot { node: usize, disk: Option<u32> },
+    Boot { node: usize, disk: Option<u32>, is_restart: bool },
     Handle { node: usize, state: u32, input: Input },
 }
 
@@ -162,7 +163,7 @@ pub(crate) fn confirm_on_live_nodes(steps: &Steps, states: &[Box<[Word]>], index
         return Ok(());
     }
     // Nodes share no state, so each runs its own steps.
-    let mut paths: Vec<_> = nodes.map(|node| vec![LiveStep::Boot { node, disk: None }]).collect();
+    let mut paths: Vec<_> = nodes.map(|node| vec![LiveStep::Boot { node, disk: None, is_restart: false }]).collect();
     for (state, index) in states.iter().zip(indexes) {
         let Step::OfNode(node, step) = steps.nth_step(state, *index) else { continue };
         let Some(event) = steps.event(node, &step, state[node]) else { continue };
@@ -217,7 +218,8 @@ fn real_steps(graphs: &NodeGraphs) -> IndexMap<LiveStep, Option<u32>, FxBuildHas
 fn step_of(graphs: &NodeGraphs, call: &NodeCall) -> Option<LiveStep> {
     let node = call.node;
     match graphs.reason(call)? {
-        Reason::Start | Reason::Restart => Some(LiveStep::Boot { node, disk: call.before.storage }),
+        Reason::Start => Some(LiveStep::Boot { node, disk: call.before.storage, is_restart: false }),
+        Reason::Restart => Some(LiveStep::Boot { node, disk: call.before.storage, is_restart: true }),
         Reason::Input(input) => Some(LiveStep::Handle { node, state: call.before.actor_state()?, input }),
         Reason::Crash => None,
     }
@@ -227,7 +229,9 @@ fn renamed_step(graphs: &NodeGraphs, step: LiveStep, images: &[u8]) -> LiveStep 
     let rename = |kind, number| graphs.behaviour().rename(kind, number, images);
     let node = usize::from(images[step.node()]);
     match step {
-        LiveStep::Boot { disk, .. } => LiveStep::Boot { node, disk: disk.map(|disk| rename(Kind::Storage, disk)) },
+        LiveStep::Boot { disk, is_restart, .. } => {
+            LiveStep::Boot { node, disk: disk.map(|disk| rename(Kind::Storage, disk)), is_restart }
+        }
         LiveStep::Handle { state, input, .. } => {
             let input = match input {
                 Input::Message(message) => Input::Message(rename(Kind::Message, message)),
@@ -248,7 +252,7 @@ fn known_response(graphs: &NodeGraphs, step: LiveStep) -> Option<Response> {
 /// Runs a step: on the live node within [`alive`], and on the representative otherwise.
 fn respond(graphs: &NodeGraphs, step: LiveStep) -> Response {
     let reaction = graphs.guarded(step.node(), || match step {
-        LiveStep::Boot { node, disk } => graphs.behaviour().start(node, disk),
+        LiveStep::Boot { node, disk, is_restart } => starting(is_restart, || graphs.behaviour().start(node, disk)),
         LiveStep::Handle { node, state, input } => graphs.behaviour().react(node, state, input),
     })?;
     Ok(normalised(reaction))
