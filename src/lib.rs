@@ -6,16 +6,11 @@
 //!
 //! # A protocol of your own
 //!
-//! Implement [`Protocol`](model::Protocol), and pass it to [`cli::main`]: your program then has the whole command line.
+//! Declare it with [`protocol!`], and write its handlers: [`short`] has an example. [`main!`] then gives your program the whole
+//! command line.
 //!
-//! ```ignore
-//! fn main() -> std::process::ExitCode {
-//!     quorate::cli::main(&[quorate::cluster::entry::<MyProtocol>()])
-//! }
-//! ```
-//!
-//! Nodes with different roles are one actor. Write each role as a [`Role`](model::Role), with handlers on its own state, and let
-//! [`roles!`] make the actor.
+//! The macro generates an implementation of [`Protocol`](model::Protocol), which you can also write by hand, for any
+//! stateright actor. Pass it to [`cli::main`]. [`roles!`] makes one such actor of several [`Role`](model::Role)s.
 //!
 //! `examples/counter` in the repository is a complete crate, and `docs/first-protocol.md` explains it. [`assert_spec!`] checks a spec in
 //! `cargo test`. A `stateright::Model` that is not made of actors can be checked through [`foreign`].
@@ -35,6 +30,7 @@
 //! | [`run`] | running and judging checks, variants, audits and shares |
 //! | [`project`] | finding specs and profiles, and selecting checks |
 //! | [`spec`] | parsing specs |
+//! | [`short`] | the short form of a protocol. The macro itself is the crate `quorate-macros` in `macros/` |
 //! | [`logs`] | whether a protocol allows the log of a running system |
 //! | [`auto`], `reduced` | the choice of a search, and shares of work between all three; the reduced search, and walks in bursts |
 //! | [`engine`], [`mod@simulate`], [`trace`] | the full search, in memory, on disk or on several machines; random walks and estimates; counterexamples as data |
@@ -85,6 +81,7 @@ pub mod project;
 pub mod report;
 #[cfg_attr(not(feature = "cli"), allow(dead_code, unused_imports, reason = "the command line uses the rest"))]
 pub mod run;
+pub mod short;
 pub mod spec;
 #[cfg(feature = "cli")]
 mod subcommand;
@@ -100,6 +97,8 @@ pub use quorate_core::{auto, cluster, engine, exit, foreign, logs, machine, mode
 #[doc(inline)]
 pub use quorate_core::{choice_param, deviations, labels, params, rename, roles};
 use quorate_core::{memory, parallel, running, sort, wrap};
+#[doc(inline)]
+pub use quorate_macros::protocol;
 pub use serde;
 pub use stateright;
 pub use stateright::actor::{Actor, Envelope, Id, Out};

@@ -1,5 +1,6 @@
 //! The history of a run, which properties read beside the states of the nodes.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::hash::Hash;
 
@@ -26,6 +27,15 @@ impl History for () {
     type Fact = ();
 
     fn record(&mut self, (): &()) {}
+}
+
+/// The facts so far, without their order and without repetitions.
+impl<F: Datum + Ord> History for BTreeSet<F> {
+    type Fact = F;
+
+    fn record(&mut self, fact: &F) {
+        self.insert(fact.clone());
+    }
 }
 
 /// The facts of one step, in the order in which they are pushed.

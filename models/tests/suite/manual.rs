@@ -20,6 +20,9 @@ use quorate_test_support::{blesses, root};
 
 #[path = "../../../examples/counter/src/lib.rs"]
 mod counter;
+#[allow(dead_code, reason = "its `main`")]
+#[path = "../../../examples/counter/src/bin/first.rs"]
+mod first_counter;
 
 const ELISION: &str = "…";
 
@@ -93,6 +96,7 @@ impl Place {
         let (catalogue, folder, args): (&[&dyn Entry], _, _) = match &words[..] {
             ["quorate", args @ ..] => (CATALOGUE, self.0.clone(), args),
             ["cargo", "run", "--", args @ ..] => (counter::CATALOGUE, self.0.join("examples/counter"), args),
+            ["cargo", "run", "--bin", "first", "--", args @ ..] => (first_counter::CATALOGUE, self.0.clone(), args),
             _ => panic!("no program for `{command}`"),
         };
         let printed = Shared::default();
@@ -176,7 +180,10 @@ fn run_block(place: &Place, block: &str) -> String {
     for example in format!("\n{block}").split("\n$ ").skip(1) {
         let (command, now) = example.split_once('\n').unwrap_or((example, ""));
         // Only a process of its own knows the name of the program.
-        let program = if command.starts_with("cargo run") { "counter" } else { "quorate" };
+        let of_cargo = command
+            .strip_prefix("cargo run --")
+            .map(|rest| rest.strip_prefix("bin first").map_or("counter", |_| "first"));
+        let program = of_cargo.unwrap_or("quorate");
         let printed = place.run(command).replace("open:  quorate ", &format!("open:  {program} "));
         after += &format!("$ {command}\n{}", shown(&printed, now));
     }
@@ -231,7 +238,13 @@ fn specs_in_the_manual_are_valid() {
 fn rust_in_the_manual_is_from_the_example() {
     let files = [
         "lib.rs",
-        "first.rs",
+        "bin/first.rs",
+        "../../recipes/src/actors.rs",
+        "../../recipes/src/lease.rs",
+        "../../recipes/src/lock.rs",
+        "../../recipes/src/register.rs",
+        "../../recipes/src/retry.rs",
+        "../../recipes/src/vote.rs",
         "main.rs",
         "../tests/specs.rs",
         "../../raft-rs/src/check.rs",

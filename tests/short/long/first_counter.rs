@@ -1,4 +1,4 @@
-//! The first version of the counter, with a bug: the server writes whatever a client sends.
+//! The first version of `examples/counter` in the long form.
 
 use std::borrow::Cow;
 

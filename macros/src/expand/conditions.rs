@@ -1,0 +1,292 @@
+//! Properties and assumptions.
+//!
+//! A condition becomes a function whose arguments are what it names. It is evaluated `by_history`, `by_nodes` or
+//! `by_world`, whichever reads least.
+
+use proc_macro2::{Group, TokenStream};
+use quote::{ToTokens, format_ident, quote};
+use syn::Ident;
+
+use super::data::params_type;
+use super::roles::ids;
+use crate::reads::Words;
+use crate::syntax::{Declaration, Field, History, KINDS, Property, Role, RoleBody, kebab, summary};
+
+/// The bodies of `properties` and `assumptions`.
+pub(super) fn lists(declaration: &Declaration) -> (TokenStream, TokenStream) {
+    let (mut properties, mut assumptions) = (Vec::new(), Vec::new());
+    for property in &declaration.properties {
+        let (name, about) = (kebab(&property.ident), summary(&property.attrs, &property.ident));
+        let about = about.trim_end_matches('.');
+        let found = Condition::new(declaration, property, &property.body, property.kind == "sometimes").expand();
+        let Some((_, kind)) = KINDS.iter().find(|(keyword, _)| property.kind == keyword) else {
+            assumptions.push(quote!(::quorate::model::Assumption::new(#name, #about, #found)));
+            continue;
+        };
+        let (kind, fairness) = (format_ident!("{kind}"), property.fairness.iter());
+        let request = property.request.iter().map(|body| Condition::new(declaration, property, body, true).expand());
+        properties.push(quote! {
+            ::quorate::model::Property {
+                card: ::quorate::system::PropertyCard::new(#name, ::quorate::system::PropertyKind::#kind, #about),
+                condition: #found,
+                asked: None,
+            } #(.when(#request))* #(.under(#fairness))*
+        });
+    }
+    let properties = match &declaration.more_properties {
+        Some(more) if properties.is_empty() => more.to_token_stream(),
+        Some(more) => quote!([#(#properties),*].into_iter().chain(#more).collect()),
+        None => quote!(::std::vec![#(#properties),*]),
+    };
+    (properties, quote!(::std::vec![#(#assumptions),*]))
+}
+
+pub(super) fn history_type(declaration: &Declaration) -> TokenStream {
+    let model = quote!(::quorate::model);
+    match &declaration.history {
+        None => quote!(()),
+        Some(History::Facts(ty, _)) => ty.to_token_stream(),
+        Some(History::Calls(object)) => {
+            quote!(#model::Operations<<#object as #model::Sequential>::Operation, <#object as #model::Sequential>::Answer>)
+        }
+    }
+}
+
+/// What a condition reads of one role.
+struct Read<'a> {
+    role: &'a Role,
+    /// The fields in the evidence: those that the condition names, or else all.
+    shown: Vec<&'a Field>,
+    /// Whether the condition gets the role's struct, and not one with the shown fields only.
+    is_whole: bool,
+}
+
+struct Condition<'a> {
+    declaration: &'a Declaration,
+    property: &'a Property,
+    body: &'a Group,
+    /// The value of the body for which there is evidence.
+    is_found_if: bool,
+    reads: Vec<Read<'a>>,
+}
+
+impl<'a> Condition<'a> {
+    fn new(declaration: &'a Declaration, property: &'a Property, body: &'a Group, is_found_if: bool) -> Self {
+        let words = Words::of(body.stream());
+        // Which steps a step property sees must not depend on a guess.
+        let is_whole = property.kind == "always_step" || words.may_use_whole_nodes(&property.arguments);
+        let read = |role: &'a Role| {
+            let named: Vec<&Field> = role.fields().iter().filter(|field| words.names(&field.ident)).collect();
+            let names_type = matches!(&role.body, RoleBody::State(name, _) if words.names(name));
+            let is_whole = is_whole || names_type || named.is_empty();
+            Read { role, shown: if named.is_empty() { role.fields().iter().collect() } else { named }, is_whole }
+        };
+        let arguments = property.arguments.iter().filter(|argument| words.may_name(argument));
+        let reads = arguments.filter_map(|argument| declaration.role(argument)).map(read).collect();
+        Self { declaration, property, body, is_found_if, reads }
+    }
+
+    fn is_of_steps(&self) -> bool {
+        self.property.kind == "always_step"
+    }
+
+    /// The arguments that the body uses. The two conditions of `leads_to` share one list.
+    fn arguments(&self) -> impl Iterator<Item = &'a Ident> {
+        let words = Words::of(self.body.stream());
+        self.property.arguments.iter().filter(move |argument| words.may_name(argument))
+    }
+
+    fn takes(&self, name: &str) -> bool {
+        self.arguments().any(|argument| argument == name)
+    }
+
+    fn actor(&self) -> TokenStream {
+        let protocol = &self.declaration.ident;
+        quote!(<#protocol as ::quorate::model::Protocol>::Actor)
+    }
+
+    /// An expression of the type `Condition`.
+    fn expand(&self) -> TokenStream {
+        let (protocol, model) = (&self.declaration.ident, quote!(::quorate::model));
+        let ends: &[&str] = if self.is_of_steps() { &["before", "after"] } else { &["now"] };
+        let ends: Vec<Ident> = ends.iter().map(|end| format_ident!("{end}")).collect();
+        let by_world = self.takes("in_flight") || self.takes("history") && !self.reads.is_empty();
+        let (readers, function, verdict) = (self.readers(), self.function(), self.verdict(&ends, by_world));
+        let (source, variant, constructor) = match (by_world, self.reads.is_empty()) {
+            (true, _) => (quote!(#model::World<'_, #protocol>), quote!(World), quote!(by_world)),
+            (false, true) => (history_type(self.declaration), quote!(History), quote!(by_history)),
+            (false, false) => (quote!([QuorateReading]), quote!(Nodes), quote!(by_nodes)),
+        };
+        let judge = quote!(|protocol: &#protocol, #(#ends: &#source),*| { #verdict });
+        let by_nodes = !by_world && !self.reads.is_empty();
+        let condition = match (self.is_of_steps(), by_nodes) {
+            (false, false) => quote!(#model::Condition::#constructor(#judge)),
+            (false, true) => quote!(#model::Condition::by_nodes(quorate_read, #judge)),
+            (true, false) => quote!(#model::Condition::Step(#model::StepCondition::#variant(Box::new(#judge)))),
+            (true, true) => quote!(#model::Condition::Step(#model::StepCondition::by_nodes(quorate_read, #judge))),
+        };
+        quote!({
+            #readers
+            #function
+            #[allow(unused_variables, clippy::bool_comparison)]
+            let condition = #condition;
+            condition
+        })
+    }
+
+    /// The type in which the condition sees a node.
+    fn view(&self, read: &Read<'_>) -> TokenStream {
+        let actor = self.actor();
+        match &read.role.body {
+            RoleBody::Actor(_) => quote!(Option<<#actor as ::quorate::Actor>::State>),
+            RoleBody::State(name, _) if read.is_whole => name.to_token_stream(),
+            RoleBody::State(name, _) => format_ident!("NamedFieldsOf{name}").into_token_stream(),
+        }
+    }
+
+    /// `QuorateReading`, with a variant for each role; a function from a node to it; and for each role a function from
+    /// it to the view. A view with some of the fields has no traits: `==` would compare too little.
+    fn readers(&self) -> Option<TokenStream> {
+        let (protocol, actor) = (&self.declaration.ident, self.actor());
+        let (mut variants, mut reads, mut views) = (Vec::new(), Vec::new(), Vec::new());
+        for (ix, read) in self.reads.iter().enumerate() {
+            let (variant, show, view) = (format_ident!("Role{ix}"), format_ident!("quorate_view{ix}"), self.view(read));
+            let (fields, types): (Vec<_>, Vec<_>) = read.shown.iter().map(|field| (&field.ident, &field.ty)).unzip();
+            let places = (0..fields.len()).map(syn::Index::from);
+            let (held, value, shown) = match (&read.role.body, read.is_whole) {
+                (RoleBody::Actor(_), _) => (view.clone(), quote!(node.state.cloned()), quote!(held)),
+                (RoleBody::State(..), true) => (view.clone(), quote!(state.clone()), quote!(held)),
+                (RoleBody::State(..), false) => {
+                    views.push(quote!(#[allow(dead_code)] struct #view { #(#fields: #types),* }));
+                    (
+                        quote!((#(#types,)*)),
+                        quote!((#(state.#fields.clone(),)*)),
+                        quote!(#view { #(#fields: held.#places),* }),
+                    )
+                }
+            };
+            let ids = ids(read.role);
+            let is_of_role = match &read.role.body {
+                RoleBody::Actor(_) => quote!(#ids.contains(&node.id)),
+                RoleBody::State(name, _) => {
+                    quote!(let State::#name(state) = &*::quorate::short::generated::current(protocol, node))
+                }
+            };
+            variants.push(quote!(#variant(bool, #held)));
+            reads.push(quote!(if #is_of_role { return QuorateReading::#variant(node.state.is_some(), #value); }));
+            views.push(quote! {
+                fn #show(reading: &QuorateReading) -> (bool, #view) {
+                    let QuorateReading::#variant(is_up, held) = reading.clone() else { ::core::unreachable!() };
+                    (is_up, #shown)
+                }
+            });
+        }
+        (!self.reads.is_empty()).then(|| {
+            quote! {
+                #[derive(Clone, PartialEq, Eq, Hash)]
+                #[allow(clippy::large_enum_variant)]
+                enum QuorateReading { Other, #(#variants),* }
+                #[allow(irrefutable_let_patterns, clippy::clone_on_copy)]
+                fn quorate_read(protocol: &#protocol, node: &::quorate::model::Node<'_, #actor>) -> QuorateReading {
+                    #(#reads)*
+                    QuorateReading::Other
+                }
+                #(#views)*
+            }
+        })
+    }
+
+    /// The user's body as a function.
+    fn function(&self) -> TokenStream {
+        let (protocol, actor, body) = (&self.declaration.ident, self.actor(), self.body);
+        let changing = |ty: TokenStream| if self.is_of_steps() { quote!(::quorate::short::Change<#ty>) } else { ty };
+        let arguments = self.arguments().map(|name| {
+            let ty = match self.reads.iter().find(|read| read.role.ident == *name) {
+                Some(read) => {
+                    let view = self.view(read);
+                    let one = changing(quote!(::quorate::short::Seen<#view>));
+                    if read.role.count.is_some() { quote!(&[#one]) } else { quote!(&#one) }
+                }
+                None if name == "history" => {
+                    let history = history_type(self.declaration);
+                    changing(quote!(&#history))
+                }
+                None if name == "in_flight" => {
+                    changing(quote!(&[&::quorate::Envelope<<#actor as ::quorate::Actor>::Msg>]))
+                }
+                None if name == "params" => {
+                    let params = params_type(self.declaration);
+                    quote!(&#params)
+                }
+                None => quote!(&#protocol),
+            };
+            quote!(#name: #ty)
+        });
+        let returns = self.property.returns.as_ref().map_or(quote!(bool), ToTokens::to_token_stream);
+        quote!(#[allow(clippy::needless_pass_by_value)] fn quorate_condition(#(#arguments),*) -> #returns #body)
+    }
+
+    /// Calls the function on the states `ends`, and returns the evidence.
+    fn verdict(&self, ends: &[Ident], by_world: bool) -> TokenStream {
+        let generated = quote!(::quorate::short::generated);
+        let of_ends = |one: &dyn Fn(&Ident) -> TokenStream| match ends {
+            [before, after] => {
+                let (before, after) = (one(before), one(after));
+                quote!(#generated::change(#before, #after))
+            }
+            _ => one(&ends[0]),
+        };
+        let (mut prepare, mut values, mut evidence) = (Vec::new(), Vec::new(), Vec::new());
+        for name in self.arguments() {
+            if let Some((ix, read)) = self.reads.iter().enumerate().find(|(_, read)| read.role.ident == *name) {
+                let (nodes, show, ids) =
+                    (format_ident!("nodes{ix}"), format_ident!("quorate_view{ix}"), ids(read.role));
+                let seen = of_ends(&|end| match by_world {
+                    true => quote!(#generated::seen(#ids, |ix| #show(&quorate_read(protocol, &#end.nodes[ix])))),
+                    false => quote!(#generated::seen(#ids, |ix| #show(&#end[ix]))),
+                });
+                prepare.push(match self.is_of_steps() {
+                    true => quote!(let #nodes = #generated::each_change(#seen);),
+                    false => quote!(let #nodes = #seen;),
+                });
+                values.push(if read.role.count.is_some() { quote!(&#nodes) } else { quote!(&#nodes[0]) });
+                let fields = read.shown.iter().map(|field| (&field.ident, field.ident.to_string()));
+                let fields = fields.map(|(field, name)| quote!((#name, ::quorate::system::Value::of(&node.#field))));
+                let fields = match read.role.body {
+                    RoleBody::State(..) => quote!(#(#fields),*),
+                    RoleBody::Actor(_) => quote!(("state", ::quorate::system::Value::of(node))),
+                };
+                let method = if self.is_of_steps() { quote!(changed_nodes) } else { quote!(nodes) };
+                evidence.push(quote!(found.#method(&#nodes, |node| ::std::vec![#fields]);));
+            } else if name == "history" {
+                let history = |end: &Ident| if by_world { quote!(#end.history) } else { quote!(#end) };
+                values.push(of_ends(&history));
+                let last = history(&ends[ends.len() - 1]);
+                evidence.push(match self.declaration.history {
+                    Some(History::Calls(_)) => quote!(found.calls(#last);),
+                    _ => quote!(found.history(#last);),
+                });
+            } else if name == "in_flight" {
+                values.push(of_ends(&|end| quote!(#end.in_flight.as_slice())));
+                let last = &ends[ends.len() - 1];
+                evidence.push(quote!(found.in_flight(&#last.in_flight);));
+            } else {
+                values.push(if name == "params" { quote!(&protocol.params) } else { quote!(protocol) });
+            }
+        }
+        let (call, is_found_if) = (quote!(quorate_condition(#(#values),*)), self.is_found_if);
+        let is_bool = self.property.returns.as_ref().is_none_or(|ty| ty.to_token_stream().to_string() == "bool");
+        if !is_bool {
+            return quote!(#(#prepare)* #call);
+        }
+        quote! {
+            #(#prepare)*
+            (#call == #is_found_if).then(|| {
+                #[allow(unused_mut)]
+                let mut found = #generated::Found::default();
+                #(#evidence)*
+                found.evidence(#is_found_if)
+            })
+        }
+    }
+}

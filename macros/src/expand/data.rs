@@ -1,0 +1,166 @@
+//! Parameters, deviations, and the traits of enums and structs.
+
+use proc_macro2::TokenStream;
+use quote::{ToTokens, format_ident, quote};
+use syn::punctuated::Punctuated;
+use syn::{Attribute, Fields, Generics, Ident, Item, ItemEnum, Path, Token, Type, Visibility, parse_quote};
+
+use crate::syntax::{Declaration, Listed, kebab, summary};
+
+/// The traits of every value in a state. Messages, timers and choices are also ordered.
+pub(super) const TRAITS: [&str; 5] = ["Clone", "Debug", "PartialEq", "Eq", "Hash"];
+
+pub(super) fn params_type(declaration: &Declaration) -> TokenStream {
+    match &declaration.params {
+        Listed::Here(_) => quote!(Params),
+        Listed::Elsewhere(ty) => ty.to_token_stream(),
+    }
+}
+
+pub(super) fn deviation_type(declaration: &Declaration) -> TokenStream {
+    match &declaration.deviations {
+        Listed::Here(list) if list.is_empty() => quote!(::quorate::model::NoDeviation),
+        Listed::Here(_) => quote!(Deviation),
+        Listed::Elsewhere(ty) => ty.to_token_stream(),
+    }
+}
+
+pub(super) fn all(declaration: &Declaration) -> TokenStream {
+    let items = declaration.data.iter().map(|item| data(declaration, item.clone()));
+    let (params, deviations) = (params(declaration), deviations(declaration));
+    quote!(#params #deviations #(#items)*)
+}
+
+fn params(declaration: &Declaration) -> Option<TokenStream> {
+    let (Listed::Here(params), vis) = (&declaration.params, &declaration.vis) else { return None };
+    let fields = params.iter().map(|param| {
+        let (about, ident, ty, default) =
+            (summary(&param.attrs, &param.ident), &param.ident, &param.ty, &param.default);
+        let bounds = param.bounds.iter();
+        quote!(#[doc = #about] pub #ident: #ty = #default #(, in #bounds)*;)
+    });
+    Some(quote! {
+        ::quorate::params! {
+            /// The parameters.
+            #vis struct Params { #(#fields)* }
+        }
+    })
+}
+
+fn deviations(declaration: &Declaration) -> Option<TokenStream> {
+    let (Listed::Here(deviations), vis) = (&declaration.deviations, &declaration.vis) else { return None };
+    let variants = deviations.iter().map(|deviation| {
+        let (about, ident) = (summary(&deviation.attrs, &deviation.ident), &deviation.ident);
+        let name = kebab(ident);
+        let effect = deviation.breaks.as_ref().map(kebab).map_or(quote!(harmless), |broken| quote!(breaks #broken));
+        quote!(#[doc = #about] #ident = #name #effect;)
+    });
+    (!deviations.is_empty()).then(|| {
+        quote! {
+            ::quorate::deviations! {
+                /// The deliberate mistakes.
+                #vis enum Deviation { #(#variants)* }
+            }
+        }
+    })
+}
+
+/// Derives `Serialize` and `traits`, as far as `attrs` do not. The result comes first, because it introduces
+/// `#[serde]`.
+pub(super) fn derives<'a>(attrs: &[Attribute], traits: impl IntoIterator<Item = &'a str>) -> TokenStream {
+    let written = attrs.iter().filter(|attr| attr.path().is_ident("derive"));
+    let written = written.filter_map(|attr| attr.parse_args_with(Punctuated::<Path, Token![,]>::parse_terminated).ok());
+    let written: Vec<Path> = written.flatten().collect();
+    let is_new = |name: &&str| !written.iter().filter_map(|path| path.segments.last()).any(|last| last.ident == name);
+    let traits = traits.into_iter().filter(is_new).map(|name| format_ident!("{name}"));
+    let serde = is_new(&"Serialize")
+        .then(|| quote!(#[derive(::quorate::serde::Serialize)] #[serde(crate = "::quorate::serde")]));
+    quote!(#[derive(#(#traits),*)] #serde)
+}
+
+fn data(declaration: &Declaration, mut item: Item) -> TokenStream {
+    let widen = |vis: &mut Visibility| {
+        if matches!(vis, Visibility::Inherited) {
+            vis.clone_from(&declaration.vis);
+        }
+    };
+    let ordered = TRAITS.into_iter().chain(["PartialOrd", "Ord"]);
+    let (derives, rename) = match &mut item {
+        Item::Enum(item) => {
+            widen(&mut item.vis);
+            let forms = item.variants.iter().map(|variant| (&variant.ident, &variant.fields));
+            let forms = forms.map(|(variant, fields)| (quote!(Self::#variant), members(fields)));
+            let rename = rename(declaration, &item.ident, &item.generics, forms);
+            if is_param(declaration, &item.ident) {
+                let choice = choice_param(item);
+                return quote!(#choice #rename);
+            }
+            let is_plain = item.variants.iter().all(|variant| variant.fields.is_empty());
+            let has_default =
+                item.variants.iter().flat_map(|variant| &variant.attrs).any(|attr| attr.path().is_ident("default"));
+            let more = is_plain.then_some("Copy").into_iter().chain(has_default.then_some("Default"));
+            (derives(&item.attrs, ordered.chain(more)), rename)
+        }
+        Item::Struct(item) => {
+            widen(&mut item.vis);
+            for field in item.fields.iter_mut().filter(|field| matches!(field.vis, Visibility::Inherited)) {
+                field.vis = parse_quote!(pub(crate));
+            }
+            let rename = rename(declaration, &item.ident, &item.generics, [(quote!(Self), members(&item.fields))]);
+            (derives(&item.attrs, ordered), rename)
+        }
+        Item::Type(item) => {
+            widen(&mut item.vis);
+            (TokenStream::new(), None)
+        }
+        _ => (TokenStream::new(), None),
+    };
+    quote!(#derives #item #rename)
+}
+
+fn members(fields: &Fields) -> Vec<TokenStream> {
+    fields.members().map(ToTokens::into_token_stream).collect()
+}
+
+fn is_param(declaration: &Declaration, ident: &Ident) -> bool {
+    let Listed::Here(params) = &declaration.params else { return false };
+    params.iter().any(|param| matches!(&param.ty, Type::Path(ty) if ty.path.is_ident(ident)))
+}
+
+fn choice_param(item: &ItemEnum) -> TokenStream {
+    let ItemEnum { attrs, vis, ident, .. } = item;
+    let derives = derives(attrs, ["PartialOrd", "Ord"]);
+    let options = item.variants.iter().map(|variant| {
+        let (about, ident, name) = (summary(&variant.attrs, &variant.ident), &variant.ident, kebab(&variant.ident));
+        quote!(#[doc = #about] #ident = #name)
+    });
+    quote!(::quorate::choice_param! { #derives #(#attrs)* #vis enum #ident { #(#options),* } })
+}
+
+/// Implements `Rename` if the protocol has a symmetry. A form is the path of a struct or variant, and its fields.
+pub(super) fn rename(
+    declaration: &Declaration,
+    ident: &Ident,
+    generics: &Generics,
+    forms: impl IntoIterator<Item = (TokenStream, Vec<TokenStream>)>,
+) -> Option<TokenStream> {
+    let arms = forms.into_iter().map(|(path, fields)| {
+        let values: Vec<Ident> = (0..fields.len()).map(|ix| format_ident!("value{ix}")).collect();
+        quote!(#path { #(#fields: ref #values),* } => #path { #(#fields: Rename::rename(#values, names)),* })
+    });
+    let mut generics = generics.clone();
+    generics.type_params_mut().for_each(|param| param.bounds.push(parse_quote!(::quorate::model::Rename)));
+    let (introduced, used, bounds) = generics.split_for_impl();
+    (!declaration.symmetric.is_empty()).then(|| {
+        quote! {
+            #[automatically_derived]
+            impl #introduced ::quorate::model::Rename for #ident #used #bounds {
+                #[allow(unused_variables, unused_imports, clippy::init_numbered_fields)]
+                fn rename(&self, names: &::quorate::model::Renaming<'_>) -> Self {
+                    use ::quorate::model::Rename;
+                    match *self { #(#arms,)* }
+                }
+            }
+        }
+    })
+}

@@ -1,0 +1,195 @@
+//! The generated code: the protocol's struct, and its `impl Protocol`.
+//!
+//! | file | generates |
+//! |---|---|
+//! | `data` | parameters, deviations, and the traits of enums and structs |
+//! | `roles` | the states of the roles, the trait `Role`, and the actor |
+//! | `conditions` | properties and assumptions |
+
+mod conditions;
+mod data;
+mod roles;
+
+use proc_macro2::TokenStream;
+use quote::{ToTokens, quote, quote_spanned};
+use syn::spanned::Spanned;
+use syn::{Ident, ImplItem};
+
+use crate::syntax::{Declaration, History, RoleBody, Setup, kebab, summary};
+
+pub(crate) fn protocol(declaration: &Declaration) -> TokenStream {
+    let Declaration { attrs, vis, ident, overrides, labels, .. } = declaration;
+    let (params, deviation) = (data::params_type(declaration), data::deviation_type(declaration));
+    let fields = declaration.setup.iter().filter_map(|setup| match setup {
+        Setup::Let { attrs, ident, ty, .. } => Some(quote!(#(#attrs)* pub(crate) #ident: #ty)),
+        Setup::Role(role) => {
+            let (ident, one) = (&role.ident, quote!(::quorate::Id));
+            let ty = if role.count.is_some() { quote!(&'static [#one]) } else { one };
+            Some(quote!(#[allow(dead_code)] pub(crate) #ident: #ty))
+        }
+        Setup::Require { .. } => None,
+    });
+    let (data, roles) = (data::all(declaration), declaration.actor().is_none().then(|| roles::all(declaration)));
+    let items = items(declaration).into_iter().filter(|(name, _)| !is_overridden(declaration, name));
+    let items = items.map(|(_, item)| item);
+    let labels = labels.iter();
+    quote! {
+        #data
+        #roles
+
+        #(#attrs)*
+        #[derive(Clone, Debug)]
+        #vis struct #ident {
+            #[allow(dead_code)]
+            pub(crate) params: #params,
+            pub(crate) deviations: ::quorate::model::Deviations<#deviation>,
+            #(#fields,)*
+        }
+
+        impl #ident {
+            /// Whether a deviation is switched on.
+            #[allow(dead_code)]
+            pub(crate) fn has(&self, deviation: #deviation) -> bool {
+                self.deviations.has(deviation)
+            }
+        }
+
+        impl ::quorate::model::Protocol for #ident {
+            type Params = #params;
+            type Deviation = #deviation;
+            #(#items)*
+            #(#overrides)*
+            #(::quorate::labels! { #labels })*
+        }
+    }
+}
+
+fn is_overridden(declaration: &Declaration, name: &str) -> bool {
+    declaration.overrides.iter().any(|item| match item {
+        ImplItem::Fn(item) => item.sig.ident == name,
+        ImplItem::Const(item) => item.ident == name,
+        _ => false,
+    })
+}
+
+/// The items of `impl Protocol`, by name.
+fn items(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
+    let model = quote!(::quorate::model);
+    let actor = declaration.actor().map_or(quote!(::quorate::short::Member<Self>), ToTokens::to_token_stream);
+    let (properties, assumptions) = conditions::lists(declaration);
+    let mut items = vec![
+        ("CARD", card(declaration)),
+        ("Actor", quote!(type Actor = #actor;)),
+        ("new", new(declaration)),
+        ("roster", roster(declaration)),
+        ("properties", quote!(fn properties() -> ::std::vec::Vec<#model::Property<Self>> { #properties })),
+        ("assumptions", quote!(fn assumptions() -> ::std::vec::Vec<#model::Assumption<Self>> { #assumptions })),
+    ];
+    let (symmetry, stale_messages) = (!declaration.symmetric.is_empty(), is_overridden(declaration, "is_stale"));
+    let reductions = quote!(#model::Reductions { symmetry: #symmetry, stale_messages: #stale_messages });
+    items.push(("REDUCTIONS", quote!(const REDUCTIONS: #model::Reductions = #reductions;)));
+    if symmetry {
+        let roles = declaration.symmetric.iter().map(Ident::to_string);
+        let roles = quote!(#model::Symmetry::of_roles(&#model::Protocol::roster(self), &[#(#roles),*]));
+        items.push(("symmetry", quote!(fn symmetry(&self) -> Option<#model::Symmetry<Self>> { Some(#roles) })));
+    }
+    if let Some(kind) = &declaration.network {
+        items.push(("network", quote!(fn network(&self) -> #model::NetworkKind { #model::NetworkKind::#kind })));
+    }
+    if declaration.actor().is_none() {
+        let tick = quote!(::quorate::short::generated::tick(self, id, state));
+        items.push(("tick_clock", quote!(fn tick_clock(&self, id: ::quorate::Id, state: &mut State) { #tick })));
+    }
+    items.extend(history(declaration));
+    items
+}
+
+fn card(declaration: &Declaration) -> TokenStream {
+    let (name, title) = (kebab(&declaration.ident), summary(&declaration.attrs, &declaration.ident));
+    let title = title.trim_end_matches('.');
+    let (fields, texts): (Vec<_>, Vec<_>) = declaration.card.iter().cloned().unzip();
+    quote! {
+        #[allow(unused_mut)]
+        const CARD: ::quorate::model::ProtocolInfo = {
+            let mut card = ::quorate::model::ProtocolInfo::new(#name, #title);
+            #(card.#fields = #texts;)*
+            card
+        };
+    }
+}
+
+fn new(declaration: &Declaration) -> TokenStream {
+    let steps = declaration.setup.iter().map(|setup| match setup {
+        Setup::Let { ident, ty, value, .. } => quote!(let #ident: #ty = #value;),
+        Setup::Require { condition, message } => {
+            quote!(let is_met: bool = #condition; if !is_met { return Err(::std::format!(#message)); })
+        }
+        Setup::Role(role) => match (&role.ident, &role.count) {
+            (ident, Some(count)) => quote!(let #ident = next_ids.take(#count)?;),
+            (ident, None) => quote!(let #ident = next_ids.take(1)?[0];),
+        },
+    });
+    let names = declaration.names();
+    quote! {
+        fn new(
+            params: Self::Params,
+            deviations: ::quorate::model::Deviations<Self::Deviation>,
+        ) -> ::core::result::Result<Self, ::std::string::String> {
+            let mut next_ids = ::quorate::short::generated::NextIds::default();
+            #(#steps)*
+            Ok(Self { params, deviations, #(#names,)* })
+        }
+    }
+}
+
+fn roster(declaration: &Declaration) -> TokenStream {
+    let roles = declaration.roles().map(|role| {
+        let (name, ids) = (role.ident.to_string(), roles::ids(role));
+        match &role.body {
+            RoleBody::State(..) => quote!(.role(#name, ::std::vec![member.clone(); #ids.len()])),
+            RoleBody::Actor(actor) => quote!(.role(#name, #ids.iter().enumerate().map(|(index, &id)| #actor))),
+        }
+    });
+    let scope = match declaration.actor() {
+        Some(_) => roles::scope(declaration),
+        None => quote!(let (protocol, member) = (self, ::quorate::short::Member::new(self));),
+    };
+    quote! {
+        #[allow(unused_variables, clippy::clone_on_copy, clippy::unused_enumerate_index)]
+        fn roster(&self) -> ::quorate::model::Roster<Self::Actor> {
+            #scope
+            ::quorate::model::Roster::new() #(#roles)*
+        }
+    }
+}
+
+fn history(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
+    let model = quote!(::quorate::model);
+    let ty = conditions::history_type(declaration);
+    let first = match &declaration.history {
+        Some(History::Facts(_, Some(first))) => {
+            let scope = roles::scope(declaration);
+            quote!(#scope #first)
+        }
+        _ => quote_spanned!(ty.span()=> ::core::default::Default::default()),
+    };
+    let first = quote!(#[allow(unused_variables, clippy::clone_on_copy)] fn history(&self) -> Self::History { #first });
+    let mut items = vec![("History", quote!(type History = #ty;)), ("history", first)];
+    if declaration.history.is_some() && declaration.actor().is_none() {
+        let observe = quote! {
+            fn observe(&self, step: &#model::Step<'_, Self::Actor>, facts: &mut #model::Facts<<#ty as #model::History>::Fact>) {
+                facts.extend(::quorate::short::generated::facts(self, step));
+            }
+        };
+        items.push(("observe", observe));
+    }
+    if let Some(History::Calls(object)) = &declaration.history {
+        let linearization = quote! {
+            fn linearization(history: &Self::History) -> Option<::quorate::system::Linearization> {
+                Some(history.linearization(<#object as ::core::default::Default>::default()))
+            }
+        };
+        items.push(("linearization", linearization));
+    }
+    items
+}

@@ -1,0 +1,187 @@
+//! The states of the roles, the trait `Role`, and the actor.
+
+use proc_macro2::TokenStream;
+use quote::{ToTokens, format_ident, quote, quote_spanned};
+use syn::spanned::Spanned;
+use syn::{Generics, Ident};
+
+use super::data::{TRAITS, derives, rename};
+use crate::syntax::{Declaration, Field, Role, RoleBody};
+
+/// The ids of a role as a slice, where `protocol` is in scope.
+pub(super) fn ids(role: &Role) -> TokenStream {
+    let ident = &role.ident;
+    if role.count.is_some() { quote!(protocol.#ident) } else { quote!(::core::slice::from_ref(&protocol.#ident)) }
+}
+
+/// Puts what the declaration names into scope, in a method of the protocol.
+pub(super) fn scope(declaration: &Declaration) -> TokenStream {
+    let names = declaration.names();
+    quote! {
+        let (protocol, params, deviations) = (self, &self.params, self.deviations);
+        #(let #names = ::core::clone::Clone::clone(&self.#names);)*
+    }
+}
+
+fn structs(declaration: &Declaration) -> impl Iterator<Item = (&Role, &Ident)> {
+    declaration
+        .roles()
+        .filter_map(|role| if let RoleBody::State(name, _) = &role.body { Some((role, name)) } else { None })
+}
+
+fn saved(role: &Role) -> Vec<&Ident> {
+    role.fields().iter().filter(|field| field.is_saved).map(|field| &field.ident).collect()
+}
+
+pub(super) fn all(declaration: &Declaration) -> TokenStream {
+    let (vis, protocol) = (&declaration.vis, &declaration.ident);
+    let [timer, choice] = ["Timer", "Choice"].map(|name| {
+        let (declared, none) = (format_ident!("{name}"), format_ident!("No{name}"));
+        if declaration.declares(name) { quote!(#declared) } else { quote!(::quorate::short::#none) }
+    });
+    let (states, behaviour) = (states(declaration), behaviour(declaration, &timer, &choice));
+    quote! {
+        #states
+        #behaviour
+
+        /// What a handler can read and do.
+        #vis type Cx<'a> = ::quorate::short::Context<'a, #protocol>;
+
+        /// The handlers of a role.
+        #[diagnostic::on_unimplemented(
+            message = "the role `{Self}` has no handlers",
+            label = "write `impl Role for {Self} {{ ... }}` after `protocol!`"
+        )]
+        #[allow(unused_variables)]
+        pub(crate) trait Role {
+            /// Runs at the start and after each restart, when the saved fields are restored.
+            fn on_start(&mut self, cx: &mut Cx<'_>) {}
+
+            /// Handles a message.
+            fn on_msg(&mut self, msg: Msg, cx: &mut Cx<'_>) {}
+
+            /// Handles a timer that fires.
+            fn on_timer(&mut self, timer: #timer, cx: &mut Cx<'_>) {
+                ::core::panic!("the role sets a timer, and has no `on_timer`")
+            }
+
+            /// Handles the option that is chosen.
+            fn on_choice(&mut self, choice: #choice, cx: &mut Cx<'_>) {
+                ::core::panic!("the role opens a choice, and has no `on_choice`")
+            }
+
+            /// Counts a tick of the node's clock, in timed mode. It must not change saved fields.
+            fn on_tick(&mut self, protocol: &#protocol) {}
+        }
+    }
+}
+
+/// A struct for each role, and the enums `State` and `Saved`.
+fn states(declaration: &Declaration) -> TokenStream {
+    let (vis, generics) = (&declaration.vis, Generics::default());
+    let tokens = |idents: Vec<&Ident>| idents.into_iter().map(ToTokens::into_token_stream).collect::<Vec<_>>();
+    let own = structs(declaration).map(|(role, name)| {
+        let (attrs, derives) = (&role.attrs, derives(&role.attrs, TRAITS));
+        let fields =
+            role.fields().iter().map(|Field { attrs, ident, ty, .. }| quote!(#(#attrs)* pub(crate) #ident: #ty));
+        let form = (quote!(Self), tokens(role.fields().iter().map(|field| &field.ident).collect()));
+        let rename = rename(declaration, name, &generics, [form]);
+        quote!(#derives #(#attrs)* #vis struct #name { #(#fields),* } #rename)
+    });
+    let names: Vec<&Ident> = structs(declaration).map(|(_, name)| name).collect();
+    let saving = || structs(declaration).filter(|(role, _)| !saved(role).is_empty());
+    let disks = saving().map(|(role, name)| {
+        let fields =
+            role.fields().iter().filter(|field| field.is_saved).map(|Field { ident, ty, .. }| quote!(#ident: #ty));
+        quote!(#name { #(#fields),* })
+    });
+    let forms = names.iter().map(|name| (quote!(Self::#name), vec![quote!(0)]));
+    let rename_state = rename(declaration, &format_ident!("State"), &generics, forms);
+    let forms = saving().map(|(role, name)| (quote!(Self::#name), tokens(saved(role))));
+    let rename_saved = rename(declaration, &format_ident!("Saved"), &generics, forms);
+    let derives = derives(&[], TRAITS);
+    quote! {
+        #(#own)*
+
+        /// The state of a node, by its role.
+        #derives
+        #[serde(untagged)]
+        #[allow(missing_docs, clippy::large_enum_variant)]
+        #vis enum State { #(#names(#names)),* }
+        #rename_state
+
+        /// The saved fields of a node, by its role.
+        #derives
+        #[allow(missing_docs, clippy::large_enum_variant)]
+        #vis enum Saved { #(#disks),* }
+        #rename_saved
+    }
+}
+
+fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStream) -> TokenStream {
+    let (protocol, generated, scope) = (&declaration.ident, quote!(::quorate::short::generated), scope(declaration));
+    let all_ids = declaration.roles().map(ids);
+    let initial = structs(declaration).map(|(role, name)| {
+        let fields = role.fields().iter().map(|Field { ident, ty, initial, .. }| match initial {
+            Some(value) => quote!(#ident: #value),
+            None => quote_spanned!(ty.span()=> #ident: <#ty as ::quorate::short::generated::Initial>::initial()),
+        });
+        let ids = ids(role);
+        quote! {
+            if let Some(index) = #ids.iter().position(|member| *member == id) {
+                return State::#name(#name { #(#fields),* });
+            }
+        }
+    });
+    let saving = || structs(declaration).map(|(role, name)| (name, saved(role))).filter(|(_, saved)| !saved.is_empty());
+    let save = saving().map(|(name, saved)| {
+        quote!(State::#name(node) => Some(Saved::#name { #(#saved: ::core::clone::Clone::clone(&node.#saved)),* }))
+    });
+    let restore = saving().map(|(name, saved)| {
+        let values: Vec<Ident> = (0..saved.len()).map(|ix| format_ident!("value{ix}")).collect();
+        quote!((State::#name(node), Saved::#name { #(#saved: #values),* }) => { #(node.#saved = #values;)* })
+    });
+    let handlers = structs(declaration).map(|(_, name)| quote_spanned!(name.span()=> State::#name(node) => node));
+    quote! {
+        #[automatically_derived]
+        #[allow(unused_variables, unreachable_patterns, unreachable_code)]
+        impl #generated::Roles for #protocol {
+            type Msg = Msg;
+            type Timer = #timer;
+            type Choice = #choice;
+            type State = State;
+            type Saved = Saved;
+            type Fact = <<Self as ::quorate::model::Protocol>::History as ::quorate::model::History>::Fact;
+
+            fn ids_by_role(&self) -> ::std::vec::Vec<&[::quorate::Id]> {
+                let protocol = self;
+                ::std::vec![#(#all_ids),*]
+            }
+
+            fn initial_state(&self, id: ::quorate::Id) -> State {
+                #scope
+                #(#initial)*
+                ::core::unreachable!("each node has a role")
+            }
+
+            fn saved_fields(state: &State) -> Option<Saved> {
+                match state { #(#save,)* _ => None }
+            }
+
+            fn restore(state: &mut State, saved: Saved) {
+                match (state, saved) { #(#restore)* _ => {} }
+            }
+
+            fn handle(state: &mut State, input: #generated::Input<Self>, cx: &mut Cx<'_>) {
+                let node: &mut dyn Role = match state { #(#handlers,)* _ => return };
+                match input {
+                    #generated::Input::Start => node.on_start(cx),
+                    #generated::Input::Msg(msg) => node.on_msg(msg, cx),
+                    #generated::Input::Timer(timer) => node.on_timer(timer, cx),
+                    #generated::Input::Choice(choice) => node.on_choice(choice, cx),
+                    #generated::Input::Tick => node.on_tick(cx),
+                }
+            }
+        }
+    }
+}

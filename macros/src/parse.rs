@@ -1,0 +1,271 @@
+//! From tokens to a declaration.
+
+use proc_macro2::{Delimiter, Group, TokenStream, TokenTree};
+use syn::ext::IdentExt;
+use syn::parse::discouraged::Speculative;
+use syn::parse::{Parse, ParseStream};
+use syn::{
+    Attribute, Error, Expr, ExprLit, Ident, Item, Lit, Result, Token, Type, Visibility, braced, bracketed,
+    parenthesized, parse_quote, token,
+};
+
+use crate::syntax::{
+    Declaration, Deviation, Field, History, KINDS, Listed, Param, Property, Role, RoleBody, Setup, hint,
+};
+
+const CARD: [&str; 5] = ["name", "title", "source", "modelled", "left_out"];
+
+const KEYWORDS: [&str; 16] = [
+    "params",
+    "deviations",
+    "enum",
+    "struct",
+    "type",
+    "let",
+    "require",
+    "role",
+    "history",
+    "calls",
+    "network",
+    "symmetric",
+    "labels",
+    "properties",
+    "assume",
+    "impl",
+];
+
+/// The parts that parse, and an error for each other part.
+pub(crate) fn declaration(input: ParseStream<'_>) -> Result<(Declaration, Vec<Error>)> {
+    let (attrs, vis) = (input.call(Attribute::parse_outer)?, input.parse()?);
+    if !take_word(input, "protocol") {
+        return Err(input.error("expected the name first, as in `protocol Counter;`"));
+    }
+    let mut declaration = Declaration {
+        attrs,
+        vis,
+        ident: input.parse()?,
+        card: Vec::new(),
+        params: Listed::Here(Vec::new()),
+        deviations: Listed::Here(Vec::new()),
+        data: Vec::new(),
+        setup: Vec::new(),
+        history: None,
+        network: None,
+        symmetric: Vec::new(),
+        labels: None,
+        properties: Vec::new(),
+        more_properties: None,
+        overrides: Vec::new(),
+    };
+    input.parse::<Token![;]>()?;
+    let (mut mistakes, mut single) = (Vec::new(), Vec::new());
+    while !input.is_empty() {
+        // As after a struct in Rust, a semicolon is not needed here, and people write one.
+        if input.parse::<Option<Token![;]>>()?.is_some() {
+            continue;
+        }
+        let attempt = input.fork();
+        match part(&attempt, &mut declaration, &mut single) {
+            Ok(()) => input.advance_to(&attempt),
+            Err(mistake) => {
+                mistakes.push(mistake);
+                skip_part(input)?;
+            }
+        }
+    }
+    Ok((declaration, mistakes))
+}
+
+fn skip_part(input: ParseStream<'_>) -> Result<()> {
+    while !input.is_empty() {
+        match input.parse()? {
+            TokenTree::Punct(punct) if punct.as_char() == ';' => break,
+            TokenTree::Group(group) if group.delimiter() == Delimiter::Brace && !input.peek(Token![=>]) => break,
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// `single` has the keywords so far that may stand only once.
+fn part(input: ParseStream<'_>, into: &mut Declaration, single: &mut Vec<String>) -> Result<()> {
+    let ahead = input.fork();
+    let _ = (ahead.call(Attribute::parse_outer)?, ahead.parse::<Visibility>()?);
+    if ahead.peek(Token![enum]) || ahead.peek(Token![struct]) || ahead.peek(Token![type]) {
+        into.data.push(input.parse::<Item>()?);
+        return Ok(());
+    }
+    let attrs = input.call(Attribute::parse_outer)?;
+    let keyword = input.call(Ident::parse_any)?;
+    let word = keyword.to_string();
+    if word == "assume" || KINDS.iter().any(|(kind, _)| *kind == word) {
+        into.properties.push(property(input, attrs, keyword)?);
+        return Ok(());
+    }
+    if !["let", "require", "role", "impl"].contains(&word.as_str()) {
+        let word = word.replace("calls", "history");
+        if single.contains(&word) {
+            return Err(Error::new(keyword.span(), format!("the protocol has its `{word}` already")));
+        }
+        single.push(word);
+    }
+    match word.as_str() {
+        "params" => into.params = listed(input, param)?,
+        "deviations" => into.deviations = listed(input, deviation)?,
+        "let" => {
+            let (ident, _, ty) = (input.parse()?, input.parse::<Token![:]>()?, input.parse()?);
+            input.parse::<Token![=]>()?;
+            into.setup.push(Setup::Let { attrs, ident, ty, value: ended(input)? });
+        }
+        "require" => {
+            let (condition, _) = (input.parse()?, input.parse::<Token![,]>()?);
+            let mut message = TokenStream::new();
+            while !input.peek(Token![;]) {
+                message.extend([input.parse::<TokenTree>()?]);
+            }
+            into.setup.push(Setup::Require { condition, message });
+        }
+        "role" => into.setup.push(Setup::Role(Box::new(role(input, attrs)?))),
+        "history" => into.history = Some(History::Facts(input.parse()?, assigned(input)?)),
+        "calls" => into.history = Some(History::Calls(ended(input)?)),
+        "network" => into.network = Some(ended(input)?),
+        "symmetric" => {
+            into.symmetric.push(input.parse()?);
+            while input.parse::<Option<Token![,]>>()?.is_some() {
+                into.symmetric.push(input.parse()?);
+            }
+        }
+        "labels" => into.labels = Some(block(input)?.stream()),
+        "properties" => into.more_properties = Some(ended(input)?),
+        "impl" if input.peek(token::Brace) => {
+            let items;
+            braced!(items in input);
+            while !items.is_empty() {
+                into.overrides.push(items.parse()?);
+            }
+        }
+        "impl" | "fn" | "use" | "const" => {
+            return Err(Error::new(keyword.span(), format!("write this `{word}` outside `protocol! {{ ... }}`")));
+        }
+        word if CARD.contains(&word) => into.card.push((keyword, ended(input)?)),
+        _ => {
+            let known = KEYWORDS.into_iter().chain(KINDS.map(|(kind, _)| kind)).chain(CARD).map(str::to_owned);
+            let hint = hint(&keyword, &known.collect::<Vec<_>>());
+            return Err(Error::new(keyword.span(), format!("a protocol has no part `{word}`: {hint}")));
+        }
+    }
+    Ok(())
+}
+
+fn take_word(input: ParseStream<'_>, word: &str) -> bool {
+    input.cursor().ident().is_some_and(|(ident, _)| ident == word) && input.parse::<Ident>().is_ok()
+}
+
+fn ended<T: Parse>(input: ParseStream<'_>) -> Result<T> {
+    Ok((input.parse()?, input.parse::<Token![;]>()?).0)
+}
+
+fn assigned(input: ParseStream<'_>) -> Result<Option<Expr>> {
+    input.parse::<Option<Token![=]>>()?.map(|_| input.parse()).transpose()
+}
+
+/// A block, which only the compiler parses: its messages are better.
+fn block(input: ParseStream<'_>) -> Result<Group> {
+    if input.peek(token::Brace) { input.parse() } else { Err(input.error("expected a block `{ ... }`")) }
+}
+
+/// A list in braces, with commas or semicolons.
+fn list<T>(input: ParseStream<'_>, item: fn(ParseStream<'_>) -> Result<T>) -> Result<Vec<T>> {
+    let items;
+    braced!(items in input);
+    let mut list = Vec::new();
+    while !items.is_empty() {
+        list.push(item(&items)?);
+        if !items.is_empty() && items.parse::<Option<Token![;]>>()?.is_none() {
+            items.parse::<Token![,]>()?;
+        }
+    }
+    Ok(list)
+}
+
+fn listed<T>(input: ParseStream<'_>, item: fn(ParseStream<'_>) -> Result<T>) -> Result<Listed<T>> {
+    Ok(if input.peek(token::Brace) { Listed::Here(list(input, item)?) } else { Listed::Elsewhere(ended(input)?) })
+}
+
+fn param(input: ParseStream<'_>) -> Result<Param> {
+    let (attrs, ident) = (input.call(Attribute::parse_outer)?, input.parse::<Ident>()?);
+    let ty = input.parse::<Option<Token![:]>>()?.map(|_| input.parse()).transpose()?;
+    let no_default = || Error::new(ident.span(), format!("`{ident}` needs a default, as in `{ident} = 2 in 1..=4`"));
+    let default = assigned(input)?.ok_or_else(no_default)?;
+    let bounds = input.parse::<Option<Token![in]>>()?.map(|_| input.parse()).transpose()?;
+    let ty = ty.unwrap_or_else(|| match &default {
+        Expr::Lit(ExprLit { lit: Lit::Bool(_), .. }) => parse_quote!(bool),
+        Expr::Path(variant) if variant.path.segments.len() == 2 => {
+            let name = &variant.path.segments[0];
+            parse_quote!(#name)
+        }
+        _ => parse_quote!(usize),
+    });
+    Ok(Param { attrs, ident, ty, default, bounds })
+}
+
+fn deviation(input: ParseStream<'_>) -> Result<Deviation> {
+    let (attrs, ident) = (input.call(Attribute::parse_outer)?, input.parse::<Ident>()?);
+    if take_word(input, "breaks") {
+        Ok(Deviation { attrs, ident, breaks: Some(input.parse()?) })
+    } else if take_word(input, "harmless") {
+        Ok(Deviation { attrs, ident, breaks: None })
+    } else {
+        Err(Error::new(ident.span(), format!("expected `{ident} breaks a_property` or `{ident} harmless`")))
+    }
+}
+
+fn role(input: ParseStream<'_>, attrs: Vec<Attribute>) -> Result<Role> {
+    let ident: Ident = input.parse()?;
+    if input.parse::<Option<Token![:]>>()?.is_none() {
+        let forms = "expected `role server: Server { ... }`, or `role server: [Server; 3] { ... }` for several";
+        return Err(Error::new(ident.span(), forms));
+    }
+    let (ty, count): (Type, _) = if input.peek(token::Bracket) {
+        let inner;
+        bracketed!(inner in input);
+        (ended(&inner)?, Some(inner.parse()?))
+    } else {
+        (input.parse()?, None)
+    };
+    let name = if let Type::Path(path) = &ty { path.path.get_ident().cloned() } else { None };
+    let body = match (assigned(input)?, name) {
+        (Some(actor), _) => RoleBody::Actor(actor),
+        (None, Some(name)) if input.peek(Token![;]) => RoleBody::State(name, Vec::new()),
+        (None, Some(name)) => RoleBody::State(name, list(input, field)?),
+        (None, None) => return Err(Error::new_spanned(ty, "expected the name of a new struct")),
+    };
+    Ok(Role { attrs, ident, ty, count, body })
+}
+
+fn field(input: ParseStream<'_>) -> Result<Field> {
+    let attrs = input.call(Attribute::parse_outer)?;
+    let is_saved = !input.peek2(Token![:]) && take_word(input, "saved");
+    let (ident, _, ty) = (input.parse()?, input.parse::<Token![:]>()?, input.parse()?);
+    Ok(Field { attrs, is_saved, ident, ty, initial: assigned(input)? })
+}
+
+fn property(input: ParseStream<'_>, attrs: Vec<Attribute>, kind: Ident) -> Result<Property> {
+    if !input.peek(Ident) || !input.peek2(token::Paren) {
+        return Err(input.error(format!("expected a name and what it reads, as in `{kind} agreed(server) {{ ... }}`")));
+    }
+    let ident = input.parse()?;
+    let inner;
+    parenthesized!(inner in input);
+    let arguments = inner.parse_terminated(Ident::parse, Token![,])?.into_iter().collect();
+    let fairness = take_word(input, "under").then(|| input.call(Expr::parse_without_eager_brace)).transpose()?;
+    let returns = input.parse::<Option<Token![->]>>()?.map(|_| input.parse()).transpose()?;
+    let (mut request, mut body) = (None, block(input)?);
+    if let Some(arrow) = input.parse::<Option<Token![=>]>>()? {
+        if kind != "leads_to" {
+            return Err(Error::new_spanned(arrow, "only `leads_to` has a request before `=>`"));
+        }
+        request = Some(std::mem::replace(&mut body, block(input)?));
+    }
+    Ok(Property { attrs, kind, ident, arguments, fairness, returns, request, body })
+}

@@ -1,0 +1,200 @@
+//! A declaration as data.
+
+use heck::ToKebabCase;
+use proc_macro2::{Group, TokenStream};
+use syn::ext::IdentExt;
+use syn::{Attribute, Expr, ExprLit, Ident, ImplItem, Item, Lit, LitStr, Meta, Type, Visibility};
+
+/// Everything inside `protocol!`.
+pub(crate) struct Declaration {
+    pub(crate) attrs: Vec<Attribute>,
+    pub(crate) vis: Visibility,
+    pub(crate) ident: Ident,
+    /// Fields of the protocol's card.
+    pub(crate) card: Vec<(Ident, LitStr)>,
+    pub(crate) params: Listed<Param>,
+    pub(crate) deviations: Listed<Deviation>,
+    /// Enums, structs and aliases.
+    pub(crate) data: Vec<Item>,
+    /// What makes an instance, in the order of the source.
+    pub(crate) setup: Vec<Setup>,
+    pub(crate) history: Option<History>,
+    pub(crate) network: Option<Ident>,
+    pub(crate) symmetric: Vec<Ident>,
+    pub(crate) labels: Option<TokenStream>,
+    pub(crate) properties: Vec<Property>,
+    /// A list of properties in the long form.
+    pub(crate) more_properties: Option<Expr>,
+    /// Items of `impl Protocol`. They take the place of generated ones.
+    pub(crate) overrides: Vec<ImplItem>,
+}
+
+/// A list that becomes a type, or a type that is defined elsewhere.
+pub(crate) enum Listed<T> {
+    Here(Vec<T>),
+    Elsewhere(Box<Type>),
+}
+
+pub(crate) struct Param {
+    pub(crate) attrs: Vec<Attribute>,
+    pub(crate) ident: Ident,
+    pub(crate) ty: Type,
+    pub(crate) default: Expr,
+    pub(crate) bounds: Option<Expr>,
+}
+
+pub(crate) struct Deviation {
+    pub(crate) attrs: Vec<Attribute>,
+    pub(crate) ident: Ident,
+    pub(crate) breaks: Option<Ident>,
+}
+
+pub(crate) enum Setup {
+    Let { attrs: Vec<Attribute>, ident: Ident, ty: Box<Type>, value: Expr },
+    Require { condition: Expr, message: TokenStream },
+    Role(Box<Role>),
+}
+
+pub(crate) struct Role {
+    pub(crate) attrs: Vec<Attribute>,
+    pub(crate) ident: Ident,
+    pub(crate) ty: Type,
+    /// `None` for exactly one member.
+    pub(crate) count: Option<Expr>,
+    pub(crate) body: RoleBody,
+}
+
+pub(crate) enum RoleBody {
+    /// A struct with this name and these fields.
+    State(Ident, Vec<Field>),
+    /// An expression for a stateright actor.
+    Actor(Expr),
+}
+
+pub(crate) struct Field {
+    pub(crate) attrs: Vec<Attribute>,
+    pub(crate) is_saved: bool,
+    pub(crate) ident: Ident,
+    pub(crate) ty: Type,
+    pub(crate) initial: Option<Expr>,
+}
+
+pub(crate) enum History {
+    /// Any history, and its first value.
+    Facts(Box<Type>, Option<Expr>),
+    /// The calls of a sequential object.
+    Calls(Box<Type>),
+}
+
+/// A property or an assumption.
+pub(crate) struct Property {
+    pub(crate) attrs: Vec<Attribute>,
+    pub(crate) kind: Ident,
+    pub(crate) ident: Ident,
+    pub(crate) arguments: Vec<Ident>,
+    pub(crate) fairness: Option<Expr>,
+    /// `None` for `bool`.
+    pub(crate) returns: Option<Type>,
+    /// The request of a `leads_to` property.
+    pub(crate) request: Option<Group>,
+    pub(crate) body: Group,
+}
+
+/// The keywords that begin a property, with the variant of `PropertyKind`.
+pub(crate) const KINDS: [(&str, &str); 8] = [
+    ("always", "Always"),
+    ("always_step", "AlwaysStep"),
+    ("sometimes", "Sometimes"),
+    ("no_deadlock", "NoDeadlock"),
+    ("eventually", "Eventually"),
+    ("eventually_always", "EventuallyAlways"),
+    ("always_possible", "AlwaysPossible"),
+    ("leads_to", "LeadsTo"),
+];
+
+/// What a condition can take beside the roles.
+pub(crate) const ARGUMENTS: [&str; 4] = ["params", "protocol", "history", "in_flight"];
+
+impl Declaration {
+    pub(crate) fn roles(&self) -> impl Iterator<Item = &Role> {
+        self.setup.iter().filter_map(|setup| if let Setup::Role(role) = setup { Some(&**role) } else { None })
+    }
+
+    /// The fields of the protocol beside `params` and `deviations`.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &Ident> {
+        self.setup.iter().filter_map(|setup| match setup {
+            Setup::Let { ident, .. } => Some(ident),
+            Setup::Role(role) => Some(&role.ident),
+            Setup::Require { .. } => None,
+        })
+    }
+
+    pub(crate) fn role(&self, ident: &Ident) -> Option<&Role> {
+        self.roles().find(|role| role.ident == *ident)
+    }
+
+    /// The type of the actors, if they are written by hand.
+    pub(crate) fn actor(&self) -> Option<&Type> {
+        self.roles().next().filter(|role| matches!(role.body, RoleBody::Actor(_))).map(|role| &role.ty)
+    }
+
+    pub(crate) fn declares(&self, name: &str) -> bool {
+        self.data.iter().filter_map(item_ident).any(|ident| ident == name)
+    }
+}
+
+impl Role {
+    pub(crate) fn fields(&self) -> &[Field] {
+        match &self.body {
+            RoleBody::State(_, fields) => fields,
+            RoleBody::Actor(_) => &[],
+        }
+    }
+}
+
+impl<T> Listed<T> {
+    pub(crate) fn here(&mut self) -> &mut [T] {
+        match self {
+            Self::Here(list) => list,
+            Self::Elsewhere(_) => &mut [],
+        }
+    }
+}
+
+pub(crate) fn item_ident(item: &Item) -> Option<&Ident> {
+    match item {
+        Item::Enum(item) => Some(&item.ident),
+        Item::Struct(item) => Some(&item.ident),
+        Item::Type(item) => Some(&item.ident),
+        _ => None,
+    }
+}
+
+/// The name in specs and on the command line.
+pub(crate) fn kebab(ident: &Ident) -> String {
+    ident.unraw().to_string().to_kebab_case()
+}
+
+/// The first paragraph of the documentation in one line, or else the name in words.
+pub(crate) fn summary(attrs: &[Attribute], ident: &Ident) -> String {
+    let lines = attrs.iter().filter_map(|attr| match &attr.meta {
+        Meta::NameValue(pair) if pair.path.is_ident("doc") => match &pair.value {
+            Expr::Lit(ExprLit { lit: Lit::Str(line), .. }) => Some(line.value().trim().to_owned()),
+            _ => None,
+        },
+        _ => None,
+    });
+    let text = lines.take_while(|line| !line.is_empty()).collect::<Vec<_>>().join(" ");
+    if text.is_empty() { kebab(ident).replace('-', " ") } else { text }
+}
+
+/// The end of a message about an unknown name: the nearest known one, or all.
+pub(crate) fn hint(name: &Ident, known: &[String]) -> String {
+    let likeness = |other: &&String| strsim::normalized_damerau_levenshtein(&name.to_string(), other);
+    let nearest = known.iter().max_by(|one, other| likeness(one).total_cmp(&likeness(other)));
+    match nearest.filter(|nearest| likeness(nearest) >= 0.6) {
+        Some(nearest) => format!("did you mean `{nearest}`?"),
+        None if known.is_empty() => "there is none".to_owned(),
+        None => format!("expected one of `{}`", known.join("`, `")),
+    }
+}

@@ -1,0 +1,182 @@
+//! What a handler can read and do.
+
+use std::borrow::Borrow;
+use std::ops::{Deref, RangeInclusive};
+use std::time::Duration;
+
+use stateright::actor::{Id, Out, model_timeout};
+
+use crate::model::{CallFact, Commands, Datum};
+
+/// The key of a node's choice, unless it names one.
+const CHOICE_KEY: &str = "next";
+
+/// The roles of a protocol. [`protocol!`](crate::protocol) implements it.
+#[doc(hidden)]
+pub trait Roles: Clone + Send + Sync + 'static {
+    type Msg: Datum + Ord;
+    type Timer: Datum + Ord;
+    type Choice: Datum + Ord;
+    type State: Datum;
+    type Saved: Datum;
+    type Fact;
+
+    fn ids_by_role(&self) -> Vec<&[Id]>;
+    fn initial_state(&self, id: Id) -> Self::State;
+    /// `None` if the role has no saved fields.
+    fn saved_fields(state: &Self::State) -> Option<Self::Saved>;
+    fn restore(state: &mut Self::State, saved: Self::Saved);
+    fn handle(state: &mut Self::State, input: Input<Self>, cx: &mut Context<'_, Self>);
+}
+
+/// Why a handler runs.
+#[doc(hidden)]
+pub enum Input<P: Roles> {
+    Start,
+    Msg(P::Msg),
+    Timer(P::Timer),
+    Choice(P::Choice),
+    Tick,
+}
+
+pub(super) type Effects<P> =
+    Out<Commands<<P as Roles>::Msg, <P as Roles>::Timer, <P as Roles>::Choice, <P as Roles>::Saved>>;
+
+/// What a handler can read and do. [`protocol!`](crate::protocol) calls it `Cx`.
+///
+/// It dereferences to the protocol, so a handler reads `cx.params`, `cx.has(deviation)`, the ids of each role and each
+/// `let` of the declaration, and calls the protocol's own methods.
+pub struct Context<'a, P: Roles> {
+    protocol: &'a P,
+    id: Id,
+    sender: Option<Id>,
+    effects: Effects<P>,
+    facts: Vec<P::Fact>,
+}
+
+impl<P: Roles> Deref for Context<'_, P> {
+    type Target = P;
+
+    fn deref(&self) -> &P {
+        self.protocol
+    }
+}
+
+impl<'a, P: Roles> Context<'a, P> {
+    /// Runs a handler on `state`. If it changes saved fields, the save is its first effect.
+    pub(super) fn run(
+        protocol: &'a P,
+        id: Id,
+        sender: Option<Id>,
+        state: &mut P::State,
+        input: Input<P>,
+    ) -> (Effects<P>, Vec<P::Fact>) {
+        let before = P::saved_fields(state);
+        let mut cx = Self { protocol, id, sender, effects: Out::new(), facts: Vec::new() };
+        P::handle(state, input, &mut cx);
+        let mut effects = Out::new();
+        if let Some(after) = P::saved_fields(state).filter(|after| Some(after) != before.as_ref()) {
+            effects.save(after);
+        }
+        effects.append(&mut cx.effects);
+        (effects, cx.facts)
+    }
+
+    /// The id of this node.
+    pub fn id(&self) -> Id {
+        self.id
+    }
+
+    fn own_role(&self) -> &'a [Id] {
+        self.protocol.ids_by_role().into_iter().find(|ids| ids.contains(&self.id)).unwrap_or_default()
+    }
+
+    /// The position of this node in its role, from 0.
+    pub fn index(&self) -> usize {
+        self.own_role().iter().take_while(|id| **id != self.id).count()
+    }
+
+    /// The other nodes of this role.
+    pub fn peers(&self) -> Vec<Id> {
+        self.own_role().iter().copied().filter(|id| *id != self.id).collect()
+    }
+
+    /// The sender of the message that is being handled.
+    ///
+    /// # Panics
+    /// Outside `on_msg`.
+    #[track_caller]
+    pub fn sender(&self) -> Id {
+        self.sender.expect("only `on_msg` has a sender")
+    }
+
+    /// Sends a message.
+    pub fn send(&mut self, to: Id, msg: P::Msg) {
+        self.effects.send(to, msg);
+    }
+
+    /// Sends a message to the [sender](Self::sender).
+    ///
+    /// # Panics
+    /// Outside `on_msg`.
+    #[track_caller]
+    pub fn reply(&mut self, msg: P::Msg) {
+        self.send(self.sender(), msg);
+    }
+
+    /// Sends a message to each of these nodes, such as `cx.acceptor` or `cx.peers()`.
+    #[allow(clippy::needless_pass_by_value, reason = "callers build the message in place")]
+    pub fn broadcast(&mut self, to: impl IntoIterator<Item: Borrow<Id>>, msg: P::Msg) {
+        to.into_iter().for_each(|to| self.send(*to.borrow(), msg.clone()));
+    }
+
+    /// Sets a timer that may fire at any moment. It replaces an equal one.
+    pub fn set_timer(&mut self, timer: P::Timer) {
+        self.effects.set_timer(timer, model_timeout());
+    }
+
+    /// Sets a timer that fires after so many milliseconds, in timed mode. Otherwise it may fire at any moment.
+    ///
+    /// # Panics
+    /// If the range is empty, or ends at 0.
+    #[track_caller]
+    pub fn set_timer_ms(&mut self, timer: P::Timer, after_ms: RangeInclusive<u64>) {
+        assert!(!after_ms.is_empty() && *after_ms.end() > 0, "a timer cannot fire after {after_ms:?} ms");
+        let (earliest, latest) = after_ms.into_inner();
+        self.effects.set_timer(timer, Duration::from_millis(earliest)..Duration::from_millis(latest));
+    }
+
+    /// Cancels a timer, if it is set.
+    pub fn cancel_timer(&mut self, timer: P::Timer) {
+        self.effects.cancel_timer(timer);
+    }
+
+    /// Opens a choice. In a later step `on_choice` gets one of the options, and the search tries each. It replaces the
+    /// node's open choice, so no options close it.
+    pub fn choose(&mut self, options: impl IntoIterator<Item = P::Choice>) {
+        self.choose_for(CHOICE_KEY, options);
+    }
+
+    /// Like [`choose`](Self::choose). A node can have one open choice for each key.
+    pub fn choose_for(&mut self, key: &str, options: impl IntoIterator<Item = P::Choice>) {
+        self.effects.choose_random(key, options.into_iter().collect());
+    }
+
+    /// Records a fact in the history, for properties. Handlers cannot read it.
+    pub fn record(&mut self, fact: P::Fact) {
+        self.facts.push(fact);
+    }
+}
+
+/// For a protocol with `calls`.
+impl<O, A, P: Roles<Fact = CallFact<O, A>>> Context<'_, P> {
+    /// Records that this node begins a call. If its last call is open, it gives that one up.
+    pub fn invoke(&mut self, operation: O) {
+        self.record(CallFact::Invoked(self.id, operation));
+    }
+
+    /// Records that the open call of this node returns.
+    pub fn complete(&mut self, answer: A) {
+        self.record(CallFact::Returned(self.id, answer));
+    }
+}

@@ -1,0 +1,139 @@
+//! The short form of a protocol: [`protocol!`](crate::protocol), and what its handlers and conditions use.
+//!
+//! The macro has the declarations. It generates a [`Protocol`](crate::model::Protocol) and an ordinary stateright
+//! actor. Handlers are plain Rust after it.
+//!
+//! ```
+//! quorate::protocol! {
+//!     /// A counter that loses updates.
+//!     protocol Counter;
+//!     params { clients = 2 in 1..=4 }
+//!     enum Msg { Read, Number(usize), Write(usize), Written }
+//!     role server: Server { number: usize }
+//!     role client: [Client; params.clients] { added: bool }
+//!     always no_lost_update(server, client) { client.iter().filter(|c| c.added).count() <= server.number }
+//! }
+//!
+//! impl Role for Server {
+//!     fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+//!         let Msg::Write(number) = msg else { return cx.reply(Msg::Number(self.number)) };
+//!         self.number = number;
+//!         cx.reply(Msg::Written);
+//!     }
+//! }
+//!
+//! impl Role for Client {
+//!     fn on_start(&mut self, cx: &mut Cx) {
+//!         cx.send(cx.server, Msg::Read);
+//!     }
+//!
+//!     fn on_msg(&mut self, msg: Msg, cx: &mut Cx) {
+//!         match msg {
+//!             Msg::Number(number) => cx.reply(Msg::Write(number + 1)),
+//!             _ => self.added = true,
+//!         }
+//!     }
+//! }
+//! # fn main() {}
+//! ```
+//!
+//! # The parts of a declaration
+//!
+//! `protocol Name;` comes first, and `pub` before it makes the generated types public. Names become kebab case in specs
+//! and on the command line, except those of roles and parameters. A doc comment becomes the description of its part.
+//!
+//! | part | meaning |
+//! |---|---|
+//! | `name "…";` `title "…";` `source "…";` `modelled "…";` `left_out "…";` | the [card](crate::model::ProtocolInfo) |
+//! | `params { n = 3 in 1..=5, fenced = true, mode = Mode::Fast }` | the struct `Params`: numbers, flags, and enums of this declaration |
+//! | `deviations { NoSave breaks durable, Resend harmless }` | the enum `Deviation` |
+//! | `enum …`, `struct …`, `type …` | data, with the traits that a state needs. `Msg`, `Timer` and `Choice` are the inputs of handlers |
+//! | `let quorum: usize = params.n / 2 + 1;` | a field of the protocol |
+//! | `require quorum <= params.n, "…";` | refuses an instance, with a format string |
+//! | `role server: Server { saved term: u8, left: usize = params.n }` | a role with one node |
+//! | `role client: [Client; params.n] { … }` | a role with several nodes |
+//! | `history BTreeSet<Fact>;` | what [`Context::record`] adds to: any [`History`](crate::model::History), with `= first` unless it has a default |
+//! | `calls Register;` | the history is the calls of a [`Sequential`](crate::model::Sequential) object |
+//! | `network Fifo;` | the [network](crate::model::NetworkKind) that the protocol assumes |
+//! | `symmetric client;` | roles whose nodes are interchangeable. Declared data gets its [`Rename`](crate::model::Rename) |
+//! | `always name(server, client) { … }` | a property |
+//! | `assume name(server) { … }` | an [assumption](crate::model::Assumption) that a check can name |
+//! | `labels { … }` | the table of [`labels!`](crate::labels) |
+//! | `properties more();` | further [`Property`](crate::model::Property)s, in the long form |
+//! | `impl { … }` | any other item of [`Protocol`](crate::model::Protocol). It replaces a generated one |
+//!
+//! The macro also defines `Role`, `Cx`, `State` and `Saved`, so a module has one protocol. Expressions can use `params`,
+//! `deviations`, and the roles and `let`s before them. A role stands for its id, or for the slice of its ids.
+//!
+//! # Roles
+//!
+//! A role is a struct. A field starts with its default, or with the expression after `=`, which can also use the node's
+//! `id` and its `index` in the role. A field that is `saved` survives a crash. When a handler changes one, the save
+//! comes before its messages.
+//!
+//! `impl Role` has any of `on_start`, `on_msg`, `on_timer` and `on_choice`, which get a [`Context`], and `on_tick` for a
+//! node that reads its clock in timed mode.
+//!
+//! # Properties
+//!
+//! The kinds are `always`, `sometimes`, `always_step`, `no_deadlock`, `eventually`, `eventually_always`,
+//! `always_possible` and `leads_to name(…) { request } => { answer }`. The body is true where all is well, or for
+//! `sometimes` where the situation is reached. `under fairness` before it sets the
+//! [fairness](crate::system::Fairness).
+//!
+//! The arguments say what the body reads: roles, `history`, `in_flight`, `params` and `protocol`. A role is a [`Seen`]
+//! node, or a slice of them. In `always_step` a node, the history and the messages are each a [`Change`], and the body
+//! is evaluated for the steps that change one of them.
+//!
+//! The evidence is the fields that the body names. For a sentence of your own, write `-> Option<Evidence>` before the
+//! body, and return what a [long property](crate::model::Property) returns.
+//!
+//! A body that uses only fields and the standard library is evaluated once for each value of those fields. One that
+//! calls your own functions or methods reads whole nodes. `in_flight`, or `history` together with a role, is evaluated
+//! in every state, and the reduced search cannot decide it.
+//!
+//! # Actors that exist already
+//!
+//! `role server: [MyActor; 3] = MyActor::new(index);` makes a role of any stateright actor. All roles then have that
+//! form and that type, and a condition sees each node as an `Option` of its state. `params MyParams;` and
+//! `deviations MyDeviation;` name types from [`params!`](crate::params) and [`deviations!`](crate::deviations).
+
+mod context;
+mod found;
+mod member;
+mod seen;
+mod setup;
+
+pub use context::Context;
+pub use member::Member;
+pub use seen::{Change, Seen};
+pub use setup::{NoChoice, NoTimer};
+
+/// What the generated code uses.
+#[doc(hidden)]
+pub mod generated {
+    pub use super::context::{Input, Roles};
+    pub use super::found::Found;
+    pub use super::member::{current, facts, tick};
+    pub use super::seen::{change, each_change, seen};
+    pub use super::setup::{Initial, NextIds};
+}
+
+/// Defines `main` with the whole command line, and `CATALOGUE` with these protocols, for
+/// [`assert_spec!`](crate::assert_spec).
+///
+/// ```ignore
+/// quorate::main!(Counter, lock::Lock);
+/// ```
+#[cfg(feature = "cli")]
+#[macro_export]
+macro_rules! main {
+    ($($protocol:ty),+ $(,)?) => {
+        /// The protocols of this program.
+        pub const CATALOGUE: &[&dyn $crate::cluster::Entry] = &[$($crate::cluster::entry::<$protocol>()),+];
+
+        fn main() -> ::std::process::ExitCode {
+            $crate::cli::main(CATALOGUE)
+        }
+    };
+}

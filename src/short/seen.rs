@@ -1,0 +1,72 @@
+//! Nodes and steps as conditions see them.
+
+use std::ops::Deref;
+
+use stateright::actor::Id;
+
+/// A node as a condition sees it. It dereferences to the node's fields.
+///
+/// A node that is down shows its saved fields, and the initial values of the others. Two nodes are equal if their fields
+/// are.
+#[derive(Clone, Debug)]
+pub struct Seen<T> {
+    id: Id,
+    is_up: bool,
+    fields: T,
+}
+
+impl<T> Seen<T> {
+    /// The id of the node.
+    pub fn id(&self) -> Id {
+        self.id
+    }
+
+    /// False from a crash to the restart.
+    pub fn is_up(&self) -> bool {
+        self.is_up
+    }
+}
+
+impl<T> Deref for Seen<T> {
+    type Target = T;
+
+    fn deref(&self) -> &T {
+        &self.fields
+    }
+}
+
+impl<T: PartialEq> PartialEq for Seen<T> {
+    fn eq(&self, other: &Self) -> bool {
+        self.fields == other.fields
+    }
+}
+
+/// A node or the history at both ends of a step, for `always_step`.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Change<T> {
+    /// The value before the step.
+    pub before: T,
+    /// The value after the step.
+    pub after: T,
+}
+
+/// The nodes with these ids. `view` gets the index of a node, and returns whether it is up, and its fields.
+#[doc(hidden)]
+pub fn seen<T>(ids: &[Id], view: impl Fn(usize) -> (bool, T)) -> Vec<Seen<T>> {
+    let node = |id: &Id| {
+        let (is_up, fields) = view(usize::from(*id));
+        Seen { id: *id, is_up, fields }
+    };
+    ids.iter().map(node).collect()
+}
+
+#[doc(hidden)]
+pub fn change<T>(before: T, after: T) -> Change<T> {
+    Change { before, after }
+}
+
+#[doc(hidden)]
+pub fn each_change<T>(all: Change<Vec<T>>) -> Vec<Change<T>> {
+    all.before.into_iter().zip(all.after).map(|(before, after)| Change { before, after }).collect()
+}

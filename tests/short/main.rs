@@ -1,0 +1,71 @@
+//! The short form of protocols. Its oracle is the same protocol in the long form.
+//!
+//! `examples/recipes` has a spec for each feature, and `tests/mistakes` the errors of the compiler.
+
+#![allow(clippy::unwrap_used, reason = "in a test a panic is the message")]
+#![allow(unreachable_pub, missing_docs, reason = "nothing of a test crate is public")]
+
+#[path = "../../examples/counter/src/lib.rs"]
+mod counter;
+#[allow(dead_code, reason = "its `main`")]
+#[path = "../../examples/counter/src/bin/first.rs"]
+mod first_counter;
+mod kafka;
+mod parts;
+mod long {
+    pub mod counter;
+    pub mod first_counter;
+    pub mod kafka;
+}
+
+use quorate::cli::Session;
+use quorate::cluster::{Entry, entry};
+
+/// What a command prints.
+fn run(protocol: &dyn Entry, command: &str) -> String {
+    let folder = tempfile::tempdir().unwrap();
+    let catalogue = [protocol];
+    let session = Session { folder: folder.path().to_owned(), ..Session::new(&catalogue) };
+    let (mut out, mut err) = (Vec::new(), Vec::new());
+    session.run(command.split(' '), &mut out, &mut err);
+    String::from_utf8([out, err].concat()).unwrap()
+}
+
+/// The verdicts and the counts of states and steps.
+fn outcome(protocol: &dyn Entry, options: &str) -> Vec<String> {
+    let printed = run(protocol, format!("check {} --search full {options}", protocol.card().name).trim());
+    let counts = printed.lines().position(|line| line.contains("distinct states")).expect(&printed);
+    let up_to_depth = |line: &str| line.split(", ").take(3).collect::<Vec<_>>().join(", ");
+    printed.lines().take(counts + 1).skip(1).map(up_to_depth).collect()
+}
+
+fn assert_same(short: &dyn Entry, long: &dyn Entry, options: &[&str]) {
+    for options in options {
+        assert_eq!(outcome(short, options), outcome(long, options), "{options}");
+    }
+}
+
+#[test]
+fn the_counters_have_the_states_of_their_long_forms() {
+    let options = ["", "-p clients=3", "--crashes 1", "--loss 1 --duplicates 1", "--network fifo"];
+    assert_same(first_counter::CATALOGUE[0], entry::<long::first_counter::FirstCounter>(), &options[..2]);
+    assert_same(counter::CATALOGUE[0], entry::<long::counter::Counter>(), &options);
+    assert_same(counter::CATALOGUE[0], entry::<long::counter::Counter>(), &["--deviation blind-write"]);
+}
+
+#[test]
+fn kafka_has_the_states_of_its_long_form() {
+    let crash = r#"--crashes {total=1,of=["broker"]}"#;
+    let to_hw = format!("{crash} --deviation truncate-to-hw");
+    let options = ["", crash, &to_hw, "-p elections=3 --deviation one-round --property same-prefix"];
+    assert_same(entry::<kafka::Kafka>(), entry::<long::kafka::Kafka>(), &options);
+    for broken in &options[2..] {
+        assert!(outcome(entry::<kafka::Kafka>(), broken).concat().contains("violated"), "{broken}");
+    }
+}
+
+#[test]
+fn the_counter_and_kafka_stay_short() {
+    assert!(include_str!("../../examples/counter/src/bin/first.rs").lines().count() <= 35);
+    assert!(include_str!("kafka.rs").lines().count() <= 135);
+}
