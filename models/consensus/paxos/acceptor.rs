@@ -11,9 +11,9 @@ use super::stored::{AcceptorState, Commands, Stored};
 #[derive(Clone, Debug)]
 pub struct Acceptor {
     /// All proposers.
-    pub(super) proposers: Vec<Id>,
+    pub(super) proposers: &'static [Id],
     /// The learners to which it sends its votes.
-    pub(super) learners: Vec<Id>,
+    pub(super) learners: &'static [Id],
     /// The active deviations.
     pub(super) deviations: Deviations<Deviation>,
 }
@@ -35,8 +35,8 @@ impl Acceptor {
         }
         self.save(me, out);
         let asked = [proposer];
-        let told: &[Id] = if self.deviations.has(Deviation::PromiseToAll) { &self.proposers } else { &asked };
-        out.broadcast(told, &Msg::Promise { ballot, vote });
+        let receivers: &[Id] = if self.deviations.has(Deviation::PromiseToAll) { self.proposers } else { &asked };
+        out.broadcast(receivers, &Msg::Promise { ballot, vote });
     }
 
     /// Phase 2b (section 2.2): asked for a vote, an acceptor gives it unless it has promised a higher ballot.
@@ -53,7 +53,7 @@ impl Acceptor {
         }
         me.vote = Some(vote);
         self.save(me, out);
-        out.broadcast(&self.learners, &Msg::Accepted(vote));
+        out.broadcast(self.learners, &Msg::Accepted(vote));
     }
 
     /// Section 2.5: the promise and the vote go to stable storage before the answer is sent.

@@ -8,13 +8,14 @@ use serde::{Deserialize, Serialize};
 
 use super::deviation::Deviation;
 use super::message::{Msg, Value, Vote};
+use super::quorums::Quorums;
 use super::stored::{Commands, Stored};
 
 /// A learner.
 #[derive(Clone, Debug)]
 pub struct Learner {
-    /// How many votes choose a value.
-    pub(super) quorum2: usize,
+    /// Which votes choose a value.
+    pub(super) quorums: Quorums,
     /// The active deviations.
     pub(super) deviations: Deviations<Deviation>,
 }
@@ -48,7 +49,7 @@ impl Learner {
             *other == vote || other.value == vote.value && self.deviations.has(Deviation::LearnerAnyBallot)
         };
         let voters: BTreeSet<Id> = me.votes.iter().filter(|(vote, _)| counts(vote)).map(|(_, id)| *id).gather();
-        if voters.len() >= self.quorum2 {
+        if self.quorums.chooses(&Vec::from_iter(voters)) {
             *me = LearnerState { votes: BTreeSet::new(), learned: Some(vote.value) };
         }
     }

@@ -27,6 +27,7 @@
 //! |---|---|
 //! | `deviation` | the mistakes that a check can switch on |
 //! | `message` | ballots, values, votes and the four messages |
+//! | `quorums` | which sets of acceptors are quorums |
 //! | `stored` | what survives a crash |
 //! | `proposer` | phases 1a and 2a |
 //! | `acceptor` | phases 1b and 2b |
@@ -45,11 +46,11 @@ mod member;
 mod message;
 mod properties;
 mod proposer;
+mod quorums;
 mod stored;
 
 use quorate::Envelope;
-use quorate::model::{Deviations, Facts, Node, Property, Protocol, ProtocolInfo, Reductions, Roster, Step, Symmetry};
-use stateright::actor::Id;
+use quorate::model::{Facts, Node, Step};
 
 use acceptor::Acceptor;
 pub use deviation::Deviation;
@@ -60,174 +61,78 @@ pub use member::{Member, State};
 pub use message::{Ballot, Msg, Retry, Value, Vote};
 use proposer::Proposer;
 pub use proposer::{Phase, Promise, ProposerState};
+use quorums::Quorums;
 pub use stored::{AcceptorState, Commands, Stored};
 
-quorate::params! {
-    /// The size of the cluster, and the number of ballots.
-    pub struct Params {
+quorate::protocol! {
+    /// Single-decree Paxos.
+    pub protocol Paxos;
+    source "Lamport, Paxos Made Simple (2001), section 2, https://lamport.azurewebsites.net/pubs/paxos-simple.pdf";
+    modelled "phases 1a, 1b, 2a, 2b, learning, stable storage of acceptors and proposers, retries with higher ballots, \
+              quorums of different sizes for the two phases";
+    left_out "the choice of a distinguished proposer and hints that a ballot is overtaken, which only save work: a \
+              proposer retries whenever its timer fires";
+
+    params {
         /// Number of acceptors.
-        pub acceptors: usize = 3, in 1..=7;
+        acceptors = 3 in 1..=7,
         /// Number of proposers, each with a value of its own.
-        pub proposers: usize = 2, in 1..=4;
+        proposers = 2 in 1..=4,
         /// Number of learners.
-        pub learners: usize = 1, in 0..=3;
+        learners = 1 in 0..=3,
         /// Number of ballots that start without a crash, assigned to the proposers in turn: with 3 ballots and 2
         /// proposers, the first gets two. A proposer that restarts begins one more.
-        pub ballots: usize = 2, in 1..=12;
+        ballots = 2 in 1..=12,
         /// Promises that a proposer needs in phase 1; 0 stands for a majority of the acceptors.
-        pub quorum1: usize = 0, in 0..=7;
+        quorum1 = 0 in 0..=7,
         /// Votes that choose a value in phase 2; 0 stands for a majority of the acceptors.
-        pub quorum2: usize = 0, in 0..=7;
+        quorum2 = 0 in 0..=7,
     }
-}
+    deviations Deviation;
 
-/// Single-decree Paxos with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct Paxos {
-    params: Params,
-    deviations: Deviations<Deviation>,
-    quorum1: usize,
-    quorum2: usize,
-}
+    let size1: usize = if params.quorum1 == 0 { params.acceptors / 2 + 1 } else { params.quorum1 };
+    let size2: usize = if params.quorum2 == 0 { params.acceptors / 2 + 1 } else { params.quorum2 };
+    require size1.max(size2) <= params.acceptors,
+        "a quorum of {} needs more than the {} acceptors", size1.max(size2), params.acceptors;
+    require size1 + size2 > params.acceptors,
+        "a quorum of {size1} in phase 1 may miss a quorum of {size2} in phase 2: together they must be more than the \
+         {} acceptors", params.acceptors;
+    require params.ballots >= params.proposers,
+        "{} ballots are too few for {} proposers", params.ballots, params.proposers;
+    let quorums: Quorums = Quorums::of_sizes(size1, size2, deviations);
 
-impl Paxos {
-    fn proposer_ids(&self) -> Vec<Id> {
-        Id::vec_from(0..self.params.proposers)
-    }
+    role proposer: [Member; params.proposers] = Member::Proposer(Proposer {
+        value: Value::of(id),
+        acceptors: acceptor,
+        quorums,
+        proposer_count: params.proposers,
+        ballot_count: params.ballots,
+        deviations,
+    });
+    role acceptor: [Member; params.acceptors] =
+        Member::Acceptor(Acceptor { proposers: proposer, learners: learner, deviations });
+    role learner: [Member; params.learners] = Member::Learner(Learner { quorums, deviations });
+    // Every request goes to all acceptors. Proposers are not interchangeable, because ballots compare their ids.
+    symmetric acceptor, learner;
 
-    fn acceptor_ids(&self) -> Vec<Id> {
-        Id::vec_from((0..self.params.acceptors).map(|n| self.params.proposers + n))
-    }
+    history Ghost;
+    properties properties::all();
 
-    fn learner_ids(&self) -> Vec<Id> {
-        Id::vec_from((0..self.params.learners).map(|n| self.params.proposers + self.params.acceptors + n))
-    }
-
-    fn proposer(&self, proposer: Id) -> Member {
-        Member::Proposer(Proposer {
-            value: Value::of(proposer),
-            acceptors: self.acceptor_ids(),
-            quorum1: self.quorum1,
-            proposer_count: self.params.proposers,
-            ballot_count: self.params.ballots,
-            deviations: self.deviations,
-        })
-    }
-
-    fn acceptor(&self) -> Member {
-        Member::Acceptor(Acceptor {
-            proposers: self.proposer_ids(),
-            learners: self.learner_ids(),
-            deviations: self.deviations,
-        })
-    }
-
-    fn learner(&self) -> Member {
-        Member::Learner(Learner { quorum2: self.quorum2, deviations: self.deviations })
-    }
-}
-
-impl Protocol for Paxos {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "paxos",
-        title: "Single-decree Paxos",
-        source: "Lamport, Paxos Made Simple (2001), section 2, https://lamport.azurewebsites.net/pubs/paxos-simple.pdf",
-        modelled: "phases 1a, 1b, 2a, 2b, learning, stable storage of acceptors and proposers, retries with higher \
-                   ballots, quorums of different sizes for the two phases",
-        left_out: "the choice of a distinguished proposer and hints that a ballot is overtaken, which only save work: \
-                   a proposer retries whenever its timer fires",
-    };
-
-    const REDUCTIONS: Reductions = Reductions::SYMMETRY.and(Reductions::STALE_MESSAGES);
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = Ghost;
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        let majority = params.acceptors / 2 + 1;
-        let or_majority = |quorum: usize| if quorum == 0 { majority } else { quorum };
-        let (mut quorum1, mut quorum2) = (or_majority(params.quorum1), or_majority(params.quorum2));
-        if quorum1.max(quorum2) > params.acceptors {
-            return Err(format!(
-                "a quorum of {} needs more than the {} acceptors",
-                quorum1.max(quorum2),
-                params.acceptors
-            ));
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+            ghost::observe(step, facts);
         }
-        if quorum1 + quorum2 <= params.acceptors {
-            return Err(format!(
-                "a quorum of {quorum1} in phase 1 may miss a quorum of {quorum2} in phase 2: \
-                 together they must be more than the {} acceptors",
-                params.acceptors
-            ));
+
+        fn reads_fact(name: &str, fact: &Fact) -> bool {
+            properties::reads_fact(name, fact)
         }
-        if params.ballots < params.proposers {
-            return Err(format!("{} ballots are too few for {} proposers", params.ballots, params.proposers));
-        }
-        if deviations.has(Deviation::MinorityQuorum) {
-            (quorum1, quorum2) = (quorum1 - 1, quorum2 - 1);
-        }
-        if deviations.has(Deviation::MinorityQ1) {
-            quorum1 -= 1;
-        }
-        if deviations.has(Deviation::MinorityQ2) {
-            quorum2 -= 1;
-        }
-        Ok(Self { params, deviations, quorum1, quorum2 })
-    }
 
-    fn roster(&self) -> Roster<Member> {
-        Roster::new()
-            .role("proposer", self.proposer_ids().into_iter().map(|id| self.proposer(id)))
-            .role("acceptor", self.acceptor_ids().into_iter().map(|_| self.acceptor()))
-            .role("learner", self.learner_ids().into_iter().map(|_| self.learner()))
-    }
-
-    fn history(&self) -> Ghost {
-        Ghost::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
-        ghost::observe(step, facts);
-    }
-
-    fn reads_fact(name: &str, fact: &Fact) -> bool {
-        properties::reads_fact(name, fact)
-    }
-
-    /// Acceptors are interchangeable, since every request goes to all of them. Proposers are not: ballots compare their
-    /// ids.
-    fn symmetry(&self) -> Option<Symmetry<Self>> {
-        Some(Symmetry::of_roles(&self.roster(), &["acceptor", "learner"]))
-    }
-
-    /// These messages are stale: a request below the acceptor's promise, or a repeated Prepare; a promise for a ballot
-    /// that its proposer has left; a vote for a learner that has learned. All but the last stay stale after a crash.
-    fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
-        let saved = |stored: &Stored| match stored {
-            Stored::Acceptor(me) => Some(State::Acceptor(me.clone())),
-            Stored::Proposer { .. } => None,
-        };
-        let state = node.state.cloned().or_else(|| node.storage.and_then(saved));
-        match (&message.msg, state, node.storage) {
-            (Msg::Prepare { ballot }, Some(State::Acceptor(me)), _) => Some(*ballot) <= me.promised,
-            (Msg::Accept(vote), Some(State::Acceptor(me)), _) => Some(vote.ballot) < me.promised,
-            (Msg::Promise { ballot, .. }, Some(State::Proposer(me)), _) => {
-                *ballot < me.ballot || *ballot == me.ballot && me.phase == Phase::Done
-            }
-            (Msg::Promise { ballot, .. }, None, Some(Stored::Proposer { round })) => ballot.round <= *round,
-            (Msg::Accepted(_), Some(State::Learner(me)), _) => me.learned.is_some(),
-            _ => false,
+        fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
+            is_stale(node, &message.msg)
         }
     }
 
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Prepare { ballot } => "Prepare {ballot}",
             Msg::Promise { ballot, vote: None } => ("Promise ballot {}, no vote yet", ballot.round),
@@ -248,5 +153,25 @@ impl Protocol for Paxos {
                 if before.phase != Phase::Preparing(promises.clone()) && !promises.is_empty() =>
                 Some("counts the promise".to_owned()),
         }
+    }
+}
+
+/// These messages are stale: a request below the acceptor's promise, or a repeated Prepare; a promise for a ballot
+/// that its proposer has left; a vote for a learner that has learned. All but the last stay stale after a crash.
+fn is_stale(node: &Node<'_, Member>, message: &Msg) -> bool {
+    let saved = |stored: &Stored| match stored {
+        Stored::Acceptor(me) => Some(State::Acceptor(me.clone())),
+        Stored::Proposer { .. } => None,
+    };
+    let state = node.state.cloned().or_else(|| node.storage.and_then(saved));
+    match (message, state, node.storage) {
+        (Msg::Prepare { ballot }, Some(State::Acceptor(me)), _) => Some(*ballot) <= me.promised,
+        (Msg::Accept(vote), Some(State::Acceptor(me)), _) => Some(vote.ballot) < me.promised,
+        (Msg::Promise { ballot, .. }, Some(State::Proposer(me)), _) => {
+            *ballot < me.ballot || *ballot == me.ballot && me.phase == Phase::Done
+        }
+        (Msg::Promise { ballot, .. }, None, Some(Stored::Proposer { round })) => ballot.round <= *round,
+        (Msg::Accepted(_), Some(State::Learner(me)), _) => me.learned.is_some(),
+        _ => false,
     }
 }

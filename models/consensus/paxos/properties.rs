@@ -46,9 +46,14 @@ pub(super) fn reads_fact(name: &str, fact: &Fact) -> bool {
     }
 }
 
+/// The proposals that a quorum has voted for, with their voters.
+fn chosen(paxos: &Paxos, ghost: &Ghost) -> impl Iterator<Item = (Vote, Vec<Id>)> {
+    ghost.chosen(1).filter(|(_, voters)| paxos.quorums.chooses(voters))
+}
+
 fn two_values_chosen(paxos: &Paxos, ghost: &Ghost) -> Option<Evidence> {
-    let (first, first_voters) = ghost.chosen(paxos.quorum2).next()?;
-    let (other, other_voters) = ghost.chosen(paxos.quorum2).find(|(vote, _)| vote.value != first.value)?;
+    let (first, first_voters) = chosen(paxos, ghost).next()?;
+    let (other, other_voters) = chosen(paxos, ghost).find(|(vote, _)| vote.value != first.value)?;
     Some(Evidence::new(format!(
         "{} is chosen in {} by {first_voters:?}, and {} in {} by {other_voters:?}",
         first.value, first.ballot, other.value, other.ballot
@@ -56,22 +61,22 @@ fn two_values_chosen(paxos: &Paxos, ghost: &Ghost) -> Option<Evidence> {
 }
 
 fn invented_value(paxos: &Paxos, ghost: &Ghost) -> Option<Evidence> {
-    let introduced: Vec<Value> = paxos.proposer_ids().into_iter().map(Value::of).collect();
-    let (vote, _) = ghost.chosen(paxos.quorum2).find(|(vote, _)| !introduced.contains(&vote.value))?;
+    let introduced: Vec<Value> = paxos.proposer.iter().copied().map(Value::of).collect();
+    let (vote, _) = chosen(paxos, ghost).find(|(vote, _)| !introduced.contains(&vote.value))?;
     Some(Evidence::new(format!("{} is chosen in {}, but no proposer introduced it", vote.value, vote.ballot)))
 }
 
 fn learned_unchosen(paxos: &Paxos, ghost: &Ghost) -> Option<Evidence> {
-    let is_chosen = |value: Value| ghost.chosen(paxos.quorum2).any(|(vote, _)| vote.value == value);
+    let is_chosen = |value: Value| chosen(paxos, ghost).any(|(vote, _)| vote.value == value);
     let (learner, value) = ghost.learned.iter().find(|(_, value)| !is_chosen(*value))?;
     Some(Evidence::new(format!("{learner:?} has learned {value}, which is not chosen")))
 }
 
 fn learned_and_contradicted(paxos: &Paxos, ghost: &Ghost) -> Option<Evidence> {
     let (learner, value) = ghost.learned.first()?;
-    let chosen = ghost.chosen(paxos.quorum2).find(|(vote, _)| vote.value != *value);
+    let rival = chosen(paxos, ghost).find(|(vote, _)| vote.value != *value);
     let learned = ghost.learned.iter().find(|(_, other)| other != value);
-    let contradiction = match (chosen, learned) {
+    let contradiction = match (rival, learned) {
         (Some((vote, voters)), _) => format!("{} is chosen in {} by {voters:?}", vote.value, vote.ballot),
         (None, Some((other, value))) => format!("{other:?} has learned {value}"),
         (None, None) => return None,
@@ -104,17 +109,17 @@ fn unsafe_proposal(paxos: &Paxos, ghost: &Ghost) -> Option<Evidence> {
 }
 
 fn may_choose_another(paxos: &Paxos, ghost: &Ghost, ballot: Ballot, proposal: Vote) -> bool {
-    let is_open = |acceptor: &_| !ghost.is_settled(*acceptor, ballot, proposal.value);
-    paxos.acceptor_ids().iter().filter(|acceptor| is_open(acceptor)).count() >= paxos.quorum2
+    let open = paxos.acceptor.iter().copied().filter(|acceptor| !ghost.is_settled(*acceptor, ballot, proposal.value));
+    paxos.quorums.chooses(&Vec::from_iter(open))
 }
 
 fn earlier_ballots(paxos: &Paxos, ballot: Ballot) -> Vec<Ballot> {
-    let of_round = |round| paxos.proposer_ids().into_iter().map(move |proposer| Ballot { round, proposer });
+    let of_round = |round| paxos.proposer.iter().copied().map(move |proposer| Ballot { round, proposer });
     (1..=ballot.round).flat_map(of_round).filter(|earlier| *earlier < ballot).collect()
 }
 
 fn nothing_chosen(paxos: &Paxos, ghost: &Ghost) -> Option<Evidence> {
-    match ghost.chosen(paxos.quorum2).next() {
+    match chosen(paxos, ghost).next() {
         Some(_) => None,
         None => Some(Evidence::new("no further step is possible, and no value is chosen")),
     }
@@ -123,19 +128,19 @@ fn nothing_chosen(paxos: &Paxos, ghost: &Ghost) -> Option<Evidence> {
 /// Section 2.3: once a value is chosen, each learner can learn it. A guarantee that it does would need a long enough
 /// period without failures.
 fn chosen_and_not_learned(paxos: &Paxos, ghost: &Ghost) -> Option<Evidence> {
-    let (vote, _) = ghost.chosen(paxos.quorum2).next()?;
+    let (vote, _) = chosen(paxos, ghost).next()?;
     let has_learned = |learner: &Id| ghost.learned.iter().any(|(other, _)| other == learner);
-    let learner = paxos.learner_ids().into_iter().find(|learner| !has_learned(learner))?;
+    let learner = paxos.learner.iter().copied().find(|learner| !has_learned(learner))?;
     Some(Evidence::new(format!("{} is chosen in {}, and {learner:?} never learns it", vote.value, vote.ballot)))
 }
 
 fn something_chosen(paxos: &Paxos, ghost: &Ghost) -> Option<Evidence> {
-    let (vote, voters) = ghost.chosen(paxos.quorum2).next()?;
+    let (vote, voters) = chosen(paxos, ghost).next()?;
     Some(Evidence::new(format!("{} is chosen in {} by {voters:?}", vote.value, vote.ballot)))
 }
 
 fn carried_over(paxos: &Paxos, ghost: &Ghost) -> Option<Evidence> {
-    let (vote, _) = ghost.chosen(paxos.quorum2).find(|(vote, _)| vote.value != Value::of(vote.ballot.proposer))?;
+    let (vote, _) = chosen(paxos, ghost).find(|(vote, _)| vote.value != Value::of(vote.ballot.proposer))?;
     Some(Evidence::new(format!("{}, another proposer's value, is chosen in {}", vote.value, vote.ballot)))
 }
 

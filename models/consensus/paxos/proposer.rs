@@ -7,6 +7,7 @@ use stateright::actor::model_timeout;
 
 use super::deviation::Deviation;
 use super::message::{Ballot, Msg, Retry, Value, Vote};
+use super::quorums::Quorums;
 use super::stored::{Commands, Stored};
 
 /// A proposer and its configuration.
@@ -15,9 +16,9 @@ pub struct Proposer {
     /// The value that its client wants.
     pub(super) value: Value,
     /// All acceptors.
-    pub(super) acceptors: Vec<Id>,
-    /// The size of a quorum in phase 1.
-    pub(super) quorum1: usize,
+    pub(super) acceptors: &'static [Id],
+    /// Which of them are a quorum.
+    pub(super) quorums: Quorums,
     /// The number of proposers that share the ballots.
     pub(super) proposer_count: usize,
     /// The total number of ballots.
@@ -87,7 +88,7 @@ impl Proposer {
             out.set_timer(Retry, model_timeout());
         }
         let ballot = self.ballot(id, round);
-        out.broadcast(&self.acceptors, &Msg::Prepare { ballot });
+        out.broadcast(self.acceptors, &Msg::Prepare { ballot });
         ProposerState { ballot, phase: Phase::Preparing(Vec::new()) }
     }
 
@@ -111,11 +112,12 @@ impl Proposer {
         }
         promises.push(Promise { acceptor, vote });
         promises.sort();
-        if promises.len() < self.quorum1 {
+        let promised: Vec<Id> = promises.iter().map(|promise| promise.acceptor).collect();
+        if !self.quorums.allows_proposal(&promised) {
             return;
         }
         let value = self.value_to_propose(promises);
-        out.broadcast(&self.acceptors, &Msg::Accept(Vote { ballot: me.ballot, value }));
+        out.broadcast(self.acceptors, &Msg::Accept(Vote { ballot: me.ballot, value }));
         me.phase = Phase::Done;
     }
 
