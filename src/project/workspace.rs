@@ -26,8 +26,11 @@ impl<'a> Workspace<'a> {
         find_entry(self.catalogue, named(name, accepted_names(self.catalogue))?)
     }
 
-    /// Like [`entry`](Self::entry), with an error that suggests a name.
-    pub(crate) fn protocol(self, name: &str) -> Result<&'a dyn Entry, Error> {
+    /// The protocol with this name or former name. Case does not matter, nor `_` in place of `-`.
+    ///
+    /// # Errors
+    /// If there is none, with the nearest known name.
+    pub fn protocol(self, name: &str) -> Result<&'a dyn Entry, Error> {
         self.entry(name).ok_or_else(|| {
             let near = suggestion(name, self.catalogue.iter().map(|entry| entry.card().name));
             Error::Usage(format!("unknown protocol `{name}`{near}\n  `quorate list` lists all protocols"))

@@ -53,7 +53,7 @@ pub(crate) enum Command {
     /// Run random walks, to find bugs in models that are too large for `check`
     ///
     /// A violation that it finds is real: its counterexample is minimised and can be replayed. Finding none does not show
-    /// that a property holds. The same seed and version give the same report for every number of threads, unless a limit on
+    /// that a property holds. The same seed and version give the same report with any number of threads, unless a limit on
     /// time or memory ends the run.
     Simulate(Box<SimulateArgs>),
     /// Open a run in the browser, step through it, and try other schedules
@@ -99,6 +99,8 @@ pub(crate) enum Command {
     ///
     /// All machines need the same executable, and the same secret in QUORATE_SECRET. The worker ends with the run.
     Worker(WorkerArgs),
+    /// Write a crate with a small protocol, a spec, a test and a workflow for CI
+    New(NewArgs),
     /// Write a commented spec for a protocol
     Init(InitArgs),
     /// Print the JSON Schema of specs, reports or traces
@@ -116,7 +118,7 @@ pub(crate) enum Command {
         /// Write a page for each command to this folder [default: print the page of `quorate`]
         folder: Option<PathBuf>,
     },
-    /// Write a website with a page for every protocol
+    /// Write a website with a page for each protocol
     ///
     /// Each page has the source and the model of a protocol, its parameters, deviations and properties, the verdict of each
     /// check, and the shortest counterexamples. These come from the small checks of the project's specs, which are run.
@@ -168,6 +170,15 @@ pub(crate) struct ShowArgs {
     /// Output format
     #[arg(long, value_name = "FORMAT", default_value = "text")]
     pub(crate) output: FormatArg,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct NewArgs {
+    /// The folder to write, and the name of the crate and of its protocol
+    pub(crate) name: PathBuf,
+    /// Where the crate gets quorate: a folder, or a git URL with an optional `#REVISION` [default: the source of this program]
+    #[arg(long, value_name = "FOLDER|URL")]
+    pub(crate) quorate: Option<String>,
 }
 
 #[derive(Args, Debug)]

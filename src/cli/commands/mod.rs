@@ -11,6 +11,7 @@ mod list;
 mod logs;
 mod manual;
 mod merge;
+mod new;
 mod replay;
 mod schema;
 mod show;
@@ -40,6 +41,7 @@ pub(super) fn run(session: &Session<'_>, cli: Cli, command: String, streams: &mu
         Command::Variants(args) => variants::variants(session, &args, streams),
         Command::Audit(args) => audit::audit(session, &args, streams),
         Command::Worker(args) => worker::worker(session, &args, streams),
+        Command::New(args) => new::new(session, &args, streams),
         Command::Init(args) => init::init(session, &args, streams),
         Command::Schema { name } => schema::schema(name.as_deref(), streams),
         Command::Completions { shell } => manual::completions(shell, streams),

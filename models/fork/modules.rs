@@ -1,0 +1,165 @@
+//! The modules of the library that a protocol needs.
+//!
+//! A family such as `locks` has modules, each a file or a folder. A module is copied whole and keeps its path, so its
+//! imports stay as they are. The imports are found in the text. `.ci/long forks` compiles the result for each protocol.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use include_dir::{Dir, include_dir};
+use quorate_models::CATALOGUE;
+
+static FAMILIES: [(&str, Dir<'_>); 9] = [
+    ("byzantine", include_dir!("$CARGO_MANIFEST_DIR/byzantine")),
+    ("chain", include_dir!("$CARGO_MANIFEST_DIR/chain")),
+    ("commit", include_dir!("$CARGO_MANIFEST_DIR/commit")),
+    ("consensus", include_dir!("$CARGO_MANIFEST_DIR/consensus")),
+    ("gallery", include_dir!("$CARGO_MANIFEST_DIR/gallery")),
+    ("gossip", include_dir!("$CARGO_MANIFEST_DIR/gossip")),
+    ("locks", include_dir!("$CARGO_MANIFEST_DIR/locks")),
+    ("replication", include_dir!("$CARGO_MANIFEST_DIR/replication")),
+    ("services", include_dir!("$CARGO_MANIFEST_DIR/services")),
+];
+
+/// A family, and a module of it.
+type Module = (&'static str, &'static str);
+
+/// A protocol's module, and all that it imports.
+pub(super) struct Copied {
+    /// The protocol's type, such as `locks::Aba`.
+    protocol: &'static str,
+    own: Module,
+    modules: BTreeSet<Module>,
+}
+
+impl Copied {
+    pub(super) fn for_protocol(name: &str) -> Option<Self> {
+        // The catalogue has one line for each entry.
+        let lines =
+            include_str!("../lib.rs").lines().filter_map(|line| line.split_once("entry::<")?.1.strip_suffix(">(),"));
+        let (protocol, _) = lines.zip(CATALOGUE).find(|(_, entry)| entry.card().name == name)?;
+        let (family, item) = protocol.split_once("::")?;
+        let own = module_of(family, item.split("::").next()?)?;
+        let (mut modules, mut open) = (BTreeSet::from([own]), vec![own]);
+        while let Some(module) = open.pop() {
+            open.extend(imports(module).into_iter().filter(|import| modules.insert(*import)));
+        }
+        Some(Self { protocol, own, modules })
+    }
+
+    /// The file or folder of the protocol in the new crate.
+    pub(super) fn own_path(&self) -> String {
+        let (family, module) = self.own;
+        let is_file = files(self.own).iter().any(|(path, _)| !path.contains('/'));
+        format!("src/{family}/{module}{}", if is_file { ".rs" } else { "" })
+    }
+
+    pub(super) fn uses_stores(&self) -> bool {
+        self.modules.iter().flat_map(|module| files(*module)).any(|(_, text)| code(text).contains("stores::"))
+    }
+
+    /// The files of `src`, without `main.rs`.
+    pub(super) fn into_files(self, name: &str) -> BTreeMap<String, String> {
+        let mut copied = BTreeMap::new();
+        let mut root = format!(
+            "//! `{name}`, copied from the protocol library of quorate.\n\n\
+             #![allow(dead_code, reason = \"parts of the helpers are for other protocols\")]\n\n"
+        );
+        for (family, _) in FAMILIES.iter().filter(|(family, _)| self.modules.iter().any(|(of, _)| of == family)) {
+            root += &format!("pub mod {family};\n");
+            let kept = declarations(family).filter(|(module, _)| self.modules.contains(&(family, module)));
+            copied.insert(format!("{family}/mod.rs"), kept.map(|(_, line)| format!("{line};\n")).collect());
+        }
+        if self.uses_stores() {
+            root += "\npub use quorate_stores as stores;\n";
+        }
+        let entry = format!("quorate::cluster::entry::<{}>()", self.protocol);
+        root += &format!(
+            "\n/// The protocols of this crate.\npub const CATALOGUE: &[&dyn quorate::cluster::Entry] = &[{entry}];\n"
+        );
+        copied.insert("lib.rs".to_owned(), root);
+        for &module in &self.modules {
+            copied.extend(
+                files(module).into_iter().map(|(path, text)| (format!("{}/{path}", module.0), without_gallery(text))),
+            );
+        }
+        copied
+    }
+}
+
+fn family_dir(family: &str) -> Option<&'static (&'static str, Dir<'static>)> {
+    FAMILIES.iter().find(|(name, _)| *name == family)
+}
+
+/// The files of a module, by their paths in the family.
+fn files((family, module): Module) -> Vec<(&'static str, &'static str)> {
+    let Some((_, dir)) = family_dir(family) else { return Vec::new() };
+    let (mut files, mut open) =
+        (Vec::from_iter(dir.get_file(format!("{module}.rs"))), Vec::from_iter(dir.get_dir(module)));
+    while let Some(dir) = open.pop() {
+        files.extend(dir.files());
+        open.extend(dir.dirs());
+    }
+    files.into_iter().filter_map(|file| Some((file.path().to_str()?, file.contents_utf8()?))).collect()
+}
+
+/// The lines of a family's `mod.rs` that declare a module or export from it, each with that module.
+fn declarations(family: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
+    let text = family_dir(family).and_then(|(_, dir)| dir.get_file("mod.rs")?.contents_utf8()).unwrap_or_default();
+    text.lines().filter(|line| !line.starts_with("//")).filter_map(|line| {
+        let line = line.strip_suffix(';')?;
+        let (_, path) = line.split_once("mod ").or_else(|| line.split_once("pub use "))?;
+        Some((path.split("::").next()?, line))
+    })
+}
+
+/// The module that is `item`, or from which the family exports it.
+fn module_of(family: &str, item: &str) -> Option<Module> {
+    let (family, _) = family_dir(family)?;
+    declarations(family).find(|(_, line)| words(line).any(|word| word == item)).map(|(module, _)| (*family, module))
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|letter: char| !letter.is_alphanumeric() && letter != '_').filter(|word| !word.is_empty())
+}
+
+/// A text without its comment lines.
+fn code(text: &str) -> String {
+    text.lines().filter(|line| !line.trim_start().starts_with("//")).collect::<Vec<_>>().join("\n")
+}
+
+/// The names that directly follow `prefix`, also in `prefix{a, b::c}`.
+fn after<'t>(code: &'t str, prefix: &str) -> Vec<&'t str> {
+    let places = code.match_indices(prefix).filter(|(at, _)| !code[..*at].ends_with("::"));
+    let names = places.flat_map(|(at, _)| {
+        let rest = &code[at + prefix.len()..];
+        let Some(group) = rest.strip_prefix('{') else {
+            return Vec::from_iter(words(rest).next().filter(|name| rest.starts_with(name)));
+        };
+        let mut depth = 0;
+        let parts = group.split(';').next().unwrap_or_default().split(|letter| {
+            depth += i32::from(letter == '{') - i32::from(letter == '}');
+            letter == ',' && depth == 0
+        });
+        parts.filter_map(|part| words(part).next()).collect()
+    });
+    names.collect()
+}
+
+fn imports(module: Module) -> Vec<Module> {
+    let mut found = Vec::new();
+    for (path, text) in files(module) {
+        let code = code(text);
+        let depth = path.split('/').count() - usize::from(path.ends_with("/mod.rs"));
+        let to_families = FAMILIES.iter().map(|(family, _)| (*family, format!("crate::{family}::")));
+        for (family, prefix) in to_families.chain([(module.0, "super::".repeat(depth))]) {
+            found.extend(after(&code, &prefix).into_iter().filter_map(|item| module_of(family, item)));
+        }
+    }
+    found
+}
+
+/// The new crate has no feature `gallery`, and no former names of its protocols.
+fn without_gallery(text: &str) -> String {
+    let is_kept = |line: &&str| *line != r#"#[cfg(feature = "gallery")]"# && !line.starts_with("crate::moved::");
+    text.lines().filter(is_kept).map(|line| format!("{line}\n")).collect()
+}

@@ -1,0 +1,119 @@
+//! Writes a crate that depends on quorate, for `new` and `fork`.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `origin` | where the crate gets quorate from |
+//! | `templates/` | the files of every such crate, and the protocol that `new` starts with |
+
+mod origin;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+pub use origin::Origin;
+
+use super::Error;
+
+/// Cargo refuses these as the name of a package, or they would hide a crate that the code uses.
+const RESERVED: &str = "abstract alloc as async await become box break build const continue core crate deps do dyn else \
+    enum examples extern false final fn for gen if impl in incremental let loop macro match mod move mut override priv \
+    proc-macro pub quorate quorate-core quorate-macros quorate-stores ref return self serde stateright static std struct \
+    super test trait true try type typeof unsafe unsized use virtual where while yield";
+
+/// The files of a crate, before they are written.
+///
+/// It begins with a manifest whose profile builds quickly, a workflow for CI and a `.gitignore`.
+#[derive(Debug)]
+pub struct NewCrate {
+    folder: PathBuf,
+    name: String,
+    origin: Origin,
+    dependencies: Vec<String>,
+    files: BTreeMap<String, String>,
+}
+
+impl NewCrate {
+    /// A crate that has the name of its folder.
+    ///
+    /// # Errors
+    /// If that is no name for a package.
+    pub fn new(folder: &Path, origin: Origin) -> Result<Self, Error> {
+        let name = folder.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let is_plain = |letter: char| letter.is_ascii_lowercase() || letter.is_ascii_digit() || "-_".contains(letter);
+        if !name.starts_with(|letter: char| letter.is_ascii_lowercase()) || !name.chars().all(is_plain) {
+            let rule = "begin with a letter, and use lower-case letters, digits, `-` and `_`, as in `my-lock`";
+            return Err(Error::Usage(format!("{name:?} is no name for a crate: {rule}")));
+        }
+        if RESERVED.split_whitespace().any(|reserved| reserved == name.replace('_', "-")) {
+            return Err(Error::Usage(format!("`{name}` is reserved in Rust or by quorate: choose another name")));
+        }
+        let dependencies = vec![origin.dependency("quorate")];
+        let new = Self { folder: folder.to_owned(), name, origin, dependencies, files: BTreeMap::new() };
+        Ok(new
+            .file(".gitignore", "/target\n/quorate-out\n/.quorate\n")
+            .file(".github/workflows/check.yml", include_str!("templates/workflow.yml")))
+    }
+
+    /// The name of the package.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Adds a small protocol with a spec and a test.
+    #[must_use]
+    pub(crate) fn with_first_protocol(self) -> Self {
+        let named = |text: &str| text.replace("NAME", &self.name.replace('_', "-"));
+        let (main, spec) = (named(include_str!("templates/main.rs.in")), named(include_str!("templates/spec.toml")));
+        let file = named("specs/NAME.toml");
+        self.file("src/main.rs", main).file(file, spec)
+    }
+
+    /// Adds a file. Its path is relative to the crate.
+    #[must_use]
+    pub fn file(mut self, path: impl Into<String>, text: impl Into<String>) -> Self {
+        self.files.insert(path.into(), text.into());
+        self
+    }
+
+    /// Adds a line to `[dependencies]`.
+    #[must_use]
+    pub fn dependency(mut self, line: impl Into<String>) -> Self {
+        self.dependencies.push(line.into());
+        self
+    }
+
+    /// Adds `quorate-stores`, from where quorate comes.
+    #[must_use]
+    pub fn with_stores(self) -> Self {
+        let line = self.origin.dependency("quorate-stores");
+        self.dependency(line)
+    }
+
+    /// Writes the crate, relative to `base`. Returns what to print: the next commands, and a note if the crate builds on
+    /// this machine only.
+    ///
+    /// # Errors
+    /// If the folder is not empty, or a file cannot be written.
+    pub fn write(mut self, base: &Path) -> Result<String, Error> {
+        let (root, shown) = (base.join(&self.folder), self.folder.display().to_string());
+        if root.exists() && !root.read_dir().is_ok_and(|mut files| files.next().is_none()) {
+            return Err(Error::Usage(format!("{shown} exists, and is not an empty folder: choose another name")));
+        }
+        let dependencies = self.dependencies.join("\n") + &self.origin.patches();
+        let manifest = include_str!("templates/manifest.toml").replace("NAME", &self.name);
+        self.files.insert("Cargo.toml".to_owned(), manifest.replace("DEPENDENCIES", &dependencies));
+        for (file, text) in &self.files {
+            let path = root.join(file);
+            let written =
+                std::fs::create_dir_all(path.parent().unwrap_or(&root)).and_then(|()| std::fs::write(&path, text));
+            written.map_err(|error| Error::File { verb: "write", path: self.folder.join(file), error })?;
+        }
+        let enter = crate::report::command_line(["cd", &shown].into_iter());
+        let mut advice = format!("{shown} written, {} files\n  {enter}\n  cargo run --release\n", self.files.len());
+        if self.origin.is_local() {
+            advice +=
+                "note: the crate has quorate from a folder of this machine; for CI, name a git URL with `--quorate`\n";
+        }
+        Ok(advice)
+    }
+}

@@ -1,0 +1,162 @@
+//! Where a new crate gets quorate from.
+
+use std::path::{Path, PathBuf};
+
+use toml_edit::{DocumentMut, Value};
+
+use crate::project::Error;
+
+/// The crates that `quorate` and `quorate-stores` depend on.
+const PACKAGES: [&str; 3] = ["quorate", "quorate-core", "quorate-macros"];
+
+/// The source of quorate: a checkout, a git repository or a registry.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Origin(Source);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Source {
+    Checkout(PathBuf),
+    /// The unpacked package `quorate`. The other packages are beside it.
+    Package(PathBuf),
+    Git {
+        url: String,
+        revision: Option<String>,
+    },
+    Registry,
+}
+
+impl Origin {
+    /// `named` is a folder relative to `base`, or a git URL with an optional `#REVISION`. Without it, this is the source
+    /// of the running program. A build for other machines sets that with the variable `QUORATE_ORIGIN`.
+    ///
+    /// # Errors
+    /// If a folder does not have quorate.
+    pub fn find(named: Option<&str>, base: &Path) -> Result<Self, Error> {
+        let built_in = Path::new(env!("CARGO_MANIFEST_DIR"));
+        let source = match named.or(option_env!("QUORATE_ORIGIN")) {
+            Some(url) if url.contains("://") => git(url),
+            // Cargo needs a URL in place of git's short form.
+            Some(short) if short.starts_with("git@") => git(&format!("ssh://{}", short.replacen(':', "/", 1))),
+            Some(path) => folder(&base.join(path)).ok_or_else(|| {
+                Error::Usage(format!("{path} is neither a git URL nor a folder with the Cargo.toml of quorate"))
+            })?,
+            None if built_in.ancestors().nth(2).is_some_and(|up| up.ends_with("registry/src")) => Source::Registry,
+            None => installed().or_else(|| folder(built_in)).ok_or_else(|| {
+                let gone = built_in.display();
+                Error::Usage(format!(
+                    "this program was built in {gone}, which is gone: name quorate's source with `--quorate`"
+                ))
+            })?,
+        };
+        Ok(Self(source))
+    }
+
+    pub(super) fn is_local(&self) -> bool {
+        match &self.0 {
+            Source::Checkout(_) | Source::Package(_) => true,
+            Source::Git { url, .. } => url.starts_with("file://"),
+            Source::Registry => false,
+        }
+    }
+
+    /// The line of `[dependencies]` for `quorate` or `quorate-stores`.
+    pub(super) fn dependency(&self, package: &str) -> String {
+        match &self.0 {
+            Source::Checkout(root) if package == "quorate" => by_path(package, root),
+            Source::Checkout(root) => by_path(package, &root.join("models/stores")),
+            Source::Package(quorate) => by_path(package, &beside(quorate, package)),
+            Source::Git { url, revision } => {
+                let revision = revision.as_ref().map(|revision| format!(", rev = {}", Value::from(revision)));
+                format!("{package} = {{ git = {}{} }}", Value::from(url), revision.unwrap_or_default())
+            }
+            Source::Registry => format!("{package} = \"={}\"", env!("CARGO_PKG_VERSION")),
+        }
+    }
+
+    /// What follows the dependencies: packages name one another by version, as if they were in a registry.
+    pub(super) fn patches(&self) -> String {
+        let Source::Package(quorate) = &self.0 else { return String::new() };
+        let lines = PACKAGES.map(|package| by_path(package, &beside(quorate, package)));
+        format!("\n\n[patch.crates-io]\n{}", lines.join("\n"))
+    }
+}
+
+fn by_path(package: &str, path: &Path) -> String {
+    format!("{package} = {{ path = {} }}", Value::from(path.to_string_lossy().as_ref()))
+}
+
+/// `quorate-core-0.1.0` is beside `quorate-0.1.0`.
+fn beside(quorate: &Path, package: &str) -> PathBuf {
+    quorate.with_file_name(quorate.file_name().unwrap_or_default().to_string_lossy().replacen("quorate", package, 1))
+}
+
+fn git(url: &str) -> Source {
+    let (url, revision) = url.split_once('#').map_or((url, None), |(url, revision)| (url, Some(revision.to_owned())));
+    Source::Git { url: url.to_owned(), revision }
+}
+
+fn folder(path: &Path) -> Option<Source> {
+    let manifest: DocumentMut = std::fs::read_to_string(path.join("Cargo.toml")).ok()?.parse().ok()?;
+    let path = path
+        .canonicalize()
+        .ok()
+        .filter(|_| manifest.get("package").and_then(|package| package.get("name")?.as_str()) == Some("quorate"))?;
+    Some(if path.join("Cargo.toml.orig").exists() { Source::Package(path) } else { Source::Checkout(path) })
+}
+
+/// The git repository from which `cargo install` has built this program. Cargo records it beside the folder `bin`.
+fn installed() -> Option<Source> {
+    let program = std::env::current_exe().ok()?;
+    let record = std::fs::read_to_string(program.parent()?.with_file_name(".crates.toml")).ok()?;
+    recorded(&record, program.file_name()?.to_str()?)
+}
+
+fn recorded(record: &str, program: &str) -> Option<Source> {
+    let record: DocumentMut = record.parse().ok()?;
+    let has_program =
+        |programs: &toml_edit::Item| programs.as_array().into_iter().flatten().any(|one| one.as_str() == Some(program));
+    let (package, _) = record.get("v1")?.as_table()?.iter().find(|(_, programs)| has_program(programs))?;
+    let (url, revision) =
+        package.strip_prefix("quorate-models ")?.split_once("(git+")?.1.strip_suffix(')')?.split_once('#')?;
+    // The query names a branch or a tag. The revision is more exact.
+    Some(git(&format!("{}#{revision}", url.split('?').next()?)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn line(named: &str) -> String {
+        Origin::find(Some(named), Path::new(".")).unwrap().dependency("quorate")
+    }
+
+    #[test]
+    fn a_url_becomes_a_git_dependency_and_stays_text() {
+        assert_eq!(
+            line("https://example.org/q.git#abc"),
+            r#"quorate = { git = "https://example.org/q.git", rev = "abc" }"#
+        );
+        assert_eq!(line("git@example.org:team/q"), r#"quorate = { git = "ssh://git@example.org/team/q" }"#);
+        let odd = "file:///a\" }\n[evil]";
+        let manifest: DocumentMut = line(odd).parse().unwrap();
+        assert_eq!((manifest.len(), manifest["quorate"]["git"].as_str()), (1, Some(odd)));
+    }
+
+    #[test]
+    fn a_program_installed_from_git_names_its_revision() {
+        let record = r#"[v1]
+"other 1.0.0 (git+https://example.org/other#111)" = ["other"]
+"quorate-models 0.1.0 (git+https://example.org/q?branch=main#222)" = ["quorate"]
+"#;
+        assert_eq!(recorded(record, "quorate"), Some(git("https://example.org/q#222")));
+        // Another program's repository is not quorate's.
+        assert_eq!(recorded(record, "other"), None);
+    }
+
+    #[test]
+    fn unpacked_packages_are_patched_in() {
+        let origin = Origin(Source::Package("/in/quorate-0.1.0".into()));
+        assert_eq!(origin.dependency("quorate-stores"), r#"quorate-stores = { path = "/in/quorate-stores-0.1.0" }"#);
+        assert!(origin.patches().contains(r#"quorate-core = { path = "/in/quorate-core-0.1.0" }"#));
+    }
+}
