@@ -120,6 +120,10 @@ impl Entry for SelectedProperties<'_> {
         self.entry.retransmission()
     }
 
+    fn not_explored(&self) -> Vec<&'static str> {
+        self.entry.not_explored()
+    }
+
     fn observables(&self) -> Vec<ObservableCard> {
         self.entry.observables()
     }

@@ -21,6 +21,9 @@ pub(super) struct Assurance<'a> {
     /// What is known about the observation of real nodes, if there are any.
     #[serde(skip_serializing_if = "Option::is_none")]
     observation: Option<Observation>,
+    /// The behaviour of the checked code that no search explores.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    not_explored: Vec<&'a str>,
     /// The probability that two different states were treated as one.
     collision_probability: f64,
     /// The model of time, in words.
@@ -63,6 +66,7 @@ impl<'a> Assurance<'a> {
         Self {
             states: if outcome.observation().is_some() { "observed" } else { "exact" },
             observation: outcome.observation(),
+            not_explored: outcome.not_explored(),
             collision_probability: 0.0,
             time: trace::time(environment),
             future_states: second.map(|second| second.exploration.statistics.distinct),
@@ -95,13 +99,22 @@ pub(super) fn footer(checked: &Checked, outcome: &Outcome) -> Option<String> {
         stale_messages.then(|| STALE_MESSAGES.to_owned()),
         (!assumptions.is_empty()).then(|| format!("assuming {}", assumptions.join(", "))),
     ];
-    Some(parts.into_iter().flatten().collect::<Vec<_>>().join("; ")).filter(|line| !line.is_empty())
+    let line = parts.into_iter().flatten().collect::<Vec<_>>().join("; ");
+    Some((line + &omissions(outcome)).trim_start().to_owned()).filter(|lines| !lines.is_empty())
 }
 
-/// For a report of several checks: a sentence for each protocol whose verdicts rest on the observation of real nodes.
+/// An indented line for each behaviour that is not explored.
+fn omissions(outcome: &Outcome) -> String {
+    outcome.not_explored().iter().map(|phrase| format!("\n  {}{phrase}", Outcome::NOT_EXPLORED)).collect()
+}
+
+/// For a report of several checks: a note for each protocol that has real nodes or behaviour that is not explored.
 pub(super) fn observation_notes(checks: &[Checked]) -> BTreeSet<String> {
     let note = |checked: &Checked| {
-        Some(format!("{}: {}", checked.check.instance.protocol, checked.outcome()?.observation()?.clause()))
+        let outcome = checked.outcome()?;
+        let clause = outcome.observation().map(|observation| format!(" {}", observation.clause()));
+        let note = clause.unwrap_or_default() + &omissions(outcome);
+        (!note.is_empty()).then(|| format!("{}:{note}", checked.check.instance.protocol))
     };
     checks.iter().filter_map(note).collect()
 }

@@ -130,6 +130,16 @@ impl Outcome {
         self.fingerprint.is_some() && self.fingerprint == other.fingerprint && counts(self) == counts(other)
     }
 
+    /// What precedes each phrase of [`not_explored`](Self::not_explored) in reports.
+    pub(crate) const NOT_EXPLORED: &str = "not explored: ";
+
+    /// The behaviour that the protocol [does not explore](crate::model::Protocol::not_explored).
+    pub fn not_explored(&self) -> Vec<&str> {
+        let cards = self.properties.iter().filter(|card| card.name == HANDLERS_BEHAVE);
+        let clauses = cards.flat_map(|card| card.about.split("; "));
+        clauses.filter_map(|clause| clause.strip_prefix(Self::NOT_EXPLORED)).collect()
+    }
+
     /// If the protocol has real nodes: what is known about their observation.
     pub fn observation(&self) -> Option<Observation> {
         let card = self.properties.iter().find(|card| card.name == HANDLERS_BEHAVE)?;

@@ -113,7 +113,7 @@ pub(crate) fn search_with(
     let is_violated = |ix: usize| !properties[ix].kind.is_witness() && exploration.findings[ix].is_some();
     let is_clean = exploration.has_seen_all() && !(0..properties.len()).any(is_violated);
     let fingerprint = is_clean.then(|| system.fingerprint()).flatten();
-    let properties = with_observation(properties, system.observation());
+    let properties = with_limits(properties, &entry.not_explored(), system.observation());
     let complaints = if options.audit { system.complaints() } else { Vec::new() };
     let complaints: Vec<String> = complaints.into_iter().map(|sentence| format!("audit: {sentence}")).collect();
     let found = exploration.findings.iter().map(|finding| finding.as_ref()?.path.clone());
@@ -232,12 +232,19 @@ fn consuming(instance: &Instance) -> Instance {
     Instance { environment, ..instance.clone() }
 }
 
-/// Adds what is known about the observation of real nodes to the claim of `handlers-behave`. [`Outcome`] cannot get a
-/// field for it, and [`Outcome::observation`] reads it from there.
-fn with_observation(mut properties: Vec<PropertyCard>, observation: Option<Observation>) -> Vec<PropertyCard> {
-    if let Some((card, observation)) = properties.iter_mut().find(|card| card.name == HANDLERS_BEHAVE).zip(observation)
-    {
-        card.about = format!("{}; {}", card.about, observation.clause());
+/// Adds what is not explored, and what is known about the observation of real nodes, to the claim of `handlers-behave`.
+/// [`Outcome`] cannot get fields for them: [`Outcome::not_explored`] and [`Outcome::observation`] read them from there.
+fn with_limits(
+    mut properties: Vec<PropertyCard>,
+    not_explored: &[&str],
+    observation: Option<Observation>,
+) -> Vec<PropertyCard> {
+    if let Some(card) = properties.iter_mut().find(|card| card.name == HANDLERS_BEHAVE) {
+        let omitted =
+            not_explored.iter().map(|phrase| format!("{}{}", Outcome::NOT_EXPLORED, phrase.replace(';', ",")));
+        for clause in omitted.chain(observation.map(|observation| observation.clause().to_owned())) {
+            card.about = format!("{}; {clause}", card.about);
+        }
     }
     properties
 }

@@ -6,7 +6,7 @@
 use rustc_hash::FxHashMap;
 
 use super::{Behaviour, Command, Input, Kind, NodeView, Reads, Reason, StepView};
-use crate::running::caught;
+use crate::running::{caught, quietly};
 use crate::system::{Action, Evidence, Labelled, Labeller, NodeSnapshot, Value};
 
 struct Lookup<'a> {
@@ -52,7 +52,8 @@ impl Lookup<'_> {
 
     /// The protocol's text, with names for ids. A panic counts as no text: it must not cost the counterexample.
     fn text(&self, write: impl FnOnce() -> Option<String>) -> Option<String> {
-        Some(Evidence::new(caught(write).ok()??).with_names(|id| self.name(id)).sentence)
+        // It is not printed either: the state that was looked up may be another one with the same value.
+        Some(Evidence::new(quietly(|| caught(write)).ok()??).with_names(|id| self.name(id)).sentence)
     }
 
     fn view(&self, node: &NodeSnapshot) -> Option<NodeView> {

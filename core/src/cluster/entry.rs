@@ -72,6 +72,11 @@ pub trait Entry: Sync {
         None
     }
 
+    /// See [`Protocol::not_explored`].
+    fn not_explored(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
     /// What can be measured of a run.
     fn observables(&self) -> Vec<ObservableCard>;
 
@@ -221,6 +226,7 @@ trait Instantiated: Protocol {
     }
 
     fn erased_from(instance: &Instance) -> Result<Erased, String> {
+        Self::accepts(&instance.environment)?;
         Ok(Self::instantiated(instance)?.erased())
     }
 }
@@ -266,6 +272,10 @@ impl<P: Protocol> Entry for [P; 0] {
 
     fn retransmission(&self) -> Option<&'static str> {
         Some(P::RETRANSMISSION?.about)
+    }
+
+    fn not_explored(&self) -> Vec<&'static str> {
+        P::not_explored()
     }
 
     fn observables(&self) -> Vec<ObservableCard> {

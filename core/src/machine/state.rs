@@ -27,6 +27,13 @@ pub struct Observed<M: Machine> {
     pub(super) inputs: Inputs<M>,
 }
 
+impl<M: Machine> Observed<M> {
+    /// Whether a step has begun, and waits for a random number.
+    pub fn is_choosing(&self) -> bool {
+        self.open.is_some()
+    }
+}
+
 impl<M: Machine> Deref for Observed<M> {
     type Target = M::Seen;
 

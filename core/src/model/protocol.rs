@@ -75,6 +75,20 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         Environment { network: self.network(), ..Environment::default() }
     }
 
+    /// Refuses an environment in which the verdicts would be wrong. Checks from a catalogue call it.
+    ///
+    /// # Errors
+    /// A sentence that says what is not supported, and what to use instead.
+    fn accepts(environment: &Environment) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// Behaviour of the checked code that no search explores, each as a short phrase. Reports list it with the
+    /// verdicts.
+    fn not_explored() -> Vec<&'static str> {
+        Vec::new()
+    }
+
     /// The history before the first step.
     fn history(&self) -> Self::History;
 
