@@ -1,0 +1,26 @@
+//! A model of Redis behind the real `MultiplexedConnection` of the crate `redis`.
+//!
+//! Set `type Service = Redis`, and get a connection from [`connect`]. Each command is a call that may
+//! [fail](crate::Cx::try_call), which breaks the connection. The commands of a connection run in order. A key with
+//! a time to live may expire at any moment. Scripts run in Lua 5.1. A command that the model lacks violates
+//! `handlers-behave`, with its name in the evidence.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `connection` | the pipe between the real connection and the calls |
+//! | `server` | the order of requests, transactions, and what properties can read |
+//! | `script` | Lua |
+//! | `keys` | the commands on keys |
+//! | `wire` | requests and replies |
+
+#[cfg(test)]
+mod conformance;
+mod connection;
+mod keys;
+mod script;
+mod server;
+mod wire;
+
+pub use self::connection::{Options, connect};
+pub use self::server::Redis;
+pub use self::wire::{Reply, Request};

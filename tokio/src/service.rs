@@ -1,0 +1,67 @@
+//! The types of calls, and the stores that answer them.
+
+use std::collections::BTreeSet;
+use std::marker::PhantomData;
+
+use quorate::model::Datum;
+use quorate::system::Value;
+use serde::Serialize;
+
+use crate::message::Caller;
+
+/// What the nodes of a program call: each other ([`Rpc`]), or a store.
+///
+/// A store is plain data, and its methods are deterministic. It needs no runtime, and keeps everything in a crash.
+pub trait Service: Datum + Default {
+    /// The role of the stores in reports. `None` if there are none.
+    const ROLE: Option<&'static str>;
+    /// Behaviour of the real store that the model lacks. Reports list it with the verdicts.
+    const NOT_EXPLORED: &'static [&'static str] = &[];
+    /// What a node sends.
+    type Request: Datum + Ord;
+    /// What it gets back.
+    type Reply: Datum + Ord;
+
+    /// Handles a request, and returns the replies that are due.
+    fn handle(&mut self, caller: Caller, request: &Self::Request) -> Vec<(Caller, Self::Reply)>;
+
+    /// The names of what may expire now.
+    fn expiring(&self) -> BTreeSet<String> {
+        BTreeSet::new()
+    }
+
+    /// Expires one of [`expiring`](Self::expiring).
+    fn expire(&mut self, name: &str) {
+        let _ = name;
+    }
+
+    /// A request as reports show it.
+    fn request_label(request: &Self::Request) -> String {
+        Value::of(request).to_string()
+    }
+
+    /// A reply as reports show it.
+    fn reply_label(reply: &Self::Reply) -> String {
+        Value::of(reply).to_string()
+    }
+}
+
+/// The nodes call each other with requests `Q` and replies `R`. There is no store.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+pub struct Rpc<Q, R>(PhantomData<(Q, R)>);
+
+impl<Q, R> Default for Rpc<Q, R> {
+    fn default() -> Self {
+        Self(PhantomData)
+    }
+}
+
+impl<Q: Datum + Ord, R: Datum + Ord> Service for Rpc<Q, R> {
+    const ROLE: Option<&'static str> = None;
+    type Request = Q;
+    type Reply = R;
+
+    fn handle(&mut self, _: Caller, _: &Q) -> Vec<(Caller, R)> {
+        unreachable!("a service without a role has no stores")
+    }
+}

@@ -1,0 +1,209 @@
+//! Two clients and a server that counts calls. Each case is a client, with the report that it must get.
+
+use std::future::ready;
+use std::time::Duration;
+
+use quorate_tokio::{Cx, NoDeviation, Nodes, Program, Property, Rpc, entry};
+use tokio::select;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::Report;
+
+const BAD: u64 = 99;
+const VIOLATED: &str = "never-bad is violated";
+const HALF_A_MINUTE: Duration = Duration::from_secs(30);
+
+quorate::params! {
+    struct Params {
+        /// The index of the case.
+        pub case: usize = 0, in 0..=99;
+    }
+}
+
+struct Cases;
+
+impl Program for Cases {
+    const NAME: &str = "cases";
+    const INPUTS_MAX: usize = 16;
+    type Params = Params;
+    type Deviation = NoDeviation;
+    /// The server adds the request to its number, and returns the old number.
+    type Service = Rpc<u64, u64>;
+    type Disk = u64;
+    type Shown = u64;
+
+    fn roles(_: &Params) -> Vec<(&'static str, usize)> {
+        vec![("server", 1), ("client", 2)]
+    }
+
+    async fn run(cx: Cx<Self>) {
+        if cx.role() == "server" {
+            return cx.serve(0, |sum, amount| std::mem::replace(sum, *sum + amount)).await;
+        }
+        // Every case starts with a hidden difference between runs.
+        let first = cx.call(0, 1).await;
+        cx.show(client(cx.params().case, &cx, first).await);
+    }
+
+    fn properties() -> Vec<Property<Self>> {
+        let is_bad = |all: &Nodes<Self>| all.shown().contains(&BAD).then(|| "a client shows 99".into());
+        vec![Property::always("never-bad", "No client shows 99.", is_bad)]
+    }
+}
+
+fn bad_if(is_bad: bool) -> u64 {
+    if is_bad { BAD } else { 0 }
+}
+
+async fn coin() -> bool {
+    select! { () = ready(()) => false, () = ready(()) => true }
+}
+
+/// Defines `client`, and a test for each case: its name, the client's code, arguments, and what the report must be.
+macro_rules! cases {
+    ($cx:ident, $first:ident; $($name:ident: $code:expr, $($args:literal => $($method:ident($($arg:expr)?)).+),+;)*) => {
+        #[allow(non_camel_case_types, reason = "the names of the tests")]
+        enum Case { $($name),* }
+
+        #[allow(clippy::disallowed_types, reason = "a trap")]
+        async fn client(case: usize, $cx: &Cx<Cases>, $first: u64) -> u64 {
+            $(if case == Case::$name as usize { return Box::pin(async { $code }).await; })*
+            unreachable!("there is no case {case}")
+        }
+
+        $(#[test]
+        fn $name() {
+            $(Report::of(entry::<Cases>(), &format!("-p case={} {}", Case::$name as usize, $args))$(.$method($($arg)?))+;)+
+        })*
+    };
+}
+
+cases! { cx, first;
+    the_first_branch_of_a_select_is_explored: bad_if(!coin().await), "" => fails(VIOLATED);
+    the_second_branch_of_a_select_is_explored: bad_if(coin().await), "" => fails(VIOLATED).says("several ready branches");
+    each_of_eight_branches_is_explored: {
+        let taken = select! {
+            () = ready(()) => 0, () = ready(()) => 1, () = ready(()) => 2, () = ready(()) => 3,
+            () = ready(()) => 4, () = ready(()) => 5, () = ready(()) => 6, () = ready(()) => 7,
+        };
+        // Each result adds states, so the count is that of the next case only if all are found.
+        if cx.me() == 1 { taken } else { 0 }
+    }, "" => passes().says("45 distinct states");
+    a_choice_of_eight_has_as_many_states: if cx.me() == 1 { cx.choose(8).into() } else { 0 },
+        "" => passes().says("45 distinct states");
+    selects_in_one_poll_are_combined: {
+        let coins = [coin().await, coin().await, coin().await];
+        cx.save(|disk| *disk = coins.iter().fold(0, |bits, coin| 2 * bits + u64::from(*coin)));
+        bad_if(coins == [true, false, true])
+    }, "" => fails(VIOLATED);
+    both_results_of_a_select_are_kept_until_they_matter: {
+        let coin = coin().await;
+        cx.call(0, 0).await;
+        cx.call(0, 0).await;
+        bad_if(coin == (cx.disk() == 0))
+    }, "" => fails(VIOLATED);
+    the_other_result_of_a_select_is_kept_too: {
+        let coin = coin().await;
+        cx.call(0, 0).await;
+        cx.call(0, 0).await;
+        bad_if(!coin)
+    }, "" => fails(VIOLATED);
+    a_select_with_one_ready_branch_adds_no_state: select! { () = ready(()) => 0, () = std::future::pending() => BAD },
+        "" => passes().says("12 distinct states");
+    a_plain_client_has_twelve_states: 0, "" => passes().says("12 distinct states");
+    a_select_in_a_loop_is_finite_with_a_checkpoint: loop {
+        cx.checkpoint(&());
+        cx.call(0, 0).await;
+        let side = coin().await;
+        cx.show(side.into());
+    }, "" => passes();
+    a_select_that_decides_only_a_timer_is_explored: {
+        if coin().await { sleep(HALF_A_MINUTE).await } else { std::future::pending().await }
+        BAD
+    }, "" => fails(VIOLATED);
+    time_passes_during_a_call: {
+        let start = Instant::now();
+        cx.call(0, 0).await;
+        let is_late = start.elapsed() > HALF_A_MINUTE;
+        cx.call(0, 0).await;
+        bad_if(is_late)
+    }, "" => fails(VIOLATED).says("30 days have passed");
+    a_reply_within_its_timeout_is_not_later_than_that: {
+        let start = Instant::now();
+        bad_if(timeout(HALF_A_MINUTE, cx.call(0, 0)).await.is_ok() && start.elapsed() > HALF_A_MINUTE)
+    }, "" => passes();
+    the_delays_of_several_calls_add_up: {
+        let start = Instant::now();
+        for _ in 0..3 {
+            let Ok(_) = timeout(HALF_A_MINUTE, cx.call(0, 0)).await else { return 0 };
+        }
+        bad_if(start.elapsed() > Duration::from_secs(89))
+    }, "" => fails(VIOLATED);
+    a_timeout_races_with_the_reply: bad_if(timeout(HALF_A_MINUTE, cx.call(0, 0)).await.is_err()), "" => fails(VIOLATED);
+    timers_expire_in_order: select! { () = sleep(HALF_A_MINUTE) => 0, () = sleep(2 * HALF_A_MINUTE) => BAD }, "" => passes();
+    the_real_clock_is_named_in_the_verdict: {
+        let start = std::time::Instant::now();
+        sleep(20 * HALF_A_MINUTE).await;
+        bad_if(start.elapsed() > 10 * HALF_A_MINUTE)
+    }, "" => passes().says("not explored: `std::time::Instant`"),
+        "--output json" => says("\"not_explored\"").says("`std::time::Instant`");
+    a_race_between_tasks_is_named_in_the_verdict: {
+        let (sender, mut receiver) = tokio::sync::mpsc::unbounded_channel();
+        _ = [0, BAD].map(|value| (sender.clone(), value)).map(|(sender, value)| tokio::spawn(async move { sender.send(value) }));
+        receiver.recv().await.unwrap_or_default()
+    }, "" => passes().says("not explored: other orders of the tasks of one node");
+    the_order_of_a_hash_set_is_refused: std::collections::HashSet::<u64>::from_iter(100..1000).into_iter().take(4).sum(),
+        "" => fails("not deterministic").says("HashMap");
+    a_rare_order_of_a_hash_set_is_no_silent_pass: std::collections::HashSet::from([1, 2]).into_iter().next().unwrap_or(0),
+        "" => fails("not deterministic");
+    the_panic_of_a_detached_task_is_a_violation: (tokio::spawn(async { panic!("lost in a task") }), 0).1,
+        "" => fails("lost in a task").says("handlers-behave is violated");
+    a_checkpoint_that_omits_a_reply_is_refused: (cx.checkpoint(&()), cx.call(0, 0).await, first).2, "" => fails("incomplete");
+    a_checkpoint_does_not_hide_a_timer: {
+        cx.checkpoint(&());
+        select! { () = sleep(HALF_A_MINUTE), if first == 1 => BAD, () = cx.event("done") => 0 }
+    }, "" => fails(VIOLATED);
+    a_checkpoint_does_not_hide_a_choice: {
+        let number = cx.choose(2);
+        cx.checkpoint(&());
+        cx.call(0, 0).await;
+        bad_if(number == 1)
+    }, "" => fails(VIOLATED).says("`choose` returns 1");
+    a_violation_is_reported_despite_a_wrong_checkpoint: match cx.me() {
+        1 => BAD,
+        _ => (cx.checkpoint(&()), cx.call(0, 0).await, cx.call(0, 0).await, first).3,
+    }, "" => fails(VIOLATED), "--keep-going" => fails(VIOLATED);
+    a_blocking_task_is_refused: tokio::task::spawn_blocking(|| BAD).await.unwrap_or_default(), "" => fails("`spawn_blocking`");
+    a_task_that_never_waits_is_refused: loop { tokio::task::yield_now().await }, "" => fails("a task never waits");
+    a_loop_without_a_checkpoint_is_refused: loop { sleep(HALF_A_MINUTE).await }, "" => fails("without a checkpoint");
+    a_loop_with_a_checkpoint_is_finite: loop {
+        cx.checkpoint(&());
+        sleep(HALF_A_MINUTE).await;
+    }, "" => passes();
+    a_socket_is_refused: (tokio::net::TcpListener::bind("127.0.0.1:0").await, 0).1, "" => fails("a real socket");
+    a_value_that_no_property_can_see_is_refused: (cx.show(BAD), 0).1, "" => fails("no property can see 99");
+    a_call_to_an_unknown_node_is_refused: cx.call(7, 0).await, "" => fails("there is no node 7");
+    every_combination_of_choices_is_explored: bad_if([cx.choose(3), cx.choose(2), cx.choose(3)] == [2, 1, 1]),
+        "" => fails(VIOLATED).says("`choose` returns 2");
+    a_failed_call_may_take_effect_later: {
+        let has_failed = cx.me() == 1 && cx.try_call(0, 10).await.is_err();
+        bad_if(has_failed && cx.call(0, 0).await < 10 && cx.call(0, 0).await >= 10)
+    }, "" => passes(), "-p failures=1" => fails(VIOLATED).says("a call to server fails");
+    failures_have_a_budget: bad_if(cx.try_call(0, 0).await.is_err() && cx.try_call(0, 0).await.is_err()),
+        "-p failures=1" => passes(), "-p failures=2" => fails(VIOLATED);
+    the_disk_survives_a_crash: {
+        cx.save(|disk| *disk += 1);
+        bad_if(cx.disk() == 2 && cx.is_restart())
+    }, "" => passes(), "--crashes 1" => fails(VIOLATED);
+    a_reply_from_before_a_crash_answers_no_later_call: {
+        // Before the crash, the reply to the first call may be 0. After it, the sum has included that call.
+        let had_reply = cx.disk() == 1;
+        cx.save(|disk| *disk = 1);
+        cx.call(0, 100).await;
+        bad_if(had_reply && cx.call(0, 0).await < 100)
+    }, "--crashes {total=1,of=[\"client\"]}" => passes();
+    faults_that_confuse_replies_are_refused: 0,
+        "--duplicates 1" => fails("do not support duplicates"),
+        "--network duplicating" => fails("do not support duplicates"),
+        "--lost-saves 1 --crashes 1" => fails("do not support `lost_saves`");
+}
