@@ -248,6 +248,8 @@ fn rust_in_the_manual_is_from_the_example() {
         "main.rs",
         "../tests/specs.rs",
         "../../raft-rs/src/check.rs",
+        "../../../tokio/examples/object-store/src/main.rs",
+        "../../../tokio/examples/redis/src/main.rs",
         "../../../models/locks/redis_lock/mod.rs",
     ];
     let plain = |text: &str| text.lines().map(str::trim).collect::<Vec<_>>().join("\n");
