@@ -2,7 +2,7 @@
 
 use crate::cluster::Entry;
 use crate::engine::{Checkpoints, Progress};
-use crate::run::{Checked, Hardware, ReportOptions, RunOptions, WalkFinding, search_with};
+use crate::run::{Checked, Hardware, Policy, ReportOptions, RunOptions, WalkFinding, search_with};
 use crate::spec::Check;
 use crate::system::PropertyCard;
 
@@ -38,7 +38,7 @@ pub fn run_keeping(
     checkpoints: Option<Checkpoints>,
     progress: &dyn Progress,
 ) -> Checked {
-    search_with(check, entry, options, crate::engine::Method::Full, checkpoints, Hardware::default(), progress)
+    search_with(check, entry, options, Policy::PLAIN, checkpoints, Hardware::default(), progress)
 }
 
 /// The former name of [`shown_property`](crate::report::pages::shown_property).

@@ -9,6 +9,16 @@ use crate::model::{DeviationCard, NetworkKind, Parameter, ProtocolInfo, Reductio
 use crate::spec::{Check, named, suggestion};
 use crate::system::{Explain, ObservableCard, PropertyCard};
 
+/// Says so if a deviation is declared to break a property that its protocol does not have.
+pub(super) fn unknown_target(entry: &dyn Entry) -> Option<String> {
+    let cards = entry.properties();
+    let known = || cards.iter().map(|card| card.name.as_str()).chain([HANDLERS_BEHAVE]);
+    let mut targets = entry.deviations().iter().filter_map(|card| Some((card.name, card.breaks?)));
+    let (deviation, target) = targets.find(|(_, target)| known().all(|name| name != *target))?;
+    let (protocol, near) = (entry.card().name, suggestion(target, known()));
+    Some(format!("the deviation `{deviation}` breaks `{target}`, but `{protocol}` has no such property{near}"))
+}
+
 /// The protocols of some checks, each with the properties that are searched for.
 pub(super) struct Protocols<'s> {
     workspace: Workspace<'s>,

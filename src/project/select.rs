@@ -1,13 +1,13 @@
 //! Selects checks: by target, name, size, tag and property.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use super::error::Error;
 use super::find::{self, Root, Spec};
 use super::options::ModelOptions;
 use super::profile::{self, Variables};
-use super::properties::Protocols;
+use super::properties::{Protocols, unknown_target};
 use super::recipes;
 use super::workspace::Workspace;
 use crate::cluster::Entry;
@@ -137,6 +137,11 @@ impl Selection {
             let files = self.files(workspace, root.as_ref(), note)?;
             let specs = find::read_specs(workspace, &files)?;
             inputs.extend(files);
+            let named =
+                specs.iter().flat_map(|spec| &spec.manifest.checks).map(|check| check.instance.protocol.as_str());
+            let entries = named.collect::<BTreeSet<_>>().into_iter().filter_map(|name| workspace.entry(name));
+            // A spec does not depend on the declaration, so it keeps passing.
+            entries.filter_map(unknown_target).for_each(|sentence| note(&sentence));
             if let ([spec @ Spec { incident: Some(_), .. }], false) = (&specs[..], self.purpose == Purpose::Walks) {
                 incident = Some(spec.clone());
                 profile.sizes.get_or_insert_with(|| spec.incident_sizes());

@@ -7,7 +7,7 @@ use super::numbers::{bytes, count, elapsed};
 use super::style::{FAINT, STRONG, paint};
 use crate::engine::{Effort, Exploration};
 use crate::spec::{Checked, Outcome};
-use crate::system::ActionKind;
+use crate::system::{ActionKind, Census};
 
 /// The length of the bar of the widest level.
 const BARS_MAX: u64 = 40;
@@ -16,7 +16,8 @@ const BARS_MAX: u64 = 40;
 pub fn text(checks: &[Checked]) -> String {
     let of_check = |checked: &Checked| {
         let title = format!("{}: {}", checked.check.instance.protocol, checked.check.name);
-        checked.outcome().map(|outcome| format!("\n{}\n{}", paint(STRONG, title), numbers(outcome)))
+        let census = checked.census().map(|census| super::terminal::census::lines(&census)).unwrap_or_default();
+        checked.outcome().map(|outcome| format!("\n{}\n{}{census}", paint(STRONG, title), numbers(outcome)))
     };
     checks.iter().filter_map(of_check).collect()
 }
@@ -62,6 +63,8 @@ struct Row<'a> {
     bytes_per_state: f64,
     /// The kinds of step that were never taken.
     never_taken: Vec<&'static str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    census: Option<Census>,
 }
 
 /// The statistics of each search, as JSON.
@@ -76,6 +79,7 @@ pub fn json(checks: &[Checked]) -> String {
             effort: *effort,
             bytes_per_state: statistics.peak_bytes as f64 / statistics.distinct.max(1) as f64,
             never_taken: kinds.filter(|(_, number)| *number == 0).map(|(kind, _)| kind.word()).collect(),
+            census: checked.census(),
         })
     });
     let document = Document {

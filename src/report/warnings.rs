@@ -3,6 +3,7 @@
 use super::style::{DOUBTFUL, paint};
 use super::text::visible::visible;
 use crate::spec::{Check, Checked, Warning};
+use crate::system::Oversight;
 
 /// Checks that are named in a line; the others are counted.
 const CHECKS_MAX: usize = 3;
@@ -29,8 +30,23 @@ pub(super) fn shared(checks: &[Checked]) -> Vec<Shared<'_>> {
             }
         }
     }
+    all.retain(|one| is_general(one, checks));
     let (notes, warnings): (Vec<_>, Vec<_>) = all.into_iter().partition(|one| one.warning.is_note());
     warnings.into_iter().chain(notes).collect()
+}
+
+/// Whether a note on what never happened holds for each complete check of the correct protocol. A small instance
+/// need not use every message and timer.
+fn is_general(shared: &Shared<'_>, checks: &[Checked]) -> bool {
+    use Oversight::{IdleTimer, IgnoredMessage};
+    let can_refute = |checked: &&Checked| {
+        let instance = &checked.check.instance;
+        instance.protocol == shared.checks[0].instance.protocol
+            && instance.deviations.is_empty()
+            && checked.outcome().is_some_and(|outcome| outcome.exploration.has_seen_all())
+    };
+    !matches!(shared.warning, Warning::Oversight(IgnoredMessage { .. } | IdleTimer { .. }))
+        || checks.iter().filter(can_refute).count() == shared.checks.len()
 }
 
 impl Shared<'_> {
@@ -40,7 +56,7 @@ impl Shared<'_> {
         let mut names: Vec<String> = named.map(|check| visible(&check.name).into_owned()).collect();
         names.extend((self.checks.len() > CHECKS_MAX).then(|| format!("and {} more", self.checks.len() - CHECKS_MAX)));
         let names = if names.is_empty() { String::new() } else { format!(": {}", names.join("; ")) };
-        format!("{} ({}{names})", self.warning, self.checks[0].instance.protocol)
+        format!("{} ({}{names})", visible(&self.warning.to_string()), self.checks[0].instance.protocol)
     }
 
     pub(super) fn line(&self) -> String {

@@ -17,12 +17,14 @@
 //! | `runner`, `board`, `interrupt`, `memory` | many checks at once; their progress; ending them; their default memory limit |
 //! | `search`, `walks`, `checked` | one check by exhaustive search or by random walks; its result |
 //! | `judge`, `warning`, `untested`, `restrictions` | comparing results with expectations; what a check has not tested |
+//! | `census` | why a check is large, and what its model may have overlooked |
 //! | `variants`, `audit` | whether deviations break what they should; how much a green spec proves |
 //! | `share`, `worker`, `remote` | dividing a run among runners; checks and results as data for another process |
 //! | `checkpoints`, `locks` | what a run writes besides its reports |
 
 pub mod audit;
 mod board;
+mod census;
 mod checked;
 pub(crate) mod checkpoints;
 mod interrupt;
@@ -47,7 +49,7 @@ pub(crate) use interrupt::Hurry;
 pub use judge::{Failure, counts, judge};
 pub use restrictions::restrictions;
 pub use runner::{Listener, Runner, Update};
-pub(crate) use search::{Hardware, search_with};
+pub(crate) use search::{Hardware, Policy, search_with};
 pub use search::{RunOptions, left_behind, search};
 pub(crate) use walks::{PCT_DEPTH, take_walks};
 pub use walks::{ReportOptions, Simulated, WalkFinding, Walked, run_walks};

@@ -7,11 +7,12 @@ use std::thread::Scope;
 use std::time::{Duration, Instant};
 
 use super::board::{Board, Job};
+use super::census::CensusOf;
 use super::checked::{Checked, Conclusion};
 use super::interrupt::{Hurry, Interrupt};
 use super::memory::memory_share;
 use super::restrictions::undecidable;
-use super::search::{Hardware, RunOptions, left_behind, search_with};
+use super::search::{Hardware, Policy, RunOptions, left_behind, search_with};
 use super::untested::Repetition;
 use crate::engine::{Allowance, Limits, Method, Paths, Progress, Statistics, StopReason, StopWhen};
 use crate::project::Selected;
@@ -47,8 +48,7 @@ pub type Listener<'l> = &'l mut dyn FnMut(Update<'_>, &Board<'_>);
 #[must_use]
 pub struct Runner<'a> {
     options: RunOptions,
-    /// The search of a check that names none.
-    method: Method,
+    policy: Policy,
     /// Whether to look for deviations and assumptions that have no effect.
     finds_unused: bool,
     /// Set for a check without a spec: whether its properties were selected by name.
@@ -68,7 +68,7 @@ impl Default for Runner<'_> {
         let (finds_unused, requires_tests, deadline, hardware, interrupt, hurry) = Default::default();
         Self {
             options,
-            method: Method::Full,
+            policy: Policy::PLAIN,
             finds_unused,
             requires_tests,
             memory_bytes: memory_share(),
@@ -84,7 +84,8 @@ impl<'a> Runner<'a> {
     /// Runs checks as `quorate check` does: by their profile, with the search `auto`, and with warnings about what they do not test.
     pub fn of(selected: &Selected<'_>) -> Self {
         let runner = Self::default().threads(selected.profile.threads).total_time(selected.profile.time_in_all);
-        let runner = Self { finds_unused: true, method: Method::Auto, ..runner };
+        let policy = Policy { method: Method::Auto, census: CensusOf::Limited };
+        let runner = Self { finds_unused: true, policy, ..runner };
         let Some(model) = &selected.model else { return runner };
         let stop_when = if model.keeps_going() { StopWhen::Never } else { StopWhen::Violated };
         Self { requires_tests: Some(selected.are_properties_named()), ..runner.stop_when(stop_when) }
@@ -119,6 +120,11 @@ impl<'a> Runner<'a> {
     /// Whether to audit the protocol's code after each search.
     pub fn audit(self, audit: bool) -> Self {
         Self { options: RunOptions { audit, ..self.options }, ..self }
+    }
+
+    /// Gives each check a [census](Checked::census), also one that reaches no limit.
+    pub fn census_of_all(self) -> Self {
+        Self { policy: Policy { census: CensusOf::All, ..self.policy }, ..self }
     }
 
     /// Ends the run early once `flag` is set.
@@ -170,7 +176,7 @@ impl<'a> Runner<'a> {
         let check = Check { limits: self.limits(job.check.limits), ..job.check.clone() };
         let run = || {
             let mut checked =
-                search_with(check.clone(), entry, options, self.method, job.checkpoints.clone(), hardware, progress);
+                search_with(check.clone(), entry, options, self.policy, job.checkpoints.clone(), hardware, progress);
             if self.finds_unused && self.has_time() {
                 let (limits, started) = (self.limits(check.limits), Instant::now());
                 Repetition { entry, threads: options.threads, limits, hardware, progress }.warn_of_unused(&mut checked);

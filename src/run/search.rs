@@ -4,6 +4,7 @@ use std::time::Instant;
 
 use serde_json::{Value as Json, json};
 
+use super::census::CensusOf;
 use super::checked::{Checked, Conclusion, Outcome};
 use super::judge::{Failure, another_shape, judge};
 use super::warning::warnings_of;
@@ -36,7 +37,7 @@ pub struct RunOptions {
 
 /// Runs a check of the protocol of `entry`, by the full search unless the check [names another](Check::method).
 pub fn search(check: Check, entry: &dyn Entry, options: RunOptions, progress: &dyn Progress) -> Checked {
-    search_with(check, entry, options, Method::Full, None, Hardware::default(), progress)
+    search_with(check, entry, options, Policy::PLAIN, None, Hardware::default(), progress)
 }
 
 /// What checks may use besides the memory and the threads of this process.
@@ -47,13 +48,24 @@ pub(crate) struct Hardware<'a> {
     pub(crate) link: Option<&'a dyn Link>,
 }
 
+/// The options that [`RunOptions`] has no fields for.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Policy {
+    /// The search of a check that names none.
+    pub(crate) method: Method,
+    pub(crate) census: CensusOf,
+}
+
+impl Policy {
+    pub(crate) const PLAIN: Self = Self { method: Method::Full, census: CensusOf::None };
+}
+
 /// Like [`search`], with checkpoints, a disk and workers. The identity of the checkpoints is derived from the check.
-/// `usual` is the method of a check that names none.
 pub(crate) fn search_with(
     mut check: Check,
     entry: &dyn Entry,
     options: RunOptions,
-    usual: Method,
+    policy: Policy,
     checkpoints: Option<Checkpoints>,
     hardware: Hardware<'_>,
     progress: &dyn Progress,
@@ -67,7 +79,7 @@ pub(crate) fn search_with(
         Err(sentence) => return Checked { check, conclusion: Conclusion::Refused(sentence) },
     };
     let has_equipment = checkpoints.is_some() || hardware.disk.is_some() || hardware.link.is_some() || options.audit;
-    let method = match check.method().unwrap_or(usual) {
+    let method = match check.method().unwrap_or(policy.method) {
         Method::Auto if has_equipment || check.needs_full_search() => Method::Full,
         method @ (Method::Reduced | Method::Walks) if has_equipment => {
             let sentence = format!("the search `{}` cannot use checkpoints, a disk, workers or --audit", method.word());
@@ -110,6 +122,7 @@ pub(crate) fn search_with(
     let mut exploration = searched.into_exploration();
     progress.phase(Phase::Explaining);
     check.set_warnings(&warnings);
+    policy.census.add(&mut check, entry, &*system, &exploration, progress);
     let is_violated = |ix: usize| !properties[ix].kind.is_witness() && exploration.findings[ix].is_some();
     let is_clean = exploration.has_seen_all() && !(0..properties.len()).any(is_violated);
     let fingerprint = is_clean.then(|| system.fingerprint()).flatten();

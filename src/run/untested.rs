@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::checked::{Checked, Conclusion, Outcome};
 use super::judge::Failure;
-use super::search::{Hardware, RunOptions, search_with};
+use super::search::{Hardware, Policy, RunOptions, search_with};
 use super::warning::{Warning, may_be_the_claim};
 use crate::auto::Searches;
 use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
@@ -181,7 +181,7 @@ impl Repetition<'_> {
             differs: AtomicBool::new(false),
             is_over: AtomicBool::new(false),
         };
-        match search_with(check, self.entry, options, Method::Full, None, self.hardware, &watch).conclusion {
+        match search_with(check, self.entry, options, Policy::PLAIN, None, self.hardware, &watch).conclusion {
             Conclusion::Searched(outcome) => Some(outcome),
             Conclusion::Refused(_) | Conclusion::Skipped | Conclusion::OutOfTime => None,
         }

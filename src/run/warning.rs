@@ -8,7 +8,7 @@ use crate::auto::Searched;
 use crate::cluster::Entry;
 use crate::engine::{Limits, Method, Paths, Progress, Settings, StopWhen, Verdict, explore};
 use crate::spec::Check;
-use crate::system::{Explain, PropertyKind, PropertySet, ShowsIn, Vacuity};
+use crate::system::{Explain, Oversight, PropertyKind, PropertySet, ShowsIn, Vacuity};
 
 /// If the search with a deviation needs more states than this, the property counts as tested.
 const DEVIANT_STATES_MAX: u64 = 1 << 20;
@@ -48,6 +48,8 @@ pub enum Warning {
         /// Their names.
         deviations: Vec<String>,
     },
+    /// The model does something that is usually a mistake.
+    Oversight(Oversight),
 }
 
 impl Warning {
@@ -60,12 +62,16 @@ impl Warning {
             Self::Retransmission { .. } => "retransmission",
             Self::NamedFacts => "named-facts",
             Self::MayNotAct { .. } => "may-not-act",
+            Self::Oversight(_) => "oversight",
         }
     }
 
     /// Whether it is only a note, which needs no action.
     pub fn is_note(&self) -> bool {
-        matches!(self, Self::UnusedAssumption { .. } | Self::Retransmission { .. } | Self::NamedFacts)
+        matches!(
+            self,
+            Self::UnusedAssumption { .. } | Self::Retransmission { .. } | Self::NamedFacts | Self::Oversight(_)
+        )
     }
 
     /// `note` or `warning`.
@@ -77,7 +83,7 @@ impl Warning {
     pub fn property(&self) -> Option<&str> {
         match self {
             Self::NotTested { property, .. } | Self::Retransmission { property, .. } => Some(property),
-            Self::NeverActed { .. } | Self::UnusedAssumption { .. } | Self::NamedFacts | Self::MayNotAct { .. } => None,
+            _ => None,
         }
     }
 }
@@ -94,6 +100,7 @@ impl fmt::Display for Warning {
             }
             Self::Retransmission { property, assumption } => write!(f, "{property} holds assuming that {assumption}"),
             Self::NamedFacts => f.write_str("the reduced search recorded only the facts that `reads_fact` names"),
+            Self::Oversight(oversight) => oversight.fmt(f),
             Self::MayNotAct { deviations } => {
                 write!(
                     f,

@@ -1,4 +1,5 @@
-//! What the tags of a check store besides tags: its former names, its kind of search, and the warnings of its search.
+//! What the tags of a check store besides tags: its former names, its kind of search, and the warnings and the census of
+//! its search.
 //!
 //! A new field in [`Check`] would break programs that construct one. Only this file knows the encoding.
 
@@ -7,11 +8,13 @@ use serde::de::DeserializeOwned;
 
 use super::{Cell, Check, is_like};
 use crate::engine::Method;
+use crate::system::Census;
 
 // The tags of a spec cannot contain a colon.
 const ALIAS: &str = "alias:";
 const SEARCH: &str = "search:";
 const WARNING: &str = "warning:";
+const CENSUS: &str = "census:";
 
 impl Check {
     /// Its former names, oldest first. They keep command lines and checkpoints working after a rename.
@@ -34,7 +37,7 @@ impl Check {
         let count = self
             .tags
             .iter()
-            .take_while(|tag| ![ALIAS, SEARCH, WARNING].iter().any(|kind| tag.starts_with(kind)))
+            .take_while(|tag| ![ALIAS, SEARCH, WARNING, CENSUS].iter().any(|kind| tag.starts_with(kind)))
             .count();
         &self.tags[..count]
     }
@@ -61,6 +64,14 @@ impl Check {
     /// The warnings of its search.
     pub(crate) fn warnings<W: DeserializeOwned>(&self) -> Vec<W> {
         self.tags.iter().filter_map(|tag| serde_json::from_str(tag.strip_prefix(WARNING)?).ok()).collect()
+    }
+
+    pub(crate) fn census(&self) -> Option<Census> {
+        self.tags.iter().rev().find_map(|tag| serde_json::from_str(tag.strip_prefix(CENSUS)?).ok())
+    }
+
+    pub(crate) fn set_census(&mut self, census: &Census) {
+        self.tags.push(CENSUS.to_owned() + &serde_json::to_string(census).expect("a census is plain data"));
     }
 
     pub(crate) fn set_warnings(&mut self, warnings: &[impl Serialize]) {

@@ -6,7 +6,7 @@ use quorate::{Id, model::Ids};
 
 quorate::protocol! {
     pub protocol Kafka;
-    params { brokers = 2 in 2..=3, elections = 1 in 1..=4, records = 1 in 1..=3 }
+    params { brokers = 2 in 2..=3, elections = 1 in 1..=200, records = 1 in 1..=3 }
     deviations { TruncateToHw breaks no_loss, OneRound breaks same_prefix }
     enum Msg {
         Register,

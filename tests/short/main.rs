@@ -11,6 +11,7 @@ mod counter;
 #[path = "../../examples/counter/src/bin/first.rs"]
 mod first_counter;
 mod kafka;
+mod notes;
 mod parts;
 mod long {
     pub mod counter;
@@ -23,12 +24,23 @@ use quorate::cluster::{Entry, entry};
 
 /// What a command prints.
 fn run(protocol: &dyn Entry, command: &str) -> String {
+    run_with_spec(protocol, command, "")
+}
+
+fn run_with_spec(protocol: &dyn Entry, command: &str, spec: &str) -> String {
     let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("spec.toml"), spec).unwrap();
     let catalogue = [protocol];
     let session = Session { folder: folder.path().to_owned(), ..Session::new(&catalogue) };
     let (mut out, mut err) = (Vec::new(), Vec::new());
     session.run(command.split(' '), &mut out, &mut err);
     String::from_utf8([out, err].concat()).unwrap()
+}
+
+/// Asserts that an output has `text`, whatever the white space.
+#[track_caller]
+fn assert_has(printed: &str, text: &str) {
+    assert!(printed.split_whitespace().collect::<Vec<_>>().join(" ").contains(text), "no `{text}` in:\n{printed}");
 }
 
 /// The verdicts and the counts of states and steps.

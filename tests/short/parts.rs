@@ -2,7 +2,7 @@
 
 use quorate::cluster::entry;
 
-use crate::run;
+use crate::{assert_has, run};
 
 mod relay {
     use std::collections::BTreeSet;
@@ -64,9 +64,7 @@ mod relay {
 
 #[track_caller]
 fn assert_prints(options: &str, text: &str) {
-    let printed = run(entry::<relay::Relay>(), &format!("check relay {options}"));
-    let words = printed.split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(words.contains(text), "{printed}");
+    assert_has(&run(entry::<relay::Relay>(), &format!("check relay {options}")), text);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
+use super::census::Levels;
 use super::judge::Judge;
 use super::measures::Measures;
 use super::nodes::NodeGraphs;
@@ -21,6 +22,7 @@ pub struct AnyCluster {
     pub(super) measures: Measures,
     /// What the comparison of twins has shown, once it has passed.
     pub(super) observation: OnceLock<Observation>,
+    pub(super) levels: Levels,
 }
 
 impl std::fmt::Debug for AnyCluster {
@@ -44,7 +46,7 @@ impl AnyCluster {
         let rules = Rules::new(behaviour.outline(), environment, reductions, tracked)?;
         let measures = Measures::new(&behaviour.outline().observables, rules.node_count());
         let judge = Judge::new(Words::new(NodeGraphs::new(behaviour, rules)))?;
-        Ok(Self { steps: Steps::new(judge), measures, observation: OnceLock::new() })
+        Ok(Self { steps: Steps::new(judge), measures, observation: OnceLock::new(), levels: Levels::default() })
     }
 
     pub(crate) fn behaviour(&self) -> &dyn Behaviour {

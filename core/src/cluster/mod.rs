@@ -142,7 +142,7 @@
 //!
 //! # Unknown receivers
 //!
-//! The observer sees a message sent to an unknown id. The message is then discarded.
+//! The observer sees a message sent to an unknown id. The message is then discarded, and `check` prints a note.
 //!
 //! # Failing handlers
 //!
@@ -176,6 +176,7 @@
 //! | `of_protocol`, `entry`, `lookup` | the cluster of a protocol type; a protocol's catalogue entry, and finding it |
 //! | `any`, `system`, `missed` | the facade, which searches use; deadlocks and liveness when messages can be missed |
 //! | `explain`, `measures`, `stepping`, `import`, `checkpoint`, `verify` | plain data; observables; single steps and copies of states, for logs; saved tables; checks after a search |
+//! | `census` | why a search is large; unknown receivers, ignored messages and idle timers |
 //! | `steps` | `Steps`: rows of moves, the transitions of states and batches, global steps, labels, fairness |
 //! | `judge` | `Judge`: conditions, their readings of nodes, and their caches |
 //! | `orbits` | `Orbits`: images and representatives under symmetry |
@@ -184,6 +185,7 @@
 //! | `rules` | `Rules`: the environment, decoded once |
 
 mod any;
+mod census;
 mod checkpoint;
 mod entry;
 mod explain;

@@ -8,8 +8,9 @@ use super::forward::forward;
 use crate::behaviour::Erase;
 use crate::model::{Environment, Protocol, Reductions};
 use crate::system::{
-    Action, Batch, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, NodeSystem,
-    ObservableCard, Observation, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity, Word,
+    Action, Batch, Census, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, NodeSystem,
+    ObservableCard, Observation, Oversight, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity,
+    Word,
 };
 
 /// The transition system of a protocol in an environment. [The module documentation](super) defines the rules.
@@ -80,6 +81,8 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn fingerprint(&self) -> Option<u64>;
         fn hashed_calls(&self) -> Vec<(u64, u64)>;
         fn vacuity(&self, property_ix: usize) -> Option<Vacuity>;
+        fn census(&self, complete: Option<u64>) -> Option<Census>;
+        fn oversights(&self, is_complete: bool) -> Vec<Oversight>;
         fn complaints(&self) -> Vec<String>;
         fn put_away(&self) -> Option<Vec<u32>>;
         fn take_back(&self, saved: &[u32]) -> Result<(), String>;

@@ -1,6 +1,7 @@
 //! A cluster as searches see it.
 
 use super::any::AnyCluster;
+use super::census::{census, oversights};
 use super::checkpoint::{follows_rules_of, restore, save};
 use super::explain::{action, snapshot};
 use super::forward::forward;
@@ -9,8 +10,9 @@ use super::missed::Missed;
 use super::unlinked::Unlinked;
 use super::verify::{audit, confirm_on_live_nodes, confirm_reductions, confirm_twins};
 use crate::system::{
-    Action, Batch, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, NodeSystem,
-    ObservableCard, Observation, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity, Word,
+    Action, Batch, Census, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, NodeSystem,
+    ObservableCard, Observation, Oversight, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity,
+    Word,
 };
 
 impl TransitionSystem for AnyCluster {
@@ -79,6 +81,7 @@ impl TransitionSystem for AnyCluster {
 
     fn take_stock(&self, distinct: u64) {
         self.steps.words().update_caching(distinct);
+        self.levels.add(self.steps.words(), distinct);
     }
 
     fn confirm(&self, go_on: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
@@ -112,6 +115,14 @@ impl TransitionSystem for AnyCluster {
 
     fn vacuity(&self, property_ix: usize) -> Option<Vacuity> {
         vacuity(self.steps.judge(), property_ix)
+    }
+
+    fn census(&self, complete: Option<u64>) -> Option<Census> {
+        census(self.steps.words(), &self.levels, complete)
+    }
+
+    fn oversights(&self, is_complete: bool) -> Vec<Oversight> {
+        oversights(self.steps.words(), &self.levels, is_complete)
     }
 
     fn complaints(&self) -> Vec<String> {

@@ -9,6 +9,7 @@
 
 mod action;
 mod batch;
+mod census;
 mod cut_links;
 mod deadlock;
 mod evidence;
@@ -30,6 +31,7 @@ use std::sync::Arc;
 pub use action::{Action, ActionKind};
 pub use batch::Batch;
 pub(crate) use batch::{BATCH_STATES, BatchStep, Change, Column, Edit};
+pub use census::{Census, Oversight, Variety};
 pub use cut_links::CutLinks;
 pub use deadlock::is_deadlock;
 pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked};
@@ -237,6 +239,17 @@ pub trait TransitionSystem: Send + Sync {
     /// After a complete search in which a property holds: why it had nothing to judge, if that is certain.
     fn vacuity(&self, property_ix: usize) -> Option<Vacuity> {
         None
+    }
+
+    /// After a search: which values it has produced. `complete` is the number of states if it has seen all. `None` if the
+    /// system counts nothing, or [`take_stock`](Self::take_stock) was never called.
+    fn census(&self, complete: Option<u64>) -> Option<Census> {
+        None
+    }
+
+    /// After a search: what is probably a mistake in the model. What never happened is listed only if it is complete.
+    fn oversights(&self, is_complete: bool) -> Vec<Oversight> {
+        Vec::new()
     }
 
     /// Audits the model's code after a search by running it again, and returns a message for each problem. A system

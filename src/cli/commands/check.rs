@@ -32,6 +32,9 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     let (started, is_ad_hoc) = (Instant::now(), selected.model.is_some());
     let paths = if args.report.trace_dir.is_some() { Paths::All } else { Paths::Violations };
     let mut runner = session.attach(Runner::of(&selected)).paths(paths).audit(args.search.audit);
+    if !args.report.stats.is_empty() {
+        runner = runner.census_of_all();
+    }
     for check in selected.checks.iter().filter(|_| is_ad_hoc) {
         restrictions(check, selected.entry(check)).iter().for_each(|sentence| streams.note(sentence));
     }

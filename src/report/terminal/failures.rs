@@ -35,7 +35,8 @@ pub(crate) fn failure_report(checked: &Checked, layout: Layout<'_>) -> String {
         Conclusion::Searched(outcome) => {
             let stories = layout.indented().stories(&failing_traces(checked));
             let stories: String = stories.iter().map(|story| format!("\n{}", indented(story))).collect();
-            format!("\n{}{}{}{stories}{}", heading(checked), reasons(outcome), origin(checked, outcome), again(checked))
+            let reasons = reasons(outcome) + &super::census::after_limit(checked);
+            format!("\n{}{reasons}{}{stories}{}", heading(checked), origin(checked, outcome), again(checked))
         }
     }
 }

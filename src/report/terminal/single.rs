@@ -1,5 +1,6 @@
 //! The text report of a single check: a line for each property, then the counterexamples.
 
+use super::census::after_limit;
 use super::detail::{Detail, Layout};
 use crate::engine::Verdict;
 use crate::report::assurance::footer;
@@ -30,7 +31,7 @@ pub(crate) fn single_report(checked: &Checked, layout: Layout<'_>) -> String {
         Conclusion::Searched(outcome) => {
             let (properties, stories) = (properties(checked, outcome), stories(outcome, layout));
             let rests_on = footer(checked, outcome).map(|line| format!("  {line}\n")).unwrap_or_default();
-            let audit = audit(outcome) + &unused(checked);
+            let audit = audit(outcome) + &unused(checked) + &after_limit(checked);
             format!("{}\n\n{properties}\n{}{rests_on}{audit}{stories}", title.trim_end(), numbers(outcome))
         }
     }
@@ -78,7 +79,9 @@ fn properties(checked: &Checked, outcome: &Outcome) -> String {
 /// The deviations and assumptions without effect.
 fn unused(checked: &Checked) -> String {
     let unused = checked.warnings().into_iter().filter(|warning| warning.property().is_none());
-    unused.map(|warning| format!("  {}: {warning}\n", paint(DOUBTFUL, warning.level()))).collect()
+    unused
+        .map(|warning| format!("  {}: {}\n", paint(DOUBTFUL, warning.level()), visible(&warning.to_string())))
+        .collect()
 }
 
 /// Failures that invalidate all verdicts: audit findings, and a handler that hangs.

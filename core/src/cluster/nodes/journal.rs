@@ -104,6 +104,16 @@ impl Journal {
         self.numbers.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
+    /// The length of the encoded journal.
+    pub(crate) fn len(&self) -> usize {
+        self.numbers.lock().unwrap_or_else(PoisonError::into_inner).len()
+    }
+
+    /// The encoded journal as it was when it had this length.
+    pub(crate) fn first(&self, len: usize) -> Vec<u32> {
+        self.numbers.lock().unwrap_or_else(PoisonError::into_inner)[..len].to_vec()
+    }
+
     /// Replaces the encoded journal.
     pub(super) fn replace(&self, numbers: Vec<u32>) {
         *self.numbers.lock().unwrap_or_else(PoisonError::into_inner) = numbers;

@@ -126,6 +126,14 @@ impl Words {
         self.nodes[node].inboxes.get(self.parts(node, word).1)
     }
 
+    pub(crate) fn inbox_count(&self, node: usize) -> usize {
+        self.nodes[node].inboxes.len()
+    }
+
+    pub(crate) fn numbered_inbox(&self, node: usize, inbox: u32) -> &[u32] {
+        self.nodes[node].inboxes.get(inbox)
+    }
+
     /// The message at a place in the inbox behind a word.
     pub(crate) fn message_at(&self, node: usize, word: Word, place: usize) -> u32 {
         message_of(self.inbox(node, word)[place])

@@ -1,0 +1,20 @@
+//! What the tables of a cluster show after a search: why it is large, and what its author may have overlooked.
+//!
+//! The tables number their values in the order in which they appear. So their sizes after a level say which values belong
+//! to the levels so far, for any number of threads, and the search records nothing else for this.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `levels` | the sizes of the tables after each level |
+//! | `tally` | distinct values by name |
+//! | `size` | the census |
+//! | `oversights` | unknown receivers, ignored messages and idle timers |
+
+mod levels;
+mod oversights;
+mod size;
+mod tally;
+
+pub(super) use levels::Levels;
+pub(super) use oversights::oversights;
+pub(super) use size::census;

@@ -1,0 +1,158 @@
+//! The census: which roles, fields and messages have the most values.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::levels::{Levels, Sizes};
+use super::tally::{Tally, kind_of};
+use crate::behaviour::Kind;
+use crate::cluster::nodes::{Logged, NodeEvent, NodeGraphs, entries};
+use crate::cluster::rules::message_of;
+use crate::cluster::words::Words;
+use crate::sort::Arrange;
+use crate::system::{Census, Variety};
+
+/// The length of each list.
+const LISTED_MAX: usize = 5;
+
+/// See [`TransitionSystem::census`](crate::system::TransitionSystem::census).
+pub(crate) fn census(words: &Words, levels: &Levels, complete: Option<u64>) -> Option<Census> {
+    let whole = complete.map(|distinct| Sizes::now(words, distinct)).filter(Sizes::are_small);
+    let (last, earlier) = whole.map(|whole| (whole.clone(), whole)).or_else(|| levels.last_and_earlier())?;
+    let earlier = if complete.is_some() { last.clone() } else { earlier };
+    let graphs = words.graphs();
+    let (fields, messages) = (fields(graphs, &last, &earlier), messages(graphs, &last, &earlier));
+    let mut growing: Vec<Variety> = fields.iter().chain(&messages).filter(|it| it.is_growing).cloned().collect();
+    growing.arrange_by_key(|it| (it.largest.is_none(), Reverse((it.values, it.largest))));
+    growing.truncate(LISTED_MAX);
+    let [only_facts, only_saves] = idle_deliveries(graphs, &last).map(largest);
+    Some(Census {
+        states: last.distinct,
+        roles: largest(roles(graphs, &last, &earlier)),
+        fields: largest(fields.into_iter().filter(|field| field.values > 1).collect()),
+        messages: largest(messages),
+        growing,
+        copies: copies(words, &last, &earlier),
+        only_facts,
+        only_saves,
+    })
+}
+
+fn largest(mut all: Vec<Variety>) -> Vec<Variety> {
+    all.arrange_by_key(|it| Reverse(it.values));
+    all.truncate(LISTED_MAX);
+    all
+}
+
+fn variety(name: String, values: usize, earlier: usize) -> Variety {
+    Variety { name, values: values as u64, is_growing: values > earlier, largest: None }
+}
+
+fn role(graphs: &NodeGraphs, node: usize) -> &'static str {
+    graphs.behaviour().outline().members[node].role
+}
+
+fn roles(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
+    let mut most: BTreeMap<&str, [usize; 2]> = BTreeMap::new();
+    for node in 0..last.nodes.len() {
+        let running =
+            |sizes: &Sizes| (0..sizes.nodes[node].states as u32).filter(|it| graphs.state(node, *it).is_up()).count();
+        let counts = most.entry(role(graphs, node)).or_default();
+        *counts = (*counts).max([running(last), running(earlier)]);
+    }
+    let histories = (last.histories > 1).then_some(("history", [last.histories, earlier.histories]));
+    most.into_iter().chain(histories).map(|(name, [now, before])| variety(name.to_owned(), now, before)).collect()
+}
+
+fn fields(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
+    let (mut volatile, mut saved, mut seen) = (Tally::default(), Tally::default(), BTreeSet::new());
+    // The earlier states come first, so that a value is late only if no node had it before.
+    for is_late in [false, true] {
+        for node in 0..last.nodes.len() {
+            let (role, first_late) = (role(graphs, node), earlier.nodes[node].states);
+            for state in if is_late { first_late..last.nodes[node].states } else { 0..first_late } {
+                let view = graphs.state(node, state as u32).view();
+                for (kind, number, tally) in
+                    [(Kind::State, view.state, &mut volatile), (Kind::Storage, view.storage, &mut saved)]
+                {
+                    if let Some(number) = number.filter(|number| seen.insert((role, kind as u8, *number))) {
+                        tally.add_fields(role, &graphs.behaviour().value(kind, number), is_late);
+                    }
+                }
+            }
+        }
+    }
+    for history in 0..last.histories {
+        let value = graphs.behaviour().value(Kind::History, graphs.history(history as u32));
+        volatile.add_fields("history", &value, history >= earlier.histories);
+    }
+    // Most saved fields are copies of volatile ones.
+    let saved = saved.into_varieties().filter(|field| !volatile.has(&field.name));
+    let mut all: Vec<Variety> = saved.map(|field| Variety { name: format!("saved {}", field.name), ..field }).collect();
+    all.splice(..0, volatile.into_varieties());
+    all
+}
+
+fn messages(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
+    let mut tally = Tally::default();
+    for (node, sizes) in last.nodes.iter().enumerate() {
+        for message in 0..sizes.messages {
+            let value = graphs.behaviour().value(Kind::Message, graphs.message(node, message as u32).message);
+            tally.add(&kind_of(&value), &value, message >= earlier.nodes[node].messages);
+        }
+    }
+    tally.into_varieties().collect()
+}
+
+fn kind_of_message(graphs: &NodeGraphs, node: usize, message: u32) -> String {
+    kind_of(&graphs.behaviour().value(Kind::Message, graphs.message(node, message).message))
+}
+
+fn copies(words: &Words, last: &Sizes, earlier: &Sizes) -> Option<Variety> {
+    // By node and message: the most copies in the last level and in the earlier one.
+    let mut most: BTreeMap<(usize, u32), [usize; 2]> = BTreeMap::new();
+    for (node, sizes) in last.nodes.iter().enumerate() {
+        for inbox in 0..sizes.inboxes {
+            let mut messages: Vec<u32> =
+                words.numbered_inbox(node, inbox as u32).iter().map(|it| message_of(*it)).collect();
+            messages.arrange();
+            for equal in messages.chunk_by(u32::eq).filter(|equal| equal.len() > 1) {
+                let [now, before] = most.entry((node, equal[0])).or_default();
+                *now = equal.len().max(*now);
+                *before = if inbox < earlier.nodes[node].inboxes { equal.len().max(*before) } else { *before };
+            }
+        }
+    }
+    let [now, before] = [0, 1].map(|when| most.values().map(|counts| counts[when]).max().unwrap_or(1));
+    let graphs = words.graphs();
+    let name = |&(node, message): &(usize, u32)| {
+        let (from, to) = (graphs.name(graphs.sender(node, message)), graphs.name(node));
+        format!("{} from {from} to {to}", kind_of_message(graphs, node, message))
+    };
+    let name = most.iter().filter(|(_, counts)| counts[0] == now).map(|(message, _)| name(message)).min()?;
+    Some(variety(name, now, before))
+}
+
+/// The deliveries that are steps only because of a fact, and those only because of a save, by kind of message.
+fn idle_deliveries(graphs: &NodeGraphs, last: &Sizes) -> [Vec<Variety>; 2] {
+    let mut pairs: [BTreeMap<(usize, u32), usize>; 2] = Default::default();
+    for logged in entries(&graphs.journal().first(last.journal)) {
+        let Logged::Handled { node, state, event: NodeEvent::Deliver(message), after, facts, sent: [], .. } = logged
+        else {
+            continue;
+        };
+        let [one, other] = [state, after].map(|state| graphs.state(node, state));
+        if (one.life, one.timers, one.choices) == (other.life, other.timers, other.choices)
+            && (one != other || facts.is_some())
+        {
+            *pairs[usize::from(one != other)].entry((node, message)).or_default() += 1;
+        }
+    }
+    pairs.map(|pairs| {
+        let mut by_kind: BTreeMap<String, usize> = BTreeMap::new();
+        for ((node, message), count) in pairs {
+            *by_kind.entry(kind_of_message(graphs, node, message)).or_default() += count;
+        }
+        by_kind.into_iter().map(|(kind, count)| variety(kind, count, count)).collect()
+    })
+}

@@ -1,0 +1,85 @@
+//! Distinct values by name.
+
+use std::collections::BTreeMap;
+use std::hash::BuildHasher;
+
+use rustc_hash::{FxBuildHasher, FxHashMap};
+
+use crate::system::{Payload, Value, Variety};
+
+/// Deeper fields count as part of the one that contains them.
+const DEPTH_MAX: usize = 3;
+/// The longest text that names a kind of message.
+const KIND_CHARS_MAX: usize = 40;
+
+/// The kind of a message or a timer: its variant or its type.
+pub(super) fn kind_of(value: &Value) -> String {
+    match value {
+        Value::Variant { name, .. } | Value::Record { name, .. } if !name.is_empty() => name.clone(),
+        Value::Text(text) => text.chars().take(KIND_CHARS_MAX).collect(),
+        Value::Unit => "()".to_owned(),
+        Value::Int(_) => "a number".to_owned(),
+        _ => "a value".to_owned(),
+    }
+}
+
+/// The values of one name.
+#[derive(Default)]
+struct Values {
+    /// By hash: whether it appeared only in the last levels. A collision changes a count, and no verdict.
+    is_late: FxHashMap<u64, bool>,
+    largest: Option<i128>,
+    has_other: bool,
+}
+
+#[derive(Default)]
+pub(super) struct Tally(BTreeMap<String, Values>);
+
+impl Tally {
+    pub(super) fn add(&mut self, name: &str, value: &Value, is_late: bool) {
+        if !self.0.contains_key(name) {
+            self.0.insert(name.to_owned(), Values::default());
+        }
+        let Some(values) = self.0.get_mut(name) else { return };
+        *values.is_late.entry(FxBuildHasher.hash_one(value)).or_insert(is_late) &= is_late;
+        match value {
+            Value::Int(number) => values.largest = values.largest.max(Some(*number)),
+            Value::None => {}
+            _ => values.has_other = true,
+        }
+    }
+
+    /// Adds each field of a state. The variant that only says the role is left out.
+    pub(super) fn add_fields(&mut self, name: &str, state: &Value, is_late: bool) {
+        self.add_within(name, state, 0, is_late);
+    }
+
+    fn add_within(&mut self, path: &str, value: &Value, depth: usize, is_late: bool) {
+        match value {
+            Value::Record { fields, .. } | Value::Variant { payload: Payload::Fields(fields), .. }
+                if depth < DEPTH_MAX =>
+            {
+                fields
+                    .iter()
+                    .for_each(|(name, field)| self.add_within(&format!("{path}.{name}"), field, depth + 1, is_late));
+            }
+            Value::Variant { payload: Payload::Values(values), .. } if depth == 0 && values.len() == 1 => {
+                self.add_within(path, &values[0], depth, is_late);
+            }
+            _ => self.add(path, value, is_late),
+        }
+    }
+
+    pub(super) fn has(&self, name: &str) -> bool {
+        self.0.contains_key(name)
+    }
+
+    pub(super) fn into_varieties(self) -> impl Iterator<Item = Variety> {
+        self.0.into_iter().map(|(name, values)| Variety {
+            name,
+            values: values.is_late.len() as u64,
+            is_growing: values.is_late.values().any(|is_late| *is_late),
+            largest: values.largest.filter(|_| !values.has_other).and_then(|largest| largest.try_into().ok()),
+        })
+    }
+}

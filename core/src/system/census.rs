@@ -1,0 +1,79 @@
+//! What makes a model large, and what its author may have overlooked.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+/// The values that a search has produced. Each list begins with the largest counts, and is short.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Census {
+    /// The counts are of the first levels, which have this many states.
+    pub states: u64,
+    /// The states of one node of each role, and the histories.
+    pub roles: Vec<Variety>,
+    /// The fields of these, as `role.field`.
+    pub fields: Vec<Variety>,
+    /// The kinds of message.
+    pub messages: Vec<Variety>,
+    /// The fields and kinds of message that got new values in the last quarter of the levels. Numbers come first.
+    pub growing: Vec<Variety>,
+    /// The message with the most copies in flight at once, if there were several. `values` is their number.
+    pub copies: Option<Variety>,
+    /// By kind of message: the pairs of a node state and a message that leave the node as it is and send nothing, and are
+    /// steps only because they record a fact.
+    pub only_facts: Vec<Variety>,
+    /// Likewise, the pairs that are steps only because they save.
+    pub only_saves: Vec<Variety>,
+}
+
+/// The number of distinct values of something.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Variety {
+    /// What is counted.
+    pub name: String,
+    /// The count.
+    pub values: u64,
+    /// Whether it grew in the last quarter of the levels. Never after a complete search.
+    pub is_growing: bool,
+    /// The largest value, if all are numbers.
+    pub largest: Option<i64>,
+}
+
+/// Something that is allowed, and usually a mistake in the model.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Oversight {
+    /// A message goes to an id that no node has.
+    UnknownReceiver {
+        /// The role of the sender.
+        role: String,
+        /// The kind of message.
+        message: String,
+        /// The id.
+        id: usize,
+    },
+    /// Messages of a kind are sent, and no delivery changes anything.
+    IgnoredMessage {
+        /// The kind.
+        message: String,
+    },
+    /// Timers of a kind are set, and none fires with an effect.
+    IdleTimer {
+        /// The kind.
+        timer: String,
+    },
+}
+
+impl fmt::Display for Oversight {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::UnknownReceiver { role, message, id } => {
+                write!(f, "{role} sends `{message}` to the id {id}, which no node has: the message is discarded")
+            }
+            Self::IgnoredMessage { message } => write!(f, "the message `{message}` is sent, and never had an effect"),
+            Self::IdleTimer { timer } => write!(f, "the timer `{timer}` is set, and never fired with an effect"),
+        }
+    }
+}
