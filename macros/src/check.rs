@@ -6,7 +6,8 @@ use proc_macro2::{TokenStream, TokenTree};
 use quote::ToTokens;
 use syn::{Error, Expr, ExprLit, Ident, Item, Lit, RangeLimits, Type, parse_quote};
 
-use crate::syntax::{ARGUMENTS, Declaration, Param, RoleBody, Setup, hint, item_ident};
+use crate::reads::Words;
+use crate::syntax::{ARGUMENTS, Declaration, Param, Property, RoleBody, Setup, hint, item_ident};
 
 /// Types that cannot be part of a state, the type to use, and the reason.
 const UNFIT: [(&str, &str, &str); 4] = [
@@ -151,6 +152,13 @@ fn types(declaration: &mut Declaration, report: &mut Report<'_>) {
     }
 }
 
+/// Where the body uses `name.`, although that is no argument and stands nowhere else, so it is no variable either.
+fn unread(property: &Property, name: &str) -> Option<Ident> {
+    let words = Words::of(property.body.stream());
+    let is_argument = property.arguments.iter().any(|argument| argument == name);
+    (!is_argument && words.only_dereferences(name)).then(|| Ident::new(name, property.ident.span()))
+}
+
 fn names(declaration: &mut Declaration, report: &mut Report<'_>) {
     let roles: Vec<String> = declaration.roles().map(|role| role.ident.to_string()).collect();
     declaration.symmetric.retain(|role| {
@@ -176,10 +184,14 @@ fn names(declaration: &mut Declaration, report: &mut Report<'_>) {
         let unknown = property.arguments.iter().find(|argument| !readable.contains(&argument.to_string()));
         let history = property.arguments.iter().find(|argument| *argument == "history" && !has_history);
         let is_live = ["eventually", "eventually_always", "leads_to"].iter().any(|kind| property.kind == kind);
+        let unread = readable.iter().find_map(|name| unread(property, name));
         match (unknown, history, property.fairness.as_ref().filter(|_| !is_live)) {
             (Some(name), ..) => report(name, format!("there is no role `{name}`: {}", hint(name, &readable))),
             (_, Some(name), _) => report(name, "declare the history, as in `history BTreeSet<Fact>;`".to_owned()),
             (.., Some(fairness)) => report(fairness, format!("`{}` does not depend on fairness", property.kind)),
+            _ if unread.is_some() => {
+                unread.iter().for_each(|name| report(name, format!("the body uses `{name}`: add it to the arguments")));
+            }
             _ if seen.contains(&property.ident) => report(&property.ident, "this name is taken already".to_owned()),
             _ => {
                 seen.push(property.ident.clone());

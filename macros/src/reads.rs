@@ -55,6 +55,13 @@ impl Words {
         self.names(ident) || self.0.iter().any(|word| word.contains(&format!("{{{ident}")))
     }
 
+    /// Whether `name` occurs as a variable, and each time before a `.` or a `[`.
+    pub(crate) fn only_dereferences(&self, name: &str) -> bool {
+        let places = (0..self.0.len()).filter(|ix| self.0[*ix] == name && (*ix == 0 || self.0[ix - 1] != "."));
+        let mut places = places.peekable();
+        places.peek().is_some() && places.all(|ix| self.0.get(ix + 1).is_some_and(|next| next == "." || next == "["))
+    }
+
     /// Whether the condition may pass a node to a function, call a method of it, or compare two.
     pub(crate) fn may_use_whole_nodes(&self, arguments: &[Ident]) -> bool {
         let at = |ix: usize| self.0.get(ix).map_or("", String::as_str);

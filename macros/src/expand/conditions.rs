@@ -4,7 +4,7 @@
 //! `by_world`, whichever reads least.
 
 use proc_macro2::{Group, TokenStream};
-use quote::{ToTokens, format_ident, quote};
+use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::Ident;
 
 use super::data::params_type;
@@ -222,7 +222,8 @@ impl<'a> Condition<'a> {
             };
             quote!(#name: #ty)
         });
-        let returns = self.property.returns.as_ref().map_or(quote!(bool), ToTokens::to_token_stream);
+        let returns =
+            self.property.returns.as_ref().map_or(quote_spanned!(body.span()=> bool), ToTokens::to_token_stream);
         quote!(#[allow(clippy::needless_pass_by_value)] fn quorate_condition(#(#arguments),*) -> #returns #body)
     }
 
