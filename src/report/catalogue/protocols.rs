@@ -42,7 +42,8 @@ pub fn show(entry: &dyn Entry) -> String {
 pub fn show_with(entry: &dyn Entry, revealing: &dyn Fn(&DeviationCard) -> Option<String>) -> String {
     let card = entry.card();
     let mut text = format!("{}  {}\n\n", paint(NAME, card.name), paint(STRONG, card.title));
-    for (label, paragraph) in [("source", card.source), ("modelled", card.modelled), ("left out", card.left_out)] {
+    let paragraphs = [("source", card.source), ("modelled", card.modelled), ("left out", card.left_out)];
+    for (label, paragraph) in paragraphs.into_iter().filter(|(_, paragraph)| !paragraph.is_empty()) {
         text += &row(label, HEAD_INDENT, paragraph);
     }
     if let Some((network, roles)) = shape(entry) {
