@@ -14,7 +14,7 @@ use quorate::report::visible;
 
 use super::random::Random;
 use super::scenario::{Difference, Outcome, Scenario};
-use super::{etcd, redis, trace, zookeeper};
+use super::{etcd, postgres, redis, trace, zookeeper};
 
 /// The subcommand `conform`.
 pub const COMMAND: Subcommand = Subcommand::new(Args::command, run);
@@ -22,7 +22,7 @@ pub const COMMAND: Subcommand = Subcommand::new(Args::command, run);
 /// The largest batch. A run has two connections, so two such batches fit the usual limit of 1,024 open files.
 const BATCH_RUNS_MAX: usize = 200;
 
-/// Compare the model of Redis, ZooKeeper or etcd with a real server
+/// Compare the model of Redis, ZooKeeper, etcd or PostgreSQL with a real server
 ///
 /// Starts the installed server on the loopback interface, in a temporary folder, and sends the same random commands to
 /// it and to the model. Between the commands time passes, servers restart and leaders change.
@@ -62,6 +62,7 @@ enum StoreName {
     Redis,
     Zookeeper,
     Etcd,
+    Postgres,
 }
 
 impl StoreName {
@@ -70,6 +71,7 @@ impl StoreName {
             Self::Redis => "redis",
             Self::Zookeeper => "zookeeper",
             Self::Etcd => "etcd",
+            Self::Postgres => "postgres",
         }
     }
 
@@ -78,6 +80,7 @@ impl StoreName {
             Self::Redis => redis::SCENARIOS,
             Self::Zookeeper => zookeeper::SCENARIOS,
             Self::Etcd => etcd::SCENARIOS,
+            Self::Postgres => postgres::SCENARIOS,
         }
     }
 

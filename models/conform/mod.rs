@@ -1,4 +1,4 @@
-//! `quorate conform`: do the models of Redis, ZooKeeper and etcd reply as the real servers do?
+//! `quorate conform`: do the models of Redis, ZooKeeper, etcd and PostgreSQL reply as the real servers do?
 //!
 //! A *run* is a list of commands and events. Each command goes to a real server and to the actor that the lock
 //! protocols use as their store, and the two replies must be equal. Events are slow: time passes, a server restarts, a
@@ -15,13 +15,14 @@
 //! | `node` | runs one actor of a model, with its timers and its disk |
 //! | `clock` | maps the model's ticks to real time |
 //! | `process`, `quorum` | server processes, and clusters of three |
-//! | `redis`, `zookeeper`, `etcd` | a client for each store, and the translation of its commands and replies |
+//! | `redis`, `zookeeper`, `etcd`, `postgres` | a client for each store, and the translation of its commands and replies |
 
 mod batch;
 mod clock;
 mod command;
 mod etcd;
 mod node;
+mod postgres;
 mod process;
 mod quorum;
 mod random;

@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::net::{Ipv4Addr, TcpListener, TcpStream, UdpSocket};
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::{fmt, io};
 
@@ -13,6 +13,9 @@ use super::clock::TIMEOUT;
 
 /// Below the ports of outgoing connections, so that none of those takes the port of a server that is down.
 const PORTS: Range<u16> = 20_000..26_000;
+/// The id of the user and of the group that own nothing.
+#[cfg(unix)]
+const UNPRIVILEGED: u32 = 65_534;
 
 /// A TCP port on the loopback interface that is reserved for one server, also while the server is down.
 pub(super) struct Port {
@@ -55,20 +58,63 @@ pub(super) fn not_installed(file: &str, package: &str) -> io::Error {
 
 /// A server. Dropping it kills the process and removes the folder.
 pub(super) struct Process {
-    program: &'static str,
+    program: PathBuf,
     package: &'static str,
     pub(super) args: Vec<String>,
     /// The port for clients.
     pub(super) port: Port,
     folder: TempDir,
     child: Option<Child>,
+    /// The user and group that it runs as, if not ours.
+    user: Option<u32>,
 }
 
 impl Process {
     /// Prepares a server without starting it.
-    pub(super) fn new(program: &'static str, package: &'static str) -> io::Result<Self> {
+    pub(super) fn new(program: impl Into<PathBuf>, package: &'static str) -> io::Result<Self> {
         let folder = TempDir::with_prefix("quorate-conform-")?;
-        Ok(Self { program, package, args: Vec::new(), port: Port::reserve()?, folder, child: None })
+        let (program, port) = (program.into(), Port::reserve()?);
+        Ok(Self { program, package, args: Vec::new(), port, folder, child: None, user: None })
+    }
+
+    /// Makes the folder private. If we are root, the server gets an unprivileged user.
+    pub(super) fn leave_root(&mut self) -> io::Result<()> {
+        #[cfg(unix)]
+        {
+            use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
+            std::fs::set_permissions(&self.folder, std::fs::Permissions::from_mode(0o700))?;
+            self.user = (self.folder.path().metadata()?.uid() == 0).then_some(UNPRIVILEGED);
+            chown(&self.folder, self.user, self.user)?;
+        }
+        Ok(())
+    }
+
+    /// Writes a file that belongs to the server's user.
+    pub(super) fn write_private(&self, file: &str, text: &str) -> io::Result<()> {
+        std::fs::write(self.path(file), text)?;
+        #[cfg(unix)]
+        std::os::unix::fs::chown(self.path(file), self.user, self.user)?;
+        Ok(())
+    }
+
+    /// Runs another program to its end, as the server would run.
+    pub(super) fn run(&self, program: &Path, args: &[&str]) -> io::Result<()> {
+        let failed = |why: &dyn fmt::Display| io::Error::other(format!("{} failed: {why}", program.display()));
+        let output = self.command(program).args(args).output().map_err(|error| failed(&error))?;
+        output.status.success().then_some(()).ok_or_else(|| failed(&String::from_utf8_lossy(&output.stderr).trim()))
+    }
+
+    fn command(&self, program: &Path) -> Command {
+        let mut command = Command::new(program);
+        // Variables such as `ETCD_DISCOVERY` could connect the server to a real cluster.
+        command.env_clear().envs(std::env::vars_os().filter(|(name, _)| name == "PATH"));
+        command.current_dir(&self.folder).stdin(Stdio::null());
+        #[cfg(unix)]
+        if let Some(user) = self.user {
+            use std::os::unix::process::CommandExt;
+            command.uid(user).gid(user);
+        }
+        command
     }
 
     /// A file in the server's working directory.
@@ -78,12 +124,10 @@ impl Process {
 
     pub(super) fn start(&mut self) -> io::Result<()> {
         let log = File::create(self.path("output"))?;
-        let mut command = Command::new(self.program);
-        // Variables such as `ETCD_DISCOVERY` could connect the server to a real cluster.
-        command.env_clear().envs(std::env::vars_os().filter(|(name, _)| name == "PATH"));
-        command.args(&self.args).current_dir(&self.folder).stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log);
+        let mut command = self.command(&self.program);
+        command.args(&self.args).stdout(log.try_clone()?).stderr(log);
         self.child = Some(command.spawn().map_err(|error| match error.kind() {
-            io::ErrorKind::NotFound => not_installed(self.program, self.package),
+            io::ErrorKind::NotFound => not_installed(&self.program.to_string_lossy(), self.package),
             _ => error,
         })?);
         Ok(())
@@ -104,7 +148,7 @@ impl Process {
         let Some(status) = child.try_wait()? else { return Ok(true) };
         let output = self.output()?;
         let last = output.lines().next_back().unwrap_or("no output");
-        Err(io::Error::other(format!("{} ended with {status}: {last}", self.program)))
+        Err(io::Error::other(format!("{} ended with {status}: {last}", self.program.display())))
     }
 
     /// What the server has printed since it started.

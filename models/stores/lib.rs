@@ -7,6 +7,7 @@ pub mod etcd;
 mod labels;
 pub mod objects;
 pub mod redis;
+pub mod sql;
 pub mod zookeeper;
 
 use std::ops::Range;

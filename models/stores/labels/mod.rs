@@ -5,6 +5,7 @@
 mod etcd;
 mod objects;
 mod redis;
+mod sql;
 mod zookeeper;
 
 /// Several changes as one note; empty if there are none.

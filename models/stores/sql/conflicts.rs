@@ -1,0 +1,129 @@
+//! Serializable snapshot isolation.
+//!
+//! A transaction *precedes* a concurrent one if it has read data without that one's write. Every anomaly has three
+//! transactions in such a row, of which the last commits first. The middle one is the *pivot*, and one of them must fail.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+
+use super::statement::Error;
+use super::transaction::{Viewer, Xid};
+
+/// The serializable transactions that are open, or concurrent with an open one. Other levels take no part.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+pub(super) struct Conflicts(BTreeMap<Xid, Tracked>);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+struct Tracked {
+    snapshot: u32,
+    /// The tables that it has searched.
+    searched: BTreeSet<&'static str>,
+    precedes: BTreeSet<Xid>,
+    has_written: bool,
+    /// It has committed, with a write, after a transaction that it precedes.
+    is_pivot: bool,
+    /// Another transaction has decided that this one fails.
+    is_doomed: bool,
+}
+
+impl Conflicts {
+    pub(super) fn begin(&mut self, viewer: Viewer) {
+        self.0.entry(viewer.xid()).or_insert_with(|| Tracked { snapshot: viewer.snapshot, ..Tracked::default() });
+    }
+
+    pub(super) fn tracks(&self, xid: Xid) -> bool {
+        self.0.contains_key(&xid)
+    }
+
+    pub(super) fn is_doomed(&self, xid: Xid) -> bool {
+        self.0.get(&xid).is_some_and(|tracked| tracked.is_doomed)
+    }
+
+    pub(super) fn search(&mut self, viewer: Viewer, table: &'static str) {
+        self.change(viewer.xid(), |tracked| _ = tracked.searched.insert(table));
+    }
+
+    pub(super) fn searchers(&self, table: &str) -> Vec<Xid> {
+        self.0.iter().filter(|(_, tracked)| tracked.searched.contains(table)).map(|(xid, _)| *xid).collect()
+    }
+
+    /// The viewer reads a version that `writer` has created or ended.
+    pub(super) fn read(&mut self, viewer: Viewer, writer: Option<Xid>) -> Result<(), Error> {
+        self.check(viewer.xid())?;
+        writer.filter(|writer| !viewer.sees(*writer)).map_or(Ok(()), |writer| self.add(viewer, viewer.xid(), writer))
+    }
+
+    /// The viewer writes what these transactions have read.
+    pub(super) fn write(&mut self, viewer: Viewer, readers: impl IntoIterator<Item = Xid>) -> Result<(), Error> {
+        self.check(viewer.xid())?;
+        self.change(viewer.xid(), |tracked| tracked.has_written = true);
+        let mut concurrent = readers.into_iter().filter(|reader| !viewer.sees(*reader));
+        concurrent.try_for_each(|reader| self.add(viewer, reader, viewer.xid()))
+    }
+
+    /// Prepares a commit. It dooms each open pivot that precedes this transaction.
+    pub(super) fn commit(&mut self, xid: Xid) -> Result<(), Error> {
+        self.check(xid)?;
+        let is_alive = |conflicts: &Self, other: Xid| other.is_open() && !conflicts.is_doomed(other);
+        for pivot in self.preceding(xid) {
+            if is_alive(self, pivot) && self.preceding(pivot).into_iter().any(|first| is_alive(self, first)) {
+                self.change(pivot, |tracked| tracked.is_doomed = true);
+            }
+        }
+        self.change(xid, |tracked| {
+            tracked.is_pivot = tracked.has_written && tracked.precedes.iter().any(|last| !last.is_open());
+        });
+        Ok(())
+    }
+
+    /// Renames the transactions, and forgets those without a new name. Snapshots move back by `passed` commits.
+    pub(super) fn rename(&mut self, passed: u32, name: impl Fn(Xid) -> Option<Xid>) {
+        for (xid, mut tracked) in std::mem::take(&mut self.0) {
+            let Some(xid) = name(xid) else { continue };
+            let precedes = tracked.precedes.into_iter().filter_map(&name);
+            tracked.precedes = precedes.filter(|other| xid.is_open() || other.is_open()).collect();
+            tracked.snapshot = tracked.snapshot.saturating_sub(passed);
+            self.0.insert(xid, tracked);
+        }
+    }
+
+    /// Records that `reader` precedes `writer`. The viewer is one of them.
+    fn add(&mut self, viewer: Viewer, reader: Xid, writer: Xid) -> Result<(), Error> {
+        let (Some(of_reader), Some(of_writer)) = (self.0.get(&reader), self.0.get(&writer)) else { return Ok(()) };
+        if of_reader.is_doomed || of_writer.is_doomed || of_reader.precedes.contains(&writer) {
+            return Ok(());
+        }
+        let writer_is_pivot = of_writer.is_pivot || of_writer.precedes.iter().any(|last| self.is_cycle(reader, *last));
+        let reader_is_pivot = self.preceding(reader).into_iter().any(|first| self.is_cycle(first, writer));
+        if writer_is_pivot || reader_is_pivot {
+            if writer == viewer.xid() || !writer.is_open() {
+                return Err(Error::SerializationFailure);
+            }
+            self.change(writer, |tracked| tracked.is_doomed = true);
+        }
+        self.change(reader, |tracked| _ = tracked.precedes.insert(writer));
+        Ok(())
+    }
+
+    /// Whether the ends of a row of three may close a cycle. One that has only read must have seen the last one's commit.
+    fn is_cycle(&self, first: Xid, last: Xid) -> bool {
+        let Some(tracked) = self.0.get(&first).filter(|tracked| !tracked.is_doomed) else { return false };
+        let end = if first.is_open() || tracked.has_written { first } else { Xid::Committed(tracked.snapshot) };
+        !last.is_open() && last <= end
+    }
+
+    fn preceding(&self, xid: Xid) -> Vec<Xid> {
+        self.0.iter().filter(|(_, tracked)| tracked.precedes.contains(&xid)).map(|(other, _)| *other).collect()
+    }
+
+    fn check(&self, xid: Xid) -> Result<(), Error> {
+        if self.is_doomed(xid) { Err(Error::SerializationFailure) } else { Ok(()) }
+    }
+
+    fn change(&mut self, xid: Xid, change: impl FnOnce(&mut Tracked)) {
+        if let Some(tracked) = self.0.get_mut(&xid) {
+            change(tracked);
+        }
+    }
+}

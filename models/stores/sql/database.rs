@@ -1,0 +1,254 @@
+//! Sessions, their transactions, and the statements that wait.
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+
+use super::advisory::AdvisoryLocks;
+use super::conflicts::Conflicts;
+use super::rows::{Cursor, Tables};
+use super::statement::{Error, Isolation, Reply, Statement};
+use super::transaction::{Phase, Session, Stop, Transaction, Viewer, Xid};
+use super::value::Row;
+
+/// The state of a database. Tables need no declaration.
+///
+/// It keeps nothing that no statement can observe any more. Without open transactions it is just its rows and locks.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+pub struct Database {
+    tables: Tables,
+    #[serde(skip_serializing_if = "is_default")]
+    transactions: BTreeMap<Session, Transaction>,
+    /// The statements without a reply, in the order of their arrival.
+    #[serde(skip_serializing_if = "is_default")]
+    waiting: Vec<Pending>,
+    #[serde(skip_serializing_if = "is_default")]
+    advisory: AdvisoryLocks,
+    #[serde(skip_serializing_if = "is_default")]
+    conflicts: Conflicts,
+    /// The number of commits since the oldest snapshot.
+    #[serde(skip_serializing_if = "is_default")]
+    commits: u32,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+struct Pending {
+    session: Session,
+    statement: Statement,
+    cursor: Cursor,
+    blocker: Option<Session>,
+}
+
+impl Database {
+    /// The database with one more committed row, for the initial state.
+    #[must_use]
+    pub fn with_row(mut self, table: &'static str, row: Row) -> Self {
+        self.tables.put(table, row);
+        self
+    }
+
+    /// Executes a statement, after the earlier ones of its session. Returns the replies to all statements that end:
+    /// none for this one if it waits, and those of others if it releases their locks.
+    pub fn execute(&mut self, session: Session, statement: impl Into<Statement>) -> Vec<(Session, Reply)> {
+        let statement = statement.into();
+        self.waiting.push(Pending { session, statement, cursor: Cursor::default(), blocker: None });
+        self.run_all()
+    }
+
+    /// Ends a session: rolls back, and releases its locks. Returns the replies to the statements that waited for them.
+    pub fn close(&mut self, session: impl Into<Session>) -> Vec<(Session, Reply)> {
+        let session = session.into();
+        self.waiting.retain(|pending| pending.session != session);
+        self.end(session, None);
+        self.advisory.unlock_all(session);
+        self.wake(session);
+        self.run_all()
+    }
+
+    /// The database after a crash and a restart: the committed rows, without sessions and locks.
+    #[must_use]
+    pub fn durable(&self) -> Self {
+        self.tables.committed().fold(Self::default(), |durable, (table, row)| durable.with_row(table, row.clone()))
+    }
+
+    /// The committed rows of a table, by primary key.
+    pub fn rows(&self, table: &str) -> impl Iterator<Item = &Row> {
+        self.committed().filter(move |(other, _)| *other == table).map(|(_, row)| row)
+    }
+
+    /// The committed row with this primary key.
+    pub fn row(&self, table: &str, id: u8) -> Option<&Row> {
+        self.rows(table).find(|row| row.id() == id)
+    }
+
+    /// The session that has an advisory lock.
+    pub fn holder(&self, key: u8) -> Option<Session> {
+        self.holders().find_map(|(other, session)| (other == key).then_some(session))
+    }
+
+    /// The session whose lock this one waits for.
+    pub fn blocker(&self, session: impl Into<Session>) -> Option<Session> {
+        let session = session.into();
+        self.waiting.iter().find(|pending| pending.session == session)?.blocker
+    }
+
+    /// Whether a session has an open or failed transaction, or a statement that waits. A pool cannot reuse it then.
+    pub fn is_busy(&self, session: impl Into<Session>) -> bool {
+        self.transactions.contains_key(&session.into())
+    }
+
+    /// Whether the serializable transaction of a session can no longer commit, although no statement has failed yet.
+    pub fn is_doomed(&self, session: impl Into<Session>) -> bool {
+        self.conflicts.is_doomed(Xid::Open(session.into()))
+    }
+
+    pub(crate) fn committed(&self) -> impl Iterator<Item = (&'static str, &Row)> {
+        self.tables.committed()
+    }
+
+    pub(crate) fn holders(&self) -> impl Iterator<Item = (u8, Session)> {
+        self.advisory.holders()
+    }
+
+    pub(crate) fn waits(&self) -> impl Iterator<Item = (Session, Session)> {
+        self.waiting.iter().filter_map(|pending| Some((pending.session, pending.blocker?)))
+    }
+
+    fn run_all(&mut self) -> Vec<(Session, Reply)> {
+        let mut replies = Vec::new();
+        while let Some(index) = self.next_to_run() {
+            let mut pending = self.waiting.remove(index);
+            let session = pending.session;
+            let reply = match self.run(&mut pending) {
+                Ok(reply) => reply,
+                Err(Stop::Fail(error)) => self.fail(session, error),
+                Err(Stop::Wait(holder)) if self.leads_to(holder, session) => self.fail(session, Error::Deadlock),
+                Err(Stop::Wait(holder)) => {
+                    self.waiting.insert(index, Pending { blocker: Some(holder), ..pending });
+                    continue;
+                }
+            };
+            self.wake(session);
+            replies.push((session, reply));
+        }
+        self.vacuum();
+        replies
+    }
+
+    fn next_to_run(&self) -> Option<usize> {
+        self.waiting.iter().position(|pending| self.blocker(pending.session).is_none())
+    }
+
+    /// Lets the statements that wait for a session try again.
+    fn wake(&mut self, session: Session) {
+        for pending in &mut self.waiting {
+            pending.blocker = pending.blocker.filter(|blocker| *blocker != session);
+        }
+    }
+
+    /// Whether a chain of waits leads from one session to another. The chains have no cycles.
+    fn leads_to(&self, from: Session, to: Session) -> bool {
+        std::iter::successors(Some(from), |session| self.blocker(*session)).any(|session| session == to)
+    }
+
+    fn run(&mut self, Pending { session, statement, cursor, .. }: &mut Pending) -> Result<Reply, Stop> {
+        let (session, transaction) = (*session, self.transactions.entry(*session).or_default());
+        let reply = match (&*statement, transaction.phase) {
+            (Statement::Rollback, _) | (Statement::Commit, Phase::Failed) => {
+                self.end(session, None);
+                return Ok(Reply::RolledBack);
+            }
+            (_, Phase::Failed) => return Err(Error::InFailedTransaction.into()),
+            (Statement::Commit, _) => {
+                transaction.phase = Phase::Single;
+                Reply::Committed
+            }
+            (Statement::Begin(isolation), Phase::Running) if *isolation != transaction.isolation => {
+                return Err(Error::ActiveTransaction.into());
+            }
+            (Statement::Begin(isolation), phase) => {
+                (transaction.isolation, transaction.phase) = (*isolation, phase.max(Phase::Begun));
+                Reply::Begun
+            }
+            (Statement::Rows(access), _) => {
+                let viewer = self.view(session);
+                self.tables.run(viewer, access, cursor, &mut self.conflicts)?
+            }
+            (Statement::Advisory(function, key), _) => {
+                self.view(session);
+                self.end_statement(session);
+                self.advisory.call(session, *function, *key)?
+            }
+            (Statement::UnlockAll, _) => {
+                self.view(session);
+                self.advisory.unlock_all(session);
+                Reply::Unlocked(true)
+            }
+        };
+        if self.end_statement(session) == Phase::Single {
+            self.commit(session)?;
+        }
+        Ok(reply)
+    }
+
+    /// Takes a snapshot, unless the transaction has one.
+    fn view(&mut self, session: Session) -> Viewer {
+        let transaction = self.transactions.entry(session).or_default();
+        if transaction.phase == Phase::Begun {
+            transaction.phase = Phase::Running;
+        }
+        let snapshot = *transaction.snapshot.get_or_insert(self.commits);
+        let viewer = Viewer { session, snapshot, isolation: transaction.isolation };
+        if viewer.isolation == Isolation::Serializable {
+            self.conflicts.begin(viewer);
+        }
+        viewer
+    }
+
+    fn end_statement(&mut self, session: Session) -> Phase {
+        let transaction = self.transactions.entry(session).or_default();
+        transaction.snapshot = transaction.snapshot.filter(|_| transaction.isolation != Isolation::ReadCommitted);
+        transaction.phase
+    }
+
+    fn commit(&mut self, session: Session) -> Result<(), Error> {
+        self.conflicts.commit(Xid::Open(session))?;
+        self.commits += u32::from(self.tables.has_writes_of(session) || self.conflicts.tracks(Xid::Open(session)));
+        self.end(session, Some(Xid::Committed(self.commits)));
+        Ok(())
+    }
+
+    fn fail(&mut self, session: Session, error: Error) -> Reply {
+        let is_in_block = self.transactions.get(&session).is_some_and(|open| open.phase != Phase::Single);
+        self.end(session, None);
+        if is_in_block {
+            self.transactions.insert(session, Transaction { phase: Phase::Failed, ..Transaction::default() });
+        }
+        Reply::Error(error)
+    }
+
+    /// Ends the transaction of a session. It gets this name, or is rolled back.
+    fn end(&mut self, session: Session, committed: Option<Xid>) {
+        self.transactions.remove(&session);
+        self.tables.end(session, committed);
+        self.conflicts.rename(0, |xid| if xid == Xid::Open(session) { committed } else { Some(xid) });
+        self.advisory.end_transaction(session);
+    }
+
+    /// Forgets the commits that all snapshots see, and numbers the others from 1.
+    fn vacuum(&mut self) {
+        let passed = self.transactions.values().filter_map(|open| open.snapshot).min().unwrap_or(self.commits);
+        let name = |xid| match xid {
+            Xid::Committed(number) => (number > passed).then(|| Xid::Committed(number - passed)),
+            Xid::Open(_) => Some(xid),
+        };
+        self.tables.vacuum(name);
+        self.conflicts.rename(passed, name);
+        self.transactions.values_mut().filter_map(|open| open.snapshot.as_mut()).for_each(|seen| *seen -= passed);
+        self.commits -= passed;
+    }
+}

@@ -1,0 +1,216 @@
+//! Builders for the statements that read and write rows.
+
+use std::marker::PhantomData;
+
+use serde::Serialize;
+
+use super::value::{Row, Value};
+
+/// A statement on the rows of one table.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+pub struct Access {
+    pub(crate) verb: Verb,
+    pub(crate) table: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) id: Option<u8>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) conditions: Vec<(&'static str, Comparison, Value)>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) changes: Vec<(&'static str, Change)>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) limit: Option<u8>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+pub(crate) enum Verb {
+    Select,
+    SelectForUpdate(Waiting),
+    Insert,
+    InsertOrNothing,
+    Update,
+    UpdateReturning,
+    Delete,
+}
+
+/// What a statement does with a row that another transaction has locked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+pub(crate) enum Waiting {
+    Wait,
+    SkipLocked,
+    NoWait,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+pub(crate) enum Comparison {
+    Is,
+    AtMost,
+    AtLeast,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+pub(crate) enum Change {
+    Set(Value),
+    Add(i32),
+}
+
+impl Access {
+    pub(super) fn matches(&self, row: &Row) -> bool {
+        self.conditions.iter().all(|(column, comparison, value)| match (comparison, row.get(column)) {
+            (Comparison::Is, found) => found == *value,
+            (Comparison::AtMost, found @ Value::Number(_)) => found <= *value,
+            (Comparison::AtLeast, found @ Value::Number(_)) => found >= *value,
+            _ => false,
+        })
+    }
+
+    pub(super) fn changed(&self, old: &Row) -> Row {
+        self.changes.iter().fold(old.clone(), |row, (column, change)| match (change, old.get(column)) {
+            (Change::Set(value), _) => row.with(column, *value),
+            (Change::Add(more), Value::Number(number)) => row.with(column, number + more),
+            (Change::Add(_), _) => row,
+        })
+    }
+}
+
+/// A statement under construction. It converts into a [`Statement`](super::Statement).
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Query<V>(pub(super) Access, PhantomData<V>);
+
+/// Marks a `SELECT`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Select;
+
+/// Marks an `INSERT`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Insert;
+
+/// Marks an `UPDATE`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Update;
+
+/// Marks a `DELETE`.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Delete;
+
+/// The statements that have a `WHERE`.
+pub trait Filtered {}
+
+impl Filtered for Select {}
+impl Filtered for Update {}
+impl Filtered for Delete {}
+
+/// `SELECT * FROM table`. The reply has the rows.
+pub fn select(table: &'static str) -> Query<Select> {
+    Query::new(Verb::Select, table)
+}
+
+/// `INSERT INTO table`. The reply has the number of rows.
+pub fn insert(table: &'static str, row: &Row) -> Query<Insert> {
+    let mut query = Query::new(Verb::Insert, table);
+    query.0.id = Some(row.id());
+    query.0.changes = row.columns().map(|(column, value)| (column, Change::Set(value))).collect();
+    query
+}
+
+/// `UPDATE table`. The reply has the number of rows.
+pub fn update(table: &'static str) -> Query<Update> {
+    Query::new(Verb::Update, table)
+}
+
+/// `DELETE FROM table`. The reply has the number of rows.
+pub fn delete(table: &'static str) -> Query<Delete> {
+    Query::new(Verb::Delete, table)
+}
+
+impl<V> Query<V> {
+    fn new(verb: Verb, table: &'static str) -> Self {
+        Self(Access { verb, table, id: None, conditions: Vec::new(), changes: Vec::new(), limit: None }, PhantomData)
+    }
+
+    fn verb(mut self, verb: Verb) -> Self {
+        self.0.verb = verb;
+        self
+    }
+}
+
+impl<V: Filtered> Query<V> {
+    /// `WHERE id = id`.
+    pub fn id(mut self, id: u8) -> Self {
+        self.0.id = Some(id);
+        self
+    }
+
+    /// `WHERE column = value`, or `WHERE column IS NULL`. All conditions must hold.
+    pub fn when(self, column: &'static str, value: impl Into<Value>) -> Self {
+        self.condition(column, Comparison::Is, value.into())
+    }
+
+    /// `WHERE column <= bound`.
+    pub fn when_at_most(self, column: &'static str, bound: i32) -> Self {
+        self.condition(column, Comparison::AtMost, bound.into())
+    }
+
+    /// `WHERE column >= bound`.
+    pub fn when_at_least(self, column: &'static str, bound: i32) -> Self {
+        self.condition(column, Comparison::AtLeast, bound.into())
+    }
+
+    fn condition(mut self, column: &'static str, comparison: Comparison, value: Value) -> Self {
+        self.0.conditions.push((column, comparison, value));
+        self
+    }
+}
+
+impl Query<Select> {
+    /// `LIMIT count`.
+    pub fn limit(mut self, count: u8) -> Self {
+        self.0.limit = Some(count);
+        self
+    }
+
+    /// `FOR UPDATE`: locks the rows until the transaction ends.
+    pub fn for_update(self) -> Self {
+        self.verb(Verb::SelectForUpdate(Waiting::Wait))
+    }
+
+    /// `FOR UPDATE SKIP LOCKED`.
+    pub fn for_update_skip_locked(self) -> Self {
+        self.verb(Verb::SelectForUpdate(Waiting::SkipLocked))
+    }
+
+    /// `FOR UPDATE NOWAIT`.
+    pub fn for_update_nowait(self) -> Self {
+        self.verb(Verb::SelectForUpdate(Waiting::NoWait))
+    }
+}
+
+impl Query<Insert> {
+    /// `ON CONFLICT DO NOTHING`.
+    pub fn on_conflict_do_nothing(self) -> Self {
+        self.verb(Verb::InsertOrNothing)
+    }
+}
+
+impl Query<Update> {
+    /// `SET column = value`.
+    pub fn set(mut self, column: &'static str, value: impl Into<Value>) -> Self {
+        self.0.changes.push((column, Change::Set(value.into())));
+        self
+    }
+
+    /// `SET column = column + amount`.
+    pub fn add(mut self, column: &'static str, amount: i32) -> Self {
+        self.0.changes.push((column, Change::Add(amount)));
+        self
+    }
+
+    /// `RETURNING *`: the reply has the new rows.
+    pub fn returning(self) -> Self {
+        self.verb(Verb::UpdateReturning)
+    }
+}

@@ -1,0 +1,228 @@
+//! The versions of rows, and the statements that read, lock and write them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Serialize;
+
+use super::conflicts::Conflicts;
+use super::query::{Access, Verb, Waiting};
+use super::statement::{Error, Isolation, Reply};
+use super::transaction::{Session, Stop, Viewer, Xid};
+use super::value::Row;
+
+/// By table and primary key: the versions that some snapshot may see, oldest first. Invariant: no list is empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+pub(super) struct Tables(BTreeMap<(&'static str, u8), Vec<Version>>);
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+struct Version {
+    row: Row,
+    created: Xid,
+    /// The transaction that has updated or deleted it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ended: Option<Xid>,
+    /// Whether it replaces the version before it. Otherwise it is a new row with the same key.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_update: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    locked_by: Option<Session>,
+    /// The serializable transactions that have read it.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    readers: BTreeSet<Xid>,
+}
+
+impl Version {
+    fn new(row: Row, created: Xid, is_update: bool) -> Self {
+        Self { row, created, ended: None, is_update, locked_by: None, readers: BTreeSet::new() }
+    }
+
+    fn is_visible(&self, viewer: Viewer) -> bool {
+        viewer.sees(self.created) && !self.ended.is_some_and(|ended| viewer.sees(ended))
+    }
+
+    /// The open transaction that has created or ended it.
+    fn writer(&self) -> Option<Session> {
+        self.created.session().or(self.ended.and_then(Xid::session))
+    }
+}
+
+/// How far a statement has come.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+pub(super) struct Cursor {
+    /// The row that it waits for.
+    at: Option<u8>,
+    found: Vec<Row>,
+}
+
+impl Tables {
+    pub(super) fn put(&mut self, table: &'static str, row: Row) {
+        self.0.insert((table, row.id()), vec![Version::new(row, Xid::ANCIENT, false)]);
+    }
+
+    /// The rows that a new transaction sees, with their tables.
+    pub(super) fn committed(&self) -> impl Iterator<Item = (&'static str, &Row)> {
+        let is_current = |version: &&Version| !version.created.is_open() && version.ended.is_none_or(Xid::is_open);
+        self.0.iter().filter_map(move |((table, _), versions)| Some((*table, &versions.iter().find(is_current)?.row)))
+    }
+
+    pub(super) fn has_writes_of(&self, session: Session) -> bool {
+        self.0.values().flatten().any(|version| version.writer() == Some(session))
+    }
+
+    /// Starts or continues a statement.
+    pub(super) fn run(
+        &mut self,
+        viewer: Viewer,
+        access: &Access,
+        cursor: &mut Cursor,
+        conflicts: &mut Conflicts,
+    ) -> Result<Reply, Stop> {
+        let mut scan = Scan { viewer, access, conflicts };
+        if let (Verb::Insert | Verb::InsertOrNothing, Some(id)) = (access.verb, access.id) {
+            return scan.insert(self.0.entry((access.table, id)).or_default(), id);
+        }
+        if !scan.is_complete(cursor) {
+            scan.conflicts.search(viewer, access.table);
+        }
+        let (first, last) = (cursor.at.or(access.id).unwrap_or(0), access.id.unwrap_or(u8::MAX));
+        for ((_, id), versions) in self.0.range_mut((access.table, first)..=(access.table, last)) {
+            let has_waited = cursor.at.replace(*id) == Some(*id);
+            scan.visit(versions, cursor, has_waited)?;
+        }
+        let found = std::mem::take(&mut cursor.found);
+        Ok(match access.verb {
+            Verb::Select | Verb::SelectForUpdate(_) | Verb::UpdateReturning => Reply::Rows(found),
+            _ => Reply::Count(found.len().try_into().unwrap_or(u8::MAX)),
+        })
+    }
+
+    /// Ends the transaction of a session. It gets this name, or is rolled back.
+    pub(super) fn end(&mut self, session: Session, committed: Option<Xid>) {
+        let name = |xid: Xid| if xid == Xid::Open(session) { committed } else { Some(xid) };
+        self.retain(|version| {
+            version.locked_by = version.locked_by.filter(|holder| *holder != session);
+            version.ended = version.ended.and_then(name);
+            version.readers = version.readers.iter().copied().filter_map(name).collect();
+            name(version.created).map(|created| version.created = created).is_some()
+        });
+    }
+
+    /// Removes the versions that no snapshot sees, and renames the transactions. Those without a name are ancient.
+    pub(super) fn vacuum(&mut self, name: impl Fn(Xid) -> Option<Xid>) {
+        self.retain(|version| {
+            let is_dead = version.ended.is_some_and(|ended| name(ended).is_none());
+            (version.created, version.ended) =
+                (name(version.created).unwrap_or(Xid::ANCIENT), version.ended.and_then(&name));
+            version.readers = version.readers.iter().copied().filter_map(&name).collect();
+            !is_dead
+        });
+    }
+
+    fn retain(&mut self, mut keep: impl FnMut(&mut Version) -> bool) {
+        self.0.retain(|_, versions| {
+            versions.retain_mut(&mut keep);
+            versions.first_mut().map(|first| first.is_update = false).is_some()
+        });
+    }
+}
+
+/// A statement at work.
+struct Scan<'a> {
+    viewer: Viewer,
+    access: &'a Access,
+    conflicts: &'a mut Conflicts,
+}
+
+impl Scan<'_> {
+    fn is_complete(&self, cursor: &Cursor) -> bool {
+        self.access.limit.is_some_and(|limit| cursor.found.len() >= limit.into())
+    }
+
+    /// Handles the versions of one key. A transaction sees two of them if it has inserted a key whose row another one
+    /// has deleted since its snapshot.
+    fn visit(&mut self, versions: &mut Vec<Version>, cursor: &mut Cursor, has_waited: bool) -> Result<(), Stop> {
+        let mut is_row_found = false;
+        for index in 0..versions.len() {
+            let version = &mut versions[index];
+            is_row_found &= version.is_update;
+            if is_row_found || self.is_complete(cursor) {
+                continue;
+            }
+            is_row_found = version.is_visible(self.viewer);
+            if !has_waited {
+                self.conflicts.read(self.viewer, if is_row_found { version.ended } else { Some(version.created) })?;
+            }
+            if is_row_found && self.viewer.isolation == Isolation::Serializable {
+                version.readers.insert(self.viewer.xid());
+            }
+            if is_row_found && self.access.matches(&version.row) {
+                cursor.found.extend(self.apply(versions, index)?);
+            }
+        }
+        Ok(())
+    }
+
+    /// Applies the statement to a visible version that matches. Returns the row, unless it no longer counts.
+    fn apply(&mut self, versions: &mut Vec<Version>, index: usize) -> Result<Option<Row>, Stop> {
+        if self.access.verb == Verb::Select {
+            return Ok(Some(versions[index].row.clone()));
+        }
+        let Some(index) = self.newest(versions, index)? else { return Ok(None) };
+        let version = &mut versions[index];
+        // The lock stays even if the newest version does not match.
+        version.locked_by = Some(self.viewer.session);
+        if !self.access.matches(&version.row) {
+            return Ok(None);
+        }
+        let row = self.access.changed(&version.row);
+        if !matches!(self.access.verb, Verb::SelectForUpdate(_)) {
+            self.conflicts.write(self.viewer, std::mem::take(&mut version.readers))?;
+            version.ended = Some(self.viewer.xid());
+            if self.access.verb != Verb::Delete {
+                versions.push(Version::new(row.clone(), self.viewer.xid(), true));
+            }
+        }
+        Ok(Some(row))
+    }
+
+    /// Follows committed updates to the version that can be locked. `None` if the row is deleted or skipped.
+    fn newest(&self, versions: &[Version], mut index: usize) -> Result<Option<usize>, Stop> {
+        while versions[index].ended.is_some_and(|ended| !ended.is_open()) {
+            if self.viewer.isolation != Isolation::ReadCommitted {
+                return Err(Error::SerializationFailure.into());
+            }
+            index += 1;
+            if !versions.get(index).is_some_and(|next| next.is_update) {
+                return Ok(None);
+            }
+        }
+        match (versions[index].locked_by.filter(|holder| *holder != self.viewer.session), self.access.verb) {
+            (None, _) => Ok(Some(index)),
+            (Some(_), Verb::SelectForUpdate(Waiting::SkipLocked)) => Ok(None),
+            (Some(_), Verb::SelectForUpdate(Waiting::NoWait)) => Err(Error::LockNotAvailable.into()),
+            (Some(holder), _) => Err(Stop::Wait(holder)),
+        }
+    }
+
+    /// The unique index sees all versions, whatever the snapshot.
+    fn insert(&mut self, versions: &mut Vec<Version>, id: u8) -> Result<Reply, Stop> {
+        let (viewer, yields) = (self.viewer, self.access.verb == Verb::InsertOrNothing);
+        if !yields {
+            self.conflicts.write(viewer, [])?;
+        }
+        if let Some(writer) = versions.iter().filter_map(Version::writer).find(|writer| *writer != viewer.session) {
+            return Err(Stop::Wait(writer));
+        }
+        let existing = versions.last().filter(|version| version.ended.is_none());
+        if let Some(existing) = existing.filter(|_| yields) {
+            let is_known = viewer.isolation == Isolation::ReadCommitted || existing.is_visible(viewer);
+            return if is_known { Ok(Reply::Count(0)) } else { Err(Error::SerializationFailure.into()) };
+        }
+        self.conflicts.write(viewer, self.conflicts.searchers(self.access.table))?;
+        if existing.is_some() {
+            return Err(Error::UniqueViolation.into());
+        }
+        versions.push(Version::new(self.access.changed(&Row::new(id)), viewer.xid(), false));
+        Ok(Reply::Count(1))
+    }
+}

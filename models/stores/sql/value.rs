@@ -1,0 +1,96 @@
+//! Values and rows.
+
+use std::collections::BTreeMap;
+
+use quorate::Id;
+use serde::Serialize;
+
+/// The value of a column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(untagged)]
+#[non_exhaustive]
+pub enum Value {
+    /// `NULL`.
+    Null,
+    /// An integer.
+    Number(i32),
+    /// A text.
+    Text(&'static str),
+    /// The name of a node, such as the owner of a lock.
+    Node(Id),
+}
+
+impl From<i32> for Value {
+    fn from(number: i32) -> Self {
+        Self::Number(number)
+    }
+}
+
+impl From<u8> for Value {
+    fn from(number: u8) -> Self {
+        Self::Number(number.into())
+    }
+}
+
+impl From<&'static str> for Value {
+    fn from(text: &'static str) -> Self {
+        Self::Text(text)
+    }
+}
+
+impl From<Id> for Value {
+    fn from(node: Id) -> Self {
+        Self::Node(node)
+    }
+}
+
+/// A row: its primary key and its other columns. A column that was never set is `NULL`.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+pub struct Row {
+    id: u8,
+    /// Invariant: no value is `NULL`.
+    columns: BTreeMap<&'static str, Value>,
+}
+
+impl Row {
+    /// A row with this primary key.
+    pub fn new(id: u8) -> Self {
+        Self { id, columns: BTreeMap::new() }
+    }
+
+    /// The row with another value in a column.
+    #[must_use]
+    pub fn with(mut self, column: &'static str, value: impl Into<Value>) -> Self {
+        match value.into() {
+            Value::Null => self.columns.remove(column),
+            value => self.columns.insert(column, value),
+        };
+        self
+    }
+
+    /// The primary key.
+    pub fn id(&self) -> u8 {
+        self.id
+    }
+
+    /// The value of a column.
+    pub fn get(&self, column: &str) -> Value {
+        self.columns.get(column).copied().unwrap_or(Value::Null)
+    }
+
+    /// The integer in a column.
+    ///
+    /// # Panics
+    /// If the column has none. A search reports that as a failed handler, with the run that leads to it.
+    pub fn number(&self, column: &str) -> i32 {
+        match self.get(column) {
+            Value::Number(number) => number,
+            other => panic!("column `{column}` is {other:?}, not a number, in {self:?}"),
+        }
+    }
+
+    /// The columns that are not `NULL`, by name.
+    pub fn columns(&self) -> impl Iterator<Item = (&'static str, Value)> {
+        self.columns.iter().map(|(column, value)| (*column, *value))
+    }
+}
