@@ -70,7 +70,7 @@ impl<S: Store> Scenario for Plan<S> {
 
     fn sample(&self, runs: usize, mut random: Random, interrupted: &AtomicBool) -> io::Result<Outcome> {
         let events = (self.events)(&mut random);
-        let script = |_| (0..=events.len()).map(|_| S::commands(&mut random)).collect();
+        let script = |_| (0..=events.len()).map(|_| S::commands(self.setup, &mut random)).collect();
         let scripts: Vec<Rounds<S>> = (0..runs).map(script).collect();
         self.compare(&events, &scripts, interrupted)
     }
@@ -161,7 +161,7 @@ mod tests {
         type Command = u8;
         type Run = ();
 
-        fn commands(random: &mut Random) -> Vec<u8> {
+        fn commands(_: Self::Setup, random: &mut Random) -> Vec<u8> {
             vec![random.below(30), random.below(30)]
         }
 

@@ -28,7 +28,7 @@ pub(super) trait Store: Sized + Sync {
     const THREADS: usize = 32;
 
     /// Random commands for the time between two events.
-    fn commands(random: &mut Random) -> Vec<Self::Command>;
+    fn commands(_: Self::Setup, random: &mut Random) -> Vec<Self::Command>;
 
     /// Rejects an order of events that the store cannot execute.
     fn validate(_events: &[Self::Event]) -> Result<(), &'static str> {

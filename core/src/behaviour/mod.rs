@@ -137,6 +137,10 @@ pub(crate) trait Behaviour: Send + Sync {
     fn tick_clock(&self, node: usize, state: u32) -> u32;
     /// The corrupted variants of a message, excluding the original.
     fn corrupt(&self, message: u32) -> Vec<u32>;
+    /// The notice to `node` that its connection to `peer` has closed, if the outline has that connection.
+    fn closed(&self, _node: usize, _peer: usize) -> Option<u32> {
+        None
+    }
     /// What a crash may leave of a save.
     fn tear(&self, before: Option<u32>, saved: u32) -> Vec<u32>;
     /// The storage `to` with one part taken from `from`.

@@ -42,6 +42,8 @@ pub(crate) struct Outline {
     pub(crate) observables: Vec<(ObservableCard, bool)>,
     /// The names of the parts of the storage.
     pub(crate) storage_parts: Vec<&'static str>,
+    /// The pairs of nodes that have a connection, the lower id first.
+    pub(crate) connections: Vec<(usize, usize)>,
     /// The reductions that the protocol supports.
     pub(crate) reductions: Reductions,
     /// Groups of interchangeable members; `None` if the instance declares no symmetry.
@@ -74,6 +76,7 @@ pub(crate) enum Declaration<'a> {
     Assumption { name: &'static str, condition: ConditionInfo },
     Observable { card: &'a ObservableCard, counts_steps: bool },
     StoragePart(&'static str),
+    Connection(usize, usize),
     Groups(&'a [Vec<Id>]),
 }
 
@@ -102,6 +105,7 @@ impl Outline {
                     outline.observables.push((card.clone(), counts_steps));
                 }
                 Declaration::StoragePart(name) => outline.storage_parts.push(name),
+                Declaration::Connection(one, other) => outline.connections.push((one, other)),
                 Declaration::Groups(groups) => {
                     let of_group = |group: &Vec<Id>| group.iter().map(|id| usize::from(*id)).collect();
                     outline.groups = Some(groups.iter().map(of_group).collect());

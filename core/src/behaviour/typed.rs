@@ -277,6 +277,13 @@ impl<P: Protocol> Behaviour for Typed<P> {
         for part in &self.1.parts {
             add(Declaration::StoragePart(part.name));
         }
+        for other in 0..self.1.roster.len() {
+            for one in 0..other {
+                if self.0.closed(Id::from(one), Id::from(other)).is_some() {
+                    add(Declaration::Connection(one, other));
+                }
+            }
+        }
         if let Some(symmetry) = &self.1.symmetry {
             add(Declaration::Groups(&symmetry.groups));
         }
@@ -331,6 +338,11 @@ impl<P: Protocol> Behaviour for Typed<P> {
             }
         }
         payloads
+    }
+
+    fn closed(&self, node: usize, peer: usize) -> Option<u32> {
+        let msg = self.0.closed(Id::from(node.min(peer)), Id::from(node.max(peer)))?;
+        Some(self.data().number(Kind::Message, &Envelope { src: Id::from(peer), dst: Id::from(node), msg }))
     }
 
     fn tear(&self, before: Option<u32>, saved: u32) -> Vec<u32> {

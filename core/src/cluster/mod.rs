@@ -108,6 +108,21 @@
 //! of each, or with `one_way` one direction. A node always reaches itself. A partition that has lasted
 //! `longest_partition` ticks must heal before time passes, and a tick must pass before the next one starts.
 //!
+//! # Connections
+//!
+//! Two nodes have a connection if [`Protocol::closed`](crate::model::Protocol::closed) gives them a *notice*. They need
+//! a FIFO network and asynchronous time. A connection is open from the start, and each notice starts the next one.
+//!
+//! - A crash loses the messages on the node's connections to it. Each peer gets a notice, after the messages that the
+//!   node has sent. A peer that is down loses these messages instead.
+//! - A drop *resets* the connection of its message, and a partition those of which it cuts a direction: all messages in
+//!   both directions are lost, and each end that is up gets a notice.
+//! - A notice is delivered like a message, but passes a partition and is never dropped. Two in a row are one. A message
+//!   that equals the notice is one.
+//! - What a node sends to a peer is discarded while a notice from that peer is on its way to the node. Otherwise it
+//!   waits for a restart or a heal, whatever `in_flight` says.
+//! - Messages on a connection are never duplicated or corrupted.
+//!
 //! # Time
 //!
 //! By default time is *asynchronous*: a timer may fire at any moment, a message may be delayed forever, and the range

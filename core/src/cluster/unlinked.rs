@@ -39,6 +39,8 @@ impl<'a> Unlinked<'a> {
         let assumed = (outline.conditions.len() - outline.assumptions.len()..).zip(outline.assumptions.iter().copied());
         if steps.rules().environment().timing().is_some() {
             return Err("in timed mode, more messages can forbid a step".to_owned());
+        } else if steps.layout().has_connections {
+            return Err("with connections, a message in flight can decide whether another one is sent".to_owned());
         } else if let Some((_, name)) = assumed.clone().find(|(ix, _)| outline.conditions[*ix].reads == Reads::World) {
             return Err(format!("assumption `{name}` may read the messages in flight"));
         } else if !(1..=NODES_MAX).contains(&outline.members.len()) {

@@ -67,6 +67,16 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         NetworkKind::Unordered
     }
 
+    /// The notice that both nodes get, as a message from the other, when their connection has closed. `None` if they
+    /// have no connection. `one` has the lower id.
+    ///
+    /// A crash, a partition or a lost message [closes](crate::cluster#connections) a connection. The notice is never
+    /// lost, and separates the messages of the old connection from those of the next. Connections need the
+    /// [network](Self::network) `Fifo`.
+    fn closed(&self, one: Id, other: Id) -> Option<<Self::Actor as Actor>::Msg> {
+        None
+    }
+
     /// The messages that are retransmitted until they have an effect, if the protocol has no timers for that.
     const RETRANSMISSION: Option<Retransmission<Self>> = None;
 

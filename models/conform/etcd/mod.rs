@@ -31,7 +31,7 @@ impl Store for Etcd {
     type Command = Command;
     type Run = Run;
 
-    fn commands(random: &mut Random) -> Vec<Command> {
+    fn commands(_: Self::Setup, random: &mut Random) -> Vec<Command> {
         commands::random(random)
     }
 

@@ -83,7 +83,6 @@ fn value(number: Option<u8>) -> Value {
 #[derive(Clone, Copy, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Operation {
-    /// `BEGIN` at the level of the scenario. In the scenario `mixed`, at this one.
     Begin(Level),
     Commit,
     Rollback,
@@ -144,11 +143,11 @@ impl Operation {
     }
 
     /// Transactions and single statements of one client. `advisory` of 4 statements are about advisory locks.
-    fn script(random: &mut Random, advisory: u8) -> Vec<Self> {
+    fn script(levels: &[Level], random: &mut Random, advisory: u8) -> Vec<Self> {
         let mut script = Vec::new();
         while script.len() < 16 {
             let is_block = !random.one_in(5);
-            script.extend(is_block.then(|| Self::Begin(random.pick(&Level::ALL))));
+            script.extend(is_block.then(|| Self::Begin(random.pick(levels))));
             for _ in 0..if is_block { 1 + random.below(4) } else { 1 } {
                 script.push(if random.below(4) < advisory { Self::advisory(random) } else { Self::on_rows(random) });
             }
@@ -164,11 +163,11 @@ impl Operation {
     }
 
     /// The statement. `None` if the connection only closes.
-    pub(super) fn statement(self, level: Option<Level>) -> Option<Statement> {
+    pub(super) fn statement(self) -> Option<Statement> {
         let (select, update) = (|filter: Filter| filter.on(sql::select(TABLE)), sql::update(TABLE));
         let insert = |id| sql::insert(TABLE, &Row::new(id).with("n", 0));
         Some(match self {
-            Self::Begin(own) => Statement::Begin(match level.unwrap_or(own) {
+            Self::Begin(level) => Statement::Begin(match level {
                 Level::ReadCommitted => Isolation::ReadCommitted,
                 Level::RepeatableRead => Isolation::RepeatableRead,
                 Level::Serializable => Isolation::Serializable,
@@ -198,9 +197,10 @@ impl Operation {
 }
 
 /// A random interleaving of a script for each client.
-pub(super) fn interleaving(random: &mut Random) -> Vec<(Client, Operation)> {
+pub(super) fn interleaving(level: Option<Level>, random: &mut Random) -> Vec<(Client, Operation)> {
+    let levels = if level.is_some() { level.as_slice() } else { &Level::ALL };
     let advisory = random.pick(&[0, 0, 1, 3]);
-    let mut scripts = Client::ALL.map(|_| Operation::script(random, advisory).into_iter());
+    let mut scripts = Client::ALL.map(|_| Operation::script(levels, random, advisory).into_iter());
     let mut commands = Vec::new();
     while scripts.iter().any(|script| script.len() > 0) {
         let client = random.pick(&Client::ALL);

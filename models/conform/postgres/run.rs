@@ -24,7 +24,6 @@ pub(super) enum NoEvent {}
 /// The runs use the same table and the same advisory locks, one after the other.
 pub(super) struct Postgres {
     sessions: Mutex<Sessions>,
-    level: Option<Level>,
     server: Server,
 }
 
@@ -41,6 +40,7 @@ fn session(client: usize) -> Session {
 }
 
 impl Store for Postgres {
+    /// The level of all transactions. Without one, each has its own.
     type Setup = Option<Level>;
     type Event = NoEvent;
     type Command = (Client, Operation);
@@ -49,8 +49,8 @@ impl Store for Postgres {
 
     const THREADS: usize = 1;
 
-    fn commands(random: &mut Random) -> Vec<Self::Command> {
-        interleaving(random)
+    fn commands(level: Self::Setup, random: &mut Random) -> Vec<Self::Command> {
+        interleaving(level, random)
     }
 
     /// Nothing expires.
@@ -58,16 +58,12 @@ impl Store for Postgres {
         Duration::from_secs(3600)
     }
 
-    fn start(level: Option<Level>, clock: &Clock<'_>) -> io::Result<Self> {
+    fn start(_: Option<Level>, clock: &Clock<'_>) -> io::Result<Self> {
         let server = Server::start(clock)?;
         let mut admin = server.connect()?;
         admin.require(CREATE)?;
         let connections = NAMES.iter().map(|_| server.connect()).collect::<io::Result<_>>()?;
-        Ok(Self {
-            sessions: Mutex::new(Sessions { admin, connections, unanswered: Default::default() }),
-            level,
-            server,
-        })
+        Ok(Self { sessions: Mutex::new(Sessions { admin, connections, unanswered: Default::default() }), server })
     }
 
     fn version(&mut self) -> io::Result<String> {
@@ -83,7 +79,7 @@ impl Store for Postgres {
     }
 
     fn execute(&self, run: &mut Self::Run, &(client, operation): &Self::Command) -> io::Result<Option<Replies>> {
-        let (client, statement, mut sessions) = (client as usize, operation.statement(self.level), self.sessions());
+        let (client, statement, mut sessions) = (client as usize, operation.statement(), self.sessions());
         let before = match run {
             Some(model) => model,
             None => run.insert(sessions.reset(&self.server)?),

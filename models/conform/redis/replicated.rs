@@ -196,7 +196,7 @@ impl Store for Replicated {
     /// The runs share one replication offset, so a concurrent write would change the reply to `WAIT`.
     const THREADS: usize = 1;
 
-    fn commands(random: &mut Random) -> Vec<Operation> {
+    fn commands(_: Self::Setup, random: &mut Random) -> Vec<Operation> {
         let count = 2 + random.below(3);
         let command = |_| match random.below(4) {
             0 => Operation::Incr,

@@ -154,7 +154,7 @@ impl Store for Single {
     type Command = (Client, Operation, Key);
     type Run = Run;
 
-    fn commands(random: &mut Random) -> Vec<Self::Command> {
+    fn commands(_: Self::Setup, random: &mut Random) -> Vec<Self::Command> {
         let mut commands = Vec::new();
         for _ in 0..2 + random.below(5) {
             let (client, key) = (random.pick(&Client::ALL), random.pick(&[Key::Lock, Key::Data]));

@@ -60,7 +60,7 @@ impl Store for Zookeeper {
     type Command = (Client, Operation);
     type Run = Run;
 
-    fn commands(random: &mut Random) -> Vec<Self::Command> {
+    fn commands(_: Self::Setup, random: &mut Random) -> Vec<Self::Command> {
         commands::random(random)
     }
 

@@ -53,8 +53,8 @@ impl Database {
 
     /// Executes a statement, after the earlier ones of its session. Returns the replies to all statements that end:
     /// none for this one if it waits, and those of others if it releases their locks.
-    pub fn execute(&mut self, session: Session, statement: impl Into<Statement>) -> Vec<(Session, Reply)> {
-        let statement = statement.into();
+    pub fn execute(&mut self, session: impl Into<Session>, statement: impl Into<Statement>) -> Vec<(Session, Reply)> {
+        let (session, statement) = (session.into(), statement.into());
         self.waiting.push(Pending { session, statement, cursor: Cursor::default(), blocker: None });
         self.run_all()
     }

@@ -176,7 +176,8 @@ impl Scan<'_> {
         }
         let row = self.access.changed(&version.row);
         if !matches!(self.access.verb, Verb::SelectForUpdate(_)) {
-            self.conflicts.write(self.viewer, std::mem::take(&mut version.readers))?;
+            version.readers.remove(&self.viewer.xid());
+            self.conflicts.write(self.viewer, version.readers.iter().copied())?;
             version.ended = Some(self.viewer.xid());
             if self.access.verb != Verb::Delete {
                 versions.push(Version::new(row.clone(), self.viewer.xid(), true));

@@ -14,6 +14,7 @@
 //! | `changed_code` | resuming with changed code, against a new search |
 //! | `interrupted` | crashes within a step, and crashes that lose several saves |
 //! | `links_and_disks` | cut links, bounded partitions, failed saves and power failures |
+//! | `connections` | connections that close |
 //! | `declarations` | wrong declarations for reductions are detected |
 //! | `drawn_runs` | every kind of property of random protocols, against the written definition |
 //! | `missed` | small protocols whose verdicts depend on a message that arrives in vain |
@@ -38,6 +39,7 @@ mod agreement;
 mod audit;
 mod both_reductions;
 mod changed_code;
+mod connections;
 mod declarations;
 mod drawn_reductions;
 mod drawn_runs;

@@ -6,6 +6,7 @@
 
 mod calls;
 mod checksums;
+mod connections;
 mod declared;
 mod disk;
 mod effects;
@@ -47,6 +48,8 @@ pub(crate) struct NodeGraphs {
     behaviour: Arc<dyn Behaviour>,
     /// By node.
     nodes: Vec<NodeGraph>,
+    /// By node: its peers, each with the notice that their connection has closed.
+    notices: Vec<Vec<(usize, u32)>>,
     lists: Lists,
     /// Histories and facts by their numbers in the behaviour.
     histories: Interner<u32>,
@@ -72,6 +75,7 @@ impl NodeGraphs {
     pub(crate) fn new(behaviour: Arc<dyn Behaviour>, rules: Rules) -> Self {
         Self {
             nodes: (0..rules.node_count()).map(|_| NodeGraph::default()).collect(),
+            notices: vec![Vec::new(); rules.node_count()],
             lists: Lists::new(),
             histories: Interner::default(),
             facts: Interner::default(),
@@ -86,6 +90,7 @@ impl NodeGraphs {
             rules,
             behaviour,
         }
+        .with_notices()
     }
 
     pub(crate) fn rules(&self) -> &Rules {

@@ -35,10 +35,12 @@ pub(crate) struct Layout {
     first_clock: Word,
     /// Name and bound of each budget word, in the order of their positions.
     budgets: Vec<(&'static str, u32)>,
+    pub(crate) has_connections: bool,
 }
 
 impl Layout {
-    pub(crate) fn new(node_count: usize, environment: &Environment) -> Self {
+    pub(crate) fn new(outline: &Outline, environment: &Environment) -> Self {
+        let node_count = outline.members.len();
         let mut budgets = Vec::new();
         let mut place = |name, bound: Option<u32>| {
             let bound = bound.filter(|bound| *bound > 0)?;
@@ -81,6 +83,7 @@ impl Layout {
             clocks,
             first_clock: first_word(kind),
             budgets,
+            has_connections: !outline.connections.is_empty(),
         }
     }
 
@@ -137,10 +140,13 @@ impl Layout {
         !self.budgets.is_empty() || self.split.is_some()
     }
 
-    /// A bit set of kinds of node steps that need no budget.
+    /// A bit set of kinds of node steps that need no budget, and only send messages. With connections there are none.
     #[inline]
     pub(crate) fn free_kinds(&self) -> u32 {
         let bit = |kind: ActionKind| 1 << kind as u32;
+        if self.has_connections {
+            return 0;
+        }
         let drops = if self.loss.is_none() { bit(ActionKind::Drop) } else { 0 };
         bit(ActionKind::Deliver) | bit(ActionKind::Timeout) | bit(ActionKind::Choose) | drops
     }

@@ -47,7 +47,10 @@ impl Rules {
         tracked: Option<Messages>,
     ) -> Result<Self, String> {
         let targets = Targets::new(outline, environment)?;
-        let layout = Layout::new(outline.members.len(), environment);
+        let layout = Layout::new(outline, environment);
+        if layout.has_connections {
+            check_connections(environment, reductions)?;
+        }
         match reductions.stale_messages {
             true if outline.reductions.stale_messages => check_stale(environment)?,
             true => return Err("this protocol does not support `stale-messages`".to_owned()),
@@ -134,6 +137,19 @@ impl Rules {
     pub(crate) fn has_global_steps(&self) -> bool {
         self.layout.split.is_some() || self.environment.timing().is_some()
     }
+}
+
+fn check_connections(environment: &Environment, reductions: Reductions) -> Result<(), String> {
+    let obstacle = if environment.network != NetworkKind::Fifo {
+        "need the network `fifo`"
+    } else if environment.timing().is_some() {
+        "cannot be checked in timed mode: the delay of messages does not bound that of a notice"
+    } else if reductions.symmetry {
+        "cannot be checked with `symmetry`"
+    } else {
+        return Ok(());
+    };
+    Err(format!("this protocol has connections, which {obstacle}"))
 }
 
 /// Leaving out a stale message is sound only if its sole effect is to distinguish states.

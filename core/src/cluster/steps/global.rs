@@ -1,6 +1,9 @@
 //! The steps of the environment: partitions, ticks, and the drift of clocks.
 
+use smallvec::SmallVec;
+
 use super::Steps;
+use super::connections::edit_nodes;
 use crate::cluster::rules::{Cost, Passing, WHOLE, at_gain, at_loss, at_tick};
 use crate::model::{Clocks, InFlightAcrossSides};
 use crate::system::{ActionKind, Successors, Word};
@@ -77,16 +80,16 @@ impl Steps {
     fn split(&self, split: Word, state: &[Word], out: &mut Successors) -> bool {
         out.edit(self.layout().split.expect("only a network that can split does"), split);
         let (environment, before) = (self.rules().environment(), self.layout().split_of(state));
+        let mut nodes = SmallVec::<[Word; 8]>::new();
         for (node, &word) in state[..self.rules().node_count()].iter().enumerate() {
-            let next = match (split, environment.partitions.in_flight) {
+            nodes.push(match (split, environment.partitions.in_flight) {
                 (WHOLE, _) if environment.bounds_delays() => self.words().healed(node, word, before),
                 (1.., InFlightAcrossSides::Lost) => self.words().cut(node, word, split),
                 _ => word,
-            };
-            if next != word {
-                out.edit(node, next);
-            }
+            });
         }
+        self.reset_across(split, &mut nodes);
+        edit_nodes(state, &nodes, out);
         false
     }
 

@@ -4,6 +4,7 @@
 //! table look-ups.
 
 mod batch;
+mod connections;
 mod global;
 mod labels;
 mod liveness;

@@ -116,6 +116,7 @@ impl Steps {
         if rules.targets().lossy[node] {
             let inbox = self.words().inbox(node, word);
             let heads = rules.inbox().heads(inbox, |message| graphs.sender(node, message));
+            let heads = heads.filter(|place| !graphs.is_notice(node, message_of(inbox[*place])));
             let loss = |place: usize| Plan::new(ActionKind::Drop, place as u32, None, InboxAfter::Without(place));
             for place in self.in_order(node, inbox, heads.collect()) {
                 plans.push(loss(place));
@@ -191,6 +192,9 @@ impl Steps {
                 let delivery = if holds_up { Delivery::Plain } else { Delivery::Ignored };
                 let if_ignored = graphs.is_consumed(node, message).then_some((taken, delivery));
                 plans.push(Plan { if_ignored, ..Plan::new(ActionKind::Deliver, number, event, taken) });
+            }
+            if graphs.is_on_connection(node, message) {
+                continue;
             }
             if duplicating {
                 plans.push(Plan::new(ActionKind::Duplicate, number, event, InboxAfter::Same).unless_ignored());

@@ -84,13 +84,16 @@ impl Steps {
             out.abandon();
             return false;
         }
+        if self.layout().has_connections {
+            self.edit_connected(node, step, state, out);
+            return self.record(step, state, out);
+        }
         self.apply_paid(node, step, split, state, out)
     }
 
     /// Like [`apply`](Self::apply), for a step that is enabled and has been charged to its budgets.
     #[inline(always)]
     fn apply_paid(&self, node: usize, step: &Move<'_>, split: Word, state: &[Word], out: &mut Successors) -> bool {
-        let mut visible = step.visible | self.judge.conditions().read_world(out.asked());
         let mut own = step.word;
         for (receiver, bundle) in step.sends() {
             if receiver == node {
@@ -108,6 +111,13 @@ impl Steps {
         if own != state[node] {
             out.edit(node, own);
         }
+        self.record(step, state, out)
+    }
+
+    /// Adds the facts of a step to the history, and closes its successor.
+    #[inline(always)]
+    fn record(&self, step: &Move<'_>, state: &[Word], out: &mut Successors) -> bool {
+        let mut visible = step.visible | self.judge.conditions().read_world(out.asked());
         if let Some(facts) = step.facts {
             let at = self.layout().history();
             let word = self.graphs().record(state[at], facts);
@@ -149,7 +159,7 @@ impl Steps {
     }
 
     #[cold]
-    fn is_lost_between(&self, split: Word, from: usize, to: usize) -> bool {
+    pub(super) fn is_lost_between(&self, split: Word, from: usize, to: usize) -> bool {
         self.rules().environment().partitions.in_flight == InFlightAcrossSides::Lost
             && !self.rules().splits().connects(split, from, to)
     }

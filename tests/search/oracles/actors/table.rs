@@ -46,6 +46,8 @@ pub struct Drawn {
     pub goal: (usize, u8),
     /// The states of a sender, each with a message that it retransmits there.
     pub retransmitted: Vec<(u8, u8)>,
+    /// The notice of each pair of nodes with a connection, in the order 01, 02, 12, 03 and so on.
+    pub notices: Vec<Option<(u8, u8)>>,
 }
 
 /// What the members of a role do.
@@ -116,6 +118,7 @@ pub fn drawn() -> impl Strategy<Value = Drawn> {
         |(roles, arrivals, crash, last_state, corrupted, torn, clock)| Drawn {
             goal: (0, 2),
             retransmitted: Vec::new(),
+            notices: Vec::new(),
             roles,
             arrivals,
             crash,
@@ -237,6 +240,7 @@ pub fn written(a: &str, b: &str) -> Drawn {
         clock: (0..STATE_COUNT).collect(),
         goal: (0, 2),
         retransmitted: Vec::new(),
+        notices: Vec::new(),
     }
 }
 
@@ -432,6 +436,11 @@ impl Protocol for Drawn {
         if step.before != last && step.after == last {
             facts.extend(self.last_state);
         }
+    }
+
+    fn closed(&self, one: Id, other: Id) -> Option<(u8, u8)> {
+        let (one, other) = (usize::from(one), usize::from(other));
+        *self.notices.get(other * (other - 1) / 2 + one)?
     }
 
     fn tick_clock(&self, _: Id, state: &mut u8) {

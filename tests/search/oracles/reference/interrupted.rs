@@ -203,13 +203,15 @@ impl<P: Protocol> Reference<P> {
             Move::Restart(_) if self.environment.bounds_delays() => next.network.send_again(|_, to| to == id),
             _ => {}
         }
-        let Turn { node, sent } = turn;
+        let Turn { node, mut sent } = turn;
+        sent.retain(|sent| !self.is_in_vain(&next, sent));
         let mut next = self.after(next, id, Turn { node, sent: vec![] }, &facts);
         next = self.next_crash(&next, end)?;
         if self.environment.crashes.in_flight == InFlightAtCrash::Lost {
             next.network.retain(|_, to| to != id);
         }
         self.send(&mut next, sent);
+        self.close_at_crash(&mut next, id);
         Some(next)
     }
 }

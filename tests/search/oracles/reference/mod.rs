@@ -8,12 +8,14 @@
 //! | `state` | a global state |
 //! | `network` | messages in flight, by kind of network |
 //! | `world` | crashes, pauses, partitions |
+//! | `connections` | connections that close |
 //! | `interrupted` | crashes before the end of a step |
 //! | `disk` | failed saves, syncs, power failures |
 //! | `time` | ticks, clocks |
 //! | `judge` | what properties find in a global state |
 //! | `explain` | states and moves as plain data |
 
+mod connections;
 mod disk;
 mod explain;
 mod interrupted;
@@ -230,7 +232,8 @@ impl<P: Protocol> Reference<P> {
     /// The world after node `id` took its turn in `world`.
     fn after(&self, mut world: WorldOf<P>, id: Id, turn: Turn<P::Actor>, facts: &[FactOf<P>]) -> WorldOf<P> {
         world.nodes[usize::from(id)] = turn.node;
-        self.send(&mut world, turn.sent);
+        let sent = turn.sent.into_iter().filter(|sent| !self.is_in_vain(&world, sent)).collect();
+        self.send(&mut world, sent);
         for fact in facts {
             world.history.record(fact);
         }
@@ -243,7 +246,8 @@ impl<P: Protocol> Reference<P> {
             let Some(receiver) = world.nodes.get(usize::from(envelope.dst)) else { continue };
             let is_cut = !world.connects(envelope.src, envelope.dst);
             let is_lost_across = is_cut && self.environment.partitions.in_flight == InFlightAcrossSides::Lost;
-            if (receiver.memory.is_some() || !losing) && !is_lost_across {
+            let waits = self.are_connected(envelope.src, envelope.dst);
+            if waits || (receiver.memory.is_some() || !losing) && !is_lost_across {
                 world.network.send(envelope, self.environment.keeps_delivered());
             }
         }
@@ -327,6 +331,7 @@ impl<P: Protocol> Reference<P> {
     fn lose(&self, world: &WorldOf<P>, envelope: &Envelope<MsgOf<P>>) -> WorldOf<P> {
         let mut next = world.clone();
         next.network.remove(envelope);
+        self.reset(&mut next, envelope.src, envelope.dst);
         spend(&mut next.spent.losses, self.environment.loss.total);
         next
     }
@@ -382,22 +387,29 @@ impl<P: Protocol> Model for Reference<P> {
         for (ix, turn) in turns.into_iter().enumerate() {
             let before = Node::down(None);
             let facts = self.facts(ix.into(), Cause::Start, &before, &turn);
-            world = self.after(world, ix.into(), turn, &facts);
+            // The nodes start at the same time, so none has a notice yet.
+            self.send(&mut world, turn.sent);
+            world = self.after(world, ix.into(), Turn { sent: vec![], ..turn }, &facts);
         }
         vec![world]
     }
 
     fn actions(&self, world: &Self::State, moves: &mut Vec<Self::Action>) {
         for (envelope, age) in world.network.heads() {
-            if self.may_happen(&self.environment.loss, world.spent.losses, &envelope) {
+            let is_notice = self.is_notice(&envelope);
+            if !is_notice && self.may_happen(&self.environment.loss, world.spent.losses, &envelope) {
                 moves.push(Move::Drop(envelope.clone()));
             }
-            if !Self::can_take(world, &envelope) || !Pace::of(&self.environment).may_arrive(age) {
+            let can_take = if is_notice { world.is_going(envelope.dst) } else { Self::can_take(world, &envelope) };
+            if !can_take || !Pace::of(&self.environment).may_arrive(age) {
                 continue;
             }
             let has_arrived = world.network.has_arrived(&envelope);
             if !has_arrived {
                 moves.push(Move::Deliver(envelope.clone()));
+            }
+            if self.are_connected(envelope.src, envelope.dst) {
+                continue;
             }
             if self.may_happen(&self.environment.corruptions, world.spent.corruptions, &envelope) {
                 let payloads = once_each(self.protocol.corrupt(&envelope.msg));
@@ -446,7 +458,11 @@ impl<P: Protocol> Model for Reference<P> {
                 Some(self.after(world.clone(), id, turn, &facts))
             }
             Move::FailSave(id, end) => self.fail_save(world, id, &end),
-            Move::Crash(_) | Move::LoseSaves(..) | Move::TearSave(..) => self.next_crash(world, action),
+            Move::Crash(id) | Move::LoseSaves(id, _) | Move::TearSave(id, _) => {
+                let mut next = self.next_crash(world, action)?;
+                self.close_at_crash(&mut next, id);
+                Some(next)
+            }
             Move::Interrupt(step, part, end) => self.interrupt(world, &step, &part, *end),
             Move::Restart(id) => Some(self.restart(world, id)),
             Move::Pause(id) => Some(self.pause(world, id)),

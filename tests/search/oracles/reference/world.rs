@@ -260,6 +260,12 @@ impl<P: Protocol> Reference<P> {
             let split = next.clone();
             next.network.retain(|from, to| split.connects(from, to));
         }
+        let ids = || (0..world.nodes.len()).map(Id::from);
+        for (from, to) in ids().flat_map(|from| ids().map(move |to| (from, to))) {
+            if !next.connects(from, to) {
+                self.reset(&mut next, from, to);
+            }
+        }
         next
     }
 }
