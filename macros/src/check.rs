@@ -161,13 +161,15 @@ fn unread(property: &Property, name: &str) -> Option<Ident> {
 
 fn names(declaration: &mut Declaration, report: &mut Report<'_>) {
     let roles: Vec<String> = declaration.roles().map(|role| role.ident.to_string()).collect();
-    declaration.symmetric.retain(|role| {
+    let mut is_role = |role: &Ident| {
         let is_known = roles.contains(&role.to_string());
         if !is_known {
             report(role, format!("there is no role `{role}`: {}", hint(role, &roles)));
         }
         is_known
-    });
+    };
+    declaration.symmetric.retain(&mut is_role);
+    declaration.connections.retain(|connection| connection.roles.iter().all(&mut is_role));
 
     let properties = declaration.properties.iter().filter(|property| property.kind != "assume");
     let properties: Vec<String> = properties.map(|property| property.ident.to_string()).collect();

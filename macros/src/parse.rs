@@ -10,12 +10,12 @@ use syn::{
 };
 
 use crate::syntax::{
-    Declaration, Deviation, Field, History, KINDS, Listed, Param, Property, Role, RoleBody, Setup, hint,
+    Connection, Declaration, Deviation, Field, History, KINDS, Listed, Param, Property, Role, RoleBody, Setup, hint,
 };
 
 const CARD: [&str; 5] = ["name", "title", "source", "modelled", "left_out"];
 
-const KEYWORDS: [&str; 16] = [
+const KEYWORDS: [&str; 17] = [
     "params",
     "deviations",
     "enum",
@@ -27,6 +27,7 @@ const KEYWORDS: [&str; 16] = [
     "history",
     "calls",
     "network",
+    "connect",
     "symmetric",
     "labels",
     "properties",
@@ -51,6 +52,7 @@ pub(crate) fn declaration(input: ParseStream<'_>) -> Result<(Declaration, Vec<Er
         setup: Vec::new(),
         history: None,
         network: None,
+        connections: Vec::new(),
         symmetric: Vec::new(),
         labels: None,
         properties: Vec::new(),
@@ -102,7 +104,7 @@ fn part(input: ParseStream<'_>, into: &mut Declaration, single: &mut Vec<String>
         into.properties.push(property(input, attrs, keyword)?);
         return Ok(());
     }
-    if !["let", "require", "role", "impl"].contains(&word.as_str()) {
+    if !["let", "require", "role", "connect", "impl"].contains(&word.as_str()) {
         let word = word.replace("calls", "history");
         if single.contains(&word) {
             return Err(Error::new(keyword.span(), format!("the protocol has its `{word}` already")));
@@ -129,6 +131,11 @@ fn part(input: ParseStream<'_>, into: &mut Declaration, single: &mut Vec<String>
         "history" => into.history = Some(History::Facts(input.parse()?, assigned(input)?)),
         "calls" => into.history = Some(History::Calls(ended(input)?)),
         "network" => into.network = Some(ended(input)?),
+        "connect" => {
+            let (one, _, other) = (input.parse()?, input.parse::<Token![,]>()?, input.parse()?);
+            input.parse::<Token![=>]>()?;
+            into.connections.push(Connection { roles: [one, other], notice: ended(input)? });
+        }
         "symmetric" => {
             into.symmetric.push(input.parse()?);
             while input.parse::<Option<Token![,]>>()?.is_some() {

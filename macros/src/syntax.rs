@@ -20,6 +20,7 @@ pub(crate) struct Declaration {
     pub(crate) setup: Vec<Setup>,
     pub(crate) history: Option<History>,
     pub(crate) network: Option<Ident>,
+    pub(crate) connections: Vec<Connection>,
     pub(crate) symmetric: Vec<Ident>,
     pub(crate) labels: Option<TokenStream>,
     pub(crate) properties: Vec<Property>,
@@ -53,6 +54,12 @@ pub(crate) enum Setup {
     Let { attrs: Vec<Attribute>, ident: Ident, ty: Box<Type>, value: Expr },
     Require { condition: Expr, message: TokenStream },
     Role(Box<Role>),
+}
+
+/// The connections between the nodes of two roles.
+pub(crate) struct Connection {
+    pub(crate) roles: [Ident; 2],
+    pub(crate) notice: Expr,
 }
 
 pub(crate) struct Role {

@@ -16,31 +16,43 @@
 //! | `fair` | a queue with timeouts and notifications: fair lock, read-write lock and semaphore |
 //! | `etcd` | a lock in etcd by a lease and creation revisions |
 //! | `zookeeper` | locks in ZooKeeper: by one ephemeral node, and by a queue |
+//! | `version_column` | optimistic locking in SQL, beside row locks and isolation levels |
+//! | `row_lock` | a lock that is a row of a table, with a deadline |
+//! | `advisory` | PostgreSQL's advisory locks, direct and behind a pool |
+//! | `job_queue` | workers that claim the rows of a table |
 
 pub mod aba;
+pub mod advisory;
 pub mod answers;
 pub mod election;
 pub mod etcd;
 pub mod failover;
 pub mod fair;
 pub mod fencing;
+pub mod job_queue;
 pub mod lease;
 pub mod optimistic;
 pub(crate) mod ownership;
 pub(crate) mod properties;
 pub mod redis_lock;
 pub mod redlock;
+pub mod row_lock;
+pub mod version_column;
 pub mod zookeeper;
 
 pub use aba::Aba;
+pub use advisory::AdvisoryLock;
 pub use election::LeaseElection;
 pub use etcd::EtcdLock;
 pub use failover::{ExpiringFailover, RedisFailover};
 pub use fair::FairLock;
+pub use job_queue::JobQueue;
 pub use lease::LeaseLock;
 pub use optimistic::Optimistic;
 pub use redis_lock::RedisLock;
 pub use redlock::Redlock;
+pub use row_lock::RowLock;
+pub use version_column::VersionColumn;
 pub use zookeeper::{ZookeeperLock, ZookeeperQueue};
 
 #[cfg(feature = "gallery")]

@@ -55,6 +55,7 @@
 //! | `history BTreeSet<Fact>;` | what [`Context::record`] adds to: any [`History`](crate::model::History), with `= first` unless it has a default |
 //! | `calls Register;` | the history is the calls of a [`Sequential`](crate::model::Sequential) object |
 //! | `network Fifo;` | the [network](crate::model::NetworkKind) that the protocol assumes |
+//! | `connect client, server => Msg::Closed;` | the nodes of two roles have [connections](crate::model::Protocol::closed), and get this notice when one closes. The network becomes `Fifo` |
 //! | `symmetric client;` | roles whose nodes are interchangeable. Declared data gets its [`Rename`](crate::model::Rename) |
 //! | `always name(server, client) { … }` | a property |
 //! | `assume name(server) { … }` | an [assumption](crate::model::Assumption) that a check can name |

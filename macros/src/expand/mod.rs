@@ -11,11 +11,11 @@ mod data;
 mod roles;
 
 use proc_macro2::TokenStream;
-use quote::{ToTokens, quote, quote_spanned};
+use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::{Ident, ImplItem};
 
-use crate::syntax::{Declaration, History, RoleBody, Setup, kebab, summary};
+use crate::syntax::{Connection, Declaration, History, RoleBody, Setup, kebab, summary};
 
 pub(crate) fn protocol(declaration: &Declaration) -> TokenStream {
     let Declaration { attrs, vis, ident, overrides, labels, .. } = declaration;
@@ -93,7 +93,9 @@ fn items(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
         let roles = quote!(#model::Symmetry::of_roles(&#model::Protocol::roster(self), &[#(#roles),*]));
         items.push(("symmetry", quote!(fn symmetry(&self) -> Option<#model::Symmetry<Self>> { Some(#roles) })));
     }
-    if let Some(kind) = &declaration.network {
+    let is_connected = !declaration.connections.is_empty();
+    items.extend(is_connected.then(|| ("closed", closed(declaration))));
+    if let Some(kind) = declaration.network.clone().or_else(|| is_connected.then(|| format_ident!("Fifo"))) {
         items.push(("network", quote!(fn network(&self) -> #model::NetworkKind { #model::NetworkKind::#kind })));
     }
     if declaration.actor().is_none() {
@@ -102,6 +104,26 @@ fn items(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
     }
     items.extend(history(declaration));
     items
+}
+
+fn closed(declaration: &Declaration) -> TokenStream {
+    let cases = declaration.connections.iter().map(|Connection { roles, notice }| {
+        let [first, second] = roles.each_ref().map(|role| declaration.role(role).map(roles::ids));
+        quote! {
+            if [(one, other), (other, one)].iter().any(|ends| #first.contains(&ends.0) && #second.contains(&ends.1)) {
+                return Some(#notice);
+            }
+        }
+    });
+    let (id, scope) = (quote!(::quorate::Id), roles::scope(declaration));
+    quote! {
+        #[allow(unused_variables, clippy::clone_on_copy)]
+        fn closed(&self, one: #id, other: #id) -> Option<<Self::Actor as ::quorate::Actor>::Msg> {
+            #scope
+            #(#cases)*
+            None
+        }
+    }
 }
 
 fn card(declaration: &Declaration) -> TokenStream {
