@@ -46,7 +46,7 @@
 //! | kinder | SERIALIZABLE tracks reads by row | by page or table, after many reads or a sequential scan, which fails more transactions |
 //! | stricter | at SERIALIZABLE, every read of a table conflicts with every insert into it | only within one page of the index |
 //! | kinder | a transaction that must fail continues until it meets a row or commits | it also fails at a deleted row that is not yet vacuumed |
-//! | stricter | closing a session ends its waiting statement | only with `client_connection_check_interval`; a search also tries the late notice |
+//! | stricter | closing a session ends its waiting statement | only with `client_connection_check_interval`. A search covers both, because the notice may come late |
 //!
 //! The only unique key of a table is its primary key `id`. Scans are in the order of `id`. Not modelled: joins, foreign
 //! keys, savepoints, shared locks, table locks, timeouts, prepared transactions and replicas.

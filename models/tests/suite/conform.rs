@@ -42,6 +42,7 @@ fn invalid_arguments_are_rejected() {
     assert_rejected("conform reddis", b"", "'redis'");
     assert_rejected("conform etcd --runs 0", b"", "1..=1000000");
     assert_rejected("conform etcd --scenario elect", b"", "expected one of: election, restart");
+    assert_rejected("conform postgres --scenario snapshot", b"", "expected one of: read-committed, repeatable-read");
     assert_rejected("conform etcd --replay missing.json", b"", "cannot read missing.json");
 }
 

@@ -82,3 +82,17 @@ fn incidents_that_their_projects_have_fixed_name_the_merged_change() {
         assert!(!fix.starts_with("Proposed") && fix.contains(change), "{name}: {fix}");
     }
 }
+
+#[test]
+fn the_runs_of_the_sql_incidents_have_the_reported_statements() {
+    for (name, parts) in [
+        ("ebean-2372", &["0 rows", "version=2 WHERE version=1", "1 row"][..]),
+        ("shedlock-74", &["the deadline of the lock passes", "token=2", "SET held=0"]),
+        ("authentik-23876", &["pg_advisory_unlock", "this session has no such lock", "waits for session"]),
+        ("lakekeeper-1790", &["error 23505", "pg_advisory_unlock", "error 25P02"]),
+        ("promscale-264", &["LOST", "connection closed", "second connection: UPDATE"]),
+        ("pgqueuer-536", &["SET picks=1", "COMMIT", "WHERE beat='old'", "SET picks=2"]),
+    ] {
+        assert_in_order(&report(name, Some("bug")), parts);
+    }
+}

@@ -1,9 +1,11 @@
-//! The table in `docs/locks.md`: all checks of a column have the same conditions, and the text is what they expect.
+//! The tables in `docs/locks.md`: all checks of a column have the same conditions, and the text is what they expect.
 //!
-//! `QUORATE_BLESS=1 cargo test --release --test suite locks` writes the table.
+//! `QUORATE_BLESS=1 cargo test --release --test suite locks` writes the tables.
+
+use std::collections::BTreeSet;
 
 use quorate::cluster::Entry;
-use quorate::model::{Budget, Environment};
+use quorate::model::{Budget, Environment, FAULTS};
 use quorate::report::pages::{FaultGrid, faults};
 use quorate::spec::{Check, Expected};
 use quorate::system::{PropertyCard, ShowsIn};
@@ -25,13 +27,29 @@ const COLUMNS: [(&str, &str); 4] = [
     ("pause", "pause, clock jump, partition"),
 ];
 
+/// The tag `anomaly/NAME` of each column of the optimistic schemes, and its heading.
+const ANOMALIES: [(&str, &str); 3] =
+    [("lost-update", "lost update"), ("write-skew", "write skew"), ("double-write", "double write")];
+
+/// The values of the parameter `isolation`, and their short names.
+const LEVELS: [(&str, &str); 3] = [("read-committed", "RC"), ("repeatable-read", "RR"), ("serializable", "S")];
+
+/// The lock that only a closed connection takes from its holder.
+const OF_CONNECTION: &str = "advisory-lock";
+
+const PAGE: &str = "docs/locks.md";
+
 fn has_tag(check: &Check, wanted: &str) -> bool {
     check.tags.iter().any(|tag| tag == wanted)
 }
 
 fn checks_of(column: &str) -> Vec<(&'static dyn Entry, Check)> {
+    tagged(&[FAMILY, &format!("fault/{column}")])
+}
+
+fn tagged(tags: &[&str]) -> Vec<(&'static dyn Entry, Check)> {
     let all = CATALOGUE.iter().flat_map(|entry| manifest(*entry).checks.into_iter().map(|check| (*entry, check)));
-    all.filter(|(_, check)| has_tag(check, FAMILY) && has_tag(check, &format!("fault/{column}"))).collect()
+    all.filter(|(_, check)| tags.iter().all(|tag| has_tag(check, tag))).collect()
 }
 
 /// The value of a parameter, if the protocol has it.
@@ -50,7 +68,7 @@ fn assumptions(entry: &dyn Entry, check: &Check) -> Vec<String> {
 }
 
 /// The faults that a column allows. A server that is a consensus cluster pauses, and any other crashes.
-fn faults_of(column: &str, check: &Environment) -> Environment {
+fn faults_of(column: &str, protocol: &str, check: &Environment) -> Environment {
     let (once, client) = (Budget::AtMost(1), vec!["client".to_owned()]);
     let is_server = |roles: &[String]| !roles.is_empty() && !roles.contains(&client[0]);
     let mut only = Environment { network: check.network, time: check.time.clone(), ..Environment::default() };
@@ -66,6 +84,7 @@ fn faults_of(column: &str, check: &Environment) -> Environment {
             (only.crashes.total, only.crashes.of_roles) = (once, check.crashes.of_roles.clone());
             only.crashes.restart = check.crashes.restart;
         }
+        _ if protocol == OF_CONNECTION => only.partitions.total = once,
         _ => {}
     }
     only
@@ -77,7 +96,7 @@ fn all_checks_of_a_column_have_the_same_conditions() {
         for (entry, check) in checks_of(column) {
             let name = format!("{}: {}", entry.card().name, check.name);
             let environment = &check.instance.environment;
-            assert_eq!(*environment, faults_of(column, environment), "{name}");
+            assert_eq!(*environment, faults_of(column, entry.card().name, environment), "{name}");
             assert_ne!(param(entry, &check, "clients").unwrap(), "1", "{name}");
             assert_ne!(param(entry, &check, "masters").as_deref(), Some("1"), "{name}");
             for switch in ["keys_end", "sessions_end", "leases_end"] {
@@ -85,8 +104,8 @@ fn all_checks_of_a_column_have_the_same_conditions() {
             }
             let exclusion = check.expect[EXCLUSION];
             assert!(matches!(exclusion, Expected::Holds | Expected::Violated { .. }), "{name} does not decide it");
-            // Only the lock without a time to live has nothing to assume.
-            let is_timely = column != "pause" && entry.card().name != "redis-setnx-no-owner";
+            // Only the locks without a time to live have nothing to assume.
+            let is_timely = column != "pause" && ![OF_CONNECTION, "redis-setnx-no-owner"].contains(&entry.card().name);
             assert_eq!(!assumptions(entry, &check).is_empty(), is_timely, "{name}: assumptions about time");
         }
     }
@@ -107,8 +126,7 @@ fn cell(word: &str, scheme: &str, checks: &[(&dyn Entry, Check)]) -> String {
     }
 }
 
-#[test]
-fn the_table_of_locks_is_what_the_specs_expect() {
+fn table_of_locks(page: &str) -> String {
     let documented: Vec<(&dyn Entry, Vec<Check>)> =
         CATALOGUE.iter().map(|entry| (*entry, manifest(*entry).checks)).collect();
     let properties: Vec<PropertyCard> = CATALOGUE.iter().flat_map(|entry| entry.properties()).collect();
@@ -125,13 +143,74 @@ fn the_table_of_locks_is_what_the_specs_expect() {
         let cells: Vec<String> = words.zip(&checks).map(|(word, checks)| cell(word, scheme, checks)).collect();
         table += &format!("| `{scheme}` | {} |\n", cells.join(" | "));
     }
-    let (file, opening) = ("docs/locks.md", "<!-- locks -->\n");
-    let page = std::fs::read_to_string(root().join(file)).unwrap();
-    let (before, rest) = page.split_once(opening).unwrap();
-    let (_, after) = rest.split_once("<!-- end -->").unwrap();
     for name in checks.iter().flatten().flat_map(|(entry, check)| assumptions(*entry, check)) {
-        let is_explained = after.contains(&format!("\n| `{name}` |"));
-        assert!(is_explained || !table.contains(&format!("`{name}`")), "{file} does not explain `{name}`");
+        let is_explained = page.contains(&format!("\n| `{name}` |"));
+        assert!(is_explained || !table.contains(&format!("`{name}`")), "{PAGE} does not explain `{name}`");
     }
-    hold(file, &format!("{before}{opening}{table}<!-- end -->{after}"));
+    table
+}
+
+/// Whether a check expects a violation of safety.
+fn shows_anomaly(entry: &dyn Entry, check: &Check) -> bool {
+    let is_safety = |card: &PropertyCard| matches!(card.kind.shows_in(), ShowsIn::State | ShowsIn::Step);
+    entry.properties().iter().any(|card| is_safety(card) && matches!(check.expected(card), Expected::Violated { .. }))
+}
+
+/// The entry of one scheme for one anomaly. A scheme with isolation levels has a check for each.
+fn anomaly_cell(checks: &[&(&dyn Entry, Check)]) -> String {
+    let at = |level: &str| {
+        let own = checks.iter().filter(|(entry, check)| param(*entry, check, "isolation").is_none_or(|it| it == level));
+        own.map(|(entry, check)| shows_anomaly(*entry, check)).max()
+    };
+    let found = LEVELS.map(|(level, short)| (short, at(level)));
+    let possible: Vec<&str> = found.iter().filter(|(_, shows)| *shows == Some(true)).map(|(short, _)| *short).collect();
+    assert!(
+        checks.is_empty() || found.iter().all(|(_, shows)| shows.is_some()),
+        "{}: a level is missing",
+        checks[0].1.name
+    );
+    match possible.len() {
+        _ if checks.is_empty() => "not checked".to_owned(),
+        0 => "prevented".to_owned(),
+        3 => "**possible**".to_owned(),
+        _ => format!("**possible** at {}", possible.join(", ")),
+    }
+}
+
+fn table_of_optimistic_schemes(page: &str) -> String {
+    let checks = tagged(&["grid/optimistic"]);
+    let tags = checks.iter().flat_map(|(_, check)| &check.tags);
+    let schemes: BTreeSet<&str> = tags.filter_map(|tag| tag.strip_prefix("scheme/")).collect();
+    let mut table = format!("| scheme | {} |\n|---|---|---|---|\n", ANOMALIES.map(|(_, heading)| heading).join(" | "));
+    for scheme in schemes {
+        assert!(
+            page.rsplit("<!-- end -->").next().unwrap().contains(&format!("`{scheme}`")),
+            "{PAGE} lacks `{scheme}`"
+        );
+        let cells = ANOMALIES.map(|(anomaly, _)| {
+            let tags = [format!("scheme/{scheme}"), format!("anomaly/{anomaly}")];
+            let own: Vec<_> = checks.iter().filter(|(_, check)| tags.iter().all(|tag| has_tag(check, tag))).collect();
+            for (_, check) in &own {
+                let faults = FAULTS.map(|fault| (fault.key, fault.total(&check.instance.environment)));
+                let allowed: Vec<_> = faults.into_iter().filter(|(_, total)| total.allows_any()).collect();
+                let expected = (anomaly == "double-write").then_some(("loss", Budget::AtMost(1)));
+                assert_eq!(allowed, expected.as_slice(), "{}", check.name);
+            }
+            anomaly_cell(&own)
+        });
+        table += &format!("| `{scheme}` | {} |\n", cells.join(" | "));
+    }
+    table
+}
+
+#[test]
+fn the_tables_of_locks_are_what_the_specs_expect() {
+    let mut page = std::fs::read_to_string(root().join(PAGE)).unwrap();
+    for (name, table) in [("locks", table_of_locks(&page)), ("optimistic", table_of_optimistic_schemes(&page))] {
+        let opening = format!("<!-- {name} -->\n");
+        let (before, rest) = page.split_once(&opening).unwrap();
+        let (_, after) = rest.split_once("<!-- end -->").unwrap();
+        page = format!("{before}{opening}{table}<!-- end -->{after}");
+    }
+    hold(PAGE, &page);
 }
