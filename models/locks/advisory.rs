@@ -111,8 +111,8 @@ quorate::protocol! {
 
     /// At most one client believes that it holds the lock.
     always mutual_exclusion(client) -> Option<Evidence> {
-        let mut holders = client.iter().filter(|c| c.holds).map(|c| c.id());
-        let (one, other) = (holders.next()?, holders.next()?);
+        let mut holders = client.iter().filter(|c| c.holds);
+        let (one, other) = (holders.next()?.id(), holders.next()?.id());
         Some(Evidence::new(format!("{one:?} and {other:?} both hold the lock")))
     }
     /// The server accepts a migration only from the last client that got the lock.

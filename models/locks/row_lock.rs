@@ -104,8 +104,8 @@ quorate::protocol! {
 
     /// At most one client believes that it holds the lock.
     always mutual_exclusion(client) -> Option<Evidence> {
-        let mut holders = client.iter().filter(|c| matches!(c.phase, Phase::Holding(_))).map(|c| c.id());
-        let (one, other) = (holders.next()?, holders.next()?);
+        let mut holders = client.iter().filter(|c| matches!(c.phase, Phase::Holding(_)));
+        let (one, other) = (holders.next()?.id(), holders.next()?.id());
         Some(Evidence::new(format!("{one:?} and {other:?} both hold the lock")))
     }
     /// No write replaces that of a later holder.
