@@ -31,11 +31,13 @@
 //! | [`project`] | finding specs and profiles, and selecting checks |
 //! | [`spec`] | parsing specs |
 //! | [`short`] | the short form of a protocol. The macro itself is the crate `quorate-macros` in `macros/` |
+//! | [`external`] | models in Python or another language, in child processes |
 //! | [`logs`] | whether a protocol allows the log of a running system |
 //! | [`auto`], `reduced` | the choice of a search, and shares of work between all three; the reduced search, and walks in bursts |
 //! | [`engine`], [`mod@simulate`], [`trace`] | the full search, in memory, on disk or on several machines; random walks and estimates; counterexamples as data |
 //! | [`cluster`], [`foreign`] | actors, network, faults and time as a transition system, with the exact rules, in six layers; any other stateright model |
 //! | `behaviour` | a protocol's code behind numbers, so that the cluster is compiled once |
+//! | [`dynamic`] | protocols that are described at run time |
 //! | [`machine`] | production code in the place of a model: nodes of real crates |
 //! | [`model`] | what the author of a protocol uses |
 //! | [`system`] | the interface between models and searches: a state is a vector of integers |
@@ -72,6 +74,8 @@ pub mod cli;
 mod deprecated;
 #[cfg(feature = "explorer")]
 pub mod explorer;
+#[cfg(feature = "python")]
+pub mod external;
 #[cfg(feature = "cli")]
 mod network;
 #[cfg_attr(not(feature = "cli"), allow(dead_code, unreachable_pub, reason = "the command line uses the rest"))]
@@ -93,7 +97,7 @@ pub use assertion::assert_spec;
 #[allow(deprecated)]
 pub use deprecated::walk;
 #[doc(inline)]
-pub use quorate_core::{auto, cluster, engine, exit, foreign, logs, machine, model, simulate, system, trace};
+pub use quorate_core::{auto, cluster, dynamic, engine, exit, foreign, logs, machine, model, simulate, system, trace};
 #[doc(inline)]
 pub use quorate_core::{choice_param, deviations, labels, params, rename, roles};
 use quorate_core::{memory, parallel, running, sort, wrap};

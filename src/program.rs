@@ -5,9 +5,11 @@
 use std::path::Path;
 use std::sync::OnceLock;
 
+use crate::cluster::{Entry, find_entry};
 use crate::sort::Arrange;
 #[cfg(feature = "cli")]
 use crate::subcommand::Subcommand;
+use crate::text::shell::shell_word;
 
 static PROGRAM: OnceLock<Program> = OnceLock::new();
 
@@ -57,6 +59,17 @@ pub(crate) fn name() -> String {
     // Other names would need quotes, in shells and in Markdown.
     let is_plain = |name: &&str| name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_.".contains(letter));
     name.filter(is_plain).unwrap_or("quorate").to_owned()
+}
+
+/// The word for a protocol on a command line: its name, or the path of its file.
+pub(crate) fn target(entry: &dyn Entry) -> &'static str {
+    entry.file().unwrap_or(entry.card().name)
+}
+
+/// What a command for a trace must add so that it finds the protocol: nothing, or `--load` with its file.
+pub(crate) fn load_option(catalogue: &[&dyn Entry], protocol: &str) -> String {
+    let file = find_entry(catalogue, protocol).and_then(Entry::file);
+    file.map(|file| format!(" --load {}", shell_word(file))).unwrap_or_default()
 }
 
 /// The path of the catalogue in Rust source.

@@ -6,7 +6,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use super::args::HardwareArgs;
-use super::{Error, Session, Streams};
+use super::{Error, Session, Streams, models};
 use crate::engine::Link;
 use crate::network::{Dialer, Mesh, Secret, hosts};
 use crate::run::{Hardware, Runner};
@@ -55,7 +55,7 @@ impl Acquired {
                 let part = runner.memory(memory_bytes).allowance();
                 let failed = |error| Error::Usage(format!("cannot start a worker: {error}"));
                 let secret = Secret::random().map_err(failed)?;
-                let start = |_| acquired.start(&secret, part.threads, part.memory_bytes);
+                let start = |_| acquired.start(session, &secret, part.threads, part.memory_bytes);
                 let workers = (1..count).map(start).collect::<Result<_, _>>().map_err(failed)?;
                 (secret, workers)
             }
@@ -73,9 +73,16 @@ impl Acquired {
     }
 
     /// Starts a worker on loopback, and returns its address.
-    fn start(&mut self, secret: &Secret, threads: usize, memory_bytes: Option<u64>) -> std::io::Result<String> {
+    fn start(
+        &mut self,
+        session: &Session<'_>,
+        secret: &Secret,
+        threads: usize,
+        memory_bytes: Option<u64>,
+    ) -> std::io::Result<String> {
         let mut command = Command::new(std::env::current_exe()?);
         command.args(["worker", "--listen=127.0.0.1:0", "--wait=1m", &format!("--threads={threads}")]);
+        command.args(models::arguments(session)).current_dir(&session.folder);
         command.args(memory_bytes.map(|bytes| format!("--memory={}K", bytes.div_ceil(1024))));
         if let Some(folder) = &self.disk {
             command.arg("--disk").arg(folder);

@@ -11,6 +11,7 @@
 //! | `terminal/` | the streams, the progress line and signals |
 //! | `output/` | reports and their destinations; artifacts |
 //! | `saved`, `stream` | traces, reports and codes as input; logs and histories as input |
+//! | `models`, `watch` | the models in files that a command names; checking them again when they change |
 //! | `bounded` | the limits of the commands that read them |
 //! | `hardware`, `walkers` | the disk and the workers of a search; random walks in child processes |
 //! | `assert` | a spec as a test |
@@ -21,6 +22,7 @@ mod assert;
 mod bounded;
 mod commands;
 mod hardware;
+mod models;
 mod output;
 mod saved;
 mod stream;
@@ -28,6 +30,7 @@ mod terminal;
 #[cfg(test)]
 mod tests;
 mod walkers;
+mod watch;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -172,6 +175,12 @@ impl<'c> Session<'c> {
         let _ = streams.out.flush();
         let _ = streams.err.flush();
         exit
+    }
+
+    /// This session with another catalogue, and another flag that interrupts it.
+    fn with<'o>(&self, catalogue: &'o [&'o dyn Entry], interrupted: &Arc<AtomicBool>) -> Session<'o> {
+        let (folder, variables, interrupted) = (self.folder.clone(), self.variables.clone(), Arc::clone(interrupted));
+        Session { catalogue, folder, interrupted, variables, live_width: self.live_width }
     }
 
     fn workspace(&self) -> Workspace<'_> {

@@ -47,6 +47,11 @@ pub(crate) fn code_in(text: &str) -> Option<String> {
     fragment.split('@').next().map(str::to_owned)
 }
 
+/// Whether a target is a run, and not a protocol or a spec.
+pub(crate) fn is_run(target: &str) -> bool {
+    code_in(target).is_some() || [".json", ".html", ".q1"].iter().any(|extension| target.ends_with(extension))
+}
+
 /// The runs in a code, an address, or a file with a trace, a report, an offline page or a code.
 pub(crate) fn load(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Error> {
     if let Some(code) = code_in(source) {

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use super::hardware::LocalWorker;
 use super::terminal::{Streams, signals};
-use super::{Error, Session};
+use super::{Error, Session, models};
 use crate::exit::Exit;
 use crate::run::share::{Answer, WalkJob};
 use crate::run::take_walks;
@@ -26,7 +26,7 @@ pub(crate) fn run(session: &Session<'_>, job: &WalkJob, count: u16) -> Result<Ve
         return Err(Error::Usage("--workers needs a program that calls `quorate::cli::main`".to_owned()));
     }
     let failed = |ix: usize, error| Error::Usage(format!("worker {} of {count} failed: {error}", ix + 1));
-    let start = |ix| Worker::start(&job.part(ix, count)).map_err(|error| failed(ix.into(), error));
+    let start = |ix| Worker::start(session, &job.part(ix, count)).map_err(|error| failed(ix.into(), error));
     let mut workers = (0..count).map(start).collect::<Result<Vec<_>, _>>()?;
     while workers.iter().any(|worker| worker.answer.is_none()) {
         std::thread::park_timeout(POLL_INTERVAL);
@@ -59,14 +59,14 @@ const CHILD_ARGS: [&str; 2] = ["simulate", "--job-from-stdin"];
 
 /// Whether these are the arguments of a child process. It shares the standard error of its parent.
 pub(crate) fn is_child(args: &[std::ffi::OsString]) -> bool {
-    args == CHILD_ARGS
+    args.get(..CHILD_ARGS.len()).is_some_and(|first| first == CHILD_ARGS)
 }
 
 impl Worker {
-    fn start(job: &WalkJob) -> io::Result<Self> {
+    fn start(session: &Session<'_>, job: &WalkJob) -> io::Result<Self> {
         let output = tempfile::tempfile()?;
         let mut command = Command::new(std::env::current_exe()?);
-        command.args(CHILD_ARGS).stdin(Stdio::piped()).stdout(output.try_clone()?);
+        command.args(CHILD_ARGS).args(models::arguments(session)).stdin(Stdio::piped()).stdout(output.try_clone()?);
         let mut worker = Self { child: LocalWorker(command.spawn()?), output, answer: None };
         writeln!(worker.child.0.stdin.as_mut().expect("it is piped"), "{}", serde_json::to_string(job)?)?;
         Ok(worker)

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 
 use super::error::Error;
+use super::models;
 use super::workspace::Workspace;
 use crate::program;
 use crate::sort::Arrange;
@@ -252,11 +253,12 @@ pub(crate) fn read_all(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Ve
     Ok(read_specs(workspace, files)?.into_iter().flat_map(|spec| spec.qualified().checks).collect())
 }
 
-/// The specs of the project, or the built-in ones if there is no project. There may be none.
+/// The specs of the project, or the built-in ones if there is no project. There may be none. Specs of models
+/// that are not loaded are left out.
 pub(crate) fn all_specs(workspace: Workspace<'_>) -> Result<Vec<PathBuf>, Error> {
     match project_manifests(workspace, root(workspace)?.as_ref()) {
         Err(Error::NothingSelected(_)) => Ok(Vec::new()),
-        files => files,
+        files => Ok(files?.into_iter().filter(|spec| models::are_loaded(workspace, spec)).collect()),
     }
 }
 

@@ -14,6 +14,10 @@ const PREFIX: &str = "QUORATE_";
 const PROFILE: &str = "QUORATE_PROFILE";
 /// Holds the secret that workers share.
 pub(crate) const SECRET: &str = "QUORATE_SECRET";
+/// Names the interpreter of Python models.
+pub(crate) const PYTHON: &str = "QUORATE_PYTHON";
+/// How long a model in a child process may take for one answer.
+pub(crate) const MODEL_TIMEOUT: &str = "QUORATE_MODEL_TIMEOUT";
 /// Keys whose values are lists: in the environment with commas.
 const LISTS: [&str; 4] = ["size", "tag", "skip_tag", "output"];
 /// Keys whose values are numbers.
@@ -88,7 +92,7 @@ fn environment(variables: &Variables) -> Result<Profile, Error> {
 /// Notes unknown `QUORATE_` variables, which are probably typos.
 pub(super) fn note_unknown(variables: &Variables, note: &mut dyn FnMut(&str)) {
     let known: Vec<String> = PROFILE_KEYS.iter().map(|key| format!("{PREFIX}{}", key.to_uppercase())).collect();
-    let known = || known.iter().map(String::as_str).chain([PROFILE, SECRET]);
+    let known = || known.iter().map(String::as_str).chain([PROFILE, SECRET, PYTHON, MODEL_TIMEOUT]);
     for name in variables.keys().filter(|name| name.starts_with(PREFIX) && !known().any(|known| known == *name)) {
         let near = nearest(name, known()).map(|near| format!(", did you mean {near}?")).unwrap_or_default();
         note(&format!("unknown variable {name}{near}"));

@@ -110,6 +110,14 @@ impl Entry for SelectedProperties<'_> {
         self.entry.aliases()
     }
 
+    fn file(&self) -> Option<&'static str> {
+        self.entry.file()
+    }
+
+    fn revision(&self, instance: &Instance) -> Option<String> {
+        self.entry.revision(instance)
+    }
+
     fn parameters(&self) -> Vec<Parameter> {
         self.entry.parameters()
     }

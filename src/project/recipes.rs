@@ -12,6 +12,7 @@ use super::options::ModelOptions;
 use super::workspace::Workspace;
 use crate::cluster::Entry;
 use crate::model::{DeviationCard, Environment};
+use crate::program;
 use crate::sort::Arrange;
 use crate::spec::{Check, Size, named};
 
@@ -94,7 +95,7 @@ impl<'s> Recipes<'s> {
     /// The command line that reveals a deviation.
     pub(crate) fn command(&self, card: &DeviationCard) -> Option<String> {
         let properties: Vec<String> = card.breaks.map(str::to_owned).into_iter().collect();
-        Some(self.options(card)?.command(self.entry.card().name, &properties))
+        Some(self.options(card)?.command(program::target(self.entry), &properties))
     }
 }
 
@@ -113,7 +114,7 @@ pub(crate) fn complete(
     if properties.is_empty() && !options.keeps_going() {
         properties.extend(card.breaks.map(str::to_owned));
     }
-    let command = options.command(entry.card().name, &properties);
+    let command = options.command(program::target(entry), &properties);
     note(&format!("this is the smallest instance known to reveal `{name}`\n  {command}"));
     Some((options, properties))
 }

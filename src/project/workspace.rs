@@ -7,6 +7,7 @@ use super::files;
 use super::text::Text;
 use crate::cluster::{Entry, accepted_names, find_entry};
 use crate::spec::{named, suggestion};
+use crate::text::visible::visible;
 
 /// The protocols of a program, and the folder that relative paths start from.
 #[derive(Clone, Copy)]
@@ -32,6 +33,10 @@ impl<'a> Workspace<'a> {
     /// If there is none, with the nearest known name.
     pub fn protocol(self, name: &str) -> Result<&'a dyn Entry, Error> {
         self.entry(name).ok_or_else(|| {
+            if name.ends_with(".py") {
+                let advice = "a model is a program, so it runs only if you name its file: add `--load FILE`";
+                return Error::Usage(format!("the model `{}` is not loaded\n  {advice}", visible(name)));
+            }
             let near = suggestion(name, self.catalogue.iter().map(|entry| entry.card().name));
             Error::Usage(format!("unknown protocol `{name}`{near}\n  `quorate list` lists all protocols"))
         })

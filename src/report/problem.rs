@@ -77,7 +77,8 @@ pub(super) fn trace_of<'a>(outcome: &'a Outcome, failure: &Failure) -> Option<&'
 
 /// The command that opens a trace; `None` if its protocol is not in the catalogue.
 pub(super) fn open_command(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<String> {
-    Code::of_trace(trace, catalogue).ok().map(|code| format!("{} explore {code}", program::name()))
+    let load = program::load_option(catalogue, &trace.instance.protocol);
+    Code::of_trace(trace, catalogue).ok().map(|code| format!("{} explore {code}{load}", program::name()))
 }
 
 /// The evidence of a trace, its cause, and the command that opens it: a line each.

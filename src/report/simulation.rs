@@ -186,13 +186,14 @@ fn finding(told: &WalkFinding, walked: &Walked, layout: Layout<'_>) -> String {
         _ => String::new(),
     };
     format!(
-        "\n{} walk {}{from}{times}\n{}  {} {} replay {}\n",
+        "\n{} walk {}{from}{times}\n{}  {} {} replay {}{}\n",
         paint(STRONG, format!("{name}:")),
         count(told.walk),
         story_labelled(&told.trace, &Labels::of(&told.trace, layout.catalogue)),
         paint(FAINT, "replay:"),
         program::name(),
-        layout.short_name(&told.code)
+        layout.short_name(&told.code),
+        program::load_option(layout.catalogue, &told.trace.instance.protocol)
     )
 }
 

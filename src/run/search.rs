@@ -105,7 +105,7 @@ pub(crate) fn search_with(
     let checkpoints =
         checkpoints.map(|checkpoints| Checkpoints { identity: identity(&check, entry, &properties), ..checkpoints });
     let building = started.elapsed();
-    let job = worker::describe(&check, &properties);
+    let job = worker::describe(&check, entry, &properties);
     let resources = Resources { disk: hardware.disk, workers: hardware.link.map(|link| Workers { link, job: &job }) };
     let searched = match method {
         Method::Full => {
@@ -267,6 +267,9 @@ fn identity(check: &Check, entry: &dyn Entry, properties: &[PropertyCard]) -> Js
     let properties: Vec<String> = properties.iter().map(|card| format!("{} ({:?})", card.name, card.kind)).collect();
     let mut identity = json!({ "instance": check.instance, "properties": properties });
     identity["instance"]["protocol"] = original_name(entry).into();
+    if let Some(revision) = entry.revision(&check.instance) {
+        identity["revision"] = revision.into();
+    }
     if !check.reductions.is_none() {
         identity["reductions"] = check.reductions.words().into();
     }

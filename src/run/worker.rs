@@ -13,17 +13,27 @@ struct Job {
     instance: Instance,
     reductions: Reductions,
     properties: Vec<String>,
+    revision: Option<String>,
 }
 
-pub(super) fn describe(check: &Check, properties: &[PropertyCard]) -> String {
+pub(super) fn describe(check: &Check, entry: &dyn Entry, properties: &[PropertyCard]) -> String {
     let properties = properties.iter().map(|card| card.name.clone()).collect();
-    let job = Job { instance: check.instance.clone(), reductions: check.reductions, properties };
+    let revision = entry.revision(&check.instance);
+    let job = Job { instance: check.instance.clone(), reductions: check.reductions, properties, revision };
     serde_json::to_string(&job).expect("a job is plain data")
 }
 
 /// Builds the system that [`describe`] has described.
 pub(crate) fn build(catalogue: &[&dyn Entry], job: &str) -> Result<Box<dyn Explain>, String> {
-    let Job { instance, reductions, properties } = serde_json::from_str(job).map_err(|error| error.to_string())?;
-    let entry = find_entry(catalogue, &instance.protocol).ok_or("the protocol is unknown")?;
+    let Job { instance, reductions, properties, revision } =
+        serde_json::from_str(job).map_err(|error| error.to_string())?;
+    let entry = find_entry(catalogue, &instance.protocol);
+    let entry = entry.ok_or("the protocol is unknown; a worker needs `--load FILE` for a model in a file")?;
+    if entry.revision(&instance) != revision {
+        return Err(format!(
+            "its {} differs from that of the run; use the same files and interpreter",
+            instance.protocol
+        ));
+    }
     SelectedProperties::new(entry, properties).build_reduced(&instance, reductions)
 }

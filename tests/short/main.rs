@@ -13,6 +13,8 @@ mod first_counter;
 mod kafka;
 mod notes;
 mod parts;
+mod python;
+mod twins;
 mod long {
     pub mod counter;
     pub mod first_counter;

@@ -4,10 +4,12 @@
 //! value of the protocol's own types replaced by a number: equal values have equal numbers. The
 //! [cluster](crate::cluster) knows nothing else of a protocol, so it is compiled once and not for each protocol.
 //!
-//! [`typed`] has the only implementation, and the only code that is generic over the protocol. A protocol costs as much
-//! to compile as this code does, so keep out anything that can work on numbers.
+//! [`typed`] implements it for a `Protocol`, and is the only code that is generic over the protocol. A protocol costs as
+//! much to compile as this code does, so keep out anything that can work on numbers. [`dynamic`] implements it for
+//! protocols that are described at run time.
 
 mod data;
+pub(crate) mod dynamic;
 mod labeller;
 mod outline;
 mod typed;

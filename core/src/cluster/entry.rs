@@ -50,6 +50,18 @@ pub trait Entry: Sync {
         &[]
     }
 
+    /// The path of the file that the protocol was loaded from, if it is not part of the program.
+    fn file(&self) -> Option<&'static str> {
+        None
+    }
+
+    /// For code that is not part of the program: a text that changes whenever the code of this instance does. Checkpoints
+    /// and workers compare it. An empty text means that a change cannot be noticed.
+    fn revision(&self, instance: &Instance) -> Option<String> {
+        let _ = instance;
+        None
+    }
+
     /// See [`Protocol::LOG_INVARIANTS`].
     fn log_invariants(&self) -> &'static [LogInvariant] {
         &[]
@@ -151,7 +163,7 @@ pub const fn entry<P: Protocol>() -> &'static dyn Entry {
 }
 
 /// The value of each parameter.
-fn values(schema: &[Parameter], instance: &Instance) -> Result<Vec<ParamValue>, String> {
+pub(super) fn values(schema: &[Parameter], instance: &Instance) -> Result<Vec<ParamValue>, String> {
     if let Some(unknown) = instance.params.keys().find(|name| !schema.iter().any(|parameter| parameter.name == **name))
     {
         return Err(format!("there is no parameter `{unknown}`"));
@@ -166,7 +178,7 @@ fn values(schema: &[Parameter], instance: &Instance) -> Result<Vec<ParamValue>, 
 }
 
 /// The place of each deviation.
-fn places(cards: &[DeviationCard], instance: &Instance) -> Result<Vec<usize>, String> {
+pub(super) fn places(cards: &[DeviationCard], instance: &Instance) -> Result<Vec<usize>, String> {
     let place = |name: &String| {
         let known = cards.iter().position(|card| card.name == name);
         known.ok_or_else(|| format!("there is no deviation `{name}`"))

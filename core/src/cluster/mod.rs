@@ -188,7 +188,7 @@
 //!
 //! | module | contains |
 //! |---|---|
-//! | `of_protocol`, `entry`, `lookup` | the cluster of a protocol type; a protocol's catalogue entry, and finding it |
+//! | `of_protocol`, `entry`, `dynamic`, `lookup` | the cluster of a protocol type; a protocol's catalogue entry, and finding it |
 //! | `any`, `system`, `missed` | the facade, which searches use; deadlocks and liveness when messages can be missed |
 //! | `explain`, `measures`, `stepping`, `import`, `checkpoint`, `verify` | plain data; observables; single steps and copies of states, for logs; saved tables; checks after a search |
 //! | `census` | why a search is large; unknown receivers, ignored messages and idle timers |
@@ -202,6 +202,7 @@
 mod any;
 mod census;
 mod checkpoint;
+mod dynamic;
 mod entry;
 mod explain;
 mod forward;
@@ -222,6 +223,7 @@ mod verify;
 mod words;
 
 pub use any::AnyCluster;
+pub use dynamic::DynamicEntry;
 pub(crate) use entry::ClusterBuilder;
 pub use entry::{AssumptionCard, Entry, Instance, Roles, entry};
 pub(crate) use import::Import;

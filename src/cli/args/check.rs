@@ -34,6 +34,9 @@ pub(crate) struct CheckArgs {
     /// Write the number of states and the depth of each check into its spec, as `lock`
     #[arg(long, help_heading = "Selecting checks", conflicts_with_all = ["max_depth", "method"])]
     pub(crate) update_lock: bool,
+    /// Check again whenever a model in a file or a spec is saved
+    #[arg(long, help_heading = "Search", conflicts_with_all = ["update_lock", "hosts"])]
+    pub(crate) watch: bool,
     /// Check only this property [repeatable]
     #[arg(
         long = "property",

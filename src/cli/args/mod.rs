@@ -41,14 +41,17 @@ Exit codes:
 pub(crate) struct Cli {
     #[command(subcommand)]
     pub(crate) command: Option<Command>,
+    /// Run this model, a Python file or an executable, so that traces and workers can use it [repeatable]
+    #[arg(long, global = true, value_name = "FILE", help_heading = "Models in files")]
+    pub(crate) load: Vec<String>,
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
     /// Check specs or a protocol: explore every reachable state
     ///
-    /// The target is a spec (a TOML file), a folder of specs, `incidents/NAME`, or the name of a protocol. For a
-    /// protocol, the options under "Model" choose its parameters, deviations and faults; a spec contains all of these.
+    /// The target is a spec (a TOML file), a folder of specs, `incidents/NAME`, the name of a protocol, or a model in
+    /// Python (`model.py`). For a protocol or a model, the options under "Model" choose its parameters, deviations and faults; a spec contains all of these.
     Check(Box<CheckArgs>),
     /// Run random walks, to find bugs in models that are too large for `check`
     ///

@@ -27,7 +27,7 @@ pub(crate) struct WalkShareArgs {
     #[arg(long, value_name = "N", conflicts_with = "estimate", value_parser = clap::value_parser!(u16).range(1..=256))]
     pub(crate) workers: Option<u16>,
     /// Be one of the processes of `--workers`
-    #[arg(long, hide = true, exclusive = true)]
+    #[arg(long, hide = true, conflicts_with_all = ["targets", "workers", "partition"])]
     pub(crate) job_from_stdin: bool,
 }
 

@@ -3,7 +3,7 @@
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 
 use crate::cli::args::ExploreArgs;
-use crate::cli::saved::{Saved, code_in, load_one};
+use crate::cli::saved::{Saved, is_run, load_one};
 use crate::cli::{Session, Streams};
 use crate::exit::Exit;
 use crate::explorer::{Contents, Server, token};
@@ -96,8 +96,4 @@ fn ad_hoc_check(
     let mut check = options.check(session.workspace(), protocol)?;
     check.expect.extend(broken.into_iter().map(|property| (property, Expected::Violated { at_most_steps: None })));
     Ok(check)
-}
-
-fn is_run(target: &str) -> bool {
-    code_in(target).is_some() || [".json", ".html", ".q1"].iter().any(|extension| target.ends_with(extension))
 }

@@ -10,7 +10,7 @@ use crate::engine::{Limits, Paths, StopWhen, Verdict};
 use crate::exit::Exit;
 use crate::program;
 use crate::project::recipes::Recipes;
-use crate::project::{Error, ModelOptions};
+use crate::project::{Error, ModelOptions, models};
 use crate::report::{starter, starter_of};
 use crate::run::{Checked, Conclusion, Job, Outcome};
 use crate::spec::Check;
@@ -23,14 +23,20 @@ const INSTANCES_MAX: usize = 3;
 
 pub(super) fn init(session: &Session<'_>, args: &InitArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let entry = session.workspace().protocol(&args.protocol)?;
-    let file = args.file.clone().unwrap_or_else(|| PathBuf::from(format!("specs/{}.toml", entry.card().name)));
+    let name = entry.card().name;
+    let file =
+        args.file.clone().unwrap_or_else(|| PathBuf::from(format!("specs/{}.toml", name.trim_end_matches(".py"))));
     let path = session.folder.join(&file);
     let is_printed = file.as_os_str() == "-";
     if !is_printed && path.exists() {
         let message = format!("{} exists; `-` instead of a file prints the spec", file.display());
         return Err(Error::Usage(message));
     }
-    let text = manifest(session, entry)?;
+    let mut text = manifest(session, entry)?;
+    if let Some(model) = entry.file() {
+        let path = toml_edit::Value::from(models::seen_from(session.workspace(), &file, model));
+        text = text.replacen(&format!("protocol = \"{name}\""), &format!("protocol = {path}"), 1);
+    }
     if is_printed {
         write!(streams.out, "{text}")?;
         return Ok(Exit::Expected);

@@ -22,11 +22,33 @@ mod worker;
 
 use crate::cli::args::logs::HistoryCommand;
 use crate::cli::args::{CheckArgs, Cli, Command, ReportCommand};
+use crate::cli::models::Named;
+use crate::cli::watch::watch;
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 
 /// Runs a command. `command` is the whole command line, for reports.
-pub(super) fn run(session: &Session<'_>, cli: Cli, command: String, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+pub(super) fn run(
+    session: &Session<'_>,
+    mut cli: Cli,
+    command: String,
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
+    if let Some(Command::Check(args)) = &mut cli.command {
+        args.command.clone_from(&command);
+    }
+    match &cli.command {
+        Some(Command::Check(args)) if args.watch => {
+            watch(session, &|| Named::by(session, &cli), streams, &|session, streams| {
+                check::check(session, args, streams)
+            })
+        }
+        _ => Named::by(session, &cli)
+            .run(session, streams, &mut drop, |session, streams| dispatch(session, cli, command, streams)),
+    }
+}
+
+fn dispatch(session: &Session<'_>, cli: Cli, command: String, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     match cli.command.unwrap_or_else(|| Command::Check(Box::default())) {
         Command::Check(args) => check::check(session, &CheckArgs { command, ..*args }, streams),
         Command::Simulate(args) => simulate::simulate(session, &args, streams),

@@ -40,7 +40,8 @@ fn show(session: &Session<'_>, source: &str, states_max: usize, streams: &mut St
         Ok(replayed) => {
             let trace = in_full(session, &replayed, states_max);
             write!(streams.out, "{}", story_labelled(&trace, &Labels::in_system(&trace, &*replayed.system)))?;
-            writeln!(streams.out, "{} {} replay {}", paint(FAINT, "again:"), program::name(), code(&replayed))?;
+            let load = program::load_option(session.catalogue, &trace.instance.protocol);
+            writeln!(streams.out, "{} {} replay {}{load}", paint(FAINT, "again:"), program::name(), code(&replayed))?;
             Ok(Exit::Expected)
         }
         Err(Error::Gone(why)) => {

@@ -91,7 +91,8 @@ impl<'a> Layout<'a> {
         }
         if let Ok(code) = Code::of_trace(trace, self.catalogue) {
             let run = if self.detail == Detail::Brief { self.short_name(&code) } else { code };
-            text += &format!("{}  {} explore {run}\n", paint(FAINT, "open:"), program::name());
+            let load = program::load_option(self.catalogue, &trace.instance.protocol);
+            text += &format!("{}  {} explore {run}{load}\n", paint(FAINT, "open:"), program::name());
         }
         text
     }

@@ -124,7 +124,7 @@ fn try_one(
         change: change.label(),
         complete: undecided.is_empty(),
         violations: answers.into_iter().filter(|answer| answer.verdict == Verdict::Violated).map(violation).collect(),
-        command: ModelOptions::of(&changed, probe.entry).command(probe.entry.card().name, &[]),
+        command: ModelOptions::of(&changed, probe.entry).command(crate::program::target(probe.entry), &[]),
     })
 }
 

@@ -17,16 +17,18 @@ pub fn build() -> &'static str {
     })
 }
 
-/// Whether another build of the program may have written this identity.
-pub(super) fn is_of_another_build(identity: &Json) -> bool {
-    identity["build"] != build() || build() == UNKNOWN
+/// Whether other code may have written the identity `kept`: another build of the program, or another revision of a
+/// protocol that it has loaded.
+pub(super) fn is_of_another_build(kept: &Json, here: &Json) -> bool {
+    kept["build"] != build() || build() == UNKNOWN || kept["revision"] != here["revision"] || here["revision"] == ""
 }
 
-/// The identity of a search with that of the program.
+/// The identity of a search with that of the program. Its member `revision` belongs to the program.
 pub(super) fn with_build(identity: &Json) -> Json {
-    let mut all = Map::new();
+    let (mut all, mut identity) = (Map::new(), identity.clone());
+    all.extend(identity.as_object_mut().and_then(|members| members.shift_remove_entry("revision")));
     all.insert("quorate".to_owned(), env!("CARGO_PKG_VERSION").into());
-    all.insert("search".to_owned(), identity.clone());
+    all.insert("search".to_owned(), identity);
     all.insert("build".to_owned(), build().into());
     Json::Object(all)
 }
@@ -41,7 +43,7 @@ pub(super) fn difference(kept: &Json, here: &Json) -> Option<String> {
 pub(super) fn difference_of_searches(kept: &Json, here: &Json) -> Option<String> {
     let [kept_search, search] = [kept, here].map(|identity| {
         let mut search = identity["search"].clone();
-        if let Some(members) = search.as_object_mut().filter(|_| is_of_another_build(kept)) {
+        if let Some(members) = search.as_object_mut().filter(|_| is_of_another_build(kept, here)) {
             members.shift_remove("properties");
         }
         search

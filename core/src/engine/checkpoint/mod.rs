@@ -209,7 +209,7 @@ impl Keeper {
         let tables = folder.read(&manifest.tables)?;
         let numbers: Vec<u32> = tables.as_chunks::<4>().0.iter().map(|number| u32::from_le_bytes(*number)).collect();
         drop(tables);
-        let is_of_another_build = identity::is_of_another_build(&manifest.identity);
+        let is_of_another_build = identity::is_of_another_build(&manifest.identity, &self.identity);
         if is_of_another_build && !system.can_take_back(&numbers) {
             return Ok(None);
         }

@@ -1,0 +1,366 @@
+//! The behaviour of a [dynamic protocol](crate::dynamic). All its values are terms.
+
+mod history;
+mod reader;
+
+use std::any::Any;
+use std::cmp::Ordering;
+use std::sync::Arc;
+
+use stateright::actor::{Envelope, Id};
+
+use self::history::{Fact, Past, or_fail};
+use self::reader::Reader;
+use super::data::{AnyDatum, Data};
+use super::outline::{Declaration, Source};
+use super::{Behaviour, Command, Erased, Input, Kind, NodeView, Outline, Reaction, Reason, StepView, View, WorldView};
+use crate::dynamic::memo::Memoised;
+use crate::dynamic::{Effect, Event, Outcome, Term, name};
+use crate::model::{Reductions, Rename, Renaming};
+use crate::running::caught;
+use crate::store::cast;
+use crate::system::{Evidence, Linearization, PropertyCard};
+
+/// A save that changes more fields can be torn in too many ways.
+const TORN_FIELDS_MAX: usize = 10;
+
+struct Dynamic {
+    name: &'static str,
+    code: Arc<Memoised>,
+    outline: Outline,
+    data: Data,
+    members: Vec<(&'static str, String)>,
+    groups: Vec<Vec<Id>>,
+    /// Each property with its condition and its trigger.
+    properties: Vec<(PropertyCard, Reader, Option<Reader>)>,
+    assumptions: Vec<Reader>,
+    buffered: Vec<&'static str>,
+}
+
+/// Erases the types of an instance.
+pub(crate) fn erased(protocol: &'static str, code: Arc<Memoised>) -> Erased {
+    let declared = &code.code.description().0;
+    let members = declared.members();
+    let groups = declared.roles.iter().filter(|role| role.symmetric && role.count() > 1);
+    let ids = |role: &str| (0..members.len()).filter(|ix| members[*ix].0 == role).map(Id::from).collect();
+    let properties = declared.properties.iter();
+    Erased(Box::new(Dynamic {
+        name: protocol,
+        outline: Outline::default(),
+        data: Data::new(datum),
+        groups: groups.map(|role| ids(&role.name)).collect(),
+        properties: properties.map(|it| (it.card(), Reader::new(it), it.when.as_deref().map(Reader::new))).collect(),
+        assumptions: declared.assumptions.iter().map(Reader::new).collect(),
+        buffered: declared.buffered.iter().map(|field| name(field)).collect(),
+        members,
+        code,
+    }))
+}
+
+fn datum(kind: Kind, value: &dyn Any) -> &dyn AnyDatum {
+    match kind {
+        Kind::State | Kind::Storage | Kind::Timer => cast::<Term>(value),
+        Kind::Message => &cast::<Envelope<Term>>(value).msg,
+        Kind::Options => cast::<Vec<Term>>(value),
+        Kind::Facts => cast::<Vec<Fact>>(value),
+        Kind::History => cast::<Past>(value),
+    }
+}
+
+/// The record `to` with a field as it is in `from`.
+fn with_field(to: &Term, field: &'static str, from: Option<&Term>) -> Term {
+    let others = to.fields().iter().filter(|(other, _)| *other != field).cloned();
+    Term::record(others.chain(from.and_then(|from| Some((field, from.get(field)?.clone())))))
+}
+
+impl Dynamic {
+    fn get<T: 'static>(&self, kind: Kind, number: u32) -> &T {
+        cast(self.data.get(kind, number))
+    }
+
+    fn disk(&self, storage: Option<u32>) -> Option<&Term> {
+        storage.map(|storage| self.get(Kind::Storage, storage))
+    }
+
+    fn message(&self, number: u32) -> &Envelope<Term> {
+        self.get(Kind::Message, number)
+    }
+
+    fn number_message(&self, from: usize, to: usize, message: &Term) -> u32 {
+        self.data.number(Kind::Message, &Envelope { src: from.into(), dst: to.into(), msg: message.clone() })
+    }
+
+    /// Options are sorted, so that a choice among symmetric nodes is equal to its images.
+    fn number_options(&self, mut options: Vec<Term>) -> (u32, u32) {
+        options.sort();
+        options.dedup();
+        (self.data.number(Kind::Options, &options), options.len() as u32)
+    }
+
+    fn reader(&self, condition: usize) -> &Reader {
+        match self.outline.sources[condition] {
+            Source::Property(ix) => &self.properties[ix].1,
+            Source::Trigger(ix) => self.properties[ix].2.as_ref().expect("the trigger was declared"),
+            Source::Assumption(ix) => &self.assumptions[ix],
+        }
+    }
+
+    fn payload(&self, input: Input) -> &Term {
+        match input {
+            Input::Message(message) => &self.message(message).msg,
+            Input::Timer(timer) => self.get(Kind::Timer, timer),
+            Input::Option { options, place } => &self.get::<Vec<Term>>(Kind::Options, options)[place as usize],
+        }
+    }
+
+    fn started(&self, node: usize, storage: Option<u32>) -> Arc<Outcome> {
+        or_fail(self.code.step((node, self.disk(storage).cloned(), None)))
+    }
+
+    fn handled(&self, node: usize, state: u32, input: Option<Input>) -> Arc<Outcome> {
+        let event = input.map_or(Event::Tick, |input| match (input, self.payload(input).clone()) {
+            (Input::Message(number), message) => Event::Message(self.message(number).src.into(), message),
+            (Input::Timer(_), timer) => Event::Timer(timer),
+            (Input::Option { .. }, option) => Event::Choice(option),
+        });
+        or_fail(self.code.step((node, Some(self.get::<Term>(Kind::State, state).clone()), Some(event))))
+    }
+
+    /// What the handler of a step did. A crash has no handler.
+    fn outcome(&self, step: &StepView<'_>) -> Option<Arc<Outcome>> {
+        match step.reason {
+            Reason::Start | Reason::Restart => Some(self.started(step.node, step.before.storage)),
+            Reason::Input(input) => Some(self.handled(step.node, step.before.state?, Some(input))),
+            Reason::Crash => None,
+        }
+    }
+
+    fn reaction(&self, node: usize, outcome: &Outcome) -> Reaction {
+        let data = &self.data;
+        let command = |effect: &Effect| match effect {
+            Effect::Send(to, message) => {
+                Some(Command::Send { to: *to, message: self.number_message(node, *to, message) })
+            }
+            Effect::Save(disk) => Some(Command::Save(data.number(Kind::Storage, disk))),
+            Effect::Sync(field) => Some(Command::Sync(field.clone())),
+            Effect::SetTimer(timer, range) => {
+                Some(Command::SetTimer { timer: data.number(Kind::Timer, timer), range: range.clone() })
+            }
+            Effect::CancelTimer(timer) => Some(Command::CancelTimer(data.number(Kind::Timer, timer))),
+            Effect::Choose(key, options) => {
+                let (options, option_count) = self.number_options(options.clone());
+                Some(Command::Choose { key: data.number_key(key), options, option_count })
+            }
+            Effect::Record(_) | Effect::Invoke(_) | Effect::Return(_) | Effect::Note(_) => None,
+        };
+        let commands = outcome.effects.iter().filter_map(command).collect();
+        Reaction { state: data.number(Kind::State, &outcome.state), commands }
+    }
+
+    /// How many effects come before the crash that interrupts a step: those before the first save that is missing on
+    /// the disk, or before a sync that no later message shows to be complete.
+    fn reached(&self, step: &StepView<'_>, effects: &[Effect]) -> usize {
+        let disk = self.disk(step.after.storage);
+        let is_done = |effect: &Effect| match effect {
+            Effect::Save(saved) => Some(saved) == disk,
+            Effect::Send(to, message) => step.sent.contains(&self.number_message(step.node, *to, message)),
+            _ => false,
+        };
+        let done = effects.iter().rposition(is_done).map_or(0, |at| at + 1);
+        done + effects[done..].iter().take_while(|effect| !matches!(effect, Effect::Save(_) | Effect::Sync(_))).count()
+    }
+}
+
+impl Behaviour for Dynamic {
+    fn outline(&self) -> &Outline {
+        &self.outline
+    }
+
+    fn outline_mut(&mut self) -> &mut Outline {
+        &mut self.outline
+    }
+
+    fn declare<'a>(&'a self, add: &mut dyn FnMut(Declaration<'a>)) {
+        let is_symmetric = self.code.code.description().0.roles.iter().any(|role| role.symmetric);
+        let reductions = if is_symmetric { Reductions::SYMMETRY } else { Reductions::NONE };
+        add(Declaration::Protocol { name: self.name, reductions });
+        self.members.iter().for_each(|(role, name)| add(Declaration::Member { role, name }));
+        for (card, condition, trigger) in &self.properties {
+            add(Declaration::Property {
+                card,
+                condition: condition.info(),
+                trigger: trigger.as_ref().map(Reader::info),
+            });
+        }
+        for assumption in &self.assumptions {
+            add(Declaration::Assumption { name: name(&assumption.condition.name), condition: assumption.info() });
+        }
+        self.buffered.iter().for_each(|field| add(Declaration::StoragePart(field)));
+        if is_symmetric {
+            add(Declaration::Groups(&self.groups));
+        }
+    }
+
+    fn data(&self) -> &Data {
+        &self.data
+    }
+
+    fn start(&self, node: usize, storage: Option<u32>) -> Reaction {
+        self.reaction(node, &self.started(node, storage))
+    }
+
+    fn react(&self, node: usize, state: u32, input: Input) -> Reaction {
+        self.reaction(node, &self.handled(node, state, Some(input)))
+    }
+
+    fn tick_clock(&self, node: usize, state: u32) -> u32 {
+        let outcome = self.handled(node, state, None);
+        let state = outcome.effects.is_empty().then(|| self.data.number(Kind::State, &outcome.state));
+        or_fail(state.ok_or_else(|| "a tick of the clock may change only the state".to_owned()))
+    }
+
+    fn corrupt(&self, message: u32) -> Vec<u32> {
+        let ((from, to), sent) = (self.ends(message), &self.message(message).msg);
+        let payloads = or_fail(self.code.code.corrupt(to, sent));
+        payloads
+            .iter()
+            .filter(|payload| *payload != sent)
+            .map(|payload| self.number_message(from, to, payload))
+            .collect()
+    }
+
+    /// Each field is written atomically, so a torn save has some of the changed fields.
+    fn tear(&self, before: Option<u32>, saved: u32) -> Vec<u32> {
+        let (before, saved) = (self.disk(before), self.get::<Term>(Kind::Storage, saved));
+        let is_changed = |(field, value): &&(&str, Term)| before.and_then(|before| before.get(field)) != Some(value);
+        let changed: Vec<_> = saved.fields().iter().filter(is_changed).map(|(field, _)| *field).collect();
+        assert!(changed.len() <= TORN_FIELDS_MAX, "torn saves support at most {TORN_FIELDS_MAX} changed fields");
+        let torn = |lost: usize| {
+            let lost = changed.iter().enumerate().filter(|(ix, _)| lost >> ix & 1 == 1);
+            self.data
+                .number(Kind::Storage, &lost.fold(saved.clone(), |rest, (_, field)| with_field(&rest, field, before)))
+        };
+        (1..(1 << changed.len()) - 1).map(torn).collect()
+    }
+
+    fn copy_part(&self, part: usize, from: Option<u32>, to: u32) -> u32 {
+        self.data.number(Kind::Storage, &with_field(self.get(Kind::Storage, to), self.buffered[part], self.disk(from)))
+    }
+
+    fn weight(&self, _: usize, _: Reason) -> f64 {
+        1.0
+    }
+
+    fn label(&self, input: Input) -> Option<String> {
+        self.code.code.label(self.payload(input))
+    }
+
+    fn note(&self, step: &StepView<'_>) -> Option<String> {
+        let outcome = self.outcome(step)?;
+        let notes =
+            outcome.effects.iter().filter_map(|it| if let Effect::Note(note) = it { Some(&**note) } else { None });
+        let notes: Vec<&str> = notes.collect();
+        (!notes.is_empty()).then(|| notes.join("; "))
+    }
+
+    fn ends(&self, message: u32) -> (usize, usize) {
+        let Envelope { src, dst, .. } = self.message(message);
+        (usize::from(*src), usize::from(*dst))
+    }
+
+    fn first_history(&self) -> u32 {
+        self.data.number(Kind::History, &Past::new(self.code.code.description().0.history.clone()))
+    }
+
+    fn observe(&self, steps: &[StepView<'_>]) -> Option<u32> {
+        let declared = &self.code.code.description().0;
+        if self.outline.skips_observer || declared.history.is_none() && declared.object.is_none() {
+            return None;
+        }
+        // A second step is the crash that interrupts the first.
+        let (step, is_interrupted) = (steps.first()?, steps.len() > 1);
+        let effects = &self.outcome(step)?.effects;
+        let end = if is_interrupted { self.reached(step, effects) } else { effects.len() };
+        let fact = |effect: &Effect| match effect {
+            Effect::Record(fact) => Some(Fact::Own(fact.clone())),
+            Effect::Invoke(operation) => Some(Fact::invoked(step.node, operation)),
+            Effect::Return(answer) => Some(Fact::returned(step.node, answer)),
+            _ => None,
+        };
+        let facts: Vec<Fact> = effects[..end].iter().filter_map(fact).collect();
+        (!facts.is_empty()).then(|| self.data.number(Kind::Facts, &facts))
+    }
+
+    fn select_facts(&self, facts: u32, readers: &[&str]) -> Option<u32> {
+        let all = self.properties.iter().map(|(_, reader, _)| reader).chain(&self.assumptions).map(|it| &it.condition);
+        let named =
+            all.filter(|it| readers.contains(&&*it.name)).flat_map(|it| [Some(it), it.when.as_deref()]).flatten();
+        let is_read = |fact: &&Fact| {
+            named.clone().any(|it| if matches!(fact, Fact::Own(_)) { it.reads_history } else { it.linearizable })
+        };
+        let selected: Vec<Fact> = self.get::<Vec<Fact>>(Kind::Facts, facts).iter().filter(is_read).cloned().collect();
+        (!selected.is_empty()).then(|| self.data.number(Kind::Facts, &selected))
+    }
+
+    fn record(&self, history: u32, facts: u32) -> u32 {
+        let mut next = self.get::<Past>(Kind::History, history).clone();
+        self.get::<Vec<Fact>>(Kind::Facts, facts).iter().for_each(|fact| next.record(fact, &self.code));
+        self.data.number(Kind::History, &next)
+    }
+
+    fn linearization(&self, history: u32) -> Option<Linearization> {
+        caught(|| self.get::<Past>(Kind::History, history).linearization(&self.code)).ok()?
+    }
+
+    fn read(&self, condition: usize, _: usize, view: NodeView) -> u32 {
+        self.reader(condition).read(&self.data, view)
+    }
+
+    fn judge(&self, condition: usize, view: View<'_>) -> Option<Evidence> {
+        self.reader(condition).judge(&self.code, &self.data, view, None)
+    }
+
+    fn judge_step(&self, condition: usize, before: View<'_>, after: View<'_>) -> Option<Evidence> {
+        self.reader(condition).judge(&self.code, &self.data, after, Some(before))
+    }
+
+    fn measure_step(&self, _: usize, _: &StepView<'_>) -> f64 {
+        0.0
+    }
+
+    fn measure_end(&self, _: usize, _: &WorldView) -> f64 {
+        0.0
+    }
+
+    fn compare(&self, kind: Kind, one: u32, other: u32) -> Ordering {
+        match kind {
+            Kind::Message => self.message(one).cmp(self.message(other)),
+            _ => self.get::<Term>(kind, one).cmp(self.get(kind, other)),
+        }
+    }
+
+    fn rename(&self, kind: Kind, number: u32, images: &[u8]) -> u32 {
+        let (data, names) = (&self.data, &Renaming::new(images));
+        match kind {
+            Kind::State | Kind::Storage | Kind::Timer => {
+                data.number(kind, &self.get::<Term>(kind, number).rename(names))
+            }
+            Kind::Message => data.number(kind, &self.message(number).rename(names)),
+            Kind::Options => self.number_options(self.get::<Vec<Term>>(kind, number).rename(names)).0,
+            Kind::Facts => data.number(kind, &self.get::<Vec<Fact>>(kind, number).rename(names)),
+            Kind::History => data.number(kind, &self.get::<Past>(kind, number).rename(names)),
+        }
+    }
+
+    fn single_option(&self, options: u32, place: u32) -> u32 {
+        self.number_options(vec![self.payload(Input::Option { options, place }).clone()]).0
+    }
+
+    fn retransmits(&self, _: u32, _: u32) -> bool {
+        false
+    }
+
+    fn is_stale(&self, _: usize, _: NodeView, _: u32) -> bool {
+        false
+    }
+}

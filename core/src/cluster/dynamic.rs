@@ -1,0 +1,165 @@
+//! A dynamic protocol in a catalogue.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use super::any::AnyCluster;
+use super::entry::{AssumptionCard, Entry, Instance, Roles, places, values};
+use crate::behaviour::dynamic::erased;
+use crate::dynamic::description::{Condition, Declared};
+use crate::dynamic::memo::Memoised;
+use crate::dynamic::{DynamicProtocol, name};
+use crate::model::{DeviationCard, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions};
+use crate::system::{Explain, ObservableCard, PropertyCard};
+
+/// The instances that stay alive after their last use. Each may own processes.
+const INSTANCES_MAX: usize = 4;
+
+/// The parameters that differ from their defaults, and the deviations.
+type Settings = (Vec<(&'static str, ParamValue)>, Vec<&'static str>);
+
+/// The catalogue's line for a [`DynamicProtocol`].
+pub struct DynamicEntry {
+    name: &'static str,
+    file: Option<&'static str>,
+    aliases: &'static [&'static str],
+    protocol: Arc<dyn DynamicProtocol>,
+    /// The description of the instance with all defaults.
+    declared: Declared,
+    parameters: Vec<Parameter>,
+    deviations: &'static [DeviationCard],
+    /// The one that was used last comes first.
+    instances: Mutex<VecDeque<(Settings, Arc<Memoised>)>>,
+}
+
+impl DynamicEntry {
+    /// Asks the protocol for its instance with all defaults, whose description gives the names of all instances.
+    ///
+    /// # Errors
+    /// If there is no such instance.
+    pub fn new(protocol_name: &str, protocol: Arc<dyn DynamicProtocol>) -> Result<Self, String> {
+        let code = protocol.instance(&[], &[])?;
+        let declared = code.description().0.clone();
+        Ok(Self {
+            name: name(protocol_name),
+            file: None,
+            aliases: &[],
+            protocol,
+            parameters: declared.parameters(),
+            deviations: declared.deviation_cards().leak(),
+            declared,
+            instances: Mutex::new([(Settings::default(), Arc::new(Memoised::new(code)))].into()),
+        })
+    }
+
+    /// Sets the [file](Entry::file) that the protocol comes from. It and the other `spellings` of its path become
+    /// aliases.
+    #[must_use]
+    pub fn in_file(self, file: &str, spellings: &[String]) -> Self {
+        // The first alias identifies checkpoints, so it must not depend on the working directory.
+        let mut aliases = vec![self.name];
+        for spelling in spellings.iter().map(String::as_str).chain([file]) {
+            if !aliases.contains(&spelling) {
+                aliases.push(name(spelling));
+            }
+        }
+        Self { file: Some(name(file)), aliases: if aliases.len() == 1 { &[] } else { aliases.leak() }, ..self }
+    }
+
+    fn instance(&self, instance: &Instance) -> Result<Arc<Memoised>, String> {
+        let given = self.parameters.iter().zip(values(&self.parameters, instance)?);
+        let params =
+            given.filter(|(it, value)| it.domain.default_value() != *value).map(|(it, value)| (it.name, value));
+        let places = places(self.deviations, instance)?;
+        let deviations = (0..self.deviations.len()).filter(|ix| places.contains(ix)).map(|ix| self.deviations[ix].name);
+        let settings: Settings = (params.collect(), deviations.collect());
+        let mut instances = self.instances.lock().unwrap_or_else(PoisonError::into_inner);
+        let kept = instances.iter().position(|(other, _)| *other == settings).and_then(|at| instances.remove(at));
+        let code = match kept {
+            Some((_, code)) => code,
+            None => Arc::new(Memoised::new(self.protocol.instance(&settings.0, &settings.1)?)),
+        };
+        if code.code.description().0.names() != self.declared.names() {
+            return Err("all instances must declare the same parameters, deviations, properties and assumptions".into());
+        }
+        instances.push_front((settings, Arc::clone(&code)));
+        instances.truncate(INSTANCES_MAX);
+        Ok(code)
+    }
+
+    fn cluster(
+        &self,
+        properties: Option<&[String]>,
+        instance: &Instance,
+        with: Reductions,
+    ) -> Result<AnyCluster, String> {
+        let environment = &instance.environment;
+        let behaviour =
+            erased(self.name, self.instance(instance)?).select(&environment.protocol_assumptions(), properties)?;
+        AnyCluster::new(behaviour, environment, with, None)
+    }
+}
+
+impl Entry for DynamicEntry {
+    fn card(&self) -> ProtocolInfo {
+        let title = if self.declared.title.is_empty() { self.name } else { name(&self.declared.title) };
+        let (source, modelled) = (self.file.unwrap_or_default(), name(&self.declared.about));
+        ProtocolInfo { source, modelled, ..ProtocolInfo::new(self.name, title) }
+    }
+
+    fn aliases(&self) -> &'static [&'static str] {
+        self.aliases
+    }
+
+    fn file(&self) -> Option<&'static str> {
+        self.file
+    }
+
+    fn revision(&self, instance: &Instance) -> Option<String> {
+        Some(self.instance(instance).ok()?.code.description().0.revision.clone())
+    }
+
+    fn parameters(&self) -> Vec<Parameter> {
+        self.parameters.clone()
+    }
+
+    fn deviations(&self) -> &'static [DeviationCard] {
+        self.deviations
+    }
+
+    fn properties(&self) -> Vec<PropertyCard> {
+        self.declared.properties.iter().map(Condition::card).collect()
+    }
+
+    fn assumptions(&self) -> Vec<AssumptionCard> {
+        let card = |it: &Condition| AssumptionCard { name: name(&it.name), about: name(&it.about) };
+        self.declared.assumptions.iter().map(card).collect()
+    }
+
+    fn observables(&self) -> Vec<ObservableCard> {
+        Vec::new()
+    }
+
+    fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), String> {
+        let code = self.instance(instance)?;
+        let declared = &code.code.description().0;
+        Ok((declared.network, declared.roles.iter().map(|role| (name(&role.name), role.count())).collect()))
+    }
+
+    fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
+        Ok(Box::new(self.cluster(None, instance, reductions)?))
+    }
+
+    fn build_for(
+        &self,
+        properties: &[String],
+        instance: &Instance,
+        with: Reductions,
+    ) -> Result<Box<dyn Explain>, String> {
+        Ok(Box::new(self.cluster(Some(properties), instance, with)?))
+    }
+
+    fn build_cluster(&self, instance: &Instance) -> Result<AnyCluster, String> {
+        self.cluster(Some(&[]), instance, Reductions::NONE)
+    }
+}

@@ -1,0 +1,239 @@
+//! The names in an instance of a dynamic protocol.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+
+use super::{Term, name};
+use crate::model::{DeviationCard, Domain, NetworkKind, ParamValue, Parameter};
+use crate::system::{FairClass, Fairness, Level, PropertyCard, PropertyKind, PropertySet};
+
+/// Symmetry stores the number of a node in a byte.
+const NODES_MAX: usize = 255;
+
+/// Parameters, deviations, roles and properties of an instance. `docs/model-protocol.md` has every key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Description(pub(crate) Declared);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Declared {
+    pub(crate) title: String,
+    pub(crate) about: String,
+    params: Vec<Param>,
+    deviations: Vec<Deviation>,
+    pub(crate) roles: Vec<Role>,
+    pub(crate) network: NetworkKind,
+    pub(crate) properties: Vec<Condition>,
+    pub(crate) assumptions: Vec<Condition>,
+    /// The first history.
+    pub(crate) history: Option<Term>,
+    /// The first state of the sequential object.
+    pub(crate) object: Option<Term>,
+    /// The fields of disks that need a sync.
+    pub(crate) buffered: Vec<String>,
+    /// Changes whenever the code does.
+    pub(crate) revision: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Param {
+    name: String,
+    #[serde(default)]
+    about: String,
+    default: ParamValue,
+    min: Option<usize>,
+    max: Option<usize>,
+    #[serde(default)]
+    options: Vec<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Deviation {
+    name: String,
+    #[serde(default)]
+    about: String,
+    breaks: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Role {
+    pub(crate) name: String,
+    count: Option<usize>,
+    #[serde(default)]
+    pub(crate) symmetric: bool,
+}
+
+/// A property, its trigger, or an assumption, with what it reads.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Condition {
+    pub(crate) name: String,
+    pub(crate) about: String,
+    pub(crate) kind: Option<PropertyKind>,
+    fairness: BTreeMap<FairClass, Level>,
+    pub(crate) when: Option<Box<Condition>>,
+    /// The fields of nodes. With `None` it does not even read which nodes are up.
+    pub(crate) reads: Option<Vec<String>>,
+    pub(crate) reads_disk: bool,
+    pub(crate) reads_history: bool,
+    pub(crate) reads_in_flight: bool,
+    /// Whether it is the linearizability of the calls, which quorate evaluates.
+    pub(crate) linearizable: bool,
+}
+
+impl Description {
+    /// Reads a description.
+    ///
+    /// # Errors
+    /// If a key is unknown, a name is invalid or used twice, or two parts contradict each other.
+    pub fn from_json(text: &str) -> Result<Self, String> {
+        let mut declared: Declared = serde_json::from_str(text).map_err(|error| error.to_string())?;
+        declared.check()?;
+        declared.roles.retain(|role| role.count() > 0);
+        for property in &mut declared.properties {
+            property.when.iter_mut().for_each(|trigger| trigger.name = format!("{}:when", property.name));
+        }
+        Ok(Self(declared))
+    }
+
+    /// The number of nodes.
+    pub fn node_count(&self) -> usize {
+        self.0.node_count()
+    }
+}
+
+impl Role {
+    pub(crate) fn count(&self) -> usize {
+        self.count.unwrap_or(1)
+    }
+
+    fn members(&self) -> impl Iterator<Item = String> {
+        (0..self.count()).map(|ix| if self.count() == 1 { self.name.clone() } else { format!("{}{ix}", self.name) })
+    }
+}
+
+impl Condition {
+    pub(crate) fn card(&self) -> PropertyCard {
+        let fairness = self.fairness.iter().fold(Fairness::default(), |all, (class, level)| all.with(*class, *level));
+        PropertyCard {
+            fairness,
+            ..PropertyCard::new(&self.name, self.kind.unwrap_or(PropertyKind::Always), &self.about)
+        }
+    }
+}
+
+impl Param {
+    fn parameter(&self) -> Parameter {
+        let domain = match &self.default {
+            ParamValue::Flag(default) => Domain::Flag { default: *default },
+            ParamValue::Count(default) => {
+                Domain::Count { default: *default, bounds: self.min.unwrap_or(0)..=self.max.unwrap_or(*default) }
+            }
+            ParamValue::Choice(default) => {
+                let options: Vec<_> = self.options.iter().map(|option| (name(option), "")).collect();
+                Domain::Choice { default: name(default), options: options.leak() }
+            }
+        };
+        Parameter::new(name(&self.name), &self.about, domain)
+    }
+}
+
+impl Declared {
+    fn node_count(&self) -> usize {
+        self.roles.iter().fold(0, |count, role| role.count().saturating_add(count))
+    }
+
+    /// The role and the name of each node.
+    pub(crate) fn members(&self) -> Vec<(&'static str, String)> {
+        self.roles.iter().flat_map(|role| role.members().map(|member| (name(&role.name), member))).collect()
+    }
+
+    pub(crate) fn parameters(&self) -> Vec<Parameter> {
+        self.params.iter().map(Param::parameter).collect()
+    }
+
+    pub(crate) fn deviation_cards(&self) -> Vec<DeviationCard> {
+        let card = |it: &Deviation| DeviationCard {
+            name: name(&it.name),
+            about: name(&it.about),
+            breaks: it.breaks.as_deref().map(name),
+        };
+        self.deviations.iter().map(card).collect()
+    }
+
+    /// What must be the same in all instances.
+    pub(crate) fn names(&self) -> (Vec<&str>, Vec<Option<PropertyKind>>) {
+        let conditions = || self.properties.iter().chain(&self.assumptions);
+        let names = self.params.iter().map(|it| &*it.name).chain(self.deviations.iter().map(|it| &*it.name));
+        (names.chain(conditions().map(|it| &*it.name)).collect(), conditions().map(|it| it.kind).collect())
+    }
+
+    fn check(&self) -> Result<(), String> {
+        if !(1..=NODES_MAX).contains(&self.node_count()) {
+            return Err(format!("there are {} nodes; expected 1 to {NODES_MAX}", self.node_count()));
+        }
+        if self.properties.len() >= PropertySet::CAPACITY {
+            return Err(format!("there are more than {} properties", PropertySet::CAPACITY - 1));
+        }
+        let conditions = self.properties.iter().chain(&self.assumptions).map(|it| &*it.name);
+        check_names("property or assumption", conditions.chain(["handlers-behave"]).collect())?;
+        check_names("parameter", self.params.iter().map(|it| &*it.name).collect())?;
+        check_names("deviation", self.deviations.iter().map(|it| &*it.name).collect())?;
+        check_names("role", self.roles.iter().map(|it| &*it.name).collect())?;
+        check_names("node", self.members().iter().map(|(_, name)| &**name).collect())?;
+        for Parameter { name, domain, .. } in self.parameters() {
+            if !domain.contains(&domain.default_value()) {
+                return Err(format!("the default of `{name}` is not {domain}"));
+            }
+        }
+        let properties = || self.properties.iter().map(|it| &*it.name).chain(["handlers-behave"]);
+        for Deviation { name, breaks, .. } in &self.deviations {
+            if let Some(unknown) = breaks.as_deref().filter(|broken| properties().all(|known| known != *broken)) {
+                let near = crate::nearest::nearest(unknown, properties());
+                let near = near.map(|near| format!("; did you mean `{near}`?")).unwrap_or_default();
+                return Err(format!("the deviation `{name}` breaks {unknown:?}, which is no property{near}"));
+            }
+        }
+        for (conditions, are_properties) in [(&self.properties, true), (&self.assumptions, false)] {
+            for condition in conditions {
+                let mistake = self.mistake(condition, are_properties);
+                mistake.map_or(Ok(()), |mistake| Err(format!("`{}`: {mistake}", condition.name)))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn mistake(&self, condition: &Condition, is_property: bool) -> Option<&'static str> {
+        let Condition { kind, when, reads, reads_disk, reads_history, reads_in_flight, linearizable, .. } = condition;
+        let reads_any = reads.is_some() || *reads_history || *reads_in_flight;
+        let mistakes = [
+            (kind.is_some() != is_property, "a property needs a `kind`, and nothing else has one"),
+            (when.is_some() && *kind != Some(PropertyKind::LeadsTo), "only `leads-to` has a `when`"),
+            (*reads_disk && reads.is_none(), "`reads_disk` needs the fields in `reads`"),
+            (*reads_history && self.history.is_none(), "it reads the history, and there is none"),
+            (*linearizable && self.object.is_none(), "`linearizable` needs an `object`"),
+            (
+                *linearizable && (reads_any || *kind != Some(PropertyKind::Always)),
+                "`linearizable` is for an `always` property that reads nothing else",
+            ),
+        ];
+        let own = mistakes.into_iter().find(|(is_made, _)| *is_made).map(|(_, mistake)| mistake);
+        own.or_else(|| self.mistake(when.as_ref()?, false))
+    }
+}
+
+fn check_names(noun: &str, mut names: Vec<&str>) -> Result<(), String> {
+    let is_word = |name: &str| {
+        name.starts_with(char::is_alphanumeric) && name.chars().all(|c| c.is_alphanumeric() || "-_".contains(c))
+    };
+    if let Some(name) = names.iter().find(|name| !is_word(name)) {
+        return Err(format!("{name:?} is no name for a {noun}; use letters and digits, with `-` or `_` between them"));
+    }
+    names.sort_unstable();
+    let twice = names.windows(2).find(|pair| pair[0] == pair[1]);
+    twice.map_or(Ok(()), |pair| Err(format!("the {noun} `{}` exists already", pair[0])))
+}

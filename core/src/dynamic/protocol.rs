@@ -1,0 +1,118 @@
+//! The traits of a protocol that is described at run time.
+
+use std::ops::Range;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::{Description, Term};
+use crate::model::ParamValue;
+
+/// A protocol whose parameters, deviations, roles and properties are known only at run time.
+pub trait DynamicProtocol: Send + Sync {
+    /// The instance with these deviations, and with the parameters that differ from their defaults. The caller has
+    /// checked them against the description of the instance without any.
+    ///
+    /// # Errors
+    /// A sentence that says why there is no such instance.
+    fn instance(&self, params: &[(&str, ParamValue)], deviations: &[&str]) -> Result<Arc<dyn Handlers>, String>;
+}
+
+/// The code of one instance. Nodes are numbered from 0, in the order of the roles.
+///
+/// An error is reported like a panic in a Rust protocol: as a violation, with a shortest run that leads to the call.
+#[allow(unused_variables, reason = "the defaults ignore their arguments")]
+#[allow(clippy::missing_errors_doc, reason = "errors mean the same for all methods")]
+pub trait Handlers: Send + Sync {
+    /// The names in the instance.
+    fn description(&self) -> &Description;
+
+    /// Starts a node, or restarts it with what it has saved.
+    fn start(&self, node: usize, disk: Option<&Term>) -> Result<Outcome, String>;
+
+    /// Runs the handler of a node for an event.
+    fn handle(&self, node: usize, state: &Term, event: &Event) -> Result<Outcome, String>;
+
+    /// Evaluates a condition, and returns its evidence: against an invariant or an assumption, of a witness or a
+    /// trigger, or of what a liveness property lacks. The trigger of the property `NAME` is called `NAME:when`.
+    ///
+    /// A scene is a record with what the condition reads: `nodes`, `history` and `in_flight`. A condition on steps also
+    /// gets the scene `before` the step.
+    fn judge(&self, condition: &str, scene: &Term, before: Option<&Term>) -> Result<Option<String>, String>;
+
+    /// The history after a fact of [`Effect::Record`].
+    fn record(&self, history: &Term, fact: &Term) -> Result<Term, String> {
+        Err("the protocol records no history".to_owned())
+    }
+
+    /// Applies an operation of [`Effect::Invoke`] to the sequential object. Returns the new object and the answer.
+    fn apply(&self, object: &Term, operation: &Term) -> Result<(Term, Term), String> {
+        Err("the protocol has no sequential object".to_owned())
+    }
+
+    /// What may arrive at `node` in the place of a corrupt message.
+    fn corrupt(&self, node: usize, message: &Term) -> Result<Vec<Term>, String> {
+        Ok(Vec::new())
+    }
+
+    /// A message, a timer or an option in a few words.
+    fn label(&self, value: &Term) -> Option<String> {
+        None
+    }
+}
+
+/// What happens to a node that is up.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Event {
+    /// A message arrives from this node.
+    Message(usize, Term),
+    /// A timer fires.
+    Timer(Term),
+    /// This option of an open choice is taken.
+    Choice(Term),
+    /// The node's clock ticks, in timed mode. The handler may change only the state.
+    Tick,
+}
+
+/// What a handler does besides changing the state.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Effect {
+    /// Sends a message to this node.
+    Send(usize, Term),
+    /// Replaces the contents of the node's disk with this record.
+    Save(Term),
+    /// Makes this buffered field of the disk survive a power failure.
+    Sync(String),
+    /// Sets a timer, or sets it again. Only timed mode reads the range. With `0..0` it may fire at any moment.
+    SetTimer(Term, Range<Duration>),
+    /// Cancels a timer.
+    CancelTimer(Term),
+    /// Opens the choice with this key. Without options it closes the choice.
+    Choose(String, Vec<Term>),
+    /// Adds a fact to the history.
+    Record(Term),
+    /// The node, as a client of the sequential object, invokes this operation. It gives up a call that is still open.
+    Invoke(Term),
+    /// The node's open call returns this answer.
+    Return(Term),
+    /// Describes the step in reports.
+    Note(String),
+}
+
+/// The result of a handler.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Outcome {
+    /// The node's new state: a record of its fields.
+    pub state: Term,
+    /// The effects, in order.
+    pub effects: Vec<Effect>,
+}
+
+impl Outcome {
+    /// A new state, and the effects in order.
+    pub fn new(state: Term, effects: Vec<Effect>) -> Self {
+        Self { state, effects }
+    }
+}

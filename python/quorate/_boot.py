@@ -1,0 +1,53 @@
+"""The argument of `python -c`. It reads the other modules of this package from its input, and serves the model.
+
+An interpreter that is too old must still be able to parse this file.
+"""
+
+import sys
+
+# `-c` adds the working directory, where a file could take the place of a standard module.
+sys.path[:] = [folder for folder in sys.path if folder]
+
+import json
+import os
+
+
+def main():
+    # type: () -> None
+    # The model gets neither end of the connection: what it prints goes to standard error.
+    requests, answers = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
+    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+    os.dup2(2, 1)
+    sys.stdout = sys.stderr
+    sources = dict(json.loads(requests.readline().decode("utf-8")))
+    if sys.version_info < (3, 10):  # noqa: UP036
+        error = "it needs Python 3.10 or newer, and " + sys.executable + " is older; name another in QUORATE_PYTHON"
+        answers.write((json.dumps({"error": error}) + "\n").encode())
+        answers.flush()
+        return
+
+    from importlib.machinery import ModuleSpec
+
+    class Library:
+        def find_spec(self, name, path=None, target=None):  # type: ignore[no-untyped-def]
+            package, _, module = name.partition(".")
+            if package == "quorate" and (module or "__init__") in sources:
+                return ModuleSpec(name, self, is_package=not module)  # type: ignore[arg-type]
+            return None
+
+        def create_module(self, spec):  # type: ignore[no-untyped-def]
+            return None
+
+        def exec_module(self, module):  # type: ignore[no-untyped-def]
+            source = sources[module.__name__.partition(".")[2] or "__init__"]
+            exec(compile(source, "<" + module.__name__ + ">", "exec"), vars(module))
+
+    sys.meta_path.insert(0, Library())
+
+    from quorate._serve import serve
+
+    serve(sys.argv[1], requests, answers)
+
+
+if __name__ == "__main__":
+    main()

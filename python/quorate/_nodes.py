@@ -1,0 +1,273 @@
+"""Nodes, references to them, and messages."""
+
+from __future__ import annotations
+
+from ._context import HANDLER, PROPERTY, context, emit, only_while_loading, refuse, suggestion
+from ._declare import declared
+from ._values import NodeId, Record, decode, encode_named
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable
+    from typing import Any, NoReturn, TypeVar
+
+    Value = TypeVar("Value")
+    Function = TypeVar("Function", bound=Callable[..., Any])
+
+RETURN = "Return"
+"""The message with the result of a call that is awaited."""
+_VARIADIC = 0x04 | 0x08  # The flags of code with `*args` or `**kwargs`.
+
+labels: dict[Any, str] = {}
+corruptions: dict[Any, Any] = {}
+
+
+class Durable:
+    def __init__(self, first: Any, is_buffered: bool) -> None:
+        self.first, self.is_buffered = first, is_buffered
+
+
+def durable(first: Value, *, buffered: bool = False) -> Value:
+    """A field that `self.save()` writes to the disk, and that a restart reads from it.
+
+    A power failure may lose what is saved in a `buffered` field, until `self.sync()`.
+    """
+    return Durable(first, buffered)  # type: ignore[return-value]
+
+
+def label(text: str) -> Callable[[Function], Function]:
+    """How reports show the message or the timer of this handler: a format string over its arguments."""
+
+    def decorate(handler: Function) -> Function:
+        labels[handler] = text
+        return handler
+
+    return decorate
+
+
+def corrupts(handler: Callable[..., Any]) -> Callable[[Function], Function]:
+    """Marks a function that gets the arguments of this handler's message, and returns what `--corrupt` may change.
+
+    The result is a list of dicts, each with new values for some of the arguments.
+    """
+
+    def decorate(function: Function) -> Function:
+        corruptions[handler] = function
+        return function
+
+    return decorate
+
+
+def message_name(method: str) -> str:
+    return "".join(word[:1].upper() + word[1:] for word in method.split("_"))
+
+
+def parameters(method: Any) -> tuple[Any, tuple[str, ...]]:
+    """The function inside any decorators, and the names of its parameters after `self`."""
+    while hasattr(method, "__wrapped__"):
+        method = method.__wrapped__
+    code = method.__code__
+    return method, code.co_varnames[1 : code.co_argcount + code.co_kwonlyargcount]
+
+
+def message(name: str, method: Any, args: tuple[Any, ...], named: dict[str, Any]) -> dict[str, Any]:
+    """The call of a method as a value. Wrong arguments are an error here, at the line of the sender."""
+    function, names = parameters(method)
+    code = function.__code__
+    if code.co_flags & _VARIADIC or code.co_posonlyargcount > 1 or hasattr(method, "_is_async"):
+        refuse(f"`{name}` cannot be a handler: it must be a plain `def` with named parameters")
+    if len(args) >= code.co_argcount:
+        refuse(f"`{name}` takes {code.co_argcount - 1} arguments after `self`, and gets {len(args)}")
+    arguments = dict(zip(names, args, strict=False))
+    if named or len(args) < len(names):
+        for key in named:
+            if key not in names or key in arguments:
+                refuse(f"`{name}` has no further parameter `{key}`{suggestion(key, names[len(args) :])}")
+        # With its defaults, the same call is the same message.
+        defaults = dict(zip(names[: code.co_argcount - 1][::-1], (function.__defaults__ or ())[::-1], strict=False))
+        arguments = {**defaults, **(function.__kwdefaults__ or {}), **arguments, **named}
+        for key in names:
+            if key not in arguments:
+                refuse(f"`{name}` needs the argument `{key}`")
+    return {message_name(name): encode_named(arguments)}
+
+
+def deliver(record: Any, value: dict[str, Any]) -> Any:
+    """Calls the method that `message` has made a value of."""
+    ((tag, fields),) = value.items()
+    context.function = method = record._handlers[tag]
+    return method(record, **{name: decode(item) for name, item in fields.items() if name != "await"})
+
+
+def prepare(kind: Any) -> None:
+    """Completes a class once the model has loaded."""
+    firsts = {name: value.first if type(value) is Durable else value for name, value in kind._fields.items()}
+    kind._first, kind._handlers = encode_named(firsts), {}
+    for name, method in kind._methods.items():
+        if message_name(name) in (RETURN, *kind._handlers):
+            context.function = method
+            refuse(f"rename `{name}`: there is another message `{message_name(name)}`")
+        kind._handlers[message_name(name)] = method
+
+
+class Unresolved:
+    """What only `await` turns into a value."""
+
+    __slots__ = ()
+
+    def _misused(self, *_: object) -> NoReturn:
+        refuse("this has no value without `await`, which only `async def run` and its helpers can use")
+
+    __bool__ = __eq__ = __ne__ = __hash__ = _misused
+
+
+class Sent(Unresolved):
+    """A message that was just sent."""
+
+    __slots__ = ("fields", "to")
+
+    def __init__(self, to: Ref, fields: dict[str, Any]) -> None:
+        self.to, self.fields = to, fields
+
+
+class Ref(NodeId):
+    """A node, as others see it. Handlers send it messages, and properties read its fields."""
+
+    __slots__ = ("_name", "_role", "index")
+    _name: str
+    _role: Any
+    index: int
+    """Its place among the nodes of its role, from 0."""
+
+    def __init__(self, role: type[Node], index: int, name: str) -> None:
+        for slot, value in (("_id", len(context.nodes)), ("_role", role), ("index", index), ("_name", name)):
+            object.__setattr__(self, slot, value)
+        context.nodes.append(self)
+
+    def __repr__(self) -> str:
+        return self._name
+
+    def __hash__(self) -> int:
+        return self._id
+
+    def __lt__(self, other: Ref) -> bool:
+        return self._id < other._id
+
+    def __le__(self, other: Ref) -> bool:
+        return self._id <= other._id
+
+    def __copy__(self) -> Ref:
+        return self
+
+    def __deepcopy__(self, _: object) -> Ref:
+        return self
+
+    def __setattr__(self, name: str, value: object) -> None:
+        refuse(f"only {self} can change its `{name}`; send it a message")
+
+    def __getattr__(self, name: str) -> Any:
+        role = self._role
+        if context.phase is PROPERTY:
+            return context.scene.attribute(self, self, name)
+        if name in role._methods:
+            return lambda *args, **named: self._send(name, args, named)
+        if name in role._fields or name == "up":
+            refuse(f"only a property can read `{name}` of {self}; send it a message")
+        near = "" if name.startswith("_") else suggestion(name, role._methods)
+        raise AttributeError(f"{self} has no handler `{name}`{near}")
+
+    def _send(self, name: str, args: tuple[Any, ...], named: dict[str, Any]) -> Sent:
+        if context.phase is not HANDLER:
+            refuse("only a handler can send a message; use the method `start` of a node")
+        value = message(name, self._role._methods[name], args, named)
+        emit("send", self._id, value)
+        return Sent(self, *value.values())
+
+
+class Node(Record):
+    """The base of a role. Each class attribute is a field, and each node gets its own copy of the value."""
+
+    __slots__ = ("me", "sender")
+    me: Ref
+    """This node, as a value for messages and fields."""
+    sender: Ref
+    """The sender of the message that is being handled. None at the start, in a timer and after a choice."""
+
+    def __init_subclass__(cls) -> None:
+        only_while_loading("a role")
+        super().__init_subclass__()
+        for name in (*cls._fields, *cls._methods):
+            if name in ("me", "sender", "up", "index") or name in cls._fields and (hasattr(Node, name) or name == "run"):
+                refuse(f"rename `{name}` in `{cls.__name__}`: every node has that name already")
+
+    def __new__(cls, *_: object, **__: object) -> Any:
+        refuse(f"add nodes with `{cls.__name__}.one()` or `{cls.__name__}.many(count)`")
+
+    def __eq__(self, other: object) -> bool:
+        refuse("compare `self.me`, not `self`")
+
+    def __hash__(self) -> int:
+        refuse("use `self.me`, not `self`")
+
+    @classmethod
+    def one(cls, *, name: str | None = None) -> Ref:
+        """Adds one node of this role. Its name is that of the class, in lower case."""
+        return cls.many(1, name=name)[0]
+
+    @classmethod
+    def many(cls, count: int, symmetric: bool = False, *, name: str | None = None) -> list[Ref]:
+        """Adds nodes of this role. If they are `symmetric`, `--reduce symmetry` may exchange them."""
+        only_while_loading("adding nodes")
+        role = name or cls.__name__.lower()
+        if any(other["name"] == role for other in declared["roles"]):
+            refuse(f"the role `{role}` has its nodes already; give these another with `name=`")
+        declared["roles"].append({"name": role, "count": count, "symmetric": bool(symmetric)})
+        return [Ref(cls, index, role if count == 1 else f"{role}{index}") for index in range(count)]
+
+    def start(self) -> None:
+        """Runs at the start, and after each restart. `async def run` comes after it."""
+
+    def on_tick(self) -> None:
+        """Runs when the node's clock ticks, in timed mode. It may only change fields."""
+
+    def save(self) -> None:
+        """Writes all `durable` fields to the disk, before the messages that follow."""
+        fields = {name: self.__dict__[name] for name, first in self._fields.items() if type(first) is Durable}
+        if not fields:
+            refuse(f"`{type(self).__name__}` has nothing to save; declare a field as `durable(first_value)`")
+        emit("save", encode_named(fields))
+
+    def sync(self) -> None:
+        """Makes what is saved in buffered fields survive a power failure."""
+        for name, first in self._fields.items():
+            if type(first) is Durable and first.is_buffered:
+                emit("sync", name)
+
+    def set_timer(self, handler: Callable[..., Any], *args: Any, ms: int | tuple[int, int] = 0) -> None:
+        """`handler(*args)` may run at any moment from now on, once. In timed mode it runs after `ms`, or in that range."""
+        low, high = ms if isinstance(ms, tuple) else (ms, ms)
+        if type(low) is not int or type(high) is not int or not 0 <= low <= high:
+            refuse("`ms` must be a whole number from 0, or an ascending pair of them")
+        emit("set_timer", self._own_call(handler, args), low, high)
+
+    def cancel_timer(self, handler: Callable[..., Any], *args: Any) -> None:
+        """Cancels the timer with this handler and these arguments, if it is set."""
+        emit("cancel_timer", self._own_call(handler, args))
+
+    def choose(self, handler: Callable[[Value], Any], options: Iterable[Value]) -> None:
+        """In a later step, runs `handler` with one of the options. Each is explored."""
+        calls = [self._own_call(handler, (option,)) for option in options]
+        if not calls:
+            refuse("a choice needs at least one option")
+        emit("choose", handler.__name__, sorted(calls, key=repr))
+
+    def note(self, text: str) -> None:
+        """Describes this step in reports."""
+        emit("note", str(text))
+
+    def _own_call(self, handler: Any, args: tuple[Any, ...]) -> dict[str, Any]:
+        if getattr(handler, "__self__", None) is self:
+            for name, method in self._methods.items():
+                if method is handler.__func__:
+                    return message(name, method, args, {})
+        refuse("expected a public method of this node, without parentheses: `self.method`")

@@ -1,0 +1,300 @@
+"""Properties and assumptions, and what they read.
+
+The checker calls a property once for each combination of the fields that it reads. Those are the fields that its code
+mentions, or the code that it refers to. The search for them may miss one. Reading that field is then an error.
+"""
+
+from __future__ import annotations
+
+from types import CodeType, FunctionType, ModuleType
+
+from ._context import PROPERTY, context, only_while_loading, refuse, suggestion
+from ._history import Recorder, kinds
+from ._nodes import RETURN, Durable, Ref
+from ._rewrite import asserting, returning
+from ._values import decode
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Iterable, Iterator
+    from typing import Any, TypeVar, overload
+
+    Function = TypeVar("Function", bound=Callable[[], Any])
+    Value = TypeVar("Value")
+
+_FAIR_CLASSES = ("deliveries", "timers", "choices", "restarts")
+
+conditions: dict[str, Condition] = {}
+"""Properties, assumptions and triggers, by name."""
+
+
+class Condition:
+    """A function without arguments, and what it reads."""
+
+    def __init__(self, kind: str, function: Any, reads: Iterable[str], card: dict[str, Any]) -> None:
+        self.kind, self.function, self.named, self.card = kind, function, set(reads), card
+        self.is_witness = kind in ("sometimes", "when")
+        self.fields: set[str] = set()
+        self.returns = False
+
+    def describe(self) -> dict[str, Any]:
+        """Finds what it reads, once the model has loaded."""
+        context.function = function = self.function
+        roles = {ref._role for ref in context.nodes}
+        names, values = _mentioned(function, [*roles, *kinds.values()])
+        codes = [_place(value.__code__) for value in values if type(value) is FunctionType]
+        self.returns = function.__code__.co_name == "<lambda>" or _place(function.__code__) in returning
+        if not self.returns and (self.is_witness or asserting.isdisjoint(codes)):
+            needs = "`return`" if self.is_witness else "`assert` or `return`"
+            refuse(f"`{function.__name__}` has no {needs}, so its result is the same in every state")
+        all_fields = {"up"}.union(*(role._fields for role in roles))
+        history_fields = set(kinds["history"]._fields) if "history" in kinds else set()
+        for unknown in sorted(self.named - all_fields - history_fields - {"in_flight", "saved"}):
+            refuse(f"nothing has a field `{unknown}`{suggestion(unknown, all_fields)}")
+        reads_history = any(type(value) is Recorder for value in values) or bool(self.named & history_fields)
+        if reads_history and not any(type(value) is Ref for value in values):
+            names -= history_fields
+        self.fields = (names | self.named) & all_fields
+        card = {
+            **self.card,
+            "reads": sorted(self.fields) if self.fields else None,
+            "reads_disk": bool(self.fields) and ("saved" in self.named or any(value is saved for value in values)),
+            "reads_history": reads_history,
+            "reads_in_flight": "in_flight" in self.named or any(value is in_flight for value in values),
+        }
+        trigger = conditions.get(f"{self.card.get('name')}:when")
+        return {**card, "when": trigger.describe()} if trigger else card
+
+    def evaluate(self, scene: dict[str, Any], earlier: dict[str, Any] | None) -> str | None:
+        """The evidence: against a claim, or of a witness."""
+        context.function, context.scene = self.function, Scene(self, scene, earlier)
+        name = self.function.__name__
+        try:
+            result = self.function()
+        except AssertionError as failed:
+            if self.is_witness:
+                raise
+            return str(failed) or f"an assertion of {name} fails"
+        if self.is_witness:
+            if result and result is not True and type(result) is not str:
+                refuse(f"`{name}` returns a {type(result).__name__}; return True, False or a sentence")
+            return (result if type(result) is str else f"{name}() is true") if result else None
+        if result is False:
+            return f"{name}() is false"
+        if result is not True and (self.returns or result is not None):
+            what = "None" if result is None else f"a {type(result).__name__}"
+            refuse(f"`{name}` returns {what}; return True or False on every path, or use only `assert`")
+        return None
+
+
+def _place(code: CodeType) -> tuple[str, int, str]:
+    return code.co_filename, code.co_firstlineno, code.co_name
+
+
+def _words(code: CodeType) -> Iterator[str]:
+    """The global names, the attributes and the strings in some code."""
+    yield from code.co_names
+    constants = list(code.co_consts)
+    for constant in constants:
+        if isinstance(constant, CodeType):
+            yield from _words(constant)
+        elif isinstance(constant, tuple | frozenset):
+            constants.extend(constant)
+        elif isinstance(constant, str):
+            yield constant
+
+
+def _mentioned(function: Any, classes: list[Any]) -> tuple[set[str], list[Any]]:
+    """The names in a function and in all that it refers to, and the values of those that are global."""
+    names: set[str] = set()
+    values, seen = [], set()
+    pending = [function]
+    while pending:
+        value = pending.pop()
+        if id(value) in seen:
+            continue
+        seen.add(id(value))
+        values.append(value)
+        if type(value) is FunctionType and value.__code__.co_filename in context.files:
+            words = set(_words(value.__code__))
+            names |= words
+            found = [value.__globals__[word] for word in words if word in value.__globals__]
+            # An attribute may be a method of a node, or a name in a module or a class.
+            owners = [*classes, *(it for it in found if isinstance(it, type | ModuleType))]
+            scopes = [vars(base) for owner in owners for base in getattr(owner, "__mro__", [owner])]
+            pending += found + [scope[word] for scope in scopes for word in words if word in scope]
+            pending += [*(value.__defaults__ or ()), *(cell.cell_contents for cell in value.__closure__ or ())]
+        elif type(value) is str:
+            names.add(value)
+        elif type(value) in (list, tuple, dict):
+            pending += value.values() if type(value) is dict else value
+        elif isinstance(value, property | staticmethod | classmethod):
+            pending.append(value.fget if isinstance(value, property) else value.__func__)
+        elif callable(value) and hasattr(value, "__wrapped__"):
+            pending.append(value.__wrapped__)
+    return names, values
+
+
+class Scene:
+    """What one call of a condition reads. Each access decodes the value again, so changing it has no effect."""
+
+    def __init__(self, condition: Condition, now: dict[str, Any], earlier: dict[str, Any] | None) -> None:
+        self.condition, self.now, self.earlier = condition, now, earlier
+
+    def attribute(self, subject: Any, view: Any, name: str) -> Any:
+        """An attribute of a node or of the history. `view` is the subject, or a `View` of it."""
+        kind = kinds["history"] if type(subject) is Recorder else subject._role
+        is_view = type(view) is View
+        scene: Any = self.earlier if is_view and view._is_earlier else self.now
+        if name not in kind._fields and (name != "up" or type(subject) is Recorder):
+            if name in ("me", "index") and type(subject) is Ref:
+                return subject if name == "me" else subject.index
+            for base in kind.__mro__:
+                if name in vars(base) and not name.startswith("__"):
+                    member = vars(base)[name]
+                    return member.__get__(view, kind) if hasattr(member, "__get__") else member
+            raise AttributeError(f"`{kind.__name__}` has no field `{name}`{suggestion(name, kind._fields)}")
+        if type(subject) is Recorder:
+            return decode(self.part(scene, "history", name)[name])
+        if name not in self.condition.fields:
+            self.hidden(name)
+        node = scene["nodes"][subject._id]
+        if name == "up":
+            return node["up"]
+        if is_view and view._is_disk and type(kind._fields[name]) is not Durable:
+            refuse(f"`{name}` is not durable, so it is never saved")
+        fields = self.part(node, "disk", "saved") if is_view and view._is_disk else node["fields"]
+        return decode(fields.get(name, kind._first[name]))
+
+    def part(self, whole: dict[str, Any], key: str, name: str) -> Any:
+        return whole[key] if key in whole else self.hidden(name)
+
+    def hidden(self, name: str) -> None:
+        refuse(f'the code of the property does not show that it reads `{name}`; add `reads=["{name}"]` to its decorator')
+
+
+class View:
+    """A node or the history before the step, or the disk of a node."""
+
+    __slots__ = ("_is_disk", "_is_earlier", "_subject")
+
+    def __init__(self, subject: Any, is_earlier: bool = False, is_disk: bool = False) -> None:
+        if type(subject) is View:
+            is_earlier, is_disk = is_earlier or subject._is_earlier, is_disk or subject._is_disk
+            subject = subject._subject
+        if context.phase is not PROPERTY or type(subject) not in ((Ref,) if is_disk else (Ref, Recorder)):
+            refuse("`before` and `saved` take a node, in a property: `before(node).field`")
+        self._subject, self._is_earlier, self._is_disk = subject, is_earlier, is_disk
+
+    def __getattr__(self, name: str) -> Any:
+        return context.scene.attribute(self._subject, self, name)
+
+    def __eq__(self, other: object) -> bool:
+        refuse("compare fields: `before(node).field == node.field`")
+
+
+def before(subject: Value) -> Value:
+    """In an `always_step` property: a node or the history as it was before the step."""
+    view: Any = View(subject, is_earlier=True)
+    if context.scene.earlier is None:
+        refuse("only an `always_step` property can use `before`")
+    return view  # type: ignore[no-any-return]
+
+
+def saved(node: Ref) -> Any:
+    """In a property: the durable fields of a node as they are on its disk."""
+    return View(node, is_disk=True)
+
+
+class Message:
+    """A message in flight. `name` is that of its handler, or "return" for the result of a call."""
+
+    def __init__(self, sender: Ref, receiver: Ref, name: str, arguments: dict[str, Any]) -> None:
+        self.sender, self.receiver, self.name, self.arguments = sender, receiver, name, arguments
+
+    def __repr__(self) -> str:
+        return f"{self.sender} -> {self.receiver}: {self.name} {self.arguments}"
+
+
+def in_flight() -> list[Message]:
+    """In a property: the messages in flight, sorted. Such a property is evaluated in nearly every state."""
+    if context.phase is not PROPERTY:
+        refuse("only a property can read the messages in flight")
+    messages = []
+    for sent in context.scene.part(context.scene.now, "in_flight", "in_flight"):
+        ((tag, fields),) = sent["message"].items()
+        receiver = context.nodes[sent["to"]]
+        name = "return" if tag == RETURN else receiver._role._handlers[tag].__name__
+        arguments = {key: decode(value) for key, value in fields.items() if key != "await"}
+        messages.append(Message(context.nodes[sent["from"]], receiver, name, arguments))
+    return messages
+
+
+class _Decorator:
+    """Declares a function without arguments as a condition. Its name, with `-` for `_`, is that of the function."""
+
+    def __init__(self, kind: str) -> None:
+        self._kind = kind
+
+    if TYPE_CHECKING:
+
+        @overload
+        def __call__(self, function: Function, /) -> Function: ...
+
+        @overload
+        def __call__(
+            self,
+            /,
+            *,
+            name: str = ...,
+            reads: Iterable[str] = ...,
+            fairness: str | dict[str, str] = ...,
+            when: Callable[[], Any] = ...,
+        ) -> Callable[[Function], Function]: ...
+
+    def __call__(self, function: Any = None, /, **options: Any) -> Any:
+        if function is None:
+            return lambda function: self._declare(function, **options)
+        return self._declare(function, **options)
+
+    def _declare(
+        self, function: Any, name: str = "", reads: Iterable[str] = (), fairness: Any = None, when: Any = None
+    ) -> Any:
+        only_while_loading("a property")
+        for each in (function, when or function):
+            if type(each) is not FunctionType or each.__code__.co_argcount > len(each.__defaults__ or ()):
+                refuse("a property is a function without arguments, outside of any class")
+        name = name or function.__name__.replace("_", "-")
+        if name in conditions:
+            refuse(f"the property `{name}` exists already")
+        card: dict[str, Any] = {"name": name, "about": " ".join((function.__doc__ or "").split())}
+        if self._kind != "assumption":
+            card["kind"] = self._kind
+        if fairness is not None:
+            if self._kind not in ("eventually", "leads-to", "eventually-always"):
+                refuse("only `eventually`, `leads_to` and `eventually_always` have a fairness")
+            card["fairness"] = dict.fromkeys(_FAIR_CLASSES, fairness) if isinstance(fairness, str) else fairness
+        conditions[name] = Condition(self._kind, function, reads, card)
+        if when is not None:
+            conditions[f"{name}:when"] = Condition("when", when, reads, {})
+        return function
+
+
+always = _Decorator("always")
+"""It holds in every reachable state."""
+sometimes = _Decorator("sometimes")
+"""It returns True, or a sentence, in some reachable state."""
+always_step = _Decorator("always-step")
+"""It holds for every step that changes what it reads. `before(node)` is the node before the step."""
+no_deadlock = _Decorator("no-deadlock")
+"""It holds in every state in which only a fault can change something."""
+eventually = _Decorator("eventually")
+"""Every fair run reaches a state in which it holds."""
+leads_to = _Decorator("leads-to")
+"""After each state in which `when` is true, or else after each state, every fair run reaches one in which it holds."""
+eventually_always = _Decorator("eventually-always")
+"""Every fair run reaches a point after which it holds forever."""
+always_possible = _Decorator("always-possible")
+"""From every reachable state, some run leads to one in which it holds."""
+assumption = _Decorator("assumption")
+"""Under `--assume NAME`, steps into a state in which it does not hold are left out."""

@@ -1,0 +1,295 @@
+"""Answers the requests of the checker. `docs/model-protocol.md` defines them."""
+
+from __future__ import annotations
+
+import io
+import json
+import signal
+import sys
+
+from . import _tasks
+from ._context import HANDLER, LOADING, OTHER, PROPERTY, ModelError, context, emit, refuse
+from ._declare import chosen
+from ._history import kinds
+from ._load import Loader
+from ._nodes import RETURN, corruptions, deliver, labels, parameters
+from ._order import orders
+from ._properties import conditions
+from ._values import decode, encode, encode_named, fields_of, restore
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any, BinaryIO
+
+    Json = dict[str, Any]
+
+VERSION = 1
+TICK_SECONDS = 0.25
+"""Of CPU time, so that a busy machine does not make a handler look endless."""
+CALL_TICKS, LOAD_TICKS = 8, 60
+LINES_MAX = 50_000
+"""An endless loop is reported at this line of its execution, which is the same in every run."""
+
+
+def _step(request: Json) -> Json:
+    op, me = request["op"], context.nodes[request["node"]]
+    state = request.get("state") or request.get("disk") or {}
+    node, waiting, value = restore(me._role, state), state.get("_run"), request.get("value", {})
+    object.__setattr__(node, "me", me)
+    object.__setattr__(node, "sender", context.nodes[request["from"]] if op == "message" else None)
+    seen: set[int] = set()
+    context.effects = []
+    _tasks.unawaited.clear()
+    if op in ("start", "tick"):
+        context.function = handler = node.start if op == "start" else node.on_tick
+        handler()
+        if op == "start" and "run" in node._methods:
+            waiting = _tasks.begin(node, seen)
+    elif RETURN in value:
+        waiting = _tasks.proceed(node, waiting, value[RETURN], seen)
+    else:
+        result = deliver(node, value)
+        ((tag, arguments),) = value.items()
+        if "await" in arguments and not _tasks.unawaited:
+            answer = {"await": arguments["await"], "call": tag, **encode_named({"value": result})}
+            emit("send", request["from"], {RETURN: answer})
+    if _tasks.unawaited:
+        refuse("a call of an `async def` or of `choose` lacks its `await`, which only `run` and its helpers can use")
+    if op == "tick" and context.effects:
+        refuse("`on_tick` may only change fields")
+    fields = fields_of(node, seen)
+    if op != "start" and waiting != state.get("_run") and all(effect[0] != "note" for effect in context.effects):
+        # Without a note, a report would show that `_run` has changed.
+        changed = [name for name, value in fields.items() if value != state[name]]
+        emit("note", ", ".join(f"{name} {decode(state[name])!r} -> {decode(fields[name])!r}" for name in changed))
+    return {"state": {**fields, "_run": waiting} if waiting else fields, "effects": context.effects}
+
+
+def _judge(request: Json) -> Json:
+    return {"found": conditions[request["condition"]].evaluate(request["scene"], request.get("before"))}
+
+
+def _record(request: Json) -> Json:
+    history = restore(kinds["history"], request["history"])
+    if deliver(history, request["fact"]) is not None:
+        refuse("a handler cannot get a result from the history; only a property can read it")
+    return {"history": fields_of(history, set())}
+
+
+def _apply(request: Json) -> Json:
+    sequential = restore(kinds["object"], request["object"])
+    answer = encode(deliver(sequential, request["operation"]))
+    return {"object": fields_of(sequential, set()), "answer": answer}
+
+
+def _arguments(fields: Json) -> Json:
+    return {name: decode(value) for name, value in fields.items() if name != "await"}
+
+
+def _corrupt(request: Json) -> Json:
+    ((tag, fields),) = request["value"].items()
+    context.function = function = corruptions.get(context.nodes[request["node"]]._role._handlers.get(tag))
+    changes = [encode_named(change) for change in function(**_arguments(fields))] if function else []
+    if not all(change.keys() <= fields.keys() for change in changes):
+        refuse("a corruption may change only the arguments of the message")
+    return {"messages": sorted(({tag: {**fields, **change}} for change in changes), key=repr)}
+
+
+def _label(request: Json) -> Json:
+    ((tag, fields),) = request["value"].items()
+    arguments = _arguments(fields)
+    owners = [*(ref._role for ref in context.nodes), *kinds.values()]
+    name = fields.get("call") if tag == RETURN else tag
+    method = next((owner._handlers[name] for owner in owners if name in owner._handlers), None)
+    if method is None:
+        return {"label": f"choose {arguments['value']!r}"}
+    if tag == RETURN:
+        return {"label": f"{method.__name__} returns" + ("" if fields["value"] is None else f" {arguments['value']!r}")}
+    if method in labels:
+        return {"label": labels[method].format(**arguments)}
+    names = dict.fromkeys([*(name for name in parameters(method)[1] if name in arguments), *arguments])
+    return {"label": f"{method.__name__}({', '.join(f'{name}={arguments[name]!r}' for name in names)})"}
+
+
+_OPS: dict[str, tuple[str, Callable[[Json], Json]]] = {
+    **dict.fromkeys(("start", "message", "timer", "choice", "tick"), (HANDLER, _step)),
+    "judge": (PROPERTY, _judge),
+    "record": (OTHER, _record),
+    "apply": (OTHER, _apply),
+    "corrupt": (OTHER, _corrupt),
+    "label": (OTHER, _label),
+}
+
+
+def _essence(answer: Json) -> Any:
+    """What must be equal in all runs of a call. Between two saves, each receiver and each timer has its own order."""
+    if "effects" not in answer:
+        return answer["found"] is None if "found" in answer else answer
+    saves, effects = 0, []
+    for effect in answer["effects"]:
+        saves += effect[0] in ("save", "sync")
+        lane = repr(effect[1]) if effect[0] in ("send", "set_timer", "cancel_timer") else ""
+        effects += [] if effect[0] == "note" else [(saves, lane, effect)]
+    return answer["state"], sorted(effects, key=lambda effect: effect[:2])
+
+
+def _difference(one: Json, other: Json) -> str:
+    for name, value in one.get("state", {}).items():
+        if value != other["state"].get(name) and name != "_run":
+            return f"`{name}` becomes {decode(value)!r} or {decode(other['state'][name])!r}"
+    if "found" in one:
+        return "it is true or false"
+    return "its effects differ" if one.get("effects") != other.get("effects") else "its results differ"
+
+
+class _Endless(ModelError):
+    def __str__(self) -> str:
+        return "it does not return; is this an endless loop?"
+
+
+class _Discard(io.TextIOBase):
+    def write(self, text: str) -> int:
+        return len(text)
+
+
+class _Server:
+    def __init__(self, path: str, answers: BinaryIO) -> None:
+        self.path, self.answers = path, answers
+        self.loader = Loader(path, {})
+        self.globals: Any = None
+        self.ticks_left: int | None = None
+        self.ticks = CALL_TICKS
+        self.discard = _Discard()
+
+    def write(self, answer: Json) -> None:
+        self.answers.write(json.dumps(answer).encode() + b"\n")
+        self.answers.flush()
+
+    def tick(self, *_: object) -> None:
+        if self.ticks_left is not None:
+            self.ticks_left -= 1
+            if self.ticks_left <= 0:
+                raise _Endless
+
+    def answer(self, request: Json) -> Json:
+        context.function = None
+        try:
+            if request.get("trace"):
+                self.trace(lambda frame: self.write({"at": self.place(frame.f_code.co_filename, frame.f_lineno)}))
+            return self.describe(request) if request["op"] == "describe" else self.call(request)
+        except BaseException as error:
+            self.ticks_left = None
+            return {"error": self.explain(error)}
+        finally:
+            sys.stdout = sys.stderr
+            if request.get("trace"):
+                sys.settrace(None)
+
+    def describe(self, request: Json) -> Json:
+        if request["version"] != VERSION:
+            refuse(f"this library has version {VERSION} of the protocol")
+        chosen.update(params=request["params"], deviations=request["deviations"])
+        self.loader, self.ticks_left = Loader(self.path, request["files"]), LOAD_TICKS
+        model, self.globals = self.loader.load()
+        self.ticks_left = None
+        if context.mistake:
+            raise context.mistake
+        traits = {"repeats": True, "labels": True, "interpreter": sys.executable}
+        return {"version": VERSION, "model": model, "files": self.loader.texts, **traits}
+
+    def call(self, request: Json) -> Json:
+        """Runs a call at least twice, and in each order of the sets and dicts that it iterates over."""
+        try:
+            first = self.run(request, _first_order)
+        except _Endless:
+            self.locate(request)
+            raise
+        if request["op"] == "label":
+            return first
+        sys.stdout = self.discard
+        has_orders = bool(orders.counts)
+        for pick in orders.others() if has_orders else (_first_order,):
+            other = self.run(request, pick)
+            if other != first and _essence(other) != _essence(first):
+                if has_orders:
+                    cause = "it depends on the order of a set, or of a dict from a state or a message"
+                    refuse(f"{cause}: {_difference(first, other)}; use `sorted`, a list or a choice")
+                refuse(f"it gave two results for one call: {_difference(first, other)}")
+        return first
+
+    def run(self, request: Json, pick: Callable[[int], int]) -> Json:
+        context.phase, operation = _OPS[request["op"]]
+        context.mistake, self.ticks_left = None, self.ticks
+        orders.begin(pick)
+        try:
+            answer = operation(request)
+        finally:
+            self.ticks_left = None
+            self.globals.check()
+            if context.mistake:
+                raise context.mistake
+        return answer
+
+    def locate(self, request: Json) -> None:
+        """Runs an endless call again, up to a place that does not depend on time."""
+        lines = iter(range(LINES_MAX))
+
+        def count(_: object) -> None:
+            if next(lines, None) is None:
+                raise _Endless
+
+        # The same loop is often endless for many inputs.
+        self.ticks, sys.stdout = 3, self.discard
+        self.trace(count)
+        try:
+            self.run(request, _first_order)
+        finally:
+            sys.settrace(None)
+
+    def trace(self, on_line: Callable[[Any], None]) -> None:
+        def tracer(frame: Any, event: str, _: object) -> Any:
+            if frame.f_code.co_filename not in context.files:
+                return None
+            if event == "line":
+                on_line(frame)
+            return tracer
+
+        sys.settrace(tracer)
+
+    def place(self, path: str, line: int) -> str:
+        name = context.files[path]
+        lines = self.loader.texts.get(name, "").split("\n")
+        return f"{name}:{line}: {lines[line - 1].strip()}" if 0 < line <= len(lines) else f"{name}:{line}"
+
+    def explain(self, error: BaseException) -> str:
+        """The message, with the last line of the model that the exception has passed, or else the function's first."""
+        kind = "ModelError" if isinstance(error, ModelError) else type(error).__name__
+        text = str(error) if kind == "ModelError" and context.phase is LOADING else f"{kind}: {error}".rstrip(": ")
+        places = []
+        if context.function is not None:
+            code = parameters(context.function)[0].__code__
+            places.append((code.co_filename, code.co_firstlineno))
+        trace = error.__traceback__
+        while trace:
+            places.append((trace.tb_frame.f_code.co_filename, trace.tb_lineno or 0))
+            trace = trace.tb_next
+        if isinstance(error, SyntaxError) and context.phase is LOADING:
+            text = str(error.msg)
+            places.append((error.filename or "", error.lineno or 0))
+        own = [place for place in places if place[0] in context.files]
+        text = text[:1000].encode(errors="replace").decode()
+        return f"{text} ({self.place(*own[-1])})" if own else text
+
+
+def _first_order(_: int) -> int:
+    return 0
+
+
+def serve(path: str, requests: BinaryIO, answers: BinaryIO) -> None:
+    server = _Server(path, answers)
+    signal.signal(signal.SIGPROF, server.tick)
+    signal.setitimer(signal.ITIMER_PROF, TICK_SECONDS, TICK_SECONDS)
+    for line in requests:
+        server.write(server.answer(json.loads(line)))
+    signal.setitimer(signal.ITIMER_PROF, 0)

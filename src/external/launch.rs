@@ -1,0 +1,109 @@
+//! Starts the processes of a model.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use serde_json::json;
+
+use super::process::Process;
+
+macro_rules! modules {
+    ($($name:literal),*) => { [$(($name, include_str!(concat!("../../python/quorate/", $name, ".py")))),*] };
+}
+
+/// The package `quorate`. It is sent to each interpreter, so that nothing has to be installed, and no other package of
+/// that name is used.
+const LIBRARY: &[(&str, &str)] = &modules![
+    "__init__",
+    "_context",
+    "_declare",
+    "_history",
+    "_load",
+    "_nodes",
+    "_order",
+    "_properties",
+    "_purity",
+    "_rewrite",
+    "_serve",
+    "_tasks",
+    "_values"
+];
+
+/// Reads [`LIBRARY`] from the first line of the input, and runs it.
+const BOOT: &str = include_str!("../../python/quorate/_boot.py");
+
+/// How to start a model, and how much it was used.
+pub(super) struct Launcher {
+    file: PathBuf,
+    name: String,
+    python: Option<PathBuf>,
+    /// The interpreter behind `python`, which may be a slow script of a version manager.
+    interpreter: OnceLock<PathBuf>,
+    timeout: Duration,
+    calls: AtomicU64,
+    waited_us: AtomicU64,
+}
+
+/// The interpreter for users who name none.
+fn usual_python() -> PathBuf {
+    let named = std::env::var_os("QUORATE_PYTHON").filter(|name| !name.is_empty()).map(PathBuf::from);
+    let beside = || {
+        let program = std::env::current_exe().ok()?;
+        program.parent()?.with_file_name("pyvenv.cfg").is_file().then(|| program.with_file_name("python3"))
+    };
+    named.or_else(beside).unwrap_or_else(|| "python3".into())
+}
+
+impl Launcher {
+    pub(super) fn new(file: &Path, python: Option<&Path>, timeout: Duration) -> Result<Self, String> {
+        let absolute = |path: &Path| std::path::absolute(path).map_err(|error| error.to_string());
+        std::fs::File::open(file).map_err(|error| format!("cannot read it: {error}"))?;
+        let is_python = file.extension().is_some_and(|extension| extension == "py");
+        let python = is_python.then(|| python.map_or_else(usual_python, Path::to_owned));
+        // The child has another working directory.
+        let python = python.map(|path| if path.components().count() > 1 { absolute(&path) } else { Ok(path) });
+        let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let (interpreter, calls, waited_us) = Default::default();
+        Ok(Self { file: absolute(file)?, name, python: python.transpose()?, interpreter, timeout, calls, waited_us })
+    }
+
+    pub(super) fn name(&self) -> &str {
+        &self.name
+    }
+
+    pub(super) fn folder(&self) -> &Path {
+        self.file.parent().unwrap_or(&self.file)
+    }
+
+    pub(super) fn found_interpreter(&self, path: &str) {
+        self.interpreter.get_or_init(|| path.into());
+    }
+
+    /// A new process, and the text to send before the first request.
+    pub(super) fn start(&self) -> Result<(Process, String), String> {
+        let program = self.python.as_ref().map_or(&self.file, |python| self.interpreter.get().unwrap_or(python));
+        let mut command = Command::new(program);
+        command.current_dir(self.folder());
+        let (mut preamble, mut advice) = (String::new(), "");
+        if self.python.is_some() {
+            // With one seed, code outside the model iterates over its sets in the same order in every process.
+            command.args(["-B", "-c", BOOT]).arg(&self.file).env("PYTHONHASHSEED", "0");
+            preamble = format!("{}\n", json!(LIBRARY));
+            advice = "; install Python 3.10 or newer, or name it in QUORATE_PYTHON";
+        }
+        let process = Process::start(command, self.timeout);
+        Ok((process.map_err(|error| format!("cannot start {}: {error}{advice}", program.display()))?, preamble))
+    }
+
+    pub(super) fn count_call(&self, waited: Duration) {
+        self.calls.fetch_add(1, Ordering::Relaxed);
+        self.waited_us.fetch_add(waited.as_micros() as u64, Ordering::Relaxed);
+    }
+
+    pub(super) fn calls(&self) -> (u64, Duration) {
+        (self.calls.load(Ordering::Relaxed), Duration::from_micros(self.waited_us.load(Ordering::Relaxed)))
+    }
+}

@@ -1,0 +1,94 @@
+//! Models that run in a child process: Python files, and programs in any language.
+//!
+//! [`Loader::load`] turns such a file into a catalogue entry. Quorate keeps every state and does the search. The child
+//! keeps nothing between calls, and answers one line of JSON for each: `docs/model-protocol.md` defines them. A child
+//! survives what an embedded interpreter would not, such as a crash or an endless loop, and users keep their libraries.
+//!
+//! A model is a program, with all the rights of the user. Load only files that the user has named.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `process` | one child: lines with limits on time and size, and its end |
+//! | `launch` | the command that starts a child, and the Python library |
+//! | `pool` | the children of one instance, and what happens if one fails |
+//! | `wire` | requests and answers |
+
+mod launch;
+mod pool;
+mod process;
+mod wire;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use self::launch::Launcher;
+use self::wire::Program;
+use crate::cluster::DynamicEntry;
+
+/// Long enough for a busy machine. The Python library notices an endless loop much earlier, by its CPU time.
+const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// Settings for loading models.
+///
+/// ```no_run
+/// let model = quorate::external::Loader::default().load("counter.py".as_ref())?;
+/// quorate::cli::run(&[&model.entry()?], ["check", "counter.py"], &mut std::io::stdout(), &mut std::io::stderr());
+/// # Ok::<(), String>(())
+/// ```
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct Loader {
+    python: Option<PathBuf>,
+    timeout: Duration,
+}
+
+impl Default for Loader {
+    fn default() -> Self {
+        Self { python: None, timeout: TIMEOUT }
+    }
+}
+
+impl Loader {
+    /// The Python interpreter. The default is `QUORATE_PYTHON`, then the one of the virtual environment that this
+    /// program is in, then `python3`.
+    pub fn python(self, interpreter: impl Into<PathBuf>) -> Self {
+        Self { python: Some(interpreter.into()), ..self }
+    }
+
+    /// How long a model may take for one answer. The default is 30 seconds.
+    pub fn timeout(self, timeout: Duration) -> Self {
+        Self { timeout, ..self }
+    }
+
+    /// Prepares to run a file: with Python if its name ends in `.py`, and otherwise as an executable.
+    ///
+    /// # Errors
+    /// If there is no such file.
+    pub fn load(&self, file: &Path) -> Result<Model, String> {
+        Ok(Model(Arc::new(Program::new(Launcher::new(file, self.python.as_deref(), self.timeout)?))))
+    }
+}
+
+/// A model in a file. Its processes end when it and its entries are dropped, or when this process ends.
+pub struct Model(Arc<Program>);
+
+impl Model {
+    /// Runs the model, and returns its line for a catalogue. The protocol has the name of the file, such as `paxos.py`.
+    ///
+    /// # Errors
+    /// If the model cannot be started, fails, or has an invalid description.
+    pub fn entry(&self) -> Result<DynamicEntry, String> {
+        DynamicEntry::new(self.0.launcher().name(), Arc::clone(&self.0) as _)
+    }
+
+    /// The source files that the model has reported so far.
+    pub fn files(&self) -> Vec<PathBuf> {
+        self.0.files()
+    }
+
+    /// How often the model was called, and how long all threads together have waited for it.
+    pub fn calls(&self) -> (u64, Duration) {
+        self.0.launcher().calls()
+    }
+}

@@ -1,0 +1,129 @@
+//! The processes of one instance: one for each thread that needs one at the same time.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Instant;
+
+use serde_json::Value as Json;
+
+use super::launch::Launcher;
+use super::process::{Failure, Process};
+use crate::dynamic::Term;
+use crate::text::visible::visible;
+
+/// The version of the protocol of JSON lines.
+pub(super) const VERSION: u64 = 1;
+/// How much of an answer a message shows.
+const EXCERPT_CHARS: usize = 200;
+
+pub(super) struct Pool {
+    launcher: Arc<Launcher>,
+    /// The request `describe` for further processes, and the model that they must describe.
+    request: String,
+    model: Json,
+    /// Whether the model repeats each call itself.
+    repeats: bool,
+    idle: Mutex<Vec<Process>>,
+}
+
+pub(super) fn excerpt(text: &str) -> String {
+    let start: String = text.trim().chars().take(EXCERPT_CHARS).collect();
+    format!("{}{}", visible(&start), if start.len() < text.trim().len() { "…" } else { "" })
+}
+
+fn invalid(line: &[u8], problem: &dyn std::fmt::Display) -> String {
+    format!("invalid answer ({}): {}", excerpt(&problem.to_string()), excerpt(&String::from_utf8_lossy(line)))
+}
+
+/// Starts a process, and returns its answer to `describe`.
+fn greet(launcher: &Launcher, request: &str) -> Result<(Process, Json), String> {
+    let (mut process, preamble) = launcher.start()?;
+    // A process that has ended may still have given the reason.
+    let sent = process.send(&format!("{preamble}{request}\n"));
+    let line = process.receive().map_err(|failure| sent.err().unwrap_or(failure).to_string())?;
+    let answer: Json = serde_json::from_slice(&line).map_err(|error| invalid(&line, &error))?;
+    match (answer["error"].as_str(), &answer["version"]) {
+        (Some(error), _) => Err(visible(error).into()),
+        (None, version) if *version == VERSION => Ok((process, answer)),
+        (None, version) => {
+            Err(format!("it answers with version {}; expected {VERSION}", excerpt(&version.to_string())))
+        }
+    }
+}
+
+impl Pool {
+    /// Starts the first process, and returns its answer to `describe` too.
+    pub(super) fn new(launcher: &Arc<Launcher>, mut request: Json) -> Result<(Self, Json), String> {
+        let (process, answer) = greet(launcher, &request.to_string())?;
+        if let Some(files) = answer.get("files") {
+            request["files"] = files.clone();
+        }
+        let (request, model, repeats) = (request.to_string(), answer["model"].clone(), answer["repeats"] == true);
+        Ok((Self { launcher: Arc::clone(launcher), request, model, repeats, idle: Mutex::new(vec![process]) }, answer))
+    }
+
+    /// Makes a call, and makes it again to see that the answer is the same.
+    pub(super) fn call(&self, request: &Term) -> Result<Term, String> {
+        let (request, started) = (request.to_json() + "\n", Instant::now());
+        let answer = self.ask(&request)?;
+        if let Some(again) = (!self.repeats).then(|| self.ask(&request)).transpose()?.filter(|again| *again != answer) {
+            let [one, other] = [answer, again].map(|answer| excerpt(&answer.to_json()));
+            return Err(format!("{} gave two results for one call: {one} and {other}", self.launcher.name()));
+        }
+        self.launcher.count_call(started.elapsed());
+        match answer.get("error") {
+            Some(Term::Text(error)) => Err(error.to_string()),
+            Some(other) => Err(excerpt(&other.to_json())),
+            None => Ok(answer),
+        }
+    }
+
+    fn idle(&self) -> MutexGuard<'_, Vec<Process>> {
+        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn fresh(&self) -> Result<Process, String> {
+        let name = self.launcher.name();
+        match greet(&self.launcher, &self.request)
+            .map_err(|error| format!("{name} cannot be started again: {error}"))?
+        {
+            (process, answer) if answer["model"] == self.model => Ok(process),
+            _ => {
+                Err(format!("{name} describes another model in a second process; it has changed, or depends on chance"))
+            }
+        }
+    }
+
+    fn ask(&self, request: &str) -> Result<Term, String> {
+        let idle = self.idle().pop();
+        let mut process = idle.map_or_else(|| self.fresh(), Ok)?;
+        let answer = match process.send(request).and_then(|()| process.receive()) {
+            Ok(line) => self.parse(&line)?,
+            Err(failure @ Failure::TooLong) => return Err(format!("{}: {failure}", self.launcher.name())),
+            // A process may be killed or stopped from outside, so only a second failure is the model's.
+            Err(Failure::Ended(_) | Failure::Silent(_)) => {
+                drop(process);
+                process = self.fresh()?;
+                self.ask_with_trace(&mut process, request)?
+            }
+        };
+        self.idle().push(process);
+        Ok(answer)
+    }
+
+    /// Lets the model report where it is, so that a failure has a place.
+    fn ask_with_trace(&self, process: &mut Process, request: &str) -> Result<Term, String> {
+        let mut place = self.launcher.name().to_owned();
+        let failed = |failure, place: &str| format!("{failure} ({place})");
+        process.send(&request.replacen('{', "{\"trace\":true,", 1)).map_err(|failure| failed(failure, &place))?;
+        loop {
+            let answer = self.parse(&process.receive().map_err(|failure| failed(failure, &place))?)?;
+            let Some(Term::Text(at)) = answer.get("at") else { return Ok(answer) };
+            place = excerpt(at);
+        }
+    }
+
+    fn parse(&self, line: &[u8]) -> Result<Term, String> {
+        let answer = std::str::from_utf8(line).map_err(|error| error.to_string()).and_then(Term::from_json);
+        answer.map_err(|problem| format!("{}: {}", self.launcher.name(), invalid(line, &problem)))
+    }
+}

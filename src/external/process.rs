@@ -1,0 +1,126 @@
+//! One child process, which reads lines and writes lines.
+
+use std::io::{self, BufRead, BufReader, ErrorKind, Read, Write};
+use std::process::{Child, Command};
+use std::time::{Duration, Instant};
+
+/// The longest answer. States of this size would exhaust the memory long before a search ends.
+const LINE_BYTES_MAX: usize = 4 << 20;
+/// How long a read or a write blocks before the deadline is checked.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Why there is no answer.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Failure {
+    #[error("its process ended ({0})")]
+    Ended(String),
+    #[error("no answer within {0:?}")]
+    Silent(Duration),
+    #[error("its answer is longer than {} MiB", LINE_BYTES_MAX >> 20)]
+    TooLong,
+}
+
+trait Stream: Read + Write + Send {}
+
+impl<T: Read + Write + Send> Stream for T {}
+
+/// A child and everything that it starts. Dropping it ends them.
+pub(super) struct Process {
+    child: Child,
+    stream: BufReader<Box<dyn Stream>>,
+    /// A shell that leads the child's process group, and kills the group when its input is closed. The system closes it
+    /// however quorate ends, so even a child that never reads again does not survive SIGKILL of its parent.
+    guard: Child,
+    timeout: Duration,
+    deadline: Instant,
+}
+
+impl Process {
+    /// The child's input and output are one socket, because a pipe has no timeouts. It has a process group of its own,
+    /// so that Ctrl-C reaches only quorate, which still needs the model for its report.
+    #[cfg(unix)]
+    pub(super) fn start(mut command: Command, timeout: Duration) -> io::Result<Self> {
+        use std::os::fd::OwnedFd;
+        use std::os::unix::process::CommandExt;
+        use std::process::Stdio;
+
+        let (ours, theirs) = std::os::unix::net::UnixStream::pair()?;
+        ours.set_read_timeout(Some(POLL_INTERVAL))?;
+        ours.set_write_timeout(Some(POLL_INTERVAL))?;
+        command.stdin(OwnedFd::from(theirs.try_clone()?)).stdout(OwnedFd::from(theirs));
+        let mut guard = Command::new("/bin/sh");
+        guard.args(["-c", "trap '' HUP INT TERM; read line; kill -s KILL 0"]).process_group(0);
+        let mut guard = guard.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?;
+        let child = command.process_group(guard.id() as i32).spawn().inspect_err(|_| drop(guard.wait()))?;
+        Ok(Self { child, stream: BufReader::new(Box::new(ours)), guard, timeout, deadline: Instant::now() })
+    }
+
+    #[cfg(not(unix))]
+    pub(super) fn start(_: Command, _: Duration) -> io::Result<Self> {
+        Err(io::Error::other("models in a child process need a Unix system, such as Linux or WSL"))
+    }
+
+    /// Sends text. The time for the answer starts now.
+    pub(super) fn send(&mut self, text: &str) -> Result<(), Failure> {
+        self.deadline = Instant::now() + self.timeout;
+        let mut rest = text.as_bytes();
+        while !rest.is_empty() {
+            match self.stream.get_mut().write(rest) {
+                Ok(count) => rest = &rest[count..],
+                Err(error) => self.wait_after(&error)?,
+            }
+        }
+        Ok(())
+    }
+
+    /// The next line.
+    pub(super) fn receive(&mut self) -> Result<Vec<u8>, Failure> {
+        let mut line = Vec::new();
+        loop {
+            if Instant::now() > self.deadline {
+                return Err(Failure::Silent(self.timeout));
+            }
+            let count = match self.stream.fill_buf() {
+                Ok([]) => return Err(self.ended()),
+                Ok(mut buffered) => buffered.read_until(b'\n', &mut line).unwrap_or_default(),
+                Err(error) => self.wait_after(&error).map(|()| 0)?,
+            };
+            self.stream.consume(count);
+            if line.len() > LINE_BYTES_MAX {
+                return Err(Failure::TooLong);
+            }
+            if line.ends_with(b"\n") {
+                return Ok(line);
+            }
+        }
+    }
+
+    /// Succeeds if the child still has time.
+    fn wait_after(&mut self, error: &io::Error) -> Result<(), Failure> {
+        let is_slow = matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted);
+        if !is_slow || !matches!(self.child.try_wait(), Ok(None)) {
+            return Err(self.ended());
+        }
+        if Instant::now() > self.deadline { Err(Failure::Silent(self.timeout)) } else { Ok(()) }
+    }
+
+    /// A process closes its output just before it has a status.
+    fn ended(&mut self) -> Failure {
+        for _ in 0..200 {
+            if let Ok(Some(status)) = self.child.try_wait() {
+                return Failure::Ended(status.to_string());
+            }
+            std::thread::park_timeout(Duration::from_millis(5));
+        }
+        Failure::Ended("it closed its output".to_owned())
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        // Waiting closes the guard's input.
+        let _ = self.guard.wait();
+        let _ = self.child.wait();
+    }
+}

@@ -1,0 +1,204 @@
+//! A dynamic protocol over JSON lines. `docs/model-protocol.md` defines the requests and their answers.
+
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use serde_json::{Map, Value as Json, json};
+use sha2::{Digest, Sha256};
+
+use super::launch::Launcher;
+use super::pool::{Pool, VERSION, excerpt};
+use crate::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Outcome, Term};
+use crate::model::ParamValue;
+use crate::text::visible::visible;
+
+/// All instances of a model.
+pub(super) struct Program {
+    launcher: Arc<Launcher>,
+    /// The source files as the first process has read them. Later ones get these texts, so an edit during a run has
+    /// no effect on it.
+    files: Mutex<Map<String, Json>>,
+}
+
+impl Program {
+    pub(super) fn new(launcher: Launcher) -> Self {
+        Self { launcher: Arc::new(launcher), files: Mutex::default() }
+    }
+
+    pub(super) fn launcher(&self) -> &Launcher {
+        &self.launcher
+    }
+
+    pub(super) fn files(&self) -> Vec<PathBuf> {
+        self.texts().keys().map(|file| self.launcher.folder().join(file)).collect()
+    }
+
+    fn texts(&self) -> MutexGuard<'_, Map<String, Json>> {
+        self.files.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl DynamicProtocol for Program {
+    fn instance(&self, params: &[(&str, ParamValue)], deviations: &[&str]) -> Result<Arc<dyn Handlers>, String> {
+        let params: Map<_, _> = params.iter().map(|(name, value)| ((*name).to_owned(), json!(value))).collect();
+        let files = self.texts().clone();
+        let request =
+            json!({ "op": "describe", "version": VERSION, "params": params, "deviations": deviations, "files": files });
+        let (pool, mut answer) = Pool::new(&self.launcher, request)?;
+        self.texts().extend(answer["files"].as_object().cloned().unwrap_or_default());
+        if let Some(interpreter) = answer["interpreter"].as_str().filter(|path| !path.is_empty()) {
+            self.launcher.found_interpreter(interpreter);
+        }
+        let mut model = answer["model"].take();
+        if let Some(revision) =
+            model.get_mut("revision").filter(|revision| revision.as_str().is_some_and(|it| !it.is_empty()))
+        {
+            *revision = format!("{:x}", Sha256::digest(json!([revision, answer["files"]]).to_string())).into();
+        }
+        let description = Description::from_json(&model.to_string());
+        let description =
+            description.map_err(|error| format!("invalid model: {}", visible(without_position(&error))))?;
+        let name = self.launcher.name().to_owned();
+        Ok(Arc::new(Instance { name, pool, description, has_labels: answer["labels"] == true }))
+    }
+}
+
+/// A position in the JSON that quorate has written again would mislead.
+fn without_position(error: &str) -> &str {
+    error.rsplit_once(" at line ").map_or(error, |(message, _)| message)
+}
+
+struct Instance {
+    name: String,
+    pool: Pool,
+    description: Description,
+    has_labels: bool,
+}
+
+fn number(node: usize) -> Term {
+    Term::Int(node as i64)
+}
+
+fn items(list: &Term) -> Option<&[Term]> {
+    if let Term::List(items) = list { Some(items) } else { None }
+}
+
+/// A string, or `null` for none.
+fn optional_text(text: &Term) -> Option<Option<String>> {
+    match text {
+        Term::Null => Some(None),
+        Term::Text(text) => Some(Some(text.to_string())),
+        _ => None,
+    }
+}
+
+fn record(term: &Term) -> Option<Term> {
+    matches!(term, Term::Record { .. }).then(|| term.clone())
+}
+
+impl Instance {
+    /// Makes a call. `read` returns `None` if the answer does not have the `expected` form.
+    fn call<T>(
+        &self,
+        op: &str,
+        mut fields: Vec<(&'static str, Term)>,
+        expected: &str,
+        read: impl Fn(&Term) -> Option<T>,
+    ) -> Result<T, String> {
+        fields.push(("op", op.into()));
+        let answer = self.pool.call(&Term::record(fields))?;
+        let invalid =
+            || format!("{}: invalid answer to `{op}` (expected {expected}): {}", self.name, excerpt(&answer.to_json()));
+        read(&answer).ok_or_else(invalid)
+    }
+
+    fn step(&self, op: &str, fields: Vec<(&'static str, Term)>) -> Result<Outcome, String> {
+        let read = |answer: &Term| Some((record(&answer["state"])?, items(&answer["effects"])?.to_vec()));
+        let (state, effects) = self.call(op, fields, "an object `state` and an array `effects`", read)?;
+        let effect = |effect: &Term| {
+            self.effect(effect).ok_or_else(|| format!("{}: invalid effect {}", self.name, excerpt(&effect.to_json())))
+        };
+        Ok(Outcome::new(state, effects.iter().map(effect).collect::<Result<_, _>>()?))
+    }
+
+    fn effect(&self, effect: &Term) -> Option<Effect> {
+        let [Term::Text(kind), arguments @ ..] = items(effect)? else { return None };
+        let time = |ms: &i64| Some(Duration::from_millis((*ms).try_into().ok()?));
+        Some(match (&**kind, arguments) {
+            ("send", [Term::Int(to), message]) => Effect::Send(
+                usize::try_from(*to).ok().filter(|to| *to < self.description.node_count())?,
+                message.clone(),
+            ),
+            ("save", [disk]) => Effect::Save(record(disk)?),
+            ("sync", [Term::Text(field)]) => Effect::Sync(field.to_string()),
+            ("set_timer", [timer]) => Effect::SetTimer(timer.clone(), Duration::ZERO..Duration::ZERO),
+            ("set_timer", [timer, Term::Int(low), Term::Int(high)]) if low <= high => {
+                Effect::SetTimer(timer.clone(), time(low)?..time(high)?)
+            }
+            ("cancel_timer", [timer]) => Effect::CancelTimer(timer.clone()),
+            // Keys with parentheses belong to the disk.
+            ("choose", [Term::Text(key), options]) if !key.contains('(') => {
+                Effect::Choose(key.to_string(), items(options)?.to_vec())
+            }
+            ("record", [fact]) => Effect::Record(fact.clone()),
+            ("invoke", [operation]) => Effect::Invoke(operation.clone()),
+            ("return", [answer]) => Effect::Return(answer.clone()),
+            ("note", [Term::Text(note)]) => Effect::Note(note.to_string()),
+            _ => return None,
+        })
+    }
+}
+
+impl Handlers for Instance {
+    fn description(&self) -> &Description {
+        &self.description
+    }
+
+    fn start(&self, node: usize, disk: Option<&Term>) -> Result<Outcome, String> {
+        self.step("start", vec![("node", number(node)), ("disk", disk.cloned().unwrap_or(Term::Null))])
+    }
+
+    fn handle(&self, node: usize, state: &Term, event: &Event) -> Result<Outcome, String> {
+        let (op, mut fields) = match event {
+            Event::Message(from, message) => ("message", vec![("from", number(*from)), ("value", message.clone())]),
+            Event::Timer(timer) => ("timer", vec![("value", timer.clone())]),
+            Event::Choice(option) => ("choice", vec![("value", option.clone())]),
+            Event::Tick => ("tick", Vec::new()),
+            other => return Err(format!("version {VERSION} has no request for {other:?}")),
+        };
+        fields.extend([("node", number(node)), ("state", state.clone())]);
+        self.step(op, fields)
+    }
+
+    fn judge(&self, condition: &str, scene: &Term, before: Option<&Term>) -> Result<Option<String>, String> {
+        let mut fields = vec![("condition", condition.into()), ("scene", scene.clone())];
+        fields.extend(before.map(|before| ("before", before.clone())));
+        self.call("judge", fields, "a string or null in `found`", |answer| optional_text(answer.get("found")?))
+    }
+
+    fn record(&self, history: &Term, fact: &Term) -> Result<Term, String> {
+        let fields = vec![("history", history.clone()), ("fact", fact.clone())];
+        self.call("record", fields, "an object `history`", |answer| record(&answer["history"]))
+    }
+
+    fn apply(&self, object: &Term, operation: &Term) -> Result<(Term, Term), String> {
+        let read = |answer: &Term| answer.get("object").cloned().zip(answer.get("answer").cloned());
+        self.call(
+            "apply",
+            vec![("object", object.clone()), ("operation", operation.clone())],
+            "`object` and `answer`",
+            read,
+        )
+    }
+
+    fn corrupt(&self, node: usize, message: &Term) -> Result<Vec<Term>, String> {
+        let fields = vec![("node", number(node)), ("value", message.clone())];
+        self.call("corrupt", fields, "an array `messages`", |answer| Some(items(&answer["messages"])?.to_vec()))
+    }
+
+    fn label(&self, value: &Term) -> Option<String> {
+        let call = || self.call("label", vec![("value", value.clone())], "", |answer| optional_text(&answer["label"]));
+        self.has_labels.then(call)?.ok()?
+    }
+}

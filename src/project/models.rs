@@ -1,0 +1,77 @@
+//! Finds the model files that command lines and specs name.
+//!
+//! A model is a program. Only these two can name one: the name of a protocol in a trace, a code, a report or a request
+//! to the explorer is looked up among the models that are loaded already, and is never taken for a path.
+
+use std::path::{Path, PathBuf};
+
+use toml_edit::{DocumentMut, Item, TableLike};
+
+use super::workspace::Workspace;
+
+/// Files with these endings are data, even on a file system on which everything is executable.
+const DATA: [&str; 4] = ["toml", "json", "html", "q1"];
+
+fn is_python(name: &str) -> bool {
+    name.ends_with(".py")
+}
+
+/// Whether a word of a command line is a model: a Python file, or the path of an executable.
+pub(crate) fn is_model(workspace: Workspace<'_>, word: &str) -> bool {
+    let is_data = Path::new(word).extension().is_some_and(|extension| DATA.iter().any(|data| extension == *data));
+    let path = workspace.path(word);
+    !path.is_dir() && (is_python(word) || word.contains('/') && !is_data && is_executable(&path))
+}
+
+#[cfg(unix)]
+fn is_executable(path: &Path) -> bool {
+    use std::os::unix::fs::PermissionsExt;
+    path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+}
+
+#[cfg(not(unix))]
+fn is_executable(_: &Path) -> bool {
+    false
+}
+
+/// The models in a spec: as it spells them, and their paths, which start at its folder. A spec that cannot be read has
+/// none, and checking it reports why.
+pub(crate) fn in_spec(workspace: Workspace<'_>, spec: &Path) -> Vec<(String, PathBuf)> {
+    // A pipe can be read only once.
+    let is_spec = spec.extension().is_some_and(|extension| extension == "toml") && workspace.path(spec).is_file();
+    let text = is_spec.then(|| workspace.read(spec).ok()).flatten().map(|file| file.text).unwrap_or_default();
+    let may_name = |line: &str| !line.starts_with('#') && (line.contains(".py") || line.contains('/'));
+    let document = text.lines().any(may_name).then(|| text.parse::<DocumentMut>().ok()).flatten().unwrap_or_default();
+    let checks = (0..).map_while(|ix: usize| document.get("check")?.get(ix));
+    let tables = checks.flat_map(|check| [Some(check), check.get("sweep")]).flatten().filter_map(Item::as_table_like);
+    let items =
+        tables.chain([document.as_table() as &dyn TableLike]).filter_map(|table| table.get("protocol")?.as_value());
+    let values = items.flat_map(|value| value.as_array().into_iter().flatten().chain([value]));
+    let names = values.filter_map(|value| value.as_str()).filter(|name| is_python(name) || name.contains('/'));
+    names.map(|name| (name.to_owned(), spec.with_file_name(name))).collect()
+}
+
+/// Whether all models of a spec are in the catalogue.
+pub(super) fn are_loaded(workspace: Workspace<'_>, spec: &Path) -> bool {
+    let is_at =
+        |file: &str, path: &Path| workspace.path(file).canonicalize().ok() == workspace.path(path).canonicalize().ok();
+    in_spec(workspace, spec).iter().all(|(name, path)| {
+        workspace.entry(name).is_some_and(|entry| entry.file().is_none_or(|file| is_at(file, path)))
+    })
+}
+
+/// How a spec names a model. Both paths are relative to the workspace.
+pub(crate) fn seen_from(workspace: Workspace<'_>, spec: &Path, model: &str) -> String {
+    let parts = |path: &Path| {
+        let mut parts = Vec::new();
+        for part in workspace.path(path).iter().map(|part| part.to_string_lossy().into_owned()) {
+            if part == ".." { drop(parts.pop()) } else { parts.push(part) }
+        }
+        parts
+    };
+    let (spec, model) = (parts(spec), parts(model.as_ref()));
+    let folder = &spec[..spec.len().saturating_sub(1)];
+    let shared = folder.iter().zip(&model).take_while(|(one, other)| one == other).count();
+    let ups = if shared == folder.len() { "./".to_owned() } else { "../".repeat(folder.len() - shared) };
+    ups + &model[shared..].join("/")
+}
