@@ -16,6 +16,8 @@ if TYPE_CHECKING:
 
 RETURN = "Return"
 """The message with the result of a call that is awaited."""
+SAVE_ENDS = (("done", True), ("failed", False), ("in-doubt", False), ("in-doubt", True))
+"""How a save that can fail ends, and whether the value is stored."""
 _VARIADIC = 0x04 | 0x08  # The flags of code with `*args` or `**kwargs`.
 
 labels: dict[Any, str] = {}
@@ -232,10 +234,21 @@ class Node(Record):
 
     def save(self) -> None:
         """Writes all `durable` fields to the disk, before the messages that follow."""
+        emit("save", self._disk())
+
+    def try_save(self, handler: Callable[[str], Any]) -> None:
+        """Starts a save that `--failed-saves` can make fail. `handler` later gets "done", "failed" or "in-doubt".
+
+        One such save runs at a time. A second call or a crash cancels it, and nothing is written.
+        """
+        (call,), disk = self._own_call(handler, ("done",)), self._disk()
+        emit("try_save", [{RETURN: {"call": call, "disk": disk, "end": end}} for end in range(len(SAVE_ENDS))])
+
+    def _disk(self) -> dict[str, Any]:
         fields = {name: self.__dict__[name] for name, first in self._fields.items() if type(first) is Durable}
         if not fields:
             refuse(f"`{type(self).__name__}` has nothing to save; declare a field as `durable(first_value)`")
-        emit("save", encode_named(fields))
+        return encode_named(fields)
 
     def sync(self) -> None:
         """Makes what is saved in buffered fields survive a power failure."""

@@ -12,7 +12,7 @@ from ._context import HANDLER, LOADING, OTHER, PROPERTY, ModelError, context, em
 from ._declare import chosen
 from ._history import kinds
 from ._load import Loader
-from ._nodes import RETURN, corruptions, deliver, labels, parameters
+from ._nodes import RETURN, SAVE_ENDS, corruptions, deliver, labels, parameters
 from ._order import orders
 from ._properties import conditions
 from ._values import decode, encode, encode_named, fields_of, restore
@@ -46,6 +46,12 @@ def _step(request: Json) -> Json:
         handler()
         if op == "start" and "run" in node._methods:
             waiting = _tasks.begin(node, seen)
+    elif "end" in value.get(RETURN, ()):
+        outcome, is_stored = SAVE_ENDS[value[RETURN]["end"]]
+        if is_stored:
+            emit("save", value[RETURN]["disk"])
+        context.function = node._handlers[value[RETURN]["call"]]
+        context.function(node, outcome)
     elif RETURN in value:
         waiting = _tasks.proceed(node, waiting, value[RETURN], seen)
     else:
@@ -98,6 +104,9 @@ def _corrupt(request: Json) -> Json:
 
 def _label(request: Json) -> Json:
     ((tag, fields),) = request["value"].items()
+    if tag == RETURN and "end" in fields:
+        outcome, is_stored = SAVE_ENDS[fields["end"]]
+        return {"label": f"save {outcome}, {'stored' if is_stored else 'not stored'}"}
     arguments = _arguments(fields)
     owners = [*(ref._role for ref in context.nodes), *kinds.values()]
     name = fields.get("call") if tag == RETURN else tag

@@ -74,7 +74,7 @@ fn shortened(workspace: Workspace<'_>, path: &Path) -> PathBuf {
         match part {
             Component::CurDir => {}
             Component::ParentDir if short.file_name().is_some() && !workspace.path(&short).is_symlink() => {
-                drop(short.pop())
+                _ = short.pop();
             }
             part => short.push(part),
         }

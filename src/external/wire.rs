@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 use super::launch::Launcher;
 use super::pool::{Pool, VERSION, excerpt};
 use crate::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Outcome, Term};
-use crate::model::ParamValue;
+use crate::model::{ParamValue, SAVE_KEY};
 use crate::text::visible::visible;
 
 /// All instances of a model.
@@ -140,6 +140,9 @@ impl Instance {
             // Keys with parentheses belong to the disk.
             ("choose", [Term::Text(key), options]) if !key.contains('(') => {
                 Effect::Choose(key.to_string(), items(options)?.to_vec())
+            }
+            ("try_save", [Term::List(ends)]) if ends.len() == 4 && ends.is_sorted_by(|one, other| one < other) => {
+                Effect::Choose(SAVE_KEY.to_owned(), ends.to_vec())
             }
             ("record", [fact]) => Effect::Record(fact.clone()),
             ("invoke", [operation]) => Effect::Invoke(operation.clone()),

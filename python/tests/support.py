@@ -1,0 +1,68 @@
+"""Runs the binary in `QUORATE` on models in a temporary folder, with this interpreter."""
+
+import json
+import os
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import textwrap
+import time
+import unittest
+from pathlib import Path
+
+PYTHON = Path(__file__).resolve().parent.parent
+QUORATE = str(Path(os.environ.get("QUORATE", PYTHON.parent / "target/release/quorate")).resolve())
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.folder = Path(folder.name)
+        self.env = {**os.environ, "QUORATE_PYTHON": sys.executable, "COLUMNS": "1000", "NO_COLOR": "1"}
+
+    def write(self, name, text):
+        path = self.folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(textwrap.dedent(text).lstrip("\n"))
+        return path
+
+    def model(self, text):
+        """Writes `model.py`. The text begins in its second line."""
+        return self.write("model.py", "from quorate import *\n" + textwrap.dedent(text).lstrip("\n"))
+
+    def copy(self, name, to="."):
+        (self.folder / to).mkdir(parents=True, exist_ok=True)
+        return Path(shutil.copy(PYTHON / name, self.folder / to))
+
+    def start(self, command, **options):
+        process = subprocess.Popen(
+            [QUORATE, *shlex.split(command)], cwd=self.folder, env=self.env, text=True, **options
+        )
+        self.addCleanup(process.communicate)
+        self.addCleanup(process.kill)
+        return process
+
+    def quorate(self, command, code, *texts):
+        """Asserts the exit code, and that the output has these texts. Returns the standard output."""
+        arguments = [QUORATE, *shlex.split(command)]
+        ran = subprocess.run(arguments, cwd=self.folder, env=self.env, capture_output=True, text=True, timeout=200)
+        printed = ran.stdout + ran.stderr
+        self.assertEqual(ran.returncode, code, printed)
+        for text in texts:
+            self.assertIn(text, " ".join(printed.split()), printed)
+        return ran.stdout
+
+    def report(self, command, code=0):
+        return json.loads(self.quorate(f"{command} --output json", code))["checks"][0]
+
+    def verdicts(self, command, code):
+        return {it["name"]: it["verdict"] for it in self.report(f"{command} --keep-going", code)["properties"]}
+
+    def wait_until(self, is_done):
+        deadline = time.monotonic() + 60
+        while not is_done():
+            self.assertLess(time.monotonic(), deadline)
+            time.sleep(0.02)

@@ -1,0 +1,124 @@
+"""Child processes: another language, bad answers, and the end of the child."""
+
+import os
+import signal
+import subprocess
+import time
+from pathlib import Path
+
+from support import Case
+
+DESCRIPTION = '{"version":1,"model":{"roles":[{"name":"node"}]}}'
+
+
+def is_running(pid):
+    try:
+        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] != "Z"
+    except OSError:
+        return False
+
+
+class Processes(Case):
+    def test_a_model_in_perl_has_the_states_of_the_one_in_python(self):
+        self.copy("examples/counter.pl")
+        self.copy("examples/counter.py")
+        perl, python = (self.report(f"check ./counter.{it} -p clients=3", 1) for it in ("pl", "py"))
+        self.assertEqual(perl["statistics"]["distinct"], python["statistics"]["distinct"])
+        self.quorate("check ./counter.pl", 1, "2 writes are acknowledged, and the number is 1", "--load ./counter.pl")
+        self.quorate("check ./counter.pl -p atomic=true --reduce symmetry", 0)
+        self.write("specs/counter.toml", 'protocol = "../counter.pl"\n[[check]]\nname = "a"\nparams = { atomic = true }')
+        self.quorate("check", 0)
+
+    def program(self, script):
+        self.write("model", f"#!/bin/sh\n{script}\n").chmod(0o755)
+
+    def test_bad_answers_are_refused_quickly(self):
+        for answer, text in (
+            ("echo nonsense", "invalid answer"),
+            ("printf '\\377\\n'", "invalid answer"),
+            ("yes '[' | head -n 100000 | tr -d '\\n'; echo", "recursion limit"),
+            ("yes | tr -d '\\n'", "longer than 4 MiB"),
+            ("exit 3", "its process ended (exit status: 3)"),
+        ):
+            with self.subTest(answer):
+                started = time.monotonic()
+                self.program(f"read line; {answer}")
+                self.quorate("check ./model", 2, text)
+                self.program(f"read line; echo '{DESCRIPTION}'; while read line; do {answer}; done")
+                self.quorate("check ./model", 1, "handlers-behave is violated at the start", text)
+                self.assertLess(time.monotonic() - started, 20)
+
+    def test_answers_of_the_wrong_form_are_refused(self):
+        for answer, text in (
+            ("'{}'", "expected an object `state`"),
+            ("""'{"state":{"a":0.5},"effects":[]}'""", "whole number"),
+            ("""'{"state":{},"effects":[["send",1,0]]}'""", "invalid effect"),
+            ("""'{"state":{"a":'$((n += 1))'},"effects":[]}'""", "gave two results"),
+        ):
+            with self.subTest(answer):
+                self.program(f"read line; echo '{DESCRIPTION}'; n=0; while read line; do echo {answer}; done")
+                self.quorate("check ./model", 1, text)
+        for old, new, text in (
+            ('"version":1', '"version":2', "version 2; expected 1"),
+            ('"name"', '"nam"', "unknown field `nam`"),
+            ('"node"', '"node","count":100000000000', "expected 1 to 255"),
+            ('"roles"', '"properties":[{"name":"a"}],"roles"', "needs a `kind`"),
+        ):
+            with self.subTest(new):
+                self.program(f"read line; echo '{DESCRIPTION.replace(old, new)}'")
+                self.quorate("check ./model", 2, text)
+
+    def test_a_missing_interpreter_is_named(self):
+        self.copy("examples/counter.py")
+        self.env["QUORATE_PYTHON"] = "./no-python"
+        self.quorate("check counter.py", 2, "cannot start", "no-python")
+
+    def blocked_model(self):
+        """Its handler starts a process, writes both ids, and waits in C, where it reads no input."""
+        self.model("""
+            import os, subprocess
+            class Server(Node):
+                def start(self):
+                    sleeper = subprocess.Popen(["sleep", "600"])
+                    with open("pids", "a") as file: file.write(f"{os.readlink('/proc/self')} {sleeper.pid} ")
+                    sleeper.wait()
+            server = Server.one()
+        """)
+        return self.write("pids", "")
+
+    def assert_ended(self, pids):
+        self.wait_until(lambda: not any(map(is_running, pids.read_text().split())))
+
+    def test_a_blocked_handler_has_its_line_and_is_ended(self):
+        pids = self.blocked_model()
+        self.env["QUORATE_MODEL_TIMEOUT"] = "3s"
+        self.quorate("check model.py", 1, "no answer within 3s (model.py:7: sleeper.wait())")
+        self.assertEqual(len(pids.read_text().split()), 4)
+        self.assert_ended(pids)
+
+    def test_children_end_when_quorate_is_killed(self):
+        pids = self.blocked_model()
+        process = self.start("check model.py", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.wait_until(pids.read_text)
+        self.assertTrue(all(map(is_running, pids.read_text().split())))
+        process.send_signal(signal.SIGKILL)
+        self.assert_ended(pids)
+
+    def test_a_child_that_dies_once_is_replaced_by_one_with_the_same_source(self):
+        self.model("""
+            import os
+            class Server(Node):
+                number = 0
+                def start(self): self.set_timer(self.add)
+                def add(self):
+                    if not os.path.exists("died"):
+                        open("died", "w").close()
+                        with open(__file__, "w") as file: file.write("edited meanwhile")
+                        os._exit(1)
+                    self.number = 1
+            server = Server.one()
+            @sometimes
+            def added(): return server.number == 1
+        """)
+        self.quorate("check model.py", 0, "added sometimes reachable")
+        self.assertTrue(os.path.exists(self.folder / "died"))

@@ -1,0 +1,156 @@
+"""Models that could get a wrong verdict without a word. Each must get the right one, or an error with its line."""
+
+import textwrap
+
+from support import PYTHON, Case
+
+HOLDS, VIOLATED, REFUSED = 0, 1, 2
+
+TRAPS = {
+    "dict_order": (VIOLATED, "depends on the order", "dict_order.py:24"),
+    "dies": (VIOLATED, "its process ended (exit status: 7)", "dies.py:11", "after 1 step"),
+    "exception": (VIOLATED, "ZeroDivisionError", "exception.py:12", "after 2 steps"),
+    "float_value": (VIOLATED, "`log`: a float cannot be in a state", "float_value.py:10"),
+    "forgot_assert": (REFUSED, "put `assert` or `return` before it", "forgot_assert.py:23"),
+    "global_state": (VIOLATED, "it changes `calls`", "global_state.py:10"),
+    "hang": (VIOLATED, "endless loop", "hang.py:11", "after 1 step"),
+    "hidden_read": (VIOLATED, "never-two is violated after 2 steps"),
+    "loop_position": (HOLDS, "done sometimes reachable in 8 steps"),
+    "mutation": (HOLDS, "sent-by-value always holds"),
+    "peek": (VIOLATED, "only a property can read `seen`", "peek.py:16"),
+    "prints": (HOLDS, "got a", "from a subprocess", "handlers-behave always holds"),
+    "randomness": (VIOLATED, "random numbers", "randomness.py:11"),
+    "rare_randomness": (VIOLATED, "random numbers", "rare_randomness.py:11"),
+    "set_order": (VIOLATED, "`log` becomes ['a'] or ['b']", "set_order.py:10"),
+    "spin_lock": (HOLDS, "every reachable state was seen"),
+    "syntax": (REFUSED, "was never closed", "syntax.py:11"),
+    "typo_field": (VIOLATED, "no field `sen`; did you mean `seen`?", "typo_field.py:11"),
+    "typo_message": (VIOLATED, "no handler `putt`; did you mean `put`?", "typo_message.py:16"),
+}
+
+# A timer runs BODY once.
+HANDLER = """
+import collections, copy, datetime, logging, os, random, time, uuid
+from random import random as coin
+{top}
+class Server(Node):
+    value = None
+    table = {{"a": 1, "b": 2, "c": 3}}
+    log = []
+    def start(self):
+        self.set_timer(self.fire)
+    def fire(self):
+{body}
+    def put(self, item):
+        pass
+    async def helper(self):
+        pass
+server = Server.one()
+"""
+
+
+class Traps(Case):
+    def test_each_trap_has_its_result(self):
+        self.assertEqual(sorted(TRAPS), sorted(path.stem for path in (PYTHON / "tests/traps").glob("*.py")))
+        for name, expected in TRAPS.items():
+            with self.subTest(name):
+                self.copy(f"tests/traps/{name}.py")
+                self.quorate(f"check {name}.py", *expected)
+
+    def test_the_failure_of_a_handler_replays(self):
+        for name in ("dies", "exception", "hang", "rare_randomness"):
+            with self.subTest(name):
+                self.copy(f"tests/traps/{name}.py")
+                self.quorate(f"check {name}.py --output json=report.json", VIOLATED)
+                self.quorate(f"replay report.json --load {name}.py", 0, "confirmed")
+
+    def handler(self, body, code, text, top=""):
+        with self.subTest(body):
+            self.model(HANDLER.format(top=top, body=textwrap.indent(body, " " * 8)))
+            self.quorate("check model.py", code, text, *(["(model.py:"] if code else []))
+
+    def test_order_is_noticed_wherever_a_set_or_a_dict_comes_from(self):
+        for value in (
+            'list({"a", "b"})',
+            "next(iter({key for key in 'ab'}))",
+            'set("ab").union("c").pop()',
+            "[*(self.table.keys() - {'a'})]",
+            'max(frozenset(["a", "b"]), key=len)',
+            "list(self.table)[1]",
+            "list({**self.table}) == ['b', 'c', 'a']",
+            "list(copy.deepcopy(self.table).values())",
+            "self.table.popitem()",
+            "list(set(range(9)))[4]",
+        ):
+            self.handler(f"self.value = {value}", VIOLATED, "depends on the order")
+        self.handler("for key in self.table: server.put(key)", VIOLATED, "its effects differ")
+
+    def test_a_module_beside_the_model_has_the_same_rules(self):
+        self.write("util/pick.py", "def first(items):\n    return next(iter(set(items)))")
+        self.handler("self.value = first('ab')", VIOLATED, "depends on the order", "from util.pick import first")
+        self.handler("import util.pick", VIOLATED, "belongs at the top level")
+
+    def test_code_that_does_not_depend_on_order_is_accepted(self):
+        body = """
+            self.value = sorted(self.table.items()), sum({1, 2, 3}), {key: 0 for key in self.table}, list({2: 0, 1: 0})
+            assert list(zip(self.table, self.table.values())) == list(self.table.items())
+            logging.warning("the clock is %s", "read")
+            self.log = copy.deepcopy([self.me])
+        """
+        self.handler(textwrap.dedent(body), HOLDS, "handlers-behave always holds")
+
+    def test_chance_and_clocks_are_refused(self):
+        for test in ("coin() < 0", "random.SystemRandom().random() < 0", "uuid.uuid4() is None", "os.getpid() < 0"):
+            self.handler(f"self.value = {test}", VIOLATED, "random numbers")
+        self.handler("try: coin()\nexcept BaseException: pass", VIOLATED, "random numbers")
+        self.handler("pass", REFUSED, "random numbers", top="LEADER = random.randrange(3)")
+        self.handler("self.value = time.time() < 0", VIOLATED, "the clock")
+        self.handler("self.value = datetime.datetime.now().year", REFUSED, "the clock")
+        self.handler("self.value = hash('a') % 2", VIOLATED, "differs between processes")
+
+    def test_state_outside_of_the_nodes_is_refused(self):
+        closure = "def make():\n    on = False\n    def flip():\n        nonlocal on\n        on = not on\n    return flip"
+        for top, body in (
+            ("is_on = False", "global is_on\nis_on = not is_on"),
+            ("known = {'a': []}", "known['a'].append(1)"),
+            ("", "Server.value = 1"),
+            ("def remember(seen=set()): seen.add(1)", "remember()"),
+            ("class Box: pass\nbox = Box()", "box.item = 1"),
+            (f"{closure}\nflip = make()", "flip()"),
+        ):
+            self.handler(body, VIOLATED, "outside of the state", top)
+        self.handler("pass", REFUSED, "is an iterator", "import itertools\nnumbers = itertools.count()")
+
+    def test_what_a_state_cannot_keep_is_refused(self):
+        self.handler("self.value = self.log", VIOLATED, "in two places of the state")
+        self.handler("self.value = collections.defaultdict(int)", VIOLATED, "a defaultdict cannot")
+        self.handler("self.value = 2**63", VIOLATED, "more than 64 bits")
+        self.handler("self.value = self.me == self", VIOLATED, "compare `self.me`")
+
+    def test_a_missing_await_is_refused(self):
+        self.handler("if server.put(1): pass", VIOLATED, "no value without `await`")
+        self.handler("self.helper()", VIOLATED, "lacks its `await`")
+        self.handler("server.put()", VIOLATED, "needs the argument `item`")
+
+    def test_a_property_that_cannot_fail_is_refused(self):
+        for body, code, text in (
+            ("is_small(server.value)", REFUSED, "has no `assert` or `return`"),
+            ("assert (server.value is None, 'no')", REFUSED, "always true"),
+            ("return (value is None for value in [server.value])", VIOLATED, "returns a generator"),
+            ("return server.value and False", VIOLATED, "returns None"),
+            ("return getattr(server, 'VALUE'.lower(), None) is None", VIOLATED, 'add `reads=["value"]`'),
+        ):
+            top = f"def is_small(value): return value is None\n@always\ndef small():\n    {body}"
+            self.handler("self.value = 1", code, text, top)
+        top = "@always(reads=['value'])\ndef small():\n    return getattr(server, 'VALUE'.lower()) is None"
+        self.model(HANDLER.format(top=top, body="        self.value = 1"))
+        self.quorate("check model.py", VIOLATED, "small is violated after 1 step")
+
+    def test_optimisation_does_not_remove_asserts(self):
+        self.env["PYTHONOPTIMIZE"] = "2"
+        self.copy("examples/counter.py")
+        self.quorate("check counter.py", VIOLATED, "2 writes are acknowledged")
+
+    def test_a_model_without_nodes_is_refused(self):
+        self.model("")
+        self.quorate("check model.py", REFUSED, "the model has no nodes")
