@@ -8,8 +8,8 @@ import sys
 # `-c` adds the working directory, where a file could take the place of a standard module.
 sys.path[:] = [folder for folder in sys.path if folder]
 
-import json
-import os
+import json  # noqa: E402
+import os  # noqa: E402
 
 
 def main():

@@ -199,7 +199,11 @@ class Node(Record):
         only_while_loading("a role")
         super().__init_subclass__()
         for name in (*cls._fields, *cls._methods):
-            if name in ("me", "sender", "up", "index") or name in cls._fields and (hasattr(Node, name) or name == "run"):
+            if (
+                name in ("me", "sender", "up", "index")
+                or name in cls._fields
+                and (hasattr(Node, name) or name == "run")
+            ):
                 refuse(f"rename `{name}` in `{cls.__name__}`: every node has that name already")
 
     def __new__(cls, *_: object, **__: object) -> Any:
@@ -257,7 +261,7 @@ class Node(Record):
                 emit("sync", name)
 
     def set_timer(self, handler: Callable[..., Any], *args: Any, ms: int | tuple[int, int] = 0) -> None:
-        """`handler(*args)` may run at any moment from now on, once. In timed mode it runs after `ms`, or in that range."""
+        """`handler(*args)` may run at any moment from now on, once. In timed mode `ms` is its time or range."""
         low, high = ms if isinstance(ms, tuple) else (ms, ms)
         if type(low) is not int or type(high) is not int or not 0 <= low <= high:
             refuse("`ms` must be a whole number from 0, or an ascending pair of them")

@@ -170,13 +170,18 @@ class Scene:
         return whole[key] if key in whole else self.hidden(name)
 
     def hidden(self, name: str) -> None:
-        refuse(f'the code of the property does not show that it reads `{name}`; add `reads=["{name}"]` to its decorator')
+        refuse(
+            f'the code of the property does not show that it reads `{name}`; add `reads=["{name}"]` to its decorator'
+        )
 
 
 class View:
     """A node or the history before the step, or the disk of a node."""
 
     __slots__ = ("_is_disk", "_is_earlier", "_subject")
+    _is_disk: bool
+    _is_earlier: bool
+    _subject: Any
 
     def __init__(self, subject: Any, is_earlier: bool = False, is_disk: bool = False) -> None:
         if type(subject) is View:

@@ -61,7 +61,9 @@ def guard_sources() -> None:
         for name in filter(vars(module).__contains__, names):
             setattr(module, name, _Guard(getattr(module, name), message, spares_libraries=name != "urandom"))
     base = _random.Random
-    methods = {name: _guarded(getattr(base, name), _CHANCE, spares_libraries=False) for name in ("getrandbits", "random")}
+    methods = {
+        name: _guarded(getattr(base, name), _CHANCE, spares_libraries=False) for name in ("getrandbits", "random")
+    }
     vars(_random)["Random"] = type("Random", (base,), methods)
     sys.modules.pop("random", None)
 

@@ -23,7 +23,7 @@ asserting: set[tuple[str, int, str]] = set()
 returning: set[tuple[str, int, str]] = set()
 """The same for `return` with a value."""
 
-_SCOPES = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef, ast.Lambda)
+_LEAVES = (ast.Name, ast.Constant, ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef, ast.Lambda)
 _IN_FIELD_ORDER = (ast.Attribute, ast.BinOp, ast.Call, ast.Compare, ast.List, ast.Subscript, ast.Tuple, ast.UnaryOp)
 _COPYING_CALLS = ("list", "range", "sorted", "tuple", "_quorate_ordered")
 _LAZY_CALLS = ("enumerate", "reversed", "zip")
@@ -42,29 +42,35 @@ def _refuse(path: str, node: Any, message: str) -> NoReturn:
 
 def _inside(*nodes: Any) -> Iterator[Any]:
     """The nodes and their descendants, without the contents of inner functions and classes."""
-    for node in nodes:
+    pending = list(nodes[::-1])
+    while pending:
+        node = pending.pop()
         yield node
-        if not isinstance(node, _SCOPES):
-            yield from _inside(*ast.iter_child_nodes(node))
+        if not isinstance(node, _LEAVES):
+            pending += reversed(list(ast.iter_child_nodes(node)))
 
 
 def _call(function: str, argument: Any) -> Any:
-    return ast.copy_location(ast.Call(ast.Name(function, ast.Load()), [argument], []), argument)
+    name = ast.copy_location(ast.Name(function, ast.Load()), argument)
+    return ast.copy_location(ast.Call(name, [argument], []), argument)
 
 
 def _code(text: str, at: Any, **parts: Any) -> Any:
     """A statement with the position of `at`, in which the names of `parts` stand for expressions."""
+    return _fill(ast.parse(text).body[0], at, parts)
 
-    class Filler(ast.NodeTransformer):
-        def visit(self, node: Any) -> Any:
-            if isinstance(node, ast.Name) and node.id in parts:
-                return parts[node.id]
-            if hasattr(node, "lineno"):
-                node.lineno = node.end_lineno = at.lineno
-                node.col_offset = node.end_col_offset = at.col_offset
-            return self.generic_visit(node)
 
-    return Filler().visit(ast.parse(text).body[0])
+def _fill(node: Any, at: Any, parts: dict[str, Any]) -> Any:
+    if isinstance(node, list):
+        return [_fill(item, at, parts) for item in node]
+    if isinstance(node, ast.Name) and node.id in parts:
+        return parts[node.id]
+    if hasattr(node, "lineno"):
+        node.lineno = node.end_lineno = at.lineno
+        node.col_offset = node.end_col_offset = at.col_offset
+    for field in getattr(node, "_fields", ()):
+        setattr(node, field, _fill(getattr(node, field, None), at, parts))
+    return node
 
 
 class _Rewriter(ast.NodeTransformer):
@@ -127,7 +133,9 @@ def _read_names(*nodes: Any) -> list[ast.Name]:
 
 def _local_names(function: Any) -> set[str]:
     inside = list(_inside(*function.body))
-    of_comprehensions = {id(it) for node in inside if isinstance(node, ast.comprehension) for it in ast.walk(node.target)}
+    of_comprehensions = {
+        id(it) for node in inside if isinstance(node, ast.comprehension) for it in ast.walk(node.target)
+    }
     names = {it.arg for it in ast.walk(function.args) if isinstance(it, ast.arg)}
     for node in inside:
         if isinstance(node, ast.Name) and not isinstance(node.ctx, ast.Load) and id(node) not in of_comprehensions:
@@ -151,7 +159,9 @@ def _is_copy(node: Any) -> bool:
 def _is_path(node: Any) -> bool:
     """Whether evaluating this expression again has no effect."""
     if isinstance(node, ast.Call):
-        is_view = getattr(node.func, "attr", "") in ("items", "keys", "values") and _is_path(node.func)
+        is_view = (
+            getattr(node.func, "attr", "") in ("items", "keys", "values") and not node.args and _is_path(node.func)
+        )
         arguments = [*node.args, *(keyword.value for keyword in node.keywords)]
         return (is_view or getattr(node.func, "id", "") in _LAZY_CALLS) and all(map(_is_path, arguments))
     if isinstance(node, ast.Attribute | ast.Subscript):
@@ -214,7 +224,9 @@ class _Splitter:
             caught = [name.id for handler in node.handlers if handler.type for name in _read_names(handler.type)]
             is_bare = "BaseException" in caught or not all(handler.type for handler in node.handlers)
             if is_bare or node.finalbody or self.sites(*node.handlers, *node.orelse):
-                _refuse(self.path, node, "`await` can be only in the body of a `try` with named exceptions and no `finally`")
+                _refuse(
+                    self.path, node, "`await` can be only in the body of a `try` with named exceptions and no `finally`"
+                )
             node.body = self.block(node.body)
         else:
             is_simple = isinstance(node, ast.AnnAssign | ast.Assign | ast.Expr | ast.Return)
@@ -229,7 +241,9 @@ class _Splitter:
 
     def branch(self, test: Any, body: list[Any], orelse: list[Any]) -> Any:
         """A test that leads to the branch with the await that is being resumed."""
-        text = f"_quorate_frame.at in {self.sites(*body)} if _quorate_frame.at in {self.sites(*body, *orelse)} else TEST"
+        text = (
+            f"_quorate_frame.at in {self.sites(*body)} if _quorate_frame.at in {self.sites(*body, *orelse)} else TEST"
+        )
         return _code(text, test, TEST=test).value
 
     def for_loop(self, node: Any) -> list[Any]:
@@ -243,7 +257,9 @@ class _Splitter:
         begin = f"if _quorate_frame.at in {first}: {rest}, {turn} = (*SOURCE,), 0"
         start = _code(begin, node, SOURCE=self.header(source, source))
         more = rest if is_copy else f"_quorate_frame.unchanged({rest}, (*SOURCE,)[{turn}:])"
-        loop = _code(f"while _quorate_frame.at in {inside} or not _quorate_frame.at and {more}: pass", node, SOURCE=source)
+        loop = _code(
+            f"while _quorate_frame.at in {inside} or not _quorate_frame.at and {more}: pass", node, SOURCE=source
+        )
         step = f"if not _quorate_frame.at: TARGET, {rest}, {turn} = {rest}[0], {rest}[1:], {turn} + 1"
         self.locals |= {rest, turn}
         self.loops[-1] = read | {rest, turn}
@@ -267,7 +283,8 @@ class _Splitter:
             return self.wait(node, around)
         if isinstance(node, ast.BoolOp):
             for index, value in enumerate(node.values):
-                text = f"{isinstance(node.op, ast.And)} if _quorate_frame.at in {self.sites(*node.values[index + 1 :])} else X"
+                later = self.sites(*node.values[index + 1 :])
+                text = f"{isinstance(node.op, ast.And)} if _quorate_frame.at in {later} else X"
                 node.values[index] = _code(text, value, X=self.expression(value, around)).value
         elif isinstance(node, ast.IfExp):
             node.test = self.branch(self.expression(node.test, around), [node.body], [node.orelse])

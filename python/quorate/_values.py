@@ -112,7 +112,7 @@ def _decode_instance(tag: str, items: dict[str, Any]) -> Any:
     if member:
         return kind[member]
     if issubclass(kind, tuple):
-        return tuple.__new__(kind, [decode(items[field]) for field in kind._fields])  # type: ignore[attr-defined]
+        return tuple.__new__(kind, [decode(items[field]) for field in kind._fields])
     instance = object.__new__(kind)
     for field, item in items.items():
         object.__setattr__(instance, field, decode(item))
@@ -138,7 +138,9 @@ class Record:
         public = {name: value for name, value in members.items() if not name.startswith("_")}
         cls._methods = {name: value for name, value in public.items() if type(value) is type(encode)}
         cls._fields = {
-            name: value for name, value in public.items() if not isinstance(value, type) and not hasattr(value, "__get__")
+            name: value
+            for name, value in public.items()
+            if not isinstance(value, type) and not hasattr(value, "__get__")
         }
 
     def __setattr__(self, name: str, value: Any) -> None:

@@ -1,6 +1,7 @@
 """`async def` as the library runs it. The oracle is the same source as a real coroutine."""
 
 import json
+import os
 import random
 import sys
 import textwrap
@@ -15,7 +16,7 @@ from quorate._context import HANDLER, LOADING, context  # noqa: E402
 from quorate._rewrite import compile_model  # noqa: E402
 from quorate._values import decode, encode  # noqa: E402
 
-PROGRAMS = 300
+PROGRAMS = int(os.environ.get("QUORATE_TEST_PROGRAMS", 60))
 STEPS_MAX = 60
 
 

@@ -101,7 +101,13 @@ class Commands(Case):
         with log.open("w") as output:
             process = self.start("check models/lock.py --watch", stdout=output, stderr=output)
         text = self.lock.read_text()
-        for number, (edited, result) in enumerate([(text + "(", "holds"), (text.replace("token > self", "token != self"), "never closed"), (text, "is violated")]):
+        for number, (edited, result) in enumerate(
+            [
+                (text + "(", "holds"),
+                (text.replace("token > self", "token != self"), "never closed"),
+                (text, "is violated"),
+            ]
+        ):
             self.wait_until(lambda: log.read_text().count("waiting for a change") > number)  # noqa: B023
             self.assertIn(result, log.read_text().split("waiting for a change")[number])
             self.lock.write_text(edited)

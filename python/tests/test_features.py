@@ -39,7 +39,9 @@ class Features(Case):
             eventually(name="unfair", fairness={"timers": "none"})(is_there)
         """)
         rest = {"unfair": "violated", "handlers-behave": "holds"}
-        self.assertEqual(self.verdicts("check model.py", 1), {"a": "reachable", **dict.fromkeys("bcdefgh", "holds"), **rest})
+        self.assertEqual(
+            self.verdicts("check model.py", 1), {"a": "reachable", **dict.fromkeys("bcdefgh", "holds"), **rest}
+        )
         expected = {"a": "unreachable", **dict.fromkeys("bcdefgh", "violated"), **rest}
         self.assertEqual(self.verdicts("check model.py --deviation stuck", 1), expected)
 

@@ -26,7 +26,9 @@ class Processes(Case):
         self.assertEqual(perl["statistics"]["distinct"], python["statistics"]["distinct"])
         self.quorate("check ./counter.pl", 1, "2 writes are acknowledged, and the number is 1", "--load ./counter.pl")
         self.quorate("check ./counter.pl -p atomic=true --reduce symmetry", 0)
-        self.write("specs/counter.toml", 'protocol = "../counter.pl"\n[[check]]\nname = "a"\nparams = { atomic = true }')
+        self.write(
+            "specs/counter.toml", 'protocol = "../counter.pl"\n[[check]]\nname = "a"\nparams = { atomic = true }'
+        )
         self.quorate("check", 0)
 
     def program(self, script):

@@ -109,7 +109,9 @@ class Traps(Case):
         self.handler("self.value = hash('a') % 2", VIOLATED, "differs between processes")
 
     def test_state_outside_of_the_nodes_is_refused(self):
-        closure = "def make():\n    on = False\n    def flip():\n        nonlocal on\n        on = not on\n    return flip"
+        closure = (
+            "def make():\n    on = False\n    def flip():\n        nonlocal on\n        on = not on\n    return flip"
+        )
         for top, body in (
             ("is_on = False", "global is_on\nis_on = not is_on"),
             ("known = {'a': []}", "known['a'].append(1)"),

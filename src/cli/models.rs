@@ -105,7 +105,12 @@ impl Named {
         }
         for (spec, is_needed) in specs {
             for (spelling, path) in models::in_spec(workspace, &spec) {
-                named.add(workspace, spelling, &path, is_needed);
+                named.add(
+                    workspace,
+                    spelling.clone(),
+                    &path,
+                    is_needed.filter(|_| workspace.entry(&spelling).is_none()),
+                );
             }
         }
         named

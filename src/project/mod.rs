@@ -11,7 +11,7 @@ mod options;
 pub(crate) mod profile;
 mod properties;
 pub(crate) mod recipes;
-mod scaffold;
+pub(crate) mod scaffold;
 mod select;
 pub(crate) mod text;
 mod workspace;

@@ -20,7 +20,8 @@ fn is_python(name: &str) -> bool {
 pub(crate) fn is_model(workspace: Workspace<'_>, word: &str) -> bool {
     let is_data = Path::new(word).extension().is_some_and(|extension| DATA.iter().any(|data| extension == *data));
     let path = workspace.path(word);
-    !path.is_dir() && (is_python(word) || word.contains('/') && !is_data && is_executable(&path))
+    let is_taken = path.is_dir() || workspace.entry(word).is_some();
+    !is_taken && (is_python(word) || word.contains('/') && !is_data && is_executable(&path))
 }
 
 #[cfg(unix)]

@@ -179,6 +179,9 @@ pub(crate) struct ShowArgs {
 pub(crate) struct NewArgs {
     /// The folder to write, and the name of the crate and of its protocol
     pub(crate) name: PathBuf,
+    /// Write a model in Python and its spec instead, which need no compiler
+    #[arg(long, conflicts_with = "quorate")]
+    pub(crate) python: bool,
     /// Where the crate gets quorate: a folder, or a git URL with an optional `#REVISION` [default: the source of this program]
     #[arg(long, value_name = "FOLDER|URL")]
     pub(crate) quorate: Option<String>,

@@ -1,11 +1,16 @@
-//! `quorate new`: writes a crate with a small protocol.
+//! `quorate new`: writes a crate, or a Python file, with a small protocol.
 
 use crate::cli::args::NewArgs;
 use crate::cli::{Session, Streams};
 use crate::exit::Exit;
+use crate::project::scaffold::python::write_python;
 use crate::project::{Error, NewCrate, Origin};
 
 pub(super) fn new(session: &Session<'_>, args: &NewArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    if args.python {
+        write!(streams.err, "{}", write_python(session.workspace(), &args.name)?)?;
+        return Ok(Exit::Expected);
+    }
     let origin = Origin::find(args.quorate.as_deref(), &session.folder)?;
     let advice = NewCrate::new(&args.name, origin)?.with_first_protocol().write(&session.folder)?;
     write!(streams.err, "{advice}")?;

@@ -3,9 +3,12 @@
 //! | file | contains |
 //! |---|---|
 //! | `origin` | where the crate gets quorate from |
+//! | `python` | a model in Python instead of a crate |
 //! | `templates/` | the files of every such crate, and the protocol that `new` starts with |
 
 mod origin;
+#[cfg(feature = "cli")]
+pub(crate) mod python;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

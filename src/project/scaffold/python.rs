@@ -1,0 +1,28 @@
+//! Writes a folder with a model in Python and its spec.
+
+use std::path::Path;
+
+use crate::program;
+use crate::project::{Error, Workspace};
+use crate::text::shell::shell_word;
+
+/// Returns what to print: the next commands.
+pub(crate) fn write_python(workspace: Workspace<'_>, folder: &Path) -> Result<String, Error> {
+    let (name, shown) = (folder.file_name().unwrap_or_default().to_string_lossy(), folder.display().to_string());
+    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-_".contains(letter);
+    if !name.starts_with(|letter: char| letter.is_ascii_alphabetic()) || !name.chars().all(is_plain) {
+        let rule = "begin with a letter, and use letters, digits, `-` and `_`, as in `my-lock`";
+        return Err(Error::Usage(format!("{name:?} is no name for a model: {rule}")));
+    }
+    let root = workspace.path(folder);
+    if root.exists() && !root.read_dir().is_ok_and(|mut files| files.next().is_none()) {
+        return Err(Error::Usage(format!("{shown} exists, and is not an empty folder: choose another name")));
+    }
+    let model = format!("{}.py", name.replace('-', "_"));
+    let spec = include_str!("templates/spec.toml").replace("NAME", &format!("../{model}"));
+    workspace.write(&folder.join(&model), include_str!("templates/model.py"))?;
+    workspace.write(&folder.join(format!("specs/{name}.toml")), spec)?;
+    workspace.write(&folder.join(".gitignore"), "/quorate-out\n/.quorate\n")?;
+    let (enter, check) = (shell_word(&shown), format!("{} check", program::name()));
+    Ok(format!("{shown} written, 3 files\n  cd {enter}\n  {check}\n  {check} {model} --watch\n"))
+}
