@@ -28,10 +28,11 @@ class Commands(Case):
         self.lock = self.copy("examples/lock.py", "models")
 
     def test_all_searches_agree(self):
+        self.copy("examples/paxos.py")
         for search in ("full", "reduced", "walks"):
             with self.subTest(search):
-                check = f"check models/lock.py --property no-stale-write --search {search}"
-                self.quorate(f"{check} --deviation no-fencing", 1, "token 1 writes after 2")
+                check = f"check paxos.py -p acceptors=1 --crashes 1 --property agreement --search {search}"
+                self.quorate(f"{check} --deviation promise-not-saved", 1, "{0, 1} are decided")
                 self.quorate(f"{check} --time 1s" if search == "walks" else check, 3 if search == "walks" else 0)
 
     def test_threads_workers_and_the_disk_change_no_count(self):

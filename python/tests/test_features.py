@@ -13,7 +13,7 @@ class Features(Case):
             @always
             def is_safe(): assert not SKIP and (MODE, LOUD, len(servers)) != ("fast", True, 3)
         """)
-        self.quorate("check model.py -p mode=fast -p loud=true -p servers=2", 3, "is-safe always holds")
+        self.quorate("check model.py -p mode=fast -p loud=true -p servers=2", 0, "is-safe always holds")
         self.quorate("check model.py -p mode=fast -p loud=true -p servers=3", 1)
         self.quorate("check model.py --deviation skip", 1)
         self.quorate("check model.py -p servers=4", 2, "from 1 to 3")
@@ -116,11 +116,11 @@ class Features(Case):
             def whole(): assert server.a == server.b
         """)
         self.quorate("check model.py --crashes 2", 0)
-        self.quorate("check model.py --lost-saves 1 --property kept", 1)
-        self.quorate("check model.py --torn-saves 1 --property whole", 1)
+        self.quorate("check model.py --crashes 1 --lost-saves 1 --property kept", 1)
+        self.quorate("check model.py --crashes 1 --torn-saves 1 --property whole", 1)
         power = "check model.py -p buffered=true --power-failures 1 --property kept"
         self.quorate(f"{power} --crashes '{{total=1,within_steps=\"saves\"}}'", 0)
-        self.quorate(f"{power} -p sync=false", 1)
+        self.quorate(f"{power} --crashes 1 -p sync=false", 1)
 
     def test_saves_that_fail(self):
         self.model("""

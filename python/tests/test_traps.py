@@ -121,7 +121,8 @@ class Traps(Case):
             (f"{closure}\nflip = make()", "flip()"),
         ):
             self.handler(body, VIOLATED, "outside of the state", top)
-        self.handler("pass", REFUSED, "is an iterator", "import itertools\nnumbers = itertools.count()")
+        self.model(HANDLER.format(top="import itertools\nnumbers = itertools.count()", body="        pass"))
+        self.quorate("check model.py", REFUSED, "`numbers` is an iterator")
 
     def test_what_a_state_cannot_keep_is_refused(self):
         self.handler("self.value = self.log", VIOLATED, "in two places of the state")
