@@ -18,7 +18,7 @@ RETURN = "Return"
 """The message with the result of a call that is awaited."""
 SAVE_ENDS = (("done", True), ("failed", False), ("in-doubt", False), ("in-doubt", True))
 """How a save that can fail ends, and whether the value is stored."""
-_VARIADIC = 0x04 | 0x08  # The flags of code with `*args` or `**kwargs`.
+_NOT_PLAIN = 0x04 | 0x08 | 0x20  # The flags of code with `*args`, `**kwargs` or `yield`.
 
 labels: dict[Any, str] = {}
 corruptions: dict[Any, Any] = {}
@@ -76,7 +76,7 @@ def message(name: str, method: Any, args: tuple[Any, ...], named: dict[str, Any]
     """The call of a method as a value. Wrong arguments are an error here, at the line of the sender."""
     function, names = parameters(method)
     code = function.__code__
-    if code.co_flags & _VARIADIC or code.co_posonlyargcount > 1 or hasattr(method, "_is_async"):
+    if code.co_flags & _NOT_PLAIN or code.co_posonlyargcount > 1 or hasattr(method, "_is_async"):
         refuse(f"`{name}` cannot be a handler: it must be a plain `def` with named parameters")
     if len(args) >= code.co_argcount:
         refuse(f"`{name}` takes {code.co_argcount - 1} arguments after `self`, and gets {len(args)}")
@@ -198,6 +198,8 @@ class Node(Record):
     def __init_subclass__(cls) -> None:
         only_while_loading("a role")
         super().__init_subclass__()
+        if "on_start" in cls._methods and "start" not in cls._methods:
+            refuse(f"rename `on_start` in `{cls.__name__}`: the method that runs at the start is `start`")
         for name in (*cls._fields, *cls._methods):
             if (
                 name in ("me", "sender", "up", "index")

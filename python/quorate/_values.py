@@ -145,7 +145,7 @@ class Record:
 
     def __setattr__(self, name: str, value: Any) -> None:
         if name not in self._fields:
-            advice = suggestion(name, self._fields) or "; give it a first value in the class"
+            advice = suggestion(name, self._fields) or "; give it a first value in the class, and no `_` at its start"
             refuse(f"`{type(self).__name__}` has no field `{name}`{advice}")
         self.__dict__[name] = value
 

@@ -80,6 +80,9 @@ class Traps(Case):
             "list({**self.table}) == ['b', 'c', 'a']",
             "list(copy.deepcopy(self.table).values())",
             "self.table.popitem()",
+            "list(self.table.copy())",
+            "list(self.table | {})",
+            "list(dict.fromkeys({1, 2}))",
             "list(set(range(9)))[4]",
         ):
             self.handler(f"self.value = {value}", VIOLATED, "depends on the order")
@@ -153,6 +156,10 @@ class Traps(Case):
         self.env["PYTHONOPTIMIZE"] = "2"
         self.copy("examples/counter.py")
         self.quorate("check counter.py", VIOLATED, "2 writes are acknowledged")
+
+    def test_a_default_that_depends_on_a_parameter_is_refused(self):
+        self.model("class Server(Node): pass\nservers = Server.many(param('quorum', param('size', 3) // 2 + 1))")
+        self.quorate("check model.py -p size=5 -p quorum=2", REFUSED, "the same parameters, defaults")
 
     def test_a_model_without_nodes_is_refused(self):
         self.model("")

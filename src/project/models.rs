@@ -41,7 +41,9 @@ pub(crate) fn in_spec(workspace: Workspace<'_>, spec: &Path) -> Vec<(String, Pat
     // A pipe can be read only once.
     let is_spec = spec.extension().is_some_and(|extension| extension == "toml") && workspace.path(spec).is_file();
     let text = is_spec.then(|| workspace.read(spec).ok()).flatten().map(|file| file.text).unwrap_or_default();
-    let may_name = |line: &str| !line.starts_with('#') && (line.contains(".py") || line.contains('/'));
+    // Most specs name none, and parsing them twice would slow every command.
+    let may_name =
+        |line: &str| line.contains(".py") || line.contains("./") || line.contains("protocol") && line.contains('/');
     let document = text.lines().any(may_name).then(|| text.parse::<DocumentMut>().ok()).flatten().unwrap_or_default();
     let checks = (0..).map_while(|ix: usize| document.get("check")?.get(ix));
     let tables = checks.flat_map(|check| [Some(check), check.get("sweep")]).flatten().filter_map(Item::as_table_like);

@@ -79,8 +79,11 @@ impl DynamicEntry {
             Some((_, code)) => code,
             None => Arc::new(Memoised::new(self.protocol.instance(&settings.0, &settings.1)?)),
         };
-        if code.code.description().0.names() != self.declared.names() {
-            return Err("all instances must declare the same parameters, deviations, properties and assumptions".into());
+        if code.code.description().0.shared() != self.declared.shared() {
+            return Err(
+                "all instances must declare the same parameters, defaults, deviations, properties and assumptions"
+                    .into(),
+            );
         }
         instances.push_front((settings, Arc::clone(&code)));
         instances.truncate(INSTANCES_MAX);

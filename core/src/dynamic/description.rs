@@ -166,10 +166,13 @@ impl Declared {
     }
 
     /// What must be the same in all instances.
-    pub(crate) fn names(&self) -> (Vec<&str>, Vec<Option<PropertyKind>>) {
+    ///
+    /// A parameter at its default is not passed on, so a default that depends on another parameter would change silently.
+    pub(crate) fn shared(&self) -> (Vec<&str>, Vec<&ParamValue>, Vec<Option<PropertyKind>>) {
         let conditions = || self.properties.iter().chain(&self.assumptions);
         let names = self.params.iter().map(|it| &*it.name).chain(self.deviations.iter().map(|it| &*it.name));
-        (names.chain(conditions().map(|it| &*it.name)).collect(), conditions().map(|it| it.kind).collect())
+        let defaults = self.params.iter().map(|it| &it.default).collect();
+        (names.chain(conditions().map(|it| &*it.name)).collect(), defaults, conditions().map(|it| it.kind).collect())
     }
 
     fn check(&self) -> Result<(), String> {

@@ -41,6 +41,11 @@ fn read(page: &Path) -> String {
     std::fs::read_to_string(root().join(page)).unwrap_or_else(|error| panic!("{}: {error}", page.display()))
 }
 
+fn python_examples() -> impl Iterator<Item = PathBuf> {
+    let files = std::fs::read_dir(root().join("python/examples")).unwrap().map(|file| file.unwrap().path());
+    files.filter(|file| file.extension().is_some_and(|extension| extension == "py"))
+}
+
 /// The places of the code blocks in a language.
 fn blocks(text: &str, language: &str) -> Vec<Range<usize>> {
     let mut blocks = Vec::new();
@@ -85,6 +90,9 @@ impl Place {
                     std::fs::copy(&file, folder.join(part).join(file.file_name().unwrap())).unwrap();
                 }
             }
+        }
+        for file in python_examples() {
+            std::fs::copy(&file, folder.join(file.file_name().unwrap())).unwrap();
         }
         Self(folder)
     }
@@ -264,6 +272,17 @@ fn rust_in_the_manual_is_from_the_example() {
                 "{}: not in the example:\n{code}",
                 page.display()
             );
+        }
+    }
+}
+
+#[test]
+fn python_in_the_manual_is_from_the_examples() {
+    let sources: Vec<String> = python_examples().map(|file| read(&file)).collect();
+    for page in pages() {
+        let text = read(&page);
+        for code in blocks(&text, "python").into_iter().map(|block| &text[block]) {
+            assert!(sources.iter().any(|source| source.contains(code)), "{}: in no example:\n{code}", page.display());
         }
     }
 }
