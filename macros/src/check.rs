@@ -67,7 +67,7 @@ fn roles(declaration: &mut Declaration, report: &mut Report<'_>) {
         let name = &role.ident;
         let mistake = if seen.contains(name) {
             format!("there is a role `{name}` already")
-        } else if ARGUMENTS.iter().chain(&["deviations", "id", "index"]).any(|taken| name == taken) {
+        } else if ARGUMENTS.iter().chain(&["deviations", "id", "index", "peers"]).any(|taken| name == taken) {
             format!("`{name}` has another meaning in a protocol: give the role another name")
         } else if matches!(role.body, RoleBody::Actor(_)) != by_hand {
             "either all roles have fields, or all are actors after `=`".to_owned()

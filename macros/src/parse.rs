@@ -47,6 +47,7 @@ pub(crate) fn declaration(input: ParseStream<'_>) -> Result<(Declaration, Vec<Er
         ident: input.parse()?,
         card: Vec::new(),
         params: Listed::Here(Vec::new()),
+        params_ident: parse_quote!(Params),
         deviations: Listed::Here(Vec::new()),
         data: Vec::new(),
         setup: Vec::new(),
@@ -112,7 +113,12 @@ fn part(input: ParseStream<'_>, into: &mut Declaration, single: &mut Vec<String>
         single.push(word);
     }
     match word.as_str() {
-        "params" => into.params = listed(input, param)?,
+        "params" => {
+            if input.peek(Ident) && input.peek2(token::Brace) {
+                into.params_ident = input.parse()?;
+            }
+            into.params = listed(input, param)?;
+        }
         "deviations" => into.deviations = listed(input, deviation)?,
         "let" => {
             let (ident, _, ty) = (input.parse()?, input.parse::<Token![:]>()?, input.parse()?);

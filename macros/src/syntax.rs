@@ -13,6 +13,8 @@ pub(crate) struct Declaration {
     /// Fields of the protocol's card.
     pub(crate) card: Vec<(Ident, LitStr)>,
     pub(crate) params: Listed<Param>,
+    /// The name of the struct for a list of parameters.
+    pub(crate) params_ident: Ident,
     pub(crate) deviations: Listed<Deviation>,
     /// Enums, structs and aliases.
     pub(crate) data: Vec<Item>,

@@ -45,7 +45,7 @@
 //! | part | meaning |
 //! |---|---|
 //! | `name "…";` `title "…";` `source "…";` `modelled "…";` `left_out "…";` | the [card](crate::model::ProtocolInfo) |
-//! | `params { n = 3 in 1..=5, fenced = true, mode = Mode::Fast }` | the struct `Params`: numbers, flags, and enums of this declaration |
+//! | `params { n = 3 in 1..=5, fenced = true, mode = Mode::Fast }` | the struct `Params`: numbers, flags, and enums of this declaration. `params Sizes { … }` gives it another name |
 //! | `deviations { NoSave breaks durable, Resend harmless }` | the enum `Deviation` |
 //! | `enum …`, `struct …`, `type …` | data, with the traits that a state needs. `Msg`, `Timer` and `Choice` are the inputs of handlers |
 //! | `let quorum: usize = params.n / 2 + 1;` | a field of the protocol |
@@ -95,7 +95,8 @@
 //!
 //! # Actors that exist already
 //!
-//! `role server: [MyActor; 3] = MyActor::new(index);` makes a role of any stateright actor. All roles then have that
+//! `role server: [MyActor; 3] = MyActor::new(index);` makes a role of any stateright actor. The expression can use
+//! every role, the node's `id` and `index`, and `peers`, a `Vec` of the other ids of its role. All roles then have that
 //! form and that type, and a condition sees each node as an `Option` of its state. `params MyParams;` and
 //! `deviations MyDeviation;` name types from [`params!`](crate::params) and [`deviations!`](crate::deviations).
 

@@ -114,6 +114,7 @@ where
 ///
 /// Both enums are emitted as written, with their documentation and derives. List the states in the order of the roles.
 /// Each state variant holds its role's `State` in one named or unnamed field, or has no field if that type is `()`.
+/// A role without a field, such as a node that stays silent, has no state and ignores every event.
 ///
 /// ```
 /// use quorate::model::Role;
@@ -192,7 +193,7 @@ macro_rules! roles {
     (
         $(#[$member_meta:meta])*
         $member_vis:vis enum $member:ident {
-            $($(#[$role_meta:meta])* $role:ident($actor:ty)),+ $(,)?
+            $($(#[$role_meta:meta])* $role:ident $(($actor:ty))?),+ $(,)?
         }
 
         $(#[$state_meta:meta])*
@@ -205,7 +206,7 @@ macro_rules! roles {
     ) => {
         $(#[$member_meta])*
         $member_vis enum $member {
-            $($(#[$role_meta])* $role($actor)),+
+            $($(#[$role_meta])* $role $(($actor))?),+
         }
 
         $(#[$state_meta])*
@@ -214,19 +215,19 @@ macro_rules! roles {
         }
 
         impl $crate::Actor for $member {
-            type Msg = <$crate::roles!(@commands $($actor),+) as $crate::Actor>::Msg;
-            type Timer = <$crate::roles!(@commands $($actor),+) as $crate::Actor>::Timer;
+            type Msg = <$crate::roles!(@commands $($($actor,)?)+) as $crate::Actor>::Msg;
+            type Timer = <$crate::roles!(@commands $($($actor,)?)+) as $crate::Actor>::Timer;
             type State = $state;
-            type Storage = <$crate::roles!(@commands $($actor),+) as $crate::Actor>::Storage;
-            type Random = <$crate::roles!(@commands $($actor),+) as $crate::Actor>::Random;
+            type Storage = <$crate::roles!(@commands $($($actor,)?)+) as $crate::Actor>::Storage;
+            type Random = <$crate::roles!(@commands $($($actor,)?)+) as $crate::Actor>::Random;
 
             fn on_start(&self, id: $crate::Id, saved: &Option<Self::Storage>, out: &mut $crate::Out<Self>) -> $state {
                 let mut commands = $crate::Out::new();
                 let state = match self {
-                    $(Self::$role(role) => {
-                        let $crate::roles!(@own own $(($unnamed))? $({ $field })?) =
-                            $crate::model::Role::on_start(role, id, saved.as_ref(), &mut commands);
-                        $crate::roles!(@state $state $own own $(($unnamed))? $({ $field })?)
+                    $($crate::roles!(@variant $member $role role $(($actor))?) => {
+                        let $crate::roles!(@own own $(($unnamed))? $({ $field })?) = $crate::roles!(@call $(($actor))?
+                            on_start(role, id, saved.as_ref(), &mut commands));
+                        $crate::roles!(@variant $state $own own $(($unnamed))? $({ $field })?)
                     })+
                 };
                 out.append(&mut commands);
@@ -242,9 +243,12 @@ macro_rules! roles {
                 out: &mut $crate::Out<Self>,
             ) {
                 $crate::model::handle(state, out, |state, out| match (self, state) {
-                    $((Self::$role(role), $crate::roles!(@state $state $own own $(($unnamed))? $({ $field })?)) => {
-                        let own = $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?);
-                        $crate::model::Role::on_msg(role, id, own, src, msg, out);
+                    $((
+                        $crate::roles!(@variant $member $role role $(($actor))?),
+                        $crate::roles!(@variant $state $own own $(($unnamed))? $({ $field })?),
+                    ) => {
+                        $crate::roles!(@call $(($actor))?
+                            on_msg(role, id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), src, msg, out));
                     })+
                     #[allow(unreachable_patterns, reason = "there may be one role")]
                     _ => unreachable!("a member has the state of its own role"),
@@ -259,9 +263,12 @@ macro_rules! roles {
                 out: &mut $crate::Out<Self>,
             ) {
                 $crate::model::handle(state, out, |state, out| match (self, state) {
-                    $((Self::$role(role), $crate::roles!(@state $state $own own $(($unnamed))? $({ $field })?)) => {
-                        let own = $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?);
-                        $crate::model::Role::on_timeout(role, id, own, timer, out);
+                    $((
+                        $crate::roles!(@variant $member $role role $(($actor))?),
+                        $crate::roles!(@variant $state $own own $(($unnamed))? $({ $field })?),
+                    ) => {
+                        $crate::roles!(@call $(($actor))?
+                            on_timeout(role, id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), timer, out));
                     })+
                     #[allow(unreachable_patterns, reason = "there may be one role")]
                     _ => unreachable!("a member has the state of its own role"),
@@ -276,9 +283,12 @@ macro_rules! roles {
                 out: &mut $crate::Out<Self>,
             ) {
                 $crate::model::handle(state, out, |state, out| match (self, state) {
-                    $((Self::$role(role), $crate::roles!(@state $state $own own $(($unnamed))? $({ $field })?)) => {
-                        let own = $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?);
-                        $crate::model::Role::on_random(role, id, own, random, out);
+                    $((
+                        $crate::roles!(@variant $member $role role $(($actor))?),
+                        $crate::roles!(@variant $state $own own $(($unnamed))? $({ $field })?),
+                    ) => {
+                        $crate::roles!(@call $(($actor))?
+                            on_random(role, id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), random, out));
                     })+
                     #[allow(unreachable_patterns, reason = "there may be one role")]
                     _ => unreachable!("a member has the state of its own role"),
@@ -288,12 +298,16 @@ macro_rules! roles {
     };
 
     // All roles share the commands of the first.
-    (@commands $first:ty $(, $other:ty)*) => { <$first as $crate::model::Role>::Commands };
+    (@commands $first:ty, $($other:ty,)*) => { <$first as $crate::model::Role>::Commands };
 
-    // A state variant holding its role's state, as a pattern or a value.
-    (@state $state:ident $variant:ident $own:ident) => { $state::$variant };
-    (@state $state:ident $variant:ident $own:ident ($unnamed:ty)) => { $state::$variant($own) };
-    (@state $state:ident $variant:ident $own:ident { $field:ident }) => { $state::$variant { $field: $own } };
+    // The call of a handler, if the role has any.
+    (@call ($actor:ty) $handler:ident $arguments:tt) => { <$actor as $crate::model::Role>::$handler $arguments };
+    (@call $handler:ident $arguments:tt) => { () };
+
+    // A variant that holds a role or its state, as a pattern or a value.
+    (@variant $state:ident $variant:ident $own:ident) => { $state::$variant };
+    (@variant $state:ident $variant:ident $own:ident ($unnamed:ty)) => { $state::$variant($own) };
+    (@variant $state:ident $variant:ident $own:ident { $field:ident }) => { $state::$variant { $field: $own } };
 
     // The role's state, as a pattern or borrowed from the variant.
     (@own $own:ident) => { () };
@@ -370,6 +384,7 @@ mod tests {
     crate::roles! {
         #[derive(Clone, Debug)]
         enum Member {
+            Silent,
             Named(Register),
             Unnamed(Register),
             Relay(Relay),
@@ -377,6 +392,7 @@ mod tests {
 
         #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
         enum State {
+            Silent,
             Named { number: u32 },
             Unnamed(u32),
             Relay,
@@ -413,6 +429,13 @@ mod tests {
         assert_eq!(Member::Unnamed(Register).on_start(ID.into(), &Some(5), &mut out), State::Unnamed(5));
         assert_eq!(out.len(), 1);
         assert_eq!(Member::Relay(Relay(ID.into())).on_start(ID.into(), &None, &mut Out::new()), State::Relay);
+    }
+
+    #[test]
+    fn a_role_without_a_field_does_nothing() {
+        let mut out = Out::new();
+        assert_eq!((Member::Silent.on_start(ID.into(), &Some(5), &mut out), out.len()), (State::Silent, 0));
+        assert_eq!(receive(&Member::Silent, &State::Silent, Msg::Set(10)), (None, vec![]));
     }
 
     #[test]

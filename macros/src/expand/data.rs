@@ -12,7 +12,7 @@ pub(super) const TRAITS: [&str; 5] = ["Clone", "Debug", "PartialEq", "Eq", "Hash
 
 pub(super) fn params_type(declaration: &Declaration) -> TokenStream {
     match &declaration.params {
-        Listed::Here(_) => quote!(Params),
+        Listed::Here(_) => declaration.params_ident.to_token_stream(),
         Listed::Elsewhere(ty) => ty.to_token_stream(),
     }
 }
@@ -39,10 +39,11 @@ fn params(declaration: &Declaration) -> Option<TokenStream> {
         let bounds = param.bounds.iter();
         quote!(#[doc = #about] pub #ident: #ty = #default #(, in #bounds)*;)
     });
+    let ident = &declaration.params_ident;
     Some(quote! {
         ::quorate::params! {
             /// The parameters.
-            #vis struct Params { #(#fields)* }
+            #vis struct #ident { #(#fields)* }
         }
     })
 }

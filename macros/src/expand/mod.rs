@@ -169,7 +169,10 @@ fn roster(declaration: &Declaration) -> TokenStream {
         let (name, ids) = (role.ident.to_string(), roles::ids(role));
         match &role.body {
             RoleBody::State(..) => quote!(.role(#name, ::std::vec![member.clone(); #ids.len()])),
-            RoleBody::Actor(actor) => quote!(.role(#name, #ids.iter().enumerate().map(|(index, &id)| #actor))),
+            RoleBody::Actor(actor) => quote!(.role(#name, #ids.iter().enumerate().map(|(index, &id)| {
+                let peers: ::std::vec::Vec<_> = #ids.iter().copied().filter(|peer| *peer != id).collect();
+                #actor
+            }))),
         }
     });
     let scope = match declaration.actor() {
