@@ -46,10 +46,9 @@
 //! phases. The criterion for v or bottom is open: the proposer takes v, or either of them. D is read and never written,
 //! so it is left out. Each proposer proposes once.
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Facts, History, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step};
+use quorate::model::{Deviations, Facts, History, NoDeviation, Property, Protocol, ProtocolInfo, Role, Roster, Step};
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
@@ -146,22 +145,27 @@ pub struct Accepting {
     pub accepted: Option<Accepted>,
 }
 
-/// The state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum State {
-    /// The state of a proposer.
-    Proposer(Proposing),
-    /// The state of an acceptor.
-    Acceptor(Accepting),
-}
+/// The commands that a role can issue.
+pub type Commands = quorate::model::Commands<Msg, (), Choice>;
 
-/// A member of the cluster.
-#[derive(Clone, Debug)]
-pub enum Member {
-    /// It runs `propose`.
-    Proposer(Proposer),
-    /// It answers with `promise` and `accept`.
-    Acceptor(Acceptor),
+quorate::roles! {
+    /// A member of the cluster.
+    #[derive(Clone, Debug)]
+    pub enum Member {
+        /// It runs `propose`.
+        Proposer(Proposer),
+        /// It answers with `promise` and `accept`.
+        Acceptor(Acceptor),
+    }
+
+    /// The state of a member.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum State {
+        /// The state of a proposer.
+        Proposer(Proposing),
+        /// The state of an acceptor.
+        Acceptor(Accepting),
+    }
 }
 
 /// A proposer.
@@ -173,14 +177,12 @@ pub struct Proposer {
     criteria: Criteria,
 }
 
-impl Proposer {
-    /// floor(|N|/2)+1.
-    fn quorum(&self) -> usize {
-        self.acceptors.len() / 2 + 1
-    }
+impl Role for Proposer {
+    type Commands = Commands;
+    type State = Proposing;
 
     /// Sends `prepare` to a quorum; which one is open.
-    fn propose(&self, out: &mut Out<Member>) -> Proposing {
+    fn on_start(&self, _: Id, _: Option<&()>, out: &mut Out<Commands>) -> Proposing {
         let subsets = (0_u32..1 << self.acceptors.len()).filter(|bits| bits.count_ones() as usize == self.quorum());
         let members = |bits: u32| (0..).zip(&self.acceptors).filter(move |(n, _)| bits >> n & 1 == 1);
         let choices = subsets.map(|bits| Choice::Acceptors(members(bits).map(|(_, acceptor)| *acceptor).collect()));
@@ -188,13 +190,33 @@ impl Proposer {
         Proposing { acceptors: Vec::new(), line: Line::AwaitPromises(BTreeSet::new()) }
     }
 
-    fn send_prepare(&self, me: &mut Proposing, acceptors: &[Id], out: &mut Out<Member>) {
-        me.acceptors = acceptors.to_vec();
-        out.broadcast(acceptors, &Msg::Prepare(self.number));
+    fn on_random(&self, _: Id, me: &mut Proposing, choice: &Choice, out: &mut Out<Commands>) {
+        match choice {
+            Choice::Acceptors(acceptors) => {
+                me.acceptors.clone_from(acceptors);
+                out.broadcast(acceptors, &Msg::Prepare(self.number));
+            }
+            Choice::Value(value) => self.send_accept(me, *value, out),
+        }
+    }
+
+    fn on_msg(&self, _: Id, me: &mut Proposing, src: Id, msg: Msg, out: &mut Out<Commands>) {
+        match msg {
+            Msg::Promise(_, vote) => self.promised(me, src, vote, out),
+            Msg::Accepted(vote) => self.accepted(me, src, vote),
+            Msg::Prepare(_) | Msg::Accept(_) => {}
+        }
+    }
+}
+
+impl Proposer {
+    /// floor(|N|/2)+1.
+    fn quorum(&self) -> usize {
+        self.acceptors.len() / 2 + 1
     }
 
     /// Chooses v' when the quorum has promised the same number.
-    fn promised(&self, me: &mut Proposing, acceptor: Id, vote: Option<Accepted>, out: &mut Out<Member>) {
+    fn promised(&self, me: &mut Proposing, acceptor: Id, vote: Option<Accepted>, out: &mut Out<Commands>) {
         let Line::AwaitPromises(promises) = &mut me.line else { return };
         promises.insert((acceptor, vote));
         if promises.len() < self.quorum() {
@@ -212,7 +234,7 @@ impl Proposer {
     }
 
     /// Sends `accept` to the quorum.
-    fn send_accept(&self, me: &mut Proposing, value: Value, out: &mut Out<Member>) {
+    fn send_accept(&self, me: &mut Proposing, value: Value, out: &mut Out<Commands>) {
         let accept = Accepted { number: self.number, value };
         out.broadcast(&me.acceptors, &Msg::Accept(accept));
         me.line = Line::AwaitAccepts(accept, BTreeSet::new());
@@ -237,64 +259,28 @@ pub struct Acceptor {
     promise_reports_vote: bool,
 }
 
-impl Acceptor {
-    /// `promise(n)`.
-    fn promise(&self, me: &mut Accepting, proposer: Id, number: usize, out: &mut Out<Member>) {
-        if number > me.promise_number {
-            me.promise_number = number;
-            out.send(proposer, Msg::Promise(number, me.accepted.filter(|_| self.promise_reports_vote)));
-        }
+impl Role for Acceptor {
+    type Commands = Commands;
+    type State = Accepting;
+
+    fn on_start(&self, _: Id, _: Option<&()>, _: &mut Out<Commands>) -> Accepting {
+        Accepting::default()
     }
 
-    /// `accept(m, v)`.
-    fn accept(&self, me: &mut Accepting, proposer: Id, vote: Accepted, out: &mut Out<Member>) {
-        if self.accept_heeds_promise && vote.number < me.promise_number {
-            return;
-        }
-        if Some(vote.number) > me.accepted.map(|accepted| accepted.number) {
-            me.accepted = Some(vote);
-            out.send(proposer, Msg::Accepted(vote));
-        }
-    }
-}
-
-impl Actor for Member {
-    type Msg = Msg;
-    type Timer = ();
-    type State = State;
-    type Storage = ();
-    type Random = Choice;
-
-    fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> State {
-        match self {
-            Self::Proposer(proposer) => State::Proposer(proposer.propose(out)),
-            Self::Acceptor(_) => State::Acceptor(Accepting::default()),
-        }
-    }
-
-    fn on_msg(&self, _: Id, state: &mut Cow<'_, State>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        match (self, state.to_mut(), msg) {
-            (Self::Acceptor(acceptor), State::Acceptor(me), Msg::Prepare(number)) => {
-                acceptor.promise(me, src, number, out);
+    fn on_msg(&self, _: Id, me: &mut Accepting, proposer: Id, msg: Msg, out: &mut Out<Commands>) {
+        match msg {
+            // `promise(n)`.
+            Msg::Prepare(number) if number > me.promise_number => {
+                me.promise_number = number;
+                out.send(proposer, Msg::Promise(number, me.accepted.filter(|_| self.promise_reports_vote)));
             }
-            (Self::Proposer(proposer), State::Proposer(me), Msg::Promise(_, vote)) => {
-                proposer.promised(me, src, vote, out);
+            // `accept(m, v)`.
+            Msg::Accept(vote) if self.accept_heeds_promise && vote.number < me.promise_number => {}
+            Msg::Accept(vote) if Some(vote.number) > me.accepted.map(|accepted| accepted.number) => {
+                me.accepted = Some(vote);
+                out.send(proposer, Msg::Accepted(vote));
             }
-            (Self::Acceptor(acceptor), State::Acceptor(me), Msg::Accept(vote)) => acceptor.accept(me, src, vote, out),
-            (Self::Proposer(proposer), State::Proposer(me), Msg::Accepted(vote)) => proposer.accepted(me, src, vote),
-            (Self::Proposer(_) | Self::Acceptor(_), ..) => {}
-        }
-    }
-
-    fn on_random(&self, _: Id, state: &mut Cow<'_, State>, choice: &Choice, out: &mut Out<Self>) {
-        match (self, state.to_mut(), choice) {
-            (Self::Proposer(proposer), State::Proposer(me), Choice::Acceptors(acceptors)) => {
-                proposer.send_prepare(me, acceptors, out);
-            }
-            (Self::Proposer(proposer), State::Proposer(me), Choice::Value(value)) => {
-                proposer.send_accept(me, *value, out);
-            }
-            (Self::Proposer(_) | Self::Acceptor(_), ..) => {}
+            _ => {}
         }
     }
 }

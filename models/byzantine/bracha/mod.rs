@@ -39,7 +39,6 @@
 mod process;
 mod properties;
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use quorate::model::{Deviations, Gather, NetworkKind, Property, Protocol, ProtocolInfo, Roster, WriteAhead};
@@ -115,23 +114,28 @@ pub struct Lie {
     pub voices: usize,
 }
 
-/// A process.
-#[derive(Clone, Debug)]
-pub enum Member {
-    /// It follows the protocol.
-    Correct(Process),
-    /// It lies. Its messages are modelled as random choices of their receivers.
-    Liar,
-}
+/// The commands that a role can issue. A correct process saves its whole state: one that loses state counts as faulty.
+pub type Commands = quorate::model::Commands<Msg, (), Lie, ProcessState>;
 
-/// A member's state.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-#[serde(untagged)]
-pub enum State {
-    /// The state of a correct process.
-    Correct(ProcessState),
-    /// A liar has no state.
-    Liar,
+quorate::roles! {
+    /// A process.
+    #[derive(Clone, Debug)]
+    pub enum Member {
+        /// It follows the protocol.
+        Correct(Process),
+        /// It lies. Its messages are modelled as random choices of their receivers.
+        Liar,
+    }
+
+    /// A member's state.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    #[serde(untagged)]
+    pub enum State {
+        /// The state of a correct process.
+        Correct(ProcessState),
+        /// A liar has no state.
+        Liar,
+    }
 }
 
 impl State {
@@ -141,50 +145,6 @@ impl State {
             Self::Correct(me) => Some(me),
             Self::Liar => None,
         }
-    }
-}
-
-impl Actor for Member {
-    type Msg = Msg;
-    type Timer = ();
-    type State = State;
-    /// A correct process saves its whole state. One that loses state counts as faulty.
-    type Storage = ProcessState;
-    type Random = Lie;
-
-    fn on_start(&self, _: Id, storage: &Option<ProcessState>, out: &mut Out<Self>) -> State {
-        match self {
-            Self::Correct(process) => State::Correct(match storage {
-                Some(saved) => process.come_back(saved, out),
-                None => process.start(out),
-            }),
-            Self::Liar => State::Liar,
-        }
-    }
-
-    fn on_msg(&self, _: Id, state: &mut Cow<'_, State>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        if let (Self::Correct(process), State::Correct(before)) = (self, &**state) {
-            let mut me = before.clone();
-            process.receive(&mut me, src, msg, out);
-            keep(before, &me, out);
-            *state = Cow::Owned(State::Correct(me));
-        }
-    }
-
-    fn on_random(&self, _: Id, state: &mut Cow<'_, State>, lie: &Lie, out: &mut Out<Self>) {
-        if let (Self::Correct(process), State::Correct(before)) = (self, &**state) {
-            let mut me = before.clone();
-            process.be_told(&mut me, *lie, out);
-            keep(before, &me, out);
-            *state = Cow::Owned(State::Correct(me));
-        }
-    }
-}
-
-/// Saves the state if it has changed.
-fn keep(before: &ProcessState, me: &ProcessState, out: &mut Out<Member>) {
-    if me != before {
-        out.save_before_sending(me.clone());
     }
 }
 

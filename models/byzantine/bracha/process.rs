@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, Role, WriteAhead};
 use quorate::{Id, Out};
 use serde::Serialize;
 
-use super::{Deviation, Kind, Lie, Member, Msg, Sizes, Value};
+use super::{Commands, Deviation, Kind, Lie, Msg, Sizes, Value};
 
 /// A correct process and its configuration.
 #[derive(Clone, Debug)]
@@ -51,15 +51,14 @@ struct Count {
     readies: usize,
 }
 
-impl Process {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
+impl Role for Process {
+    type Commands = Commands;
+    type State = ProcessState;
 
     /// Step 0: the sender sends its value to all, and to itself.
-    pub(super) fn start(&self, out: &mut Out<Member>) -> ProcessState {
-        let mut me = ProcessState::default();
-        if self.id == self.sender {
+    fn on_start(&self, _: Id, saved: Option<&ProcessState>, out: &mut Out<Commands>) -> ProcessState {
+        let mut me = saved.cloned().unwrap_or_default();
+        if saved.is_none() && self.id == self.sender {
             let initial = Msg { kind: Kind::Initial, value: Value::A };
             out.broadcast(&self.peers, &initial);
             self.receive(&mut me, self.id, initial, out);
@@ -68,19 +67,45 @@ impl Process {
         me
     }
 
-    /// Restarts with the saved state.
-    pub(super) fn come_back(&self, saved: &ProcessState, out: &mut Out<Member>) -> ProcessState {
+    fn on_msg(&self, _: Id, me: &mut ProcessState, src: Id, msg: Msg, out: &mut Out<Commands>) {
+        let before = me.clone();
+        self.receive(me, src, msg, out);
+        keep(&before, me, out);
+    }
+
+    /// Handles a lie. It counts now and is not stored.
+    fn on_random(&self, _: Id, me: &mut ProcessState, lie: &Lie, out: &mut Out<Commands>) {
+        let before = me.clone();
+        let voices = match lie.said.kind {
+            Kind::Initial => [0, 0],
+            Kind::Echo => [lie.voices, 0],
+            Kind::Ready => [0, lie.voices],
+        };
+        self.advance(me, lie.said.value, lie.said.kind == Kind::Initial, voices, out);
         self.listen(out);
-        saved.clone()
+        keep(&before, me, out);
+    }
+}
+
+/// Saves the state if it has changed.
+fn keep(before: &ProcessState, me: &ProcessState, out: &mut Out<Commands>) {
+    if me != before {
+        out.save_before_sending(me.clone());
+    }
+}
+
+impl Process {
+    fn breaks(&self, deviation: Deviation) -> bool {
+        self.deviations.has(deviation)
     }
 
     /// Offers the choice of the next lie.
-    fn listen(&self, out: &mut Out<Member>) {
+    fn listen(&self, out: &mut Out<Commands>) {
         out.choose_random("is told", self.lies.iter().copied().collect());
     }
 
     /// A message of a correct process.
-    pub(super) fn receive(&self, me: &mut ProcessState, src: Id, msg: Msg, out: &mut Out<Member>) {
+    fn receive(&self, me: &mut ProcessState, src: Id, msg: Msg, out: &mut Out<Commands>) {
         let value = msg.value;
         match msg.kind {
             Kind::Initial => {}
@@ -91,19 +116,15 @@ impl Process {
         self.advance(me, value, is_initial, [0, 0], out);
     }
 
-    /// Handles a lie. It counts now and is not stored.
-    pub(super) fn be_told(&self, me: &mut ProcessState, lie: Lie, out: &mut Out<Member>) {
-        let voices = match lie.said.kind {
-            Kind::Initial => [0, 0],
-            Kind::Echo => [lie.voices, 0],
-            Kind::Ready => [0, lie.voices],
-        };
-        self.advance(me, lie.said.value, lie.said.kind == Kind::Initial, voices, out);
-        self.listen(out);
-    }
-
     /// Steps 1 to 3 for the received value: no count of another value has changed.
-    fn advance(&self, me: &mut ProcessState, value: Value, is_initial: bool, lies: [usize; 2], out: &mut Out<Member>) {
+    fn advance(
+        &self,
+        me: &mut ProcessState,
+        value: Value,
+        is_initial: bool,
+        lies: [usize; 2],
+        out: &mut Out<Commands>,
+    ) {
         let by = |heard: &BTreeSet<(Value, Id)>| heard.iter().filter(|(other, _)| *other == value).count();
         let count = |me: &ProcessState| Count {
             is_initial,
@@ -117,7 +138,7 @@ impl Process {
     }
 
     /// Step 1: echo the first value that the sender has sent, that enough others echo or that enough are ready for.
-    fn echo(&self, me: &mut ProcessState, value: Value, count: Count, out: &mut Out<Member>) {
+    fn echo(&self, me: &mut ProcessState, value: Value, count: Count, out: &mut Out<Commands>) {
         let is_backed = count.echoes >= self.echoes_needed() || count.readies >= self.readies_needed();
         let is_known = count.is_initial || is_backed && !self.breaks(Deviation::EchoInitialOnly);
         let is_first = me.echoed.is_empty() || self.breaks(Deviation::EchoTwice);
@@ -128,7 +149,7 @@ impl Process {
     }
 
     /// Step 2: be ready for the first value that enough others echo or are ready for.
-    fn get_ready(&self, me: &mut ProcessState, value: Value, count: Count, out: &mut Out<Member>) {
+    fn get_ready(&self, me: &mut ProcessState, value: Value, count: Count, out: &mut Out<Commands>) {
         let is_backed = count.echoes >= self.echoes_needed() || count.readies >= self.readies_needed();
         let is_first = me.ready.is_empty() || self.breaks(Deviation::ReadyTwice);
         if is_backed && is_first && me.ready.insert(value) {

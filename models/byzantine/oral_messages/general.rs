@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Deviations, Gather};
+use quorate::model::{Deviations, Gather, Role, WriteAhead};
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::{COMMANDER, Deviation, Member, Msg, Order, Orders, Path, Resend, Sizes};
+use super::{COMMANDER, Commands, Deviation, Msg, Order, Orders, Path, Resend, Sizes};
 
 /// A loyal general and its configuration.
 #[derive(Clone, Debug)]
@@ -32,25 +32,44 @@ pub struct GeneralState {
     pub was_lied_to: bool,
 }
 
-impl General {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
+impl Role for General {
+    type Commands = Commands;
+    type State = GeneralState;
 
     /// Step 1: the commander sends its order to every lieutenant, and does what it orders.
-    pub(super) fn start(&self, out: &mut Out<Member>) -> GeneralState {
-        let mut me = GeneralState::default();
-        if usize::from(self.id) == COMMANDER {
-            me.decided = Some(Order::Attack);
-        }
+    fn on_start(&self, _: Id, saved: Option<&GeneralState>, out: &mut Out<Commands>) -> GeneralState {
+        let decided = (usize::from(self.id) == COMMANDER).then_some(Order::Attack);
+        let me = saved.cloned().unwrap_or(GeneralState { decided, ..GeneralState::default() });
         self.repeat(&me, out);
         self.listen(&me, out);
         me
     }
 
+    fn on_msg(&self, _: Id, me: &mut GeneralState, _: Id, msg: Msg, out: &mut Out<Commands>) {
+        if self.next_path(me).as_ref() == Some(&msg.path) {
+            self.be_told(me, msg.path, msg.orders, out);
+        }
+    }
+
+    fn on_timeout(&self, _: Id, me: &mut GeneralState, Resend: &Resend, out: &mut Out<Commands>) {
+        self.repeat(me, out);
+    }
+
+    fn on_random(&self, _: Id, me: &mut GeneralState, lie: &Orders, out: &mut Out<Commands>) {
+        if let Some(path) = self.next_path(me) {
+            self.be_told(me, path, lie.clone(), out);
+        }
+    }
+}
+
+impl General {
+    fn breaks(&self, deviation: Deviation) -> bool {
+        self.deviations.has(deviation)
+    }
+
     /// A1: every message arrives. So a general repeats all that it has sent: a receiver that is not ready uses a later
     /// copy.
-    pub(super) fn repeat(&self, me: &GeneralState, out: &mut Out<Member>) {
+    fn repeat(&self, me: &GeneralState, out: &mut Out<Commands>) {
         if usize::from(self.id) == COMMANDER {
             self.send(&Path::new(), Orders::from([Order::Attack]), out);
         }
@@ -67,22 +86,15 @@ impl General {
         path.len() <= self.sizes.rounds
     }
 
-    /// Restarts with the saved state.
-    pub(super) fn come_back(&self, saved: &GeneralState, out: &mut Out<Member>) -> GeneralState {
-        self.repeat(saved, out);
-        self.listen(saved, out);
-        saved.clone()
-    }
-
     /// Appends itself to the path, and sends the orders to all generals that are not on it.
-    fn send(&self, path: &Path, orders: Orders, out: &mut Out<Member>) {
+    fn send(&self, path: &Path, orders: Orders, out: &mut Out<Commands>) {
         let own: Path = path.iter().copied().chain([self.id]).collect();
         let others: Vec<Id> = self.generals.iter().copied().filter(|general| !own.contains(general)).collect();
         out.broadcast(&others, &Msg { path: own, orders });
     }
 
     /// The path of the next message to handle; `None` after the last.
-    pub(super) fn next_path(&self, me: &GeneralState) -> Option<Path> {
+    fn next_path(&self, me: &GeneralState) -> Option<Path> {
         let mut paths = vec![vec![Id::from(COMMANDER)]];
         for _ in 0..=self.sizes.rounds {
             if let Some(next) = paths.iter().find(|path| !me.told.contains_key(*path)) {
@@ -101,7 +113,7 @@ impl General {
     }
 
     /// Offers the choice of a lie if the next message comes from a traitor.
-    fn listen(&self, me: &GeneralState, out: &mut Out<Member>) {
+    fn listen(&self, me: &GeneralState, out: &mut Out<Commands>) {
         let speaker = self.next_path(me).and_then(|path| path.last().copied());
         if !speaker.is_some_and(|speaker| self.traitors.contains(&speaker)) {
             return out.choose_random("is told", Vec::new());
@@ -113,7 +125,7 @@ impl General {
     }
 
     /// Steps 1 to 3 for one message: it keeps it, passes it on, and decides with the last one.
-    pub(super) fn be_told(&self, me: &mut GeneralState, path: Path, said: Orders, out: &mut Out<Member>) {
+    fn be_told(&self, me: &mut GeneralState, path: Path, said: Orders, out: &mut Out<Commands>) {
         let orders = if self.sizes.signed { self.authentic(said) } else { self.read(said) };
         me.was_lied_to |= me.told.values().any(|other| *other != orders);
         if self.relays(&path) {
@@ -124,6 +136,7 @@ impl General {
             self.decide(me);
         }
         self.listen(me, out);
+        out.save_before_sending(me.clone());
     }
 
     /// Section 3, steps 1 and 3: a missing order counts as retreat.

@@ -41,7 +41,6 @@
 mod general;
 mod properties;
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
 
@@ -120,23 +119,29 @@ pub struct Msg {
     pub orders: Orders,
 }
 
-/// A general.
-#[derive(Clone, Debug)]
-pub enum Member {
-    /// It follows the algorithm.
-    Loyal(General),
-    /// It lies. Its messages are modelled as choices of their receivers.
-    Traitor,
-}
+/// The commands that a role can issue. A choice is what a traitor says. A loyal general saves its whole state: one
+/// that loses state counts as a traitor.
+pub type Commands = quorate::model::Commands<Msg, Resend, Orders, GeneralState>;
 
-/// A general's state.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-#[serde(untagged)]
-pub enum State {
-    /// The state of a loyal general.
-    Loyal(GeneralState),
-    /// A traitor has no state.
-    Traitor,
+quorate::roles! {
+    /// A general.
+    #[derive(Clone, Debug)]
+    pub enum Member {
+        /// It follows the algorithm.
+        Loyal(General),
+        /// It lies. Its messages are modelled as choices of their receivers.
+        Traitor,
+    }
+
+    /// A general's state.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    #[serde(untagged)]
+    pub enum State {
+        /// The state of a loyal general.
+        Loyal(GeneralState),
+        /// A traitor has no state.
+        Traitor,
+    }
 }
 
 impl State {
@@ -152,54 +157,6 @@ impl State {
 /// The timer for resending messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub struct Resend;
-
-impl Actor for Member {
-    type Msg = Msg;
-    type Timer = Resend;
-    type State = State;
-    /// A loyal general saves its whole state. One that loses state counts as a traitor.
-    type Storage = GeneralState;
-    /// What a traitor says.
-    type Random = Orders;
-
-    fn on_start(&self, _: Id, storage: &Option<GeneralState>, out: &mut Out<Self>) -> State {
-        match self {
-            Self::Loyal(general) => State::Loyal(match storage {
-                Some(saved) => general.come_back(saved, out),
-                None => general.start(out),
-            }),
-            Self::Traitor => State::Traitor,
-        }
-    }
-
-    fn on_msg(&self, _: Id, state: &mut Cow<'_, State>, _: Id, msg: Msg, out: &mut Out<Self>) {
-        if let (Self::Loyal(general), State::Loyal(before)) = (self, &**state)
-            && general.next_path(before).as_ref() == Some(&msg.path)
-        {
-            let mut me = before.clone();
-            general.be_told(&mut me, msg.path, msg.orders, out);
-            out.save_before_sending(me.clone());
-            *state = Cow::Owned(State::Loyal(me));
-        }
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<'_, State>, Resend: &Resend, out: &mut Out<Self>) {
-        if let (Self::Loyal(general), State::Loyal(me)) = (self, &**state) {
-            general.repeat(me, out);
-        }
-    }
-
-    fn on_random(&self, _: Id, state: &mut Cow<'_, State>, lie: &Orders, out: &mut Out<Self>) {
-        if let (Self::Loyal(general), State::Loyal(before)) = (self, &**state)
-            && let Some(path) = general.next_path(before)
-        {
-            let mut me = before.clone();
-            general.be_told(&mut me, path, lie.clone(), out);
-            out.save_before_sending(me.clone());
-            *state = Cow::Owned(State::Loyal(me));
-        }
-    }
-}
 
 /// The algorithms OM(m) and SM(1) with these parameters and deviations.
 #[derive(Clone, Debug)]

@@ -3,12 +3,13 @@
 //! It has no fixed strategy: it may mine on its secret chain, begin another one at the tip that the others have, and
 //! publish at any moment or never. Every strategy, selfish mining included, is among its runs.
 
+use quorate::model::Role;
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
 use super::chain::{Block, Chain};
-use super::{Member, Timer};
+use super::{Commands, State, Timer};
 
 /// The state of an attacker.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -33,10 +34,15 @@ pub struct Attacker {
     pub(super) forges: bool,
 }
 
-impl Attacker {
-    pub(super) fn on_start(&self, saved: Option<&AttackerState>, out: &mut Out<Member>) -> AttackerState {
-        let first = || AttackerState { public: Chain::default(), secret: Chain::default(), blocks_left: self.blocks };
-        let me = saved.cloned().unwrap_or_else(first);
+impl Role for Attacker {
+    type Commands = Commands;
+    type State = AttackerState;
+
+    fn on_start(&self, _: Id, saved: Option<&State>, out: &mut Out<Commands>) -> AttackerState {
+        let me = match saved {
+            Some(State::Attacker(saved)) => saved.clone(),
+            _ => AttackerState { public: Chain::default(), secret: Chain::default(), blocks_left: self.blocks },
+        };
         self.work(&me, out);
         if me.secret.height() > 0 {
             out.set_timer(Timer::Publish, model_timeout());
@@ -44,7 +50,33 @@ impl Attacker {
         me
     }
 
-    fn work(&self, me: &AttackerState, out: &mut Out<Member>) {
+    /// It publishes its secret chain, or finds a block: on that chain, or on the chain of the others, where a new
+    /// secret chain begins.
+    fn on_timeout(&self, _: Id, me: &mut AttackerState, timer: &Timer, out: &mut Out<Commands>) {
+        let parent = match timer {
+            Timer::Publish => return out.broadcast(&self.peers, &me.secret),
+            Timer::Fork => &me.public,
+            Timer::Mine | Timer::Forge => &me.secret,
+        };
+        me.secret = parent.with(Block { miner: self.id, valid: *timer != Timer::Forge });
+        me.blocks_left -= 1;
+        out.save(State::Attacker(me.clone()));
+        [Timer::Mine, Timer::Fork, Timer::Forge].into_iter().for_each(|timer| out.cancel_timer(timer));
+        self.work(me, out);
+        out.set_timer(Timer::Publish, model_timeout());
+    }
+
+    fn on_msg(&self, _: Id, me: &mut AttackerState, _: Id, chain: Chain, out: &mut Out<Commands>) {
+        if chain.height() > me.public.height() {
+            me.public = chain;
+            out.save(State::Attacker(me.clone()));
+            self.work(me, out);
+        }
+    }
+}
+
+impl Attacker {
+    fn work(&self, me: &AttackerState, out: &mut Out<Commands>) {
         if me.blocks_left == 0 {
             return;
         }
@@ -55,29 +87,5 @@ impl Attacker {
         if self.forges {
             out.set_timer(Timer::Forge, model_timeout());
         }
-    }
-
-    /// It finds a block on its secret chain, or on the chain of the others, where a new secret chain begins.
-    pub(super) fn mine(&self, me: &AttackerState, timer: Timer, out: &mut Out<Member>) -> AttackerState {
-        let parent = if timer == Timer::Fork { &me.public } else { &me.secret };
-        let block = Block { miner: self.id, valid: timer != Timer::Forge };
-        let me = AttackerState { secret: parent.with(block), blocks_left: me.blocks_left - 1, ..me.clone() };
-        [Timer::Mine, Timer::Fork, Timer::Forge].into_iter().for_each(|timer| out.cancel_timer(timer));
-        self.work(&me, out);
-        out.set_timer(Timer::Publish, model_timeout());
-        me
-    }
-
-    pub(super) fn publish(&self, me: &AttackerState, out: &mut Out<Member>) {
-        out.broadcast(&self.peers, &me.secret);
-    }
-
-    pub(super) fn on_chain(&self, me: &AttackerState, chain: Chain, out: &mut Out<Member>) -> Option<AttackerState> {
-        if chain.height() <= me.public.height() {
-            return None;
-        }
-        let me = AttackerState { public: chain, ..me.clone() };
-        self.work(&me, out);
-        Some(me)
     }
 }

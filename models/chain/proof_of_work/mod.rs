@@ -44,8 +44,6 @@ mod ghost;
 mod node;
 mod properties;
 
-use std::borrow::Cow;
-
 use quorate::model::{
     Assumption, Deviations, Facts, Measure, Observable, Property, Protocol, ProtocolInfo, Roster, Step, WriteAhead,
 };
@@ -108,15 +106,29 @@ pub enum Timer {
     Publish,
 }
 
-/// The state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum State {
-    /// The state of an honest node.
-    #[serde(untagged)]
-    Node(NodeState),
-    /// The state of the attacker.
-    #[serde(untagged)]
-    Attacker(AttackerState),
+/// The commands that a role can issue. A message announces a chain whose tip is new. All state is on disk.
+pub type Commands = quorate::model::Commands<Chain, Timer, (), State>;
+
+quorate::roles! {
+    /// A member of the network.
+    #[derive(Clone, Debug)]
+    pub enum Member {
+        /// It follows the protocol.
+        Node(Node),
+        /// The attacker.
+        Attacker(Attacker),
+    }
+
+    /// The state of a member.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum State {
+        /// The state of an honest node.
+        #[serde(untagged)]
+        Node(NodeState),
+        /// The state of the attacker.
+        #[serde(untagged)]
+        Attacker(AttackerState),
+    }
 }
 
 impl State {
@@ -126,61 +138,6 @@ impl State {
             Self::Node(node) => Some(node),
             Self::Attacker(_) => None,
         }
-    }
-}
-
-/// A member of the network.
-#[derive(Clone, Debug)]
-pub enum Member {
-    /// It follows the protocol.
-    Node(Node),
-    /// The attacker.
-    Attacker(Attacker),
-}
-
-impl Actor for Member {
-    /// An announcement: a chain, whose tip is new.
-    type Msg = Chain;
-    type Timer = Timer;
-    type State = State;
-    /// All of its state is on disk.
-    type Storage = State;
-    type Random = ();
-
-    fn on_start(&self, _: Id, storage: &Option<State>, out: &mut Out<Self>) -> State {
-        match (self, storage) {
-            (Self::Node(node), Some(State::Node(saved))) => State::Node(node.on_start(Some(saved), out)),
-            (Self::Node(node), _) => State::Node(node.on_start(None, out)),
-            (Self::Attacker(attacker), Some(State::Attacker(saved))) => {
-                State::Attacker(attacker.on_start(Some(saved), out))
-            }
-            (Self::Attacker(attacker), _) => State::Attacker(attacker.on_start(None, out)),
-        }
-    }
-
-    fn on_msg(&self, _: Id, state: &mut Cow<'_, State>, _: Id, chain: Chain, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref()) {
-            (Self::Node(node), State::Node(me)) => node.on_chain(me, chain).map(State::Node),
-            (Self::Attacker(attacker), State::Attacker(me)) => attacker.on_chain(me, chain, out).map(State::Attacker),
-            (Self::Node(_), State::Attacker(_)) | (Self::Attacker(_), State::Node(_)) => None,
-        };
-        if let Some(next) = next {
-            out.save_before_sending(next.clone());
-            *state = Cow::Owned(next);
-        }
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<'_, State>, timer: &Timer, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref(), timer) {
-            (Self::Node(node), State::Node(me), _) => State::Node(node.mine(me, out)),
-            (Self::Attacker(attacker), State::Attacker(me), Timer::Publish) => return attacker.publish(me, out),
-            (Self::Attacker(attacker), State::Attacker(me), Timer::Mine | Timer::Fork | Timer::Forge) => {
-                State::Attacker(attacker.mine(me, *timer, out))
-            }
-            (Self::Node(_), State::Attacker(_), _) | (Self::Attacker(_), State::Node(_), _) => return,
-        };
-        out.save_before_sending(next.clone());
-        *state = Cow::Owned(next);
     }
 }
 

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Disk, SaveCompletion, SaveOutcome};
+use quorate::model::{Deviations, Disk, Role, SaveCompletion, SaveOutcome};
 use quorate::{Id, Out, rename};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::{Deviation, Msg, Multicast, Outcome, Overdue, Pick, Record, Sizes, TwoPhaseActor, Vote};
+use super::{Commands, Deviation, Msg, Multicast, Outcome, Overdue, Pick, Record, Sizes, Vote};
 
 /// The name of the choice of the next receiver.
 const NEXT: &str = "next";
@@ -74,13 +74,51 @@ impl CoordinatorState {
     }
 }
 
+impl Role for Coordinator {
+    type Commands = Commands;
+    type State = CoordinatorState;
+
+    fn on_start(&self, _: Id, log: Option<&Record>, out: &mut Out<Commands>) -> CoordinatorState {
+        self.start(log.copied(), out)
+    }
+
+    fn on_msg(&self, _: Id, state: &mut CoordinatorState, src: Id, msg: Msg, out: &mut Out<Commands>) {
+        match msg {
+            Msg::Yes => self.count(state, src, Vote::Yes, out),
+            Msg::No => self.count(state, src, Vote::No, out),
+            Msg::Query => self.answer(state, src, out),
+            Msg::Ack => self.note_ack(state, src, out),
+            Msg::Prepare | Msg::Commit | Msg::Abort | Msg::Undecided => {}
+        }
+    }
+
+    fn on_timeout(&self, _: Id, state: &mut CoordinatorState, timer: &Overdue, out: &mut Out<Commands>) {
+        match timer {
+            Overdue::Votes => self.give_up(state, out),
+            Overdue::Acks => self.resend(state, out),
+            Overdue::Prepare | Overdue::Outcome => {}
+        }
+    }
+
+    fn on_random(&self, _: Id, state: &mut CoordinatorState, pick: &Pick, out: &mut Out<Commands>) {
+        match *pick {
+            Pick::SendTo(to) => send_next(state, to, out),
+            // All others have voted Yes, and the coordinator votes itself ([BHG] 7.4, step 3). Its vote is its
+            // decision, so that it needs no record of its own.
+            Pick::Vote(Vote::Yes) => *state = self.decide(Outcome::Commit, out),
+            Pick::Vote(Vote::No) => *state = self.decide(Outcome::Abort, out),
+            Pick::Logged(write) => *state = self.finish_commit(write, out),
+        }
+    }
+}
+
 impl Coordinator {
     fn breaks(&self, deviation: Deviation) -> bool {
         self.deviations.has(deviation)
     }
 
     /// Starts, or recovers from the log.
-    pub(super) fn start(&self, log: Option<Record>, out: &mut Out<TwoPhaseActor>) -> CoordinatorState {
+    fn start(&self, log: Option<Record>, out: &mut Out<Commands>) -> CoordinatorState {
         match log {
             None => self.begin(out),
             Some(Record::Start) => self.presume(out),
@@ -91,26 +129,8 @@ impl Coordinator {
         }
     }
 
-    pub(super) fn on_msg(&self, state: &mut CoordinatorState, src: Id, msg: Msg, out: &mut Out<TwoPhaseActor>) {
-        match msg {
-            Msg::Yes => self.count(state, src, Vote::Yes, out),
-            Msg::No => self.count(state, src, Vote::No, out),
-            Msg::Query => self.answer(state, src, out),
-            Msg::Ack => self.note_ack(state, src, out),
-            Msg::Prepare | Msg::Commit | Msg::Abort | Msg::Undecided => {}
-        }
-    }
-
-    pub(super) fn on_timeout(&self, state: &mut CoordinatorState, timer: Overdue, out: &mut Out<TwoPhaseActor>) {
-        match timer {
-            Overdue::Votes => self.give_up(state, out),
-            Overdue::Acks => self.resend(state, out),
-            Overdue::Prepare | Overdue::Outcome => {}
-        }
-    }
-
     /// Phase 1 begins: the coordinator records that it starts, and asks all to vote ([BHG] 7.4, step 1).
-    fn begin(&self, out: &mut Out<TwoPhaseActor>) -> CoordinatorState {
+    fn begin(&self, out: &mut Out<Commands>) -> CoordinatorState {
         out.save(Record::Start);
         let yes = BTreeSet::new();
         self.multicast(CoordinatorState::Voting { yes, unsent: self.participants.clone() }, out)
@@ -118,7 +138,7 @@ impl Coordinator {
 
     /// Phase 2 begins: with the last Yes it decides to commit, with the first No to abort ([BHG] 7.4, step 3;
     /// [GL06] section 3: TMCommit, TMAbort).
-    fn count(&self, state: &mut CoordinatorState, src: Id, vote: Vote, out: &mut Out<TwoPhaseActor>) {
+    fn count(&self, state: &mut CoordinatorState, src: Id, vote: Vote, out: &mut Out<Commands>) {
         let CoordinatorState::Voting { yes, .. } = state else { return };
         let for_commit = vote == Vote::Yes || self.breaks(Deviation::IgnoreNo);
         if !for_commit {
@@ -137,21 +157,15 @@ impl Coordinator {
         }
     }
 
-    /// All others have voted Yes, and the coordinator votes itself ([BHG] 7.4, step 3). Its vote is its decision, so
-    /// that it needs no record of its own.
-    pub(super) fn vote(&self, state: &mut CoordinatorState, vote: Vote, out: &mut Out<TwoPhaseActor>) {
-        *state = self.decide(if vote == Vote::Yes { Outcome::Commit } else { Outcome::Abort }, out);
-    }
-
     /// A coordinator that lacks votes for too long aborts ([BHG] 7.4, timeout actions).
-    fn give_up(&self, state: &mut CoordinatorState, out: &mut Out<TwoPhaseActor>) {
+    fn give_up(&self, state: &mut CoordinatorState, out: &mut Out<Commands>) {
         if matches!(state, CoordinatorState::Voting { .. }) {
             *state = self.decide(Outcome::Abort, out);
         }
     }
 
     /// Logs the outcome, then sends it ([G78]; [BHG] 7.4, step 3).
-    fn decide(&self, outcome: Outcome, out: &mut Out<TwoPhaseActor>) -> CoordinatorState {
+    fn decide(&self, outcome: Outcome, out: &mut Out<Commands>) -> CoordinatorState {
         out.cancel_timer(Overdue::Votes);
         out.remove_random(WORK);
         if !self.breaks(Deviation::NoDecisionLog) {
@@ -166,11 +180,7 @@ impl Coordinator {
 
     /// The write of the commit record has ended. If it is in doubt, the transaction may be committed, so the
     /// coordinator recovers from its log before it sends anything.
-    pub(super) fn finish_commit(
-        &self,
-        write: SaveCompletion<Record>,
-        out: &mut Out<TwoPhaseActor>,
-    ) -> CoordinatorState {
+    fn finish_commit(&self, write: SaveCompletion<Record>, out: &mut Out<Commands>) -> CoordinatorState {
         let all = self.participants.clone();
         match write.finish(out) {
             SaveOutcome::Done => self.tell(Outcome::Commit, all, out),
@@ -182,26 +192,26 @@ impl Coordinator {
     }
 
     /// A coordinator that restarts and finds that it had not decided aborts ([BHG] 7.4, recovery).
-    fn presume(&self, out: &mut Out<TwoPhaseActor>) -> CoordinatorState {
+    fn presume(&self, out: &mut Out<Commands>) -> CoordinatorState {
         let presumed = if self.breaks(Deviation::PresumeCommit) { Outcome::Commit } else { Outcome::Abort };
         self.decide(presumed, out)
     }
 
     /// A coordinator that restarts and finds its outcome resends it: it does not know which participants have it
     /// ([G78]).
-    fn take_up(&self, outcome: Outcome, out: &mut Out<TwoPhaseActor>) -> CoordinatorState {
+    fn take_up(&self, outcome: Outcome, out: &mut Out<Commands>) -> CoordinatorState {
         let receivers =
             if self.breaks(Deviation::SilentRecovery) { BTreeSet::new() } else { self.participants.clone() };
         self.tell(outcome, receivers, out)
     }
 
-    fn tell(&self, outcome: Outcome, receivers: BTreeSet<Id>, out: &mut Out<TwoPhaseActor>) -> CoordinatorState {
+    fn tell(&self, outcome: Outcome, receivers: BTreeSet<Id>, out: &mut Out<Commands>) -> CoordinatorState {
         let (unacked, resends_left) = (self.participants.clone(), self.sizes.resends);
         self.multicast(CoordinatorState::Decided { outcome, unsent: receivers, unacked, resends_left }, out)
     }
 
     /// Resends the outcome to the participants that have not acknowledged it ([G78]).
-    fn resend(&self, state: &mut CoordinatorState, out: &mut Out<TwoPhaseActor>) {
+    fn resend(&self, state: &mut CoordinatorState, out: &mut Out<Commands>) {
         let CoordinatorState::Decided { unsent, unacked, resends_left, .. } = state else { return };
         unsent.clone_from(unacked);
         *resends_left -= 1;
@@ -211,7 +221,7 @@ impl Coordinator {
     /// Answers a participant that asks for the outcome: with the outcome, if there is one ([BHG] 7.4), and with abort
     /// once the coordinator has forgotten the transaction ([MLO86]). A participant that asks too early gets the answer
     /// `Undecided`, and asks again.
-    fn answer(&self, state: &CoordinatorState, src: Id, out: &mut Out<TwoPhaseActor>) {
+    fn answer(&self, state: &CoordinatorState, src: Id, out: &mut Out<Commands>) {
         match state {
             CoordinatorState::Voting { .. } | CoordinatorState::Committing if self.sizes.tells_undecided => {
                 out.send(src, Msg::Undecided);
@@ -223,7 +233,7 @@ impl Coordinator {
     }
 
     /// When every participant has the outcome in its log, the coordinator may forget it ([G78]; [MLO86]).
-    fn note_ack(&self, state: &mut CoordinatorState, src: Id, out: &mut Out<TwoPhaseActor>) {
+    fn note_ack(&self, state: &mut CoordinatorState, src: Id, out: &mut Out<Commands>) {
         let CoordinatorState::Decided { unacked, .. } = state else { return };
         unacked.remove(&src);
         let all_know = unacked.is_empty() || self.breaks(Deviation::AckForgets);
@@ -236,7 +246,7 @@ impl Coordinator {
     }
 
     /// Starts to send the message of `state` to all in its `unsent`.
-    fn multicast(&self, mut state: CoordinatorState, out: &mut Out<TwoPhaseActor>) -> CoordinatorState {
+    fn multicast(&self, mut state: CoordinatorState, out: &mut Out<Commands>) -> CoordinatorState {
         if let (Multicast::AtOnce, Some((unsent, msg))) = (self.sizes.multicast, state.sending()) {
             out.broadcast(&*unsent, &msg);
             unsent.clear();
@@ -244,19 +254,19 @@ impl Coordinator {
         send_on(&mut state, out);
         state
     }
+}
 
-    /// The next send of a multicast.
-    pub(super) fn send_next(state: &mut CoordinatorState, to: Id, out: &mut Out<TwoPhaseActor>) {
-        if let Some((unsent, msg)) = state.sending() {
-            unsent.remove(&to);
-            out.send(to, msg);
-        }
-        send_on(state, out);
+/// The next send of a multicast.
+fn send_next(state: &mut CoordinatorState, to: Id, out: &mut Out<Commands>) {
+    if let Some((unsent, msg)) = state.sending() {
+        unsent.remove(&to);
+        out.send(to, msg);
     }
+    send_on(state, out);
 }
 
 /// Offers the choice of the next receiver. After the last send, starts the timer for the replies.
-fn send_on(state: &mut CoordinatorState, out: &mut Out<TwoPhaseActor>) {
+fn send_on(state: &mut CoordinatorState, out: &mut Out<Commands>) {
     let unsent = state.sending().map(|(unsent, _)| unsent.clone()).unwrap_or_default();
     let wait = match state {
         CoordinatorState::Voting { .. } => Some(Overdue::Votes),

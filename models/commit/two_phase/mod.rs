@@ -39,7 +39,6 @@ mod coordinator;
 mod participant;
 mod properties;
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use quorate::model::{
@@ -228,75 +227,27 @@ rename! {
     enum State { Coordinator(state), Participant(state) }
 }
 
-/// A member of the cluster.
-#[derive(Clone, Debug)]
-pub enum TwoPhaseActor {
-    /// The coordinator.
-    Coordinator(Coordinator),
-    /// It votes, and carries out what is decided.
-    Participant(Participant),
-}
+/// The commands that a role can issue.
+pub type Commands = quorate::model::Commands<Msg, Overdue, Pick, Record>;
 
-/// The volatile state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-#[serde(untagged)]
-pub enum State {
-    /// The state of the coordinator.
-    Coordinator(CoordinatorState),
-    /// The state of a participant.
-    Participant(ParticipantState),
-}
-
-const ROLE_KEPT: &str = "a node keeps its role";
-
-impl Actor for TwoPhaseActor {
-    type Msg = Msg;
-    type Timer = Overdue;
-    type State = State;
-    type Storage = Record;
-    type Random = Pick;
-
-    fn on_start(&self, _: Id, log: &Option<Record>, out: &mut Out<Self>) -> State {
-        match self {
-            Self::Coordinator(me) => State::Coordinator(me.start(*log, out)),
-            Self::Participant(me) => State::Participant(me.start(*log, out)),
-        }
+quorate::roles! {
+    /// A member of the cluster.
+    #[derive(Clone, Debug)]
+    pub enum TwoPhaseActor {
+        /// The coordinator.
+        Coordinator(Coordinator),
+        /// It votes, and carries out what is decided.
+        Participant(Participant),
     }
 
-    fn on_msg(&self, _: Id, state: &mut Cow<'_, State>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        match (self, state.to_mut()) {
-            (Self::Coordinator(me), State::Coordinator(state)) => me.on_msg(state, src, msg, out),
-            (Self::Participant(me), State::Participant(state)) => me.on_msg(state, src, msg, out),
-            (Self::Coordinator(_), State::Participant(_)) | (Self::Participant(_), State::Coordinator(_)) => {
-                unreachable!("{ROLE_KEPT}")
-            }
-        }
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<'_, State>, timer: &Overdue, out: &mut Out<Self>) {
-        match (self, state.to_mut()) {
-            (Self::Coordinator(me), State::Coordinator(state)) => me.on_timeout(state, *timer, out),
-            (Self::Participant(me), State::Participant(state)) => me.on_timeout(state, *timer, out),
-            (Self::Coordinator(_), State::Participant(_)) | (Self::Participant(_), State::Coordinator(_)) => {
-                unreachable!("{ROLE_KEPT}")
-            }
-        }
-    }
-
-    fn on_random(&self, _: Id, state: &mut Cow<'_, State>, pick: &Pick, out: &mut Out<Self>) {
-        match (self, state.to_mut(), pick) {
-            (Self::Coordinator(_), State::Coordinator(state), Pick::SendTo(to)) => {
-                Coordinator::send_next(state, *to, out);
-            }
-            (Self::Coordinator(me), State::Coordinator(state), Pick::Vote(vote)) => me.vote(state, *vote, out),
-            (Self::Coordinator(me), State::Coordinator(state), Pick::Logged(write)) => {
-                *state = me.finish_commit(*write, out);
-            }
-            (Self::Participant(me), State::Participant(state), Pick::Vote(vote)) => me.vote(state, *vote, out),
-            (Self::Coordinator(_) | Self::Participant(_), State::Coordinator(_) | State::Participant(_), _) => {
-                unreachable!("{ROLE_KEPT}")
-            }
-        }
+    /// The volatile state of a member.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    #[serde(untagged)]
+    pub enum State {
+        /// The state of the coordinator.
+        Coordinator(CoordinatorState),
+        /// The state of a participant.
+        Participant(ParticipantState),
     }
 }
 

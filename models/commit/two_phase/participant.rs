@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, Role};
 use quorate::{Id, Out, rename};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::{Deviation, Msg, Outcome, Overdue, Pick, Record, Sizes, TwoPhaseActor, Vote};
+use super::{Commands, Deviation, Msg, Outcome, Overdue, Pick, Record, Sizes, Vote};
 
 /// The name of the choice between Yes and No.
 const WORK: &str = "work";
@@ -46,14 +46,13 @@ rename! {
     enum ParticipantState { Working, Prepared { queries_left, asked_by }, Decided(outcome) }
 }
 
-impl Participant {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
+impl Role for Participant {
+    type Commands = Commands;
+    type State = ParticipantState;
 
     /// Starts, or recovers from the log ([BHG] 7.4, recovery). Without a logged vote it may still abort, and does so if
     /// its work is lost. After a Yes it must query. Otherwise it knows the outcome.
-    pub(super) fn start(&self, log: Option<Record>, out: &mut Out<TwoPhaseActor>) -> ParticipantState {
+    fn on_start(&self, _: Id, log: Option<&Record>, out: &mut Out<Commands>) -> ParticipantState {
         match log {
             None => {
                 if self.sizes.lost_work {
@@ -76,12 +75,7 @@ impl Participant {
         }
     }
 
-    fn work(&self, out: &mut Out<TwoPhaseActor>) -> ParticipantState {
-        out.set_timer(Overdue::Prepare, model_timeout());
-        ParticipantState::Working
-    }
-
-    pub(super) fn on_msg(&self, state: &mut ParticipantState, src: Id, msg: Msg, out: &mut Out<TwoPhaseActor>) {
+    fn on_msg(&self, _: Id, state: &mut ParticipantState, src: Id, msg: Msg, out: &mut Out<Commands>) {
         match msg {
             Msg::Prepare => self.prepare(state, out),
             Msg::Commit => self.learn(state, src, Outcome::Commit, out),
@@ -92,7 +86,7 @@ impl Participant {
         }
     }
 
-    pub(super) fn on_timeout(&self, state: &mut ParticipantState, timer: Overdue, out: &mut Out<TwoPhaseActor>) {
+    fn on_timeout(&self, _: Id, state: &mut ParticipantState, timer: &Overdue, out: &mut Out<Commands>) {
         match timer {
             Overdue::Prepare => self.give_up(state, out),
             Overdue::Outcome => self.ask(state, out),
@@ -100,8 +94,24 @@ impl Participant {
         }
     }
 
+    fn on_random(&self, _: Id, state: &mut ParticipantState, pick: &Pick, out: &mut Out<Commands>) {
+        let Pick::Vote(vote) = *pick else { unreachable!("a participant chooses only its vote") };
+        self.vote(state, vote, out);
+    }
+}
+
+impl Participant {
+    fn breaks(&self, deviation: Deviation) -> bool {
+        self.deviations.has(deviation)
+    }
+
+    fn work(&self, out: &mut Out<Commands>) -> ParticipantState {
+        out.set_timer(Overdue::Prepare, model_timeout());
+        ParticipantState::Working
+    }
+
     /// Asked to vote, it does its work; one that has aborted on its own votes No ([BHG] 7.4, step 2).
-    fn prepare(&self, state: &ParticipantState, out: &mut Out<TwoPhaseActor>) {
+    fn prepare(&self, state: &ParticipantState, out: &mut Out<Commands>) {
         match state {
             ParticipantState::Working => {
                 out.choose_random(WORK, vec![Pick::Vote(Vote::Yes), Pick::Vote(Vote::No)]);
@@ -112,7 +122,7 @@ impl Participant {
     }
 
     /// The vote is in the log before it is sent ([BHG] 7.4, step 2; [GL06] section 3: RMPrepare).
-    pub(super) fn vote(&self, state: &mut ParticipantState, vote: Vote, out: &mut Out<TwoPhaseActor>) {
+    fn vote(&self, state: &mut ParticipantState, vote: Vote, out: &mut Out<Commands>) {
         out.cancel_timer(Overdue::Prepare);
         match vote {
             Vote::Yes => {
@@ -134,14 +144,14 @@ impl Participant {
 
     /// A participant that has not voted may abort on its own ([BHG] 7.4, timeout actions; [GL06] section 3:
     /// RMChooseToAbort).
-    fn give_up(&self, state: &mut ParticipantState, out: &mut Out<TwoPhaseActor>) {
+    fn give_up(&self, state: &mut ParticipantState, out: &mut Out<Commands>) {
         if *state == ParticipantState::Working {
             self.decide(state, Outcome::Abort, out);
         }
     }
 
     /// A participant that has voted Yes may not decide on its own: it asks ([BHG] 7.4, timeout actions).
-    fn ask(&self, state: &mut ParticipantState, out: &mut Out<TwoPhaseActor>) {
+    fn ask(&self, state: &mut ParticipantState, out: &mut Out<Commands>) {
         let ParticipantState::Prepared { queries_left, asked_by } = state.clone() else { return };
         if self.breaks(Deviation::CommitOnTimeout) {
             return self.decide(state, Outcome::Commit, out);
@@ -155,7 +165,7 @@ impl Participant {
 
     /// The participant asked before there was an outcome, and will ask once more. If it has also asked its peers, it
     /// need not: they send the outcome when they know it.
-    fn ask_later(&self, state: &mut ParticipantState, out: &mut Out<TwoPhaseActor>) {
+    fn ask_later(&self, state: &mut ParticipantState, out: &mut Out<Commands>) {
         if let ParticipantState::Prepared { queries_left, asked_by } = state.clone()
             && !self.sizes.cooperative
         {
@@ -163,7 +173,7 @@ impl Participant {
         }
     }
 
-    fn send_queries(&self, out: &mut Out<TwoPhaseActor>) {
+    fn send_queries(&self, out: &mut Out<Commands>) {
         out.send(self.coordinator, Msg::Query);
         if self.sizes.cooperative {
             out.broadcast(&self.peers, &Msg::Query);
@@ -174,7 +184,7 @@ impl Participant {
         &self,
         queries_left: usize,
         asked_by: BTreeSet<Id>,
-        out: &mut Out<TwoPhaseActor>,
+        out: &mut Out<Commands>,
     ) -> ParticipantState {
         if queries_left > 0 {
             out.set_timer(Overdue::Outcome, model_timeout());
@@ -184,7 +194,7 @@ impl Participant {
 
     /// Handles an outcome. An uncertain participant applies it. Every copy from the coordinator is acknowledged ([BHG]
     /// 7.4, step 4; [G78]).
-    fn learn(&self, state: &mut ParticipantState, src: Id, outcome: Outcome, out: &mut Out<TwoPhaseActor>) {
+    fn learn(&self, state: &mut ParticipantState, src: Id, outcome: Outcome, out: &mut Out<Commands>) {
         let obeyed = match (&*state, outcome) {
             (ParticipantState::Prepared { .. }, _) | (ParticipantState::Working, Outcome::Abort) => true,
             (ParticipantState::Working, Outcome::Commit) => self.breaks(Deviation::CommitWithoutPrepare),
@@ -202,7 +212,7 @@ impl Participant {
     }
 
     /// The outcome is in the log before it is acknowledged ([G78]).
-    fn decide(&self, state: &mut ParticipantState, outcome: Outcome, out: &mut Out<TwoPhaseActor>) {
+    fn decide(&self, state: &mut ParticipantState, outcome: Outcome, out: &mut Out<Commands>) {
         if outcome == Outcome::Abort || !self.breaks(Deviation::NoCommitLog) {
             out.save(Record::of(outcome));
         }
@@ -217,7 +227,7 @@ impl Participant {
 
     /// Cooperative termination ([BHG] 7.4): answers a peer's query. A decided participant sends the outcome. One that
     /// has not voted aborts first. An uncertain one answers when it learns the outcome.
-    fn answer_peer(&self, state: &mut ParticipantState, src: Id, out: &mut Out<TwoPhaseActor>) {
+    fn answer_peer(&self, state: &mut ParticipantState, src: Id, out: &mut Out<Commands>) {
         match state {
             ParticipantState::Working => {
                 self.decide(state, Outcome::Abort, out);

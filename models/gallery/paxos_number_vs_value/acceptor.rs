@@ -1,8 +1,11 @@
 //! `Acceptor`.
 
+use quorate::model::Role;
+use quorate::{Id, Out};
 use serde::Serialize;
 
-use super::message::{Exception, Method, Object};
+use super::Commands;
+use super::message::{Exception, Method, Msg, Object};
 
 /// `Acceptor`.
 #[derive(Clone, Copy, Debug)]
@@ -24,15 +27,26 @@ impl Default for AcceptorState {
     }
 }
 
-impl Acceptor {
-    /// Runs a method.
-    pub(super) fn call(self, me: &mut AcceptorState, method: Method) -> Result<Object, Exception> {
-        match method {
-            Method::Promise(number, value) => Ok(Object::Int(self.promise(me, number, value))),
-            Method::Accept(number, value) => self.accept(me, number, value),
-        }
+impl Role for Acceptor {
+    type Commands = Commands;
+    type State = AcceptorState;
+
+    fn on_start(&self, _: Id, _: Option<&()>, _: &mut Out<Commands>) -> AcceptorState {
+        AcceptorState::default()
     }
 
+    /// Runs a method.
+    fn on_msg(&self, _: Id, me: &mut AcceptorState, src: Id, msg: Msg, out: &mut Out<Commands>) {
+        let Msg::Call(call, method) = msg else { return };
+        let outcome = match method {
+            Method::Promise(number, value) => Ok(Object::Int(self.promise(me, number, value))),
+            Method::Accept(number, value) => self.accept(me, number, value),
+        };
+        out.send(src, Msg::Return(call, outcome));
+    }
+}
+
+impl Acceptor {
     /// `promise`.
     fn promise(self, me: &mut AcceptorState, propose_number: i8, propose_value: Object) -> i8 {
         if propose_number > me.highest_promise_number {

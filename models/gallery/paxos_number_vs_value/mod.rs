@@ -60,8 +60,6 @@ mod acceptor;
 mod message;
 mod proposer;
 
-use std::borrow::Cow;
-
 use quorate::model::{Deviations, Facts, History, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster, Step};
 use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
@@ -69,7 +67,7 @@ use serde::Serialize;
 
 use acceptor::{Acceptor, AcceptorState};
 pub use message::{Exception, Method, Msg, Object};
-use proposer::{Caller, Frame, Proposer, ProposerState, Timer};
+use proposer::{Frame, Proposer, ProposerState, Timer};
 
 use super::decisions::Decisions;
 
@@ -103,56 +101,25 @@ quorate::params! {
     }
 }
 
-/// The state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum State {
-    /// The state of a proposer.
-    Proposer(ProposerState),
-    /// The state of an acceptor.
-    Acceptor(AcceptorState),
-}
+type Commands = quorate::model::Commands<Msg, Timer>;
 
-/// A member of the cluster.
-#[derive(Clone, Debug)]
-pub enum Member {
-    /// `Proposer`.
-    Proposer(Proposer),
-    /// `Acceptor`.
-    Acceptor(Acceptor),
-}
-
-impl Caller for Member {}
-
-impl Actor for Member {
-    type Msg = Msg;
-    type Timer = Timer;
-    type State = State;
-    type Storage = ();
-    type Random = ();
-
-    fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> State {
-        match self {
-            Self::Proposer(proposer) => State::Proposer(proposer.start(out)),
-            Self::Acceptor(_) => State::Acceptor(AcceptorState::default()),
-        }
+quorate::roles! {
+    /// A member of the cluster.
+    #[derive(Clone, Debug)]
+    pub enum Member {
+        /// `Proposer`.
+        Proposer(Proposer),
+        /// `Acceptor`.
+        Acceptor(Acceptor),
     }
 
-    fn on_msg(&self, _: Id, state: &mut Cow<'_, State>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        match (self, state.to_mut(), msg) {
-            (Self::Acceptor(acceptor), State::Acceptor(me), Msg::Call(call, method)) => {
-                out.send(src, Msg::Return(call, acceptor.call(me, method)));
-            }
-            (Self::Proposer(proposer), State::Proposer(me), Msg::Return(call, outcome)) => {
-                proposer.returned(me, call, outcome, out);
-            }
-            (Self::Proposer(_) | Self::Acceptor(_), ..) => {}
-        }
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<'_, State>, timer: &Timer, out: &mut Out<Self>) {
-        if let (Self::Proposer(proposer), State::Proposer(me)) = (self, state.to_mut()) {
-            proposer.call_lost(me, *timer, out);
-        }
+    /// The state of a member.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum State {
+        /// The state of a proposer.
+        Proposer(ProposerState),
+        /// The state of an acceptor.
+        Acceptor(AcceptorState),
     }
 }
 

@@ -1,9 +1,11 @@
 //! `Proposer`.
 
-use quorate::{Actor, Id, Out};
+use quorate::model::Role;
+use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
+use super::Commands;
 use super::message::{Exception, Method, Msg, Object};
 
 /// `Proposer`, and the calls that it receives.
@@ -48,12 +50,12 @@ pub enum Frame {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub struct Timer;
 
-/// The actor that a proposer is part of.
-pub(super) trait Caller: Actor<Msg = Msg, Timer = Timer> {}
+impl Role for Proposer {
+    type Commands = Commands;
+    type State = ProposerState;
 
-impl Proposer {
     /// The start, and the first call of `propose`.
-    pub(super) fn start(&self, out: &mut Out<impl Caller>) -> ProposerState {
+    fn on_start(&self, _: Id, _: Option<&()>, out: &mut Out<Commands>) -> ProposerState {
         let mut me = ProposerState {
             next_propose_number: 0,
             calls: 0,
@@ -64,8 +66,29 @@ impl Proposer {
         me
     }
 
+    /// A call has returned or raised.
+    fn on_msg(&self, _: Id, me: &mut ProposerState, _: Id, msg: Msg, out: &mut Out<Commands>) {
+        let Msg::Return(call, outcome) = msg else { return };
+        if call != me.calls {
+            return;
+        }
+        out.cancel_timer(Timer);
+        match outcome {
+            Ok(object) => self.goes_on(me, Some(object), out),
+            Err(exception) => me.frame = Frame::Raised(exception),
+        }
+    }
+
+    /// A call has returned None.
+    fn on_timeout(&self, _: Id, me: &mut ProposerState, Timer: &Timer, out: &mut Out<Commands>) {
+        me.calls_to_lose -= 1;
+        self.goes_on(me, None, out);
+    }
+}
+
+impl Proposer {
     /// `propose`, up to its first call.
-    fn propose(&self, me: &mut ProposerState, out: &mut Out<impl Caller>) {
+    fn propose(&self, me: &mut ProposerState, out: &mut Out<Commands>) {
         me.next_propose_number += 1;
         me.frame = Frame::Prepare(Vec::new());
         self.call_next(me, 0, out);
@@ -77,7 +100,7 @@ impl Proposer {
     }
 
     /// The next call of a list comprehension that has made `made` calls.
-    fn call_next(&self, me: &mut ProposerState, made: usize, out: &mut Out<impl Caller>) {
+    fn call_next(&self, me: &mut ProposerState, made: usize, out: &mut Out<Commands>) {
         let number = Self::propose_number(me);
         let method = match &me.frame {
             Frame::Prepare(_) => Method::Promise(number, self.value),
@@ -91,32 +114,8 @@ impl Proposer {
         }
     }
 
-    /// A call has returned or raised.
-    pub(super) fn returned(
-        &self,
-        me: &mut ProposerState,
-        call: usize,
-        outcome: Result<Object, Exception>,
-        out: &mut Out<impl Caller>,
-    ) {
-        if call != me.calls {
-            return;
-        }
-        out.cancel_timer(Timer);
-        match outcome {
-            Ok(object) => self.goes_on(me, Some(object), out),
-            Err(exception) => me.frame = Frame::Raised(exception),
-        }
-    }
-
-    /// A call has returned None.
-    pub(super) fn call_lost(&self, me: &mut ProposerState, _: Timer, out: &mut Out<impl Caller>) {
-        me.calls_to_lose -= 1;
-        self.goes_on(me, None, out);
-    }
-
     /// The list comprehension continues with the next acceptor, or `propose` with its next line.
-    fn goes_on(&self, me: &mut ProposerState, result: Option<Object>, out: &mut Out<impl Caller>) {
+    fn goes_on(&self, me: &mut ProposerState, result: Option<Object>, out: &mut Out<Commands>) {
         let number = Self::propose_number(me);
         let made = match &mut me.frame {
             Frame::Prepare(results) | Frame::Accept(results) => {
@@ -147,7 +146,7 @@ impl Proposer {
     }
 
     /// `propose` returns without a decision; it may be called again.
-    fn returns(&self, me: &mut ProposerState, out: &mut Out<impl Caller>) {
+    fn returns(&self, me: &mut ProposerState, out: &mut Out<Commands>) {
         if Self::propose_number(me) + 1 < i8::try_from(self.attempts).expect("attempts are few") {
             self.propose(me, out);
         } else {

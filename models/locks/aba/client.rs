@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use quorate::model::Role;
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::{Cell, Head, Member, Msg, Timer};
+use super::{Cell, Commands, Head, Msg, Timer};
 
 /// What a client does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -62,92 +63,85 @@ pub struct Client {
     pub(super) operations: usize,
 }
 
-type Output = Out<Member>;
+impl Role for Client {
+    type Commands = Commands;
+    type State = ClientState;
 
-impl Client {
-    pub(super) fn on_start(&self, out: &mut Output) -> ClientState {
-        let (phase, has, left) = (Phase::Idle, self.own.clone(), self.operations);
-        Self::choose(ClientState { phase, has, left, refused: false }, out)
-    }
-
-    /// Whichever timer fires first is what the client does next.
-    fn choose(me: ClientState, out: &mut Output) -> ClientState {
-        if me.left > 0 {
-            Self::choices(&me).for_each(|timer| out.set_timer(timer, model_timeout()));
-        }
+    fn on_start(&self, _: Id, _: Option<&()>, out: &mut Out<Commands>) -> ClientState {
+        let me = ClientState { phase: Phase::Idle, has: self.own.clone(), left: self.operations, refused: false };
+        choose(&me, out);
         me
     }
 
-    fn choices(me: &ClientState) -> impl Iterator<Item = Timer> {
-        me.has.iter().map(|cell| Timer::Push(*cell)).chain([Timer::Pop])
-    }
-
-    pub(super) fn on_timeout(&self, me: &ClientState, timer: Timer, out: &mut Output) -> ClientState {
-        Self::choices(me).filter(|other| *other != timer).for_each(|other| out.cancel_timer(other));
-        let mut me = me.clone();
-        let operation = match timer {
-            Timer::Pop => Operation::Pop,
+    fn on_timeout(&self, _: Id, me: &mut ClientState, timer: &Timer, out: &mut Out<Commands>) {
+        choices(me).filter(|other| other != timer).for_each(|other| out.cancel_timer(other));
+        match *timer {
+            Timer::Pop => self.read(me, Operation::Pop, out),
             Timer::Push(cell) => {
                 me.has.remove(&cell);
-                Operation::Push(cell)
+                self.read(me, Operation::Push(cell), out);
             }
-        };
-        self.read(me, operation, out)
-    }
-
-    pub(super) fn on_msg(&self, me: &ClientState, msg: &Msg, out: &mut Output) -> Option<ClientState> {
-        match (me.phase, msg) {
-            (Phase::Reading(operation), Msg::Head(head)) => Some(self.was_read(me.clone(), operation, *head, out)),
-            (Phase::Preparing(Operation::Pop, head), Msg::Next(next)) => {
-                Some(self.swing(me.clone(), Operation::Pop, head, *next, out))
-            }
-            (Phase::Preparing(Operation::Push(cell), head), Msg::Linked) => {
-                Some(self.swing(me.clone(), Operation::Push(cell), head, Some(cell), out))
-            }
-            (Phase::Swinging(operation, head), Msg::Swung(true)) => Some(Self::swung(me.clone(), operation, head, out)),
-            (Phase::Swinging(operation, _), Msg::Swung(false)) => {
-                Some(self.read(ClientState { refused: true, ..me.clone() }, operation, out))
-            }
-            _ => None,
         }
     }
 
-    fn read(&self, me: ClientState, operation: Operation, out: &mut Output) -> ClientState {
+    fn on_msg(&self, _: Id, me: &mut ClientState, _: Id, msg: Msg, out: &mut Out<Commands>) {
+        match (me.phase, msg) {
+            (Phase::Reading(operation), Msg::Head(head)) => self.was_read(me, operation, head, out),
+            (Phase::Preparing(Operation::Pop, head), Msg::Next(next)) => {
+                self.swing(me, Operation::Pop, head, next, out)
+            }
+            (Phase::Preparing(Operation::Push(cell), head), Msg::Linked) => {
+                self.swing(me, Operation::Push(cell), head, Some(cell), out)
+            }
+            // After a pop, the client owns the former top.
+            (Phase::Swinging(Operation::Pop, head), Msg::Swung(true)) => {
+                me.has.extend(head.cell);
+                done(me, out);
+            }
+            (Phase::Swinging(Operation::Push(_), _), Msg::Swung(true)) => done(me, out),
+            (Phase::Swinging(operation, _), Msg::Swung(false)) => {
+                me.refused = true;
+                self.read(me, operation, out);
+            }
+            _ => {}
+        }
+    }
+}
+
+impl Client {
+    fn read(&self, me: &mut ClientState, operation: Operation, out: &mut Out<Commands>) {
         out.send(self.memory, Msg::ReadHead);
-        ClientState { phase: Phase::Reading(operation), ..me }
+        me.phase = Phase::Reading(operation);
     }
 
     /// A pop reads the next cell, and a push links its cell to the top. An empty stack cannot be popped.
-    fn was_read(&self, me: ClientState, operation: Operation, head: Head, out: &mut Output) -> ClientState {
+    fn was_read(&self, me: &mut ClientState, operation: Operation, head: Head, out: &mut Out<Commands>) {
         match (operation, head.cell) {
-            (Operation::Pop, None) => return Self::done(me, out),
+            (Operation::Pop, None) => return done(me, out),
             (Operation::Pop, Some(cell)) => out.send(self.memory, Msg::ReadNext(cell)),
             (Operation::Push(cell), next) => out.send(self.memory, Msg::Link { cell, next }),
         }
-        ClientState { phase: Phase::Preparing(operation, head), ..me }
+        me.phase = Phase::Preparing(operation, head);
     }
 
-    fn swing(
-        &self,
-        me: ClientState,
-        operation: Operation,
-        from: Head,
-        to: Option<Cell>,
-        out: &mut Output,
-    ) -> ClientState {
+    fn swing(&self, me: &mut ClientState, operation: Operation, from: Head, to: Option<Cell>, out: &mut Out<Commands>) {
         out.send(self.memory, Msg::Swing { from, to });
-        ClientState { phase: Phase::Swinging(operation, from), ..me }
+        me.phase = Phase::Swinging(operation, from);
     }
+}
 
-    /// The swap succeeded. After a pop, the client owns the former top.
-    fn swung(mut me: ClientState, operation: Operation, head: Head, out: &mut Output) -> ClientState {
-        if operation == Operation::Pop {
-            me.has.extend(head.cell);
-        }
-        Self::done(me, out)
+/// Whichever timer fires first is what the client does next.
+fn choose(me: &ClientState, out: &mut Out<Commands>) {
+    if me.left > 0 {
+        choices(me).for_each(|timer| out.set_timer(timer, model_timeout()));
     }
+}
 
-    fn done(me: ClientState, out: &mut Output) -> ClientState {
-        Self::choose(ClientState { phase: Phase::Idle, left: me.left - 1, refused: false, ..me }, out)
-    }
+fn choices(me: &ClientState) -> impl Iterator<Item = Timer> {
+    me.has.iter().map(|cell| Timer::Push(*cell)).chain([Timer::Pop])
+}
+
+fn done(me: &mut ClientState, out: &mut Out<Commands>) {
+    (me.phase, me.left, me.refused) = (Phase::Idle, me.left - 1, false);
+    choose(me, out);
 }

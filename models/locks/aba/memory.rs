@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, Role};
 use quorate::{Id, Out};
 use serde::Serialize;
 
-use super::{Cell, Deviation, Guard, Member, Msg};
+use super::{Cell, Commands, Deviation, Guard, Msg};
 
 /// The number of tags, if they wrap around.
 const TAGS: u8 = 2;
@@ -64,13 +64,12 @@ pub struct Memory {
     pub(super) deviations: Deviations<Deviation>,
 }
 
-impl Memory {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
+impl Role for Memory {
+    type Commands = Commands;
+    type State = MemoryState;
 
     /// The first cells form the initial stack.
-    pub(super) fn on_start(&self) -> MemoryState {
+    fn on_start(&self, _: Id, _: Option<&()>, _: &mut Out<Commands>) -> MemoryState {
         let on_stack = |ix: usize| (ix < self.stacked).then(|| Cell::from(ix));
         MemoryState {
             head: Head { cell: on_stack(0), tag: 0, writes: 0 },
@@ -80,38 +79,37 @@ impl Memory {
     }
 
     /// Each access is one step.
-    pub(super) fn on_msg(&self, me: &MemoryState, src: Id, msg: &Msg, out: &mut Out<Member>) -> Option<MemoryState> {
-        match *msg {
+    fn on_msg(&self, _: Id, me: &mut MemoryState, src: Id, msg: Msg, out: &mut Out<Commands>) {
+        match msg {
             Msg::ReadHead => {
                 out.send(src, Msg::Head(me.head));
-                let begins = self.guard == Guard::Watch && !me.watched_by.contains(&src);
-                begins.then(|| {
-                    let mut after = me.clone();
-                    after.watched_by.insert(src);
-                    after
-                })
+                if self.guard == Guard::Watch {
+                    me.watched_by.insert(src);
+                }
             }
-            Msg::ReadNext(cell) => {
-                out.send(src, Msg::Next(me.next(cell)));
-                None
-            }
+            Msg::ReadNext(cell) => out.send(src, Msg::Next(me.next(cell))),
             Msg::Link { cell, next } => {
                 out.send(src, Msg::Linked);
-                let mut after = me.clone();
-                *after.next.get_mut(usize::from(cell.0))? = next;
-                Some(after)
+                if let Some(below) = me.next.get_mut(usize::from(cell.0)) {
+                    *below = next;
+                }
             }
             Msg::Swing { from, to } => {
                 let swung = self.is_same(me, src, from);
                 out.send(src, Msg::Swung(swung));
-                swung.then(|| MemoryState {
-                    head: self.written(me.head, to),
-                    next: me.next.clone(),
-                    watched_by: BTreeSet::new(),
-                })
+                if swung {
+                    me.head = self.written(me.head, to);
+                    me.watched_by.clear();
+                }
             }
-            Msg::Head(_) | Msg::Next(_) | Msg::Linked | Msg::Swung(_) => None,
+            Msg::Head(_) | Msg::Next(_) | Msg::Linked | Msg::Swung(_) => {}
         }
+    }
+}
+
+impl Memory {
+    fn breaks(&self, deviation: Deviation) -> bool {
+        self.deviations.has(deviation)
     }
 
     /// Whether the head is unchanged since a client read it. Pointer and tag are compared together (Principles of

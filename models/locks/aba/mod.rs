@@ -30,7 +30,6 @@ mod client;
 mod memory;
 mod properties;
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use quorate::model::{Cause, Deviations, Facts, Gather, History, Property, Protocol, ProtocolInfo, Roster, Step};
@@ -130,53 +129,26 @@ pub enum Timer {
     Push(Cell),
 }
 
-/// The state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum State {
-    /// A client's state.
-    Client(ClientState),
-    /// The memory's state.
-    Memory(MemoryState),
-}
+/// The commands that a role can issue.
+pub type Commands = quorate::model::Commands<Msg, Timer>;
 
-/// A member of the cluster.
-#[derive(Clone, Debug)]
-pub enum Member {
-    /// A client that pops and pushes.
-    Client(Client),
-    /// The shared memory.
-    Memory(Memory),
-}
-
-impl Actor for Member {
-    type Msg = Msg;
-    type Timer = Timer;
-    type State = State;
-    type Storage = ();
-    type Random = ();
-
-    fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> State {
-        match self {
-            Self::Client(client) => State::Client(client.on_start(out)),
-            Self::Memory(memory) => State::Memory(memory.on_start()),
-        }
+quorate::roles! {
+    /// A member of the cluster.
+    #[derive(Clone, Debug)]
+    pub enum Member {
+        /// A client that pops and pushes.
+        Client(Client),
+        /// The shared memory.
+        Memory(Memory),
     }
 
-    fn on_msg(&self, _: Id, state: &mut Cow<State>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref()) {
-            (Self::Client(client), State::Client(me)) => client.on_msg(me, &msg, out).map(State::Client),
-            (Self::Memory(memory), State::Memory(me)) => memory.on_msg(me, src, &msg, out).map(State::Memory),
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<State>, timer: &Timer, out: &mut Out<Self>) {
-        if let (Self::Client(client), State::Client(me)) = (self, state.as_ref()) {
-            *state = Cow::Owned(State::Client(client.on_timeout(me, *timer, out)));
-        }
+    /// The state of a member.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum State {
+        /// A client's state.
+        Client(ClientState),
+        /// The memory's state.
+        Memory(MemoryState),
     }
 }
 

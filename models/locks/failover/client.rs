@@ -1,11 +1,11 @@
 //! A client: it sets the key, and optionally waits for replicas.
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, Role};
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::{Deviation, LOCK, Member, Msg, Timer};
+use super::{Commands, Deviation, LOCK, Msg, Timer};
 use crate::locks::properties::Stance;
 use crate::stores::redis::{Answer, Call, Command, Reply, Request, Script, Value};
 
@@ -65,47 +65,51 @@ pub struct Client {
     pub(super) deviations: Deviations<Deviation>,
 }
 
-type Output = Out<Member>;
+type Output = Out<Commands>;
 
-impl Client {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
+impl Role for Client {
+    type Commands = Commands;
+    type State = ClientState;
 
-    pub(super) fn on_start(&self, out: &mut Output) -> ClientState {
+    fn on_start(&self, _: Id, _: Option<&u8>, out: &mut Output) -> ClientState {
         out.set_timer(Timer::Start, model_timeout());
         ClientState { phase: Phase::Idle, round: 0, primary: self.primary }
     }
 
-    pub(super) fn on_msg(&self, me: ClientState, src: Id, msg: &Msg, out: &mut Output) -> Option<ClientState> {
-        match (me.phase, msg) {
-            (_, Msg::Serving) => Some(self.reconnect(ClientState { primary: src, ..me }, out)),
-            _ if src != me.primary => None,
-            (Phase::Asking, Msg::Answer(Answer { call, reply })) if *call == asked(&me) => match reply {
-                Reply::Ok => Some(self.granted(me, out)),
-                _ => Some(self.round_over(me, Phase::GaveUp, out)),
+    fn on_msg(&self, _: Id, me: &mut ClientState, src: Id, msg: Msg, out: &mut Output) {
+        *me = match (me.phase, msg) {
+            (_, Msg::Serving) => self.reconnect(ClientState { primary: src, ..*me }, out),
+            _ if src != me.primary => return,
+            (Phase::Asking, Msg::Answer(Answer { call, reply })) if call == asked(me) => match reply {
+                Reply::Ok => self.granted(*me, out),
+                _ => self.round_over(*me, Phase::GaveUp, out),
             },
-            (Phase::Confirming, Msg::Waited { call, replicas }) if *call == asked(&me) => {
-                Some(self.confirmed(me, *replicas, out))
+            (Phase::Confirming, Msg::Waited { call, replicas }) if call == asked(me) => {
+                self.confirmed(*me, replicas, out)
             }
-            (Phase::Releasing { had }, Msg::Answer(Answer { call, .. })) if *call == released(&me) => {
-                Some(self.round_over(me, if had { Phase::Done } else { Phase::GaveUp }, out))
+            (Phase::Releasing { had }, Msg::Answer(Answer { call, .. })) if call == released(me) => {
+                self.round_over(*me, if had { Phase::Done } else { Phase::GaveUp }, out)
             }
-            _ => None,
-        }
+            _ => return,
+        };
     }
 
-    pub(super) fn on_timeout(&self, me: ClientState, timer: Timer, out: &mut Output) -> Option<ClientState> {
+    fn on_timeout(&self, _: Id, me: &mut ClientState, timer: &Timer, out: &mut Output) {
         match timer {
             Timer::Start => {
-                let me = ClientState { phase: Phase::Asking, round: me.round + 1, ..me };
-                let command = Command::SetNxPx { key: LOCK, value: self.token(&me) };
-                out.send(me.primary, Msg::Request(Request { call: asked(&me), command }));
-                Some(me)
+                (me.phase, me.round) = (Phase::Asking, me.round + 1);
+                let command = Command::SetNxPx { key: LOCK, value: self.token(me) };
+                out.send(me.primary, Msg::Request(Request { call: asked(me), command }));
             }
-            Timer::Work => Some(self.release(me, true, out)),
-            Timer::WaitOver { .. } | Timer::Lags(_) | Timer::Suspect | Timer::PollOver => None,
+            Timer::Work => *me = self.release(*me, true, out),
+            Timer::WaitOver { .. } | Timer::Lags(_) | Timer::Suspect | Timer::PollOver => {}
         }
+    }
+}
+
+impl Client {
+    fn breaks(&self, deviation: Deviation) -> bool {
+        self.deviations.has(deviation)
     }
 
     /// The primary has set the key. Only `WAIT` on the same connection shows whether replicas have it.

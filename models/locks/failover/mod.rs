@@ -47,8 +47,6 @@ mod properties;
 mod sentinel;
 mod server;
 
-use std::borrow::Cow;
-
 use quorate::model::{Assumption, Deviations, Facts, Property, Protocol, ProtocolInfo, Roster, Step};
 use quorate::{Actor, Id, Out, deviations, params};
 use serde::Serialize;
@@ -186,75 +184,30 @@ pub enum Timer {
     PollOver,
 }
 
-/// The state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum State {
-    /// A client's state.
-    Client(ClientState),
-    /// A server's state.
-    Server(ServerState),
-    /// The sentinel's state.
-    Sentinel(SentinelState),
-}
+/// The commands that a role can issue. A choice is the expiry of the key. A server saves how often it has started.
+pub type Commands = quorate::model::Commands<Msg, Timer, (), u8>;
 
-/// A member of the cluster.
-#[derive(Clone, Debug)]
-pub enum Member {
-    /// A caller with its client library.
-    Client(Client),
-    /// The first primary, or a replica.
-    Server(Server),
-    /// The sentinel that monitors the primary.
-    Sentinel(Sentinel),
-}
-
-impl Actor for Member {
-    type Msg = Msg;
-    type Timer = Timer;
-    type State = State;
-    /// How often a server has started. It has no keys on disk.
-    type Storage = u8;
-    /// The only choice is that the key expires.
-    type Random = ();
-
-    fn on_start(&self, _: Id, started: &Option<u8>, out: &mut Out<Self>) -> State {
-        match self {
-            Self::Client(client) => State::Client(client.on_start(out)),
-            Self::Server(server) => State::Server(server.on_start(started.unwrap_or_default(), out)),
-            Self::Sentinel(sentinel) => State::Sentinel(sentinel.on_start(out)),
-        }
+quorate::roles! {
+    /// A member of the cluster.
+    #[derive(Clone, Debug)]
+    pub enum Member {
+        /// A caller with its client library.
+        Client(Client),
+        /// The first primary, or a replica.
+        Server(Server),
+        /// The sentinel that monitors the primary.
+        Sentinel(Sentinel),
     }
 
-    fn on_msg(&self, _: Id, state: &mut Cow<State>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref()) {
-            (Self::Client(client), State::Client(me)) => client.on_msg(*me, src, &msg, out).map(State::Client),
-            (Self::Server(server), State::Server(me)) => server.on_msg(me, src, msg, out).map(State::Server),
-            (Self::Sentinel(sentinel), State::Sentinel(me)) => sentinel.on_msg(me, src, &msg, out).map(State::Sentinel),
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<State>, timer: &Timer, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref()) {
-            (Self::Client(client), State::Client(me)) => client.on_timeout(*me, *timer, out).map(State::Client),
-            (Self::Server(server), State::Server(me)) => server.on_timeout(me, *timer, out).map(State::Server),
-            (Self::Sentinel(sentinel), State::Sentinel(me)) => {
-                sentinel.on_timeout(me, *timer, out).map(State::Sentinel)
-            }
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
-    }
-
-    fn on_random(&self, _: Id, state: &mut Cow<State>, (): &(), out: &mut Out<Self>) {
-        if let (Self::Server(server), State::Server(me)) = (self, state.as_ref()) {
-            *state = Cow::Owned(State::Server(server.on_expire(me, out)));
-        }
+    /// The state of a member.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum State {
+        /// A client's state.
+        Client(ClientState),
+        /// A server's state.
+        Server(ServerState),
+        /// The sentinel's state.
+        Sentinel(SentinelState),
     }
 }
 

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use quorate::model::Role;
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::{Member, Msg, Timer};
+use super::{Commands, Msg, Timer};
 
 /// The state of the sentinel.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -33,54 +34,54 @@ pub struct Sentinel {
     pub(super) reaches_all: bool,
 }
 
-impl Sentinel {
-    pub(super) fn on_start(&self, out: &mut Out<Member>) -> SentinelState {
+impl Role for Sentinel {
+    type Commands = Commands;
+    type State = SentinelState;
+
+    fn on_start(&self, _: Id, _: Option<&u8>, out: &mut Out<Commands>) -> SentinelState {
         if self.suspects {
             out.set_timer(Timer::Suspect, model_timeout());
         }
         SentinelState::Watching
     }
 
-    pub(super) fn on_timeout(&self, me: &SentinelState, timer: Timer, out: &mut Out<Member>) -> Option<SentinelState> {
-        match (timer, me) {
+    fn on_timeout(&self, _: Id, me: &mut SentinelState, timer: &Timer, out: &mut Out<Commands>) {
+        match timer {
             // The sentinel cannot distinguish a primary that is down from one that is unreachable.
-            (Timer::Suspect, _) => {
+            Timer::Suspect => {
                 out.broadcast(&self.replicas, &Msg::Poll);
-                Some(SentinelState::Polling(BTreeMap::new()))
+                *me = SentinelState::Polling(BTreeMap::new());
             }
-            (Timer::PollOver, SentinelState::Polling(offsets)) => self.promote(offsets, out),
-            _ => None,
+            Timer::PollOver => self.promote(me, out),
+            _ => {}
         }
     }
 
     /// Collects the offsets of the replicas.
-    pub(super) fn on_msg(
-        &self,
-        me: &SentinelState,
-        src: Id,
-        msg: &Msg,
-        out: &mut Out<Member>,
-    ) -> Option<SentinelState> {
-        let (SentinelState::Polling(offsets), Msg::Offset(offset)) = (me, msg) else { return None };
-        let mut offsets = offsets.clone();
-        offsets.insert(src, *offset);
+    fn on_msg(&self, _: Id, me: &mut SentinelState, src: Id, msg: Msg, out: &mut Out<Commands>) {
+        let (SentinelState::Polling(offsets), Msg::Offset(offset)) = (&mut *me, msg) else { return };
+        offsets.insert(src, offset);
         if offsets.len() < self.replicas.len() && !self.any {
             if !self.reaches_all {
                 out.set_timer(Timer::PollOver, model_timeout());
             }
-            return Some(SentinelState::Polling(offsets));
+            return;
         }
         if !self.reaches_all {
             out.cancel_timer(Timer::PollOver);
         }
-        self.promote(&offsets, out)
+        self.promote(me, out);
     }
+}
 
+impl Sentinel {
     /// `sentinelSelectSlave`: of the replicas that replied, the best priority wins, and then the greatest offset.
-    fn promote(&self, offsets: &BTreeMap<Id, u32>, out: &mut Out<Member>) -> Option<SentinelState> {
+    fn promote(&self, me: &mut SentinelState, out: &mut Out<Commands>) {
+        let SentinelState::Polling(offsets) = me else { return };
         let is_preferred = |id: &Id| self.prefers && self.replicas.first() == Some(id);
-        let (best, _) = offsets.iter().max_by_key(|(id, offset)| (is_preferred(id), **offset))?;
-        out.send(*best, Msg::Promote);
-        Some(SentinelState::Promoted(*best))
+        if let Some((&best, _)) = offsets.iter().max_by_key(|(id, offset)| (is_preferred(id), **offset)) {
+            out.send(best, Msg::Promote);
+            *me = SentinelState::Promoted(best);
+        }
     }
 }

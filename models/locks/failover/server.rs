@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Deviations, Gather};
+use quorate::model::{Deviations, Gather, Role};
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::{Deviation, LOCK, Member, Msg, Timer};
+use super::{Commands, Deviation, LOCK, Msg, Timer};
 use crate::locks::ownership::Grant;
 use crate::stores::redis::{Answer, Call, RedisStore, Reply, Request, Value};
 
@@ -56,11 +56,15 @@ pub struct Server {
     pub(super) deviations: Deviations<Deviation>,
 }
 
-type Output = Out<Member>;
+type Output = Out<Commands>;
 
-impl Server {
+impl Role for Server {
+    type Commands = Commands;
+    type State = ServerState;
+
     /// Starts without keys. A restarted primary has a new replication id, so its replicas copy its empty state.
-    pub(super) fn on_start(&self, run: u8, out: &mut Output) -> ServerState {
+    fn on_start(&self, _: Id, started: Option<&u8>, out: &mut Output) -> ServerState {
+        let run = started.copied().unwrap_or_default();
         out.save(run + 1);
         if self.is_primary && run > 0 {
             out.broadcast(&self.replicas, &Msg::Replicate { run, offset: 0, store: RedisStore::default() });
@@ -79,42 +83,56 @@ impl Server {
         }
     }
 
-    pub(super) fn on_msg(&self, me: &ServerState, src: Id, msg: Msg, out: &mut Output) -> Option<ServerState> {
+    fn on_msg(&self, _: Id, me: &mut ServerState, src: Id, msg: Msg, out: &mut Output) {
         match msg {
             Msg::Request(request) if me.serves && self.is_alone(me) && !self.breaks(Deviation::IgnoreLag) => {
                 out.send(src, Msg::Answer(Answer { call: request.call, reply: Reply::NoReplicas }));
-                None
             }
             Msg::Request(request) if me.serves => self.execute(me, src, request, out),
             Msg::Wait { call, replicas, same_connection } if me.serves => {
-                Self::wait(me, src, call, replicas, same_connection, out)
+                Self::wait(me, src, call, replicas, same_connection, out);
             }
             Msg::Ack { run, offset } if run == me.run && me.acked.get(&src).is_some_and(|acked| *acked < offset) => {
-                let mut after = me.clone();
-                after.acked.insert(src, offset);
+                me.acked.insert(src, offset);
                 if self.min_replicas > 0 {
-                    after.near.insert(src);
+                    me.near.insert(src);
                     out.set_timer(Timer::Lags(src), model_timeout());
                 }
-                Some(Self::tell_waiters(after, out))
+                Self::tell_waiters(me, out);
             }
             Msg::Replicate { run, offset, store } if !me.serves && (run, offset) > (me.run, me.offset) => {
                 out.send(src, Msg::Ack { run, offset });
-                Some(ServerState { store, run, offset, ..me.clone() })
+                (me.store, me.run, me.offset) = (store, run, offset);
             }
-            Msg::Poll => {
-                out.send(src, Msg::Offset(me.offset));
-                None
-            }
+            Msg::Poll => out.send(src, Msg::Offset(me.offset)),
             Msg::Promote => {
                 out.broadcast(&self.clients, &Msg::Serving);
                 self.allow_expiry(&me.store, out);
-                Some(ServerState { serves: true, ..me.clone() })
+                me.serves = true;
             }
-            _ => None,
+            _ => {}
         }
     }
 
+    /// A `WAIT` or a replica times out.
+    fn on_timeout(&self, _: Id, me: &mut ServerState, timer: &Timer, out: &mut Output) {
+        match timer {
+            Timer::WaitOver { client, .. } => Self::waited(me, *client, out),
+            Timer::Lags(replica) => {
+                me.near.remove(replica);
+            }
+            Timer::Start | Timer::Work | Timer::Suspect | Timer::PollOver => {}
+        }
+    }
+
+    /// Only a primary expires a key. Its replicas get the deletion like any other write.
+    fn on_random(&self, _: Id, me: &mut ServerState, (): &(), out: &mut Output) {
+        me.store.expire(LOCK);
+        self.replicate(me, out);
+    }
+}
+
+impl Server {
     fn breaks(&self, deviation: Deviation) -> bool {
         self.deviations.has(deviation)
     }
@@ -126,24 +144,14 @@ impl Server {
     }
 
     /// A command is executed and answered, and only then replicated.
-    fn execute(&self, me: &ServerState, src: Id, request: Request, out: &mut Output) -> Option<ServerState> {
-        let mut after = me.clone();
-        let reply = after.store.apply(src, &request.command);
+    fn execute(&self, me: &mut ServerState, src: Id, request: Request, out: &mut Output) {
+        let before = me.store.clone();
+        let reply = me.store.apply(src, &request.command);
         out.send(src, Msg::Answer(Answer { call: request.call, reply }));
-        if after.store == me.store {
-            return None;
+        if me.store != before {
+            self.replicate(me, out);
+            me.written.insert(src, me.offset);
         }
-        self.replicate(&mut after, out);
-        after.written.insert(src, after.offset);
-        Some(after)
-    }
-
-    /// Only a primary expires a key. Its replicas get the deletion like any other write.
-    pub(super) fn on_expire(&self, me: &ServerState, out: &mut Output) -> ServerState {
-        let mut after = me.clone();
-        after.store.expire(LOCK);
-        self.replicate(&mut after, out);
-        after
     }
 
     /// The keys have changed.
@@ -162,53 +170,29 @@ impl Server {
 
     /// `WAIT` returns when enough replicas have the connection's last write, or at its timeout. On a connection without
     /// writes it returns at once.
-    fn wait(
-        me: &ServerState,
-        client: Id,
-        call: Call,
-        replicas: usize,
-        same_connection: bool,
-        out: &mut Output,
-    ) -> Option<ServerState> {
+    fn wait(me: &mut ServerState, client: Id, call: Call, replicas: usize, same_connection: bool, out: &mut Output) {
         let target = if same_connection { me.written.get(&client).copied().unwrap_or_default() } else { 0 };
-        let mut after = me.clone();
-        after.waiting.insert(client, (call.round, replicas, target));
+        me.waiting.insert(client, (call.round, replicas, target));
         out.set_timer(Timer::WaitOver { client, round: call.round }, model_timeout());
-        Some(Self::tell_waiters(after, out))
+        Self::tell_waiters(me, out);
     }
 
     /// Replies to each `WAIT` that enough replicas have acknowledged.
-    fn tell_waiters(mut me: ServerState, out: &mut Output) -> ServerState {
+    fn tell_waiters(me: &mut ServerState, out: &mut Output) {
         for (client, (round, wanted, target)) in me.waiting.clone() {
             if me.count(target) >= wanted {
                 out.cancel_timer(Timer::WaitOver { client, round });
-                me = Self::waited(&me, client, out);
+                Self::waited(me, client, out);
             }
-        }
-        me
-    }
-
-    /// A `WAIT` or a replica times out.
-    pub(super) fn on_timeout(&self, me: &ServerState, timer: Timer, out: &mut Output) -> Option<ServerState> {
-        match timer {
-            Timer::WaitOver { client, .. } if me.waiting.contains_key(&client) => Some(Self::waited(me, client, out)),
-            Timer::Lags(replica) => {
-                let mut after = me.clone();
-                after.near.remove(&replica);
-                Some(after)
-            }
-            Timer::WaitOver { .. } | Timer::Start | Timer::Work | Timer::Suspect | Timer::PollOver => None,
         }
     }
 
     /// Replies to a `WAIT` with the number of replicas that have the write.
-    fn waited(me: &ServerState, client: Id, out: &mut Output) -> ServerState {
-        let mut after = me.clone();
-        if let Some((round, _, target)) = after.waiting.remove(&client) {
+    fn waited(me: &mut ServerState, client: Id, out: &mut Output) {
+        if let Some((round, _, target)) = me.waiting.remove(&client) {
             let call = Call { round, attempt: 1, connection: 0, step: 0 };
             out.send(client, Msg::Waited { call, replicas: me.count(target) });
         }
-        after
     }
 }
 
