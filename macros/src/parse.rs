@@ -48,7 +48,9 @@ pub(crate) fn declaration(input: ParseStream<'_>) -> Result<(Declaration, Vec<Er
         card: Vec::new(),
         params: Listed::Here(Vec::new()),
         params_ident: parse_quote!(Params),
+        params_attrs: Vec::new(),
         deviations: Listed::Here(Vec::new()),
+        deviations_attrs: Vec::new(),
         data: Vec::new(),
         setup: Vec::new(),
         history: None,
@@ -117,9 +119,9 @@ fn part(input: ParseStream<'_>, into: &mut Declaration, single: &mut Vec<String>
             if input.peek(Ident) && input.peek2(token::Brace) {
                 into.params_ident = input.parse()?;
             }
-            into.params = listed(input, param)?;
+            (into.params, into.params_attrs) = (listed(input, param)?, attrs);
         }
-        "deviations" => into.deviations = listed(input, deviation)?,
+        "deviations" => (into.deviations, into.deviations_attrs) = (listed(input, deviation)?, attrs),
         "let" => {
             let (ident, _, ty) = (input.parse()?, input.parse::<Token![:]>()?, input.parse()?);
             input.parse::<Token![=]>()?;

@@ -15,7 +15,9 @@ pub(crate) struct Declaration {
     pub(crate) params: Listed<Param>,
     /// The name of the struct for a list of parameters.
     pub(crate) params_ident: Ident,
+    pub(crate) params_attrs: Vec<Attribute>,
     pub(crate) deviations: Listed<Deviation>,
+    pub(crate) deviations_attrs: Vec<Attribute>,
     /// Enums, structs and aliases.
     pub(crate) data: Vec<Item>,
     /// What makes an instance, in the order of the source.

@@ -33,23 +33,56 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{
-    Assumption, Condition, Deviations, NetworkKind, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster,
-};
+use quorate::model::{Assumption, Condition, Node, Property};
 use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-quorate::params! {
+quorate::protocol! {
+    /// Flawed failover: a node takes over on suspicion alone.
+    pub protocol FailoverOnSuspicion;
+    source "a common mistake; the correct protocol: Budhiraja, Marzullo, Schneider and Toueg, The Primary-Backup \
+            Approach (1993)";
+    modelled "the copy of the data to all nodes, before or after the answer; a node that takes over when it thinks \
+              that the main node failed";
+    left_out "nodes that restart, for which there is no rule";
+
     /// The nodes that take part, and what the scheme leaves open.
-    pub struct Sizes {
+    params Sizes {
         /// Number of nodes.
-        pub nodes: usize = 3, in 2..=5;
+        nodes = 3 in 2..=5,
         /// Number of clients, with one write each.
-        pub clients: usize = 1, in 1..=3;
+        clients = 1 in 1..=3,
         /// Whether a write is copied to all others before it is answered.
-        pub copy_first: bool = false;
+        copy_first = false,
+    }
+
+    role node: [Member; params.nodes] = Member::Node(peers, params.copy_first);
+    role client: [Member; params.clients] = Member::Client(node.to_vec());
+    // Copies arrive in the order in which they were sent.
+    network Fifo;
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::Copy(writes) => "replicate the writes of {writes:?}",
+            Msg::Copied(writes) => "has the writes of {writes:?}",
+        }
+        timer {
+            Suspect => "suspects the main node",
+        }
+    }
+
+    impl {
+        const ALIASES: &'static [&'static str] = &["failover-article"];
+
+        fn assumptions() -> Vec<Assumption<Self>> {
+            let about = "A node takes over only when the main node is down";
+            let condition =
+                Condition::by_nodes(state, |it: &Self, states| states[0].as_ref().and_then(|_| taken_over(it, states)));
+            vec![Assumption::new("accurate-detection", about, condition)]
+        }
     }
 }
 
@@ -168,75 +201,14 @@ impl Actor for Member {
     }
 }
 
-/// Replication in which each node decides on its own to take over.
-#[derive(Clone, Debug)]
-pub struct FailoverOnSuspicion {
-    sizes: Sizes,
-}
-
-impl Protocol for FailoverOnSuspicion {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "failover-on-suspicion",
-        title: "Flawed failover: a node takes over on suspicion alone",
-        source: "a common mistake; the correct protocol: Budhiraja, Marzullo, Schneider and Toueg, The Primary-Backup \
-                 Approach (1993)",
-        modelled: "the copy of the data to all nodes, before or after the answer; a node that takes over when it thinks \
-                   that the main node failed",
-        left_out: "nodes that restart, for which there is no rule",
-    };
-    const ALIASES: &'static [&'static str] = &["failover-article"];
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let nodes = Id::vec_from(0..self.sizes.nodes);
-        let others = |id: Id| nodes.iter().copied().filter(|other| *other != id).collect();
-        Roster::new()
-            .role("node", nodes.iter().map(|id| Member::Node(others(*id), self.sizes.copy_first)))
-            .role("client", (0..self.sizes.clients).map(|_| Member::Client(nodes.clone())))
-    }
-
-    /// Copies arrive in the order in which they were sent.
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Fifo
-    }
-
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::always("no-lost-write", "A main node has every write that was answered")
-                .by_nodes(state, lost_write),
-            Property::always("one-primary", "There is one main node").by_nodes(state, two_main),
-            Property::always("all-equal", "All nodes always have the same data").by_nodes(state, unequal),
-            Property::eventually_always("answered", "Every write is answered").by_nodes(state, unanswered),
-            Property::sometimes("taken-over", "Another node takes over from the main node").by_nodes(state, taken_over),
-        ]
-    }
-
-    fn assumptions() -> Vec<Assumption<Self>> {
-        let about = "A node takes over only when the main node is down";
-        let condition =
-            Condition::by_nodes(state, |it: &Self, states| states[0].as_ref().and_then(|_| taken_over(it, states)));
-        vec![Assumption::new("accurate-detection", about, condition)]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Copy(writes) => "replicate the writes of {writes:?}",
-            Msg::Copied(writes) => "has the writes of {writes:?}",
-        }
-        timer {
-            Suspect => "suspects the main node",
-        }
-    }
+fn all_properties() -> Vec<Property<FailoverOnSuspicion>> {
+    vec![
+        Property::always("no-lost-write", "A main node has every write that was answered").by_nodes(state, lost_write),
+        Property::always("one-primary", "There is one main node").by_nodes(state, two_main),
+        Property::always("all-equal", "All nodes always have the same data").by_nodes(state, unequal),
+        Property::eventually_always("answered", "Every write is answered").by_nodes(state, unanswered),
+        Property::sometimes("taken-over", "Another node takes over from the main node").by_nodes(state, taken_over),
+    ]
 }
 
 fn state(_: &FailoverOnSuspicion, node: &Node<'_, Member>) -> Option<State> {

@@ -32,7 +32,6 @@
 
 mod decisions;
 mod elections;
-mod electorate;
 pub mod failover_on_suspicion;
 pub mod gossip_star;
 pub mod optimistic_no_validation;

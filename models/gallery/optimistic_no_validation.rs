@@ -39,9 +39,9 @@
 
 use std::borrow::Cow;
 
-use quorate::model::{Deviations, NoDeviation, Node, Property, PropertyBuilder, Protocol, ProtocolInfo, Roster};
+use quorate::model::{Node, Property, PropertyBuilder};
 use quorate::system::Evidence;
-use quorate::{Actor, Id, Out, params};
+use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -50,13 +50,44 @@ use crate::stores::redis::{Answer, Call, Command, Expire, Key, RedisServer, Redi
 /// The key of the version of the one resource.
 const VERSION: Key = "version";
 
-params! {
+quorate::protocol! {
+    /// Flawed optimistic lock: the version is never validated.
+    pub protocol OptimisticNoValidation;
+    source "a common mistake; the correct scheme: documentation of Redis, Transactions (WATCH), \
+            https://redis.io/docs/latest/develop/using-commands/transactions/";
+    modelled "Each step of `get_lock` and `release_lock`, each command and reply; each client wants the lock once";
+    left_out "What is done under the lock. The length of sleeps: timers fire at any moment. Crashes and losses: it \
+              fails even without them";
+
     /// The clients of the lock.
-    pub struct Sizes {
+    params Sizes {
         /// Number of clients.
-        pub clients: usize = 2, in 1..=6;
+        clients = 2 in 1..=6,
         /// How often `get_lock` tries before it returns None; the scheme tries 10 times.
-        pub tries: usize = 10, in 1..=10;
+        tries = 10 in 1..=10,
+    }
+
+    role client: [Member; params.clients] = Member::Client(Client { store, tries: params.tries });
+    role store: Member = Member::Store(RedisServer { durable: true, volatile: None, ttl: 0 });
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::Request(request) => "{request}",
+            Msg::Answer(answer) => "{answer}",
+        }
+        timer {
+            Timer::Start => "wants the lock",
+            Timer::Wake => "tries again",
+            Timer::Leave => "has done its work",
+        }
+        note {
+            (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
+        }
+    }
+
+    impl {
+        const ALIASES: &'static [&'static str] = &["optimistic-article"];
     }
 }
 
@@ -338,80 +369,22 @@ fn first_at(phases: &[Option<Phase>], wanted: Phase, what: &str) -> Option<Strin
     at.first().map(|(client, ())| format!("{client:?} {what}"))
 }
 
-/// The optimistic lock without validation.
-#[derive(Debug)]
-pub struct OptimisticNoValidation {
-    sizes: Sizes,
-}
-
-impl OptimisticNoValidation {
-    fn store(&self) -> Id {
-        Id::from(self.sizes.clients)
-    }
-}
-
-impl Protocol for OptimisticNoValidation {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "optimistic-no-validation",
-        title: "Flawed optimistic lock: the version is never validated",
-        source: "a common mistake; the correct scheme: documentation of Redis, Transactions (WATCH), \
-                 https://redis.io/docs/latest/develop/using-commands/transactions/",
-        modelled: "Each step of `get_lock` and `release_lock`, each command and reply; each client wants the lock once",
-        left_out: "What is done under the lock. The length of sleeps: timers fire at any moment. Crashes and losses: \
-                   it fails even without them",
+fn all_properties() -> Vec<Property<OptimisticNoValidation>> {
+    let by = |claim: PropertyBuilder<OptimisticNoValidation>, found: fn(&[Option<Phase>]) -> Option<String>| {
+        claim.by_nodes(|_, node| phase(node), move |_, phases: &[Option<Phase>]| found(phases).map(Evidence::new))
     };
-    const ALIASES: &'static [&'static str] = &["optimistic-article"];
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let client = Member::Client(Client { store: self.store(), tries: self.sizes.tries });
-        Roster::new()
-            .role("client", vec![client; self.sizes.clients])
-            .role("store", [Member::Store(RedisServer { durable: true, volatile: None, ttl: 0 })])
-    }
-
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        let by = |claim: PropertyBuilder<Self>, found: fn(&[Option<Phase>]) -> Option<String>| {
-            claim.by_nodes(|_, node| phase(node), move |_, phases: &[Option<Phase>]| found(phases).map(Evidence::new))
-        };
-        vec![
-            by(Property::always("no-raise", "The lock's code raises no exception"), raised),
-            by(Property::always("mutual-exclusion", "At most one client believes that it has the lock"), two_believers),
-            by(Property::always("unique-version", "No two clients hold the same version"), same_version),
-            by(Property::sometimes("retry", "A client tries again"), |phases| {
-                first_at(phases, Phase::Sleeping, "sleeps before the next try")
-            }),
-            by(Property::sometimes("delete", "A client deletes the version"), |phases| {
-                first_at(phases, Phase::Deleting, "deletes the version")
-            }),
-            by(Property::sometimes("release", "A client has released the lock"), |phases| {
-                first_at(phases, Phase::Done, "has released the lock")
-            }),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Request(request) => "{request}",
-            Msg::Answer(answer) => "{answer}",
-        }
-        timer {
-            Timer::Start => "wants the lock",
-            Timer::Wake => "tries again",
-            Timer::Leave => "has done its work",
-        }
-        note {
-            (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
-        }
-    }
+    vec![
+        by(Property::always("no-raise", "The lock's code raises no exception"), raised),
+        by(Property::always("mutual-exclusion", "At most one client believes that it has the lock"), two_believers),
+        by(Property::always("unique-version", "No two clients hold the same version"), same_version),
+        by(Property::sometimes("retry", "A client tries again"), |phases| {
+            first_at(phases, Phase::Sleeping, "sleeps before the next try")
+        }),
+        by(Property::sometimes("delete", "A client deletes the version"), |phases| {
+            first_at(phases, Phase::Deleting, "deletes the version")
+        }),
+        by(Property::sometimes("release", "A client has released the lock"), |phases| {
+            first_at(phases, Phase::Done, "has released the lock")
+        }),
+    ]
 }

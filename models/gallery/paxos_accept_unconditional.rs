@@ -39,26 +39,66 @@ use std::borrow::Cow;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Deviations, Facts, History, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step};
+use quorate::model::{Facts, History, Property, Step};
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
 use super::decisions::Decisions;
 use crate::consensus::paxos::{Ballot, Value, Vote};
 
-quorate::params! {
+quorate::protocol! {
+    /// Flawed Paxos: acceptors accept every proposal.
+    pub protocol PaxosAcceptUnconditional;
+    source "a common mistake; the correct protocol: Lamport, Paxos Made Simple (2001), \
+            https://lamport.azurewebsites.net/pubs/paxos-simple.pdf";
+    modelled "Prepare, Promise, Accept, Accepted, and applying what more than half have accepted";
+    left_out "proposers that send Promises, which contradicts the rest; retries of a proposer, which act like further \
+              proposers";
+
     /// The size of the cluster, and the fixes.
-    pub struct Sizes {
+    params Sizes {
         /// Number of acceptors.
-        pub acceptors: usize = 3, in 1..=5;
+        acceptors = 3 in 1..=5,
         /// Number of proposers, each with a value of its own.
-        pub proposers: usize = 2, in 1..=3;
+        proposers = 2 in 1..=3,
         /// Number of participants that apply decisions.
-        pub participants: usize = 1, in 1..=2;
+        participants = 1 in 1..=2,
         /// A fix: an acceptor accepts nothing below its promise.
-        pub accept_heeds_promise: bool = false;
+        accept_heeds_promise = false,
         /// A fix: a Promise reports the latest decision in the log, and the proposer takes the latest of them.
-        pub promise_reports_vote: bool = false;
+        promise_reports_vote = false,
+    }
+
+    role proposer: [Member; params.proposers] = Member::Proposer(Proposer { acceptors: acceptor.to_vec() });
+    role acceptor: [Member; params.acceptors] = Member::Acceptor(Acceptor {
+        participants: participant.to_vec(),
+        accept_heeds_promise: params.accept_heeds_promise,
+        promise_reports_vote: params.promise_reports_vote,
+    });
+    role participant: [Member; params.participants] = Member::Participant;
+    history Decisions<Value>;
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::Prepare(ballot) => "Prepare {ballot}",
+            Msg::Promise(ballot, None) => "Promise {ballot}",
+            Msg::Promise(ballot, Some(vote)) => ("Promise {ballot}, voted {}", vote.value),
+            Msg::Accept(Vote { ballot, value }) => "Accept {value} in {ballot}",
+            Msg::Accepted(Vote { ballot, value }) => "Accepted {value} in {ballot}",
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
+            if let Some(State::Participant(me)) = step.after
+                && step.before != step.after
+            {
+                let majority = |acceptors: &BTreeSet<Id>| acceptors.len() > self.params.acceptors / 2;
+                let applied = me.iter().filter(|(_, acceptors)| majority(acceptors)).map(|(vote, _)| vote.value);
+                facts.extend(applied.map(|value| (step.node, value)));
+            }
+        }
     }
 }
 
@@ -208,86 +248,12 @@ impl Actor for Member {
     }
 }
 
-/// Paxos whose acceptors accept every proposal.
-#[derive(Clone, Debug)]
-pub struct PaxosAcceptUnconditional {
-    sizes: Sizes,
-}
-
-impl PaxosAcceptUnconditional {
-    fn acceptor_ids(&self) -> Vec<Id> {
-        Id::vec_from((0..self.sizes.acceptors).map(|n| self.sizes.proposers + n))
-    }
-
-    fn acceptor(&self) -> Member {
-        let first = self.sizes.proposers + self.sizes.acceptors;
-        Member::Acceptor(Acceptor {
-            participants: Id::vec_from(first..first + self.sizes.participants),
-            accept_heeds_promise: self.sizes.accept_heeds_promise,
-            promise_reports_vote: self.sizes.promise_reports_vote,
-        })
-    }
-}
-
-impl Protocol for PaxosAcceptUnconditional {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "paxos-accept-unconditional",
-        title: "Flawed Paxos: acceptors accept every proposal",
-        source: "a common mistake; the correct protocol: Lamport, Paxos Made Simple (2001), \
-                 https://lamport.azurewebsites.net/pubs/paxos-simple.pdf",
-        modelled: "Prepare, Promise, Accept, Accepted, and applying what more than half have accepted",
-        left_out: "proposers that send Promises, which contradicts the rest; retries of a proposer, which act like \
-                   further proposers",
-    };
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Member;
-    type History = Decisions<Value>;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let proposer = |_| Member::Proposer(Proposer { acceptors: self.acceptor_ids() });
-        Roster::new()
-            .role("proposer", (0..self.sizes.proposers).map(proposer))
-            .role("acceptor", (0..self.sizes.acceptors).map(|_| self.acceptor()))
-            .role("participant", (0..self.sizes.participants).map(|_| Member::Participant))
-    }
-
-    fn history(&self) -> Decisions<Value> {
-        Decisions::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
-        if let Some(State::Participant(me)) = step.after
-            && step.before != step.after
-        {
-            let majority = |acceptors: &BTreeSet<Id>| acceptors.len() > self.sizes.acceptors / 2;
-            let applied = me.iter().filter(|(_, acceptors)| majority(acceptors)).map(|(vote, _)| vote.value);
-            facts.extend(applied.map(|value| (step.node, value)));
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::always("agreement", "no two different values are applied")
-                .by_history(|_, it: &Decisions<_>| it.disagreement()),
-            Property::no_deadlock("terminates", "in a final state, a value is applied")
-                .by_history(|_, it: &Decisions<_>| it.indecision()),
-            Property::sometimes("decided", "a value is applied").by_history(|_, it: &Decisions<_>| it.decision()),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Prepare(ballot) => "Prepare {ballot}",
-            Msg::Promise(ballot, None) => "Promise {ballot}",
-            Msg::Promise(ballot, Some(vote)) => ("Promise {ballot}, voted {}", vote.value),
-            Msg::Accept(Vote { ballot, value }) => "Accept {value} in {ballot}",
-            Msg::Accepted(Vote { ballot, value }) => "Accepted {value} in {ballot}",
-        }
-    }
+fn all_properties() -> Vec<Property<PaxosAcceptUnconditional>> {
+    vec![
+        Property::always("agreement", "no two different values are applied")
+            .by_history(|_, it: &Decisions<_>| it.disagreement()),
+        Property::no_deadlock("terminates", "in a final state, a value is applied")
+            .by_history(|_, it: &Decisions<_>| it.indecision()),
+        Property::sometimes("decided", "a value is applied").by_history(|_, it: &Decisions<_>| it.decision()),
+    ]
 }

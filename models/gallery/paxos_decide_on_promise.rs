@@ -34,7 +34,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Facts, History, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step};
+use quorate::model::{Facts, History, Property, Step};
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
@@ -42,15 +42,52 @@ use stateright::actor::model_timeout;
 use super::decisions::Decisions;
 use crate::consensus::paxos::{Ballot, Value};
 
-quorate::params! {
+quorate::protocol! {
+    /// Flawed Paxos: a proposer decides on promises.
+    pub protocol PaxosDecideOnPromise;
+    source "a common mistake; the correct protocol: Lamport, Paxos Made Simple (2001), \
+            https://lamport.azurewebsites.net/pubs/paxos-simple.pdf";
+    modelled "Prepare, Promise, and the announcement of the decision";
+    left_out "the Accept messages, which only announce the decision";
+
     /// The size of the cluster, and the number of ballots.
-    pub struct Sizes {
+    params Sizes {
         /// Number of acceptors.
-        pub acceptors: usize = 3, in 1..=5;
+        acceptors = 3 in 1..=5,
         /// Number of proposers, each with a value of its own.
-        pub proposers: usize = 2, in 1..=3;
+        proposers = 2 in 1..=3,
         /// How many numbers each proposer tries.
-        pub numbers: usize = 1, in 1..=3;
+        numbers = 1 in 1..=3,
+    }
+
+    role proposer: [Member; params.proposers] =
+        Member::Proposer(Proposer { acceptors: acceptor.to_vec(), numbers: params.numbers });
+    role acceptor: [Member; params.acceptors] = Member::Acceptor;
+    history Decisions<Value>;
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::Prepare(ballot) => "Prepare {ballot}",
+            Msg::Promise(ballot) => "Promise {ballot}",
+        }
+        timer {
+            InVain => "promises are overdue",
+        }
+        note {
+            (State::Acceptor(before), State::Acceptor(after)) if before != after => Some("promises".to_owned()),
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
+            match step.after {
+                Some(State::Proposer(me)) if me.has_won && step.before != step.after => {
+                    facts.push((step.node, Value::of(step.node)));
+                }
+                _ => {}
+            }
+        }
     }
 }
 
@@ -163,72 +200,12 @@ impl Actor for Member {
     }
 }
 
-/// Paxos that decides on promises.
-#[derive(Clone, Debug)]
-pub struct PaxosDecideOnPromise {
-    sizes: Sizes,
-}
-
-impl Protocol for PaxosDecideOnPromise {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "paxos-decide-on-promise",
-        title: "Flawed Paxos: a proposer decides on promises",
-        source: "a common mistake; the correct protocol: Lamport, Paxos Made Simple (2001), \
-                 https://lamport.azurewebsites.net/pubs/paxos-simple.pdf",
-        modelled: "Prepare, Promise, and the announcement of the decision",
-        left_out: "the Accept messages, which only announce the decision",
-    };
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Member;
-    type History = Decisions<Value>;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let acceptors = Id::vec_from((0..self.sizes.acceptors).map(|n| self.sizes.proposers + n));
-        let proposer = |_| Member::Proposer(Proposer { acceptors: acceptors.clone(), numbers: self.sizes.numbers });
-        Roster::new()
-            .role("proposer", (0..self.sizes.proposers).map(proposer))
-            .role("acceptor", (0..self.sizes.acceptors).map(|_| Member::Acceptor))
-    }
-
-    fn history(&self) -> Decisions<Value> {
-        Decisions::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
-        match step.after {
-            Some(State::Proposer(me)) if me.has_won && step.before != step.after => {
-                facts.push((step.node, Value::of(step.node)));
-            }
-            _ => {}
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::always("agreement", "no two different values are announced as the decision")
-                .by_history(|_, it: &Decisions<_>| it.disagreement()),
-            Property::no_deadlock("terminates", "in a final state, a value is decided")
-                .by_history(|_, it: &Decisions<_>| it.indecision()),
-            Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Prepare(ballot) => "Prepare {ballot}",
-            Msg::Promise(ballot) => "Promise {ballot}",
-        }
-        timer {
-            InVain => "promises are overdue",
-        }
-        note {
-            (State::Acceptor(before), State::Acceptor(after)) if before != after => Some("promises".to_owned()),
-        }
-    }
+fn all_properties() -> Vec<Property<PaxosDecideOnPromise>> {
+    vec![
+        Property::always("agreement", "no two different values are announced as the decision")
+            .by_history(|_, it: &Decisions<_>| it.disagreement()),
+        Property::no_deadlock("terminates", "in a final state, a value is decided")
+            .by_history(|_, it: &Decisions<_>| it.indecision()),
+        Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
+    ]
 }

@@ -48,8 +48,8 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Facts, History, NoDeviation, Property, Protocol, ProtocolInfo, Role, Roster, Step};
-use quorate::{Actor, Id, Out};
+use quorate::model::{Facts, History, Property, Role, Step};
+use quorate::{Id, Out};
 use serde::Serialize;
 
 use super::decisions::Decisions;
@@ -65,21 +65,69 @@ quorate::choice_param! {
     }
 }
 
-quorate::params! {
+quorate::protocol! {
+    /// Flawed Paxos: promises do not report votes.
+    pub protocol PaxosPromiseWithoutVote;
+    source "a common mistake; the correct protocol: Lamport, Paxos Made Simple (2001), \
+            https://lamport.azurewebsites.net/pubs/paxos-simple.pdf";
+    modelled "every request and response; what the scheme leaves open is a choice or a parameter";
+    left_out "the global variable D, which is never written";
+
     /// The nodes that take part, and what the scheme leaves open.
-    pub struct Sizes {
+    params Sizes {
         /// Number of acceptors.
-        pub acceptors: usize = 3, in 1..=5;
+        acceptors = 3 in 1..=5,
         /// Number of proposers, each with a value of its own.
-        pub proposers: usize = 2, in 1..=3;
+        proposers = 2 in 1..=3,
         /// Whether all proposers choose the same number; otherwise each has its own.
-        pub same_numbers: bool = false;
+        same_numbers = false,
         /// What a proposer selects.
-        pub criteria: Criteria = Criteria::Own;
+        criteria = Criteria::Own,
         /// A fix: an acceptor accepts nothing below its promise.
-        pub accept_heeds_promise: bool = false;
+        accept_heeds_promise = false,
         /// A fix: a promise reports the accepted value, and the proposer takes the latest of them.
-        pub promise_reports_vote: bool = false;
+        promise_reports_vote = false,
+    }
+
+    role proposer: [Member; params.proposers] = Member::Proposer(Proposer {
+        number: if params.same_numbers { 1 } else { index + 1 },
+        value: Value::of(id),
+        acceptors: acceptor.to_vec(),
+        criteria: params.criteria,
+    });
+    role acceptor: [Member; params.acceptors] = Member::Acceptor(Acceptor {
+        accept_heeds_promise: params.accept_heeds_promise,
+        promise_reports_vote: params.promise_reports_vote,
+    });
+    history Decisions<Value>;
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::Prepare(number) => "Prepare {number}",
+            Msg::Promise(number, None) => "Promise {number}",
+            Msg::Promise(number, Some(Accepted { number: voted, value })) =>
+                "Promise {number}, voted {value} in {voted}",
+            Msg::Accept(Accepted { number, value }) => "Accept {value} in {number}",
+            Msg::Accepted(Accepted { number, value }) => "Accepted {value} in {number}",
+        }
+        choice {
+            Choice::Acceptors(acceptors) => "asks {acceptors:?}",
+            Choice::Value(value) => "proposes {value}",
+        }
+    }
+
+    impl {
+        const ALIASES: &'static [&'static str] = &["paxos-block"];
+
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
+            match step.after {
+                Some(State::Proposer(Proposing { line: Line::Decided(value), .. })) if step.before != step.after => {
+                    facts.push((step.node, *value));
+                }
+                _ => {}
+            }
+        }
     }
 }
 
@@ -288,93 +336,14 @@ impl Role for Acceptor {
 /// The value that no node proposes.
 const BOTTOM: Value = Value('⊥');
 
-/// Paxos whose promises do not report votes.
-#[derive(Clone, Debug)]
-pub struct PaxosPromiseWithoutVote {
-    sizes: Sizes,
-}
-
-impl PaxosPromiseWithoutVote {
-    fn proposer(&self, ix: usize) -> Member {
-        Member::Proposer(Proposer {
-            number: if self.sizes.same_numbers { 1 } else { ix + 1 },
-            value: Value::of(ix.into()),
-            acceptors: Id::vec_from((0..self.sizes.acceptors).map(|n| self.sizes.proposers + n)),
-            criteria: self.sizes.criteria,
-        })
-    }
-
-    fn acceptor(&self) -> Member {
-        Member::Acceptor(Acceptor {
-            accept_heeds_promise: self.sizes.accept_heeds_promise,
-            promise_reports_vote: self.sizes.promise_reports_vote,
-        })
-    }
-}
-
-impl Protocol for PaxosPromiseWithoutVote {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "paxos-promise-without-vote",
-        title: "Flawed Paxos: promises do not report votes",
-        source: "a common mistake; the correct protocol: Lamport, Paxos Made Simple (2001), \
-                 https://lamport.azurewebsites.net/pubs/paxos-simple.pdf",
-        modelled: "every request and response; what the scheme leaves open is a choice or a parameter",
-        left_out: "the global variable D, which is never written",
-    };
-    const ALIASES: &'static [&'static str] = &["paxos-block"];
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Member;
-    type History = Decisions<Value>;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        Roster::new()
-            .role("proposer", (0..self.sizes.proposers).map(|ix| self.proposer(ix)))
-            .role("acceptor", (0..self.sizes.acceptors).map(|_| self.acceptor()))
-    }
-
-    fn history(&self) -> Decisions<Value> {
-        Decisions::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
-        match step.after {
-            Some(State::Proposer(Proposing { line: Line::Decided(value), .. })) if step.before != step.after => {
-                facts.push((step.node, *value));
-            }
-            _ => {}
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::always("agreement", "no two different values are decided")
-                .by_history(|_, it: &Decisions<_>| it.disagreement()),
-            Property::always("validity", "a decided value was proposed")
-                .by_history(|_, it: &Decisions<_>| it.decision_where(|_, value| *value == BOTTOM)),
-            Property::no_deadlock("terminates", "in a final state, a value is decided")
-                .by_history(|_, it: &Decisions<_>| it.indecision()),
-            Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Prepare(number) => "Prepare {number}",
-            Msg::Promise(number, None) => "Promise {number}",
-            Msg::Promise(number, Some(Accepted { number: voted, value })) =>
-                "Promise {number}, voted {value} in {voted}",
-            Msg::Accept(Accepted { number, value }) => "Accept {value} in {number}",
-            Msg::Accepted(Accepted { number, value }) => "Accepted {value} in {number}",
-        }
-        choice {
-            Choice::Acceptors(acceptors) => "asks {acceptors:?}",
-            Choice::Value(value) => "proposes {value}",
-        }
-    }
+fn all_properties() -> Vec<Property<PaxosPromiseWithoutVote>> {
+    vec![
+        Property::always("agreement", "no two different values are decided")
+            .by_history(|_, it: &Decisions<_>| it.disagreement()),
+        Property::always("validity", "a decided value was proposed")
+            .by_history(|_, it: &Decisions<_>| it.decision_where(|_, value| *value == BOTTOM)),
+        Property::no_deadlock("terminates", "in a final state, a value is decided")
+            .by_history(|_, it: &Decisions<_>| it.indecision()),
+        Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
+    ]
 }

@@ -46,26 +46,66 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use quorate::model::{
-    Deviations, Facts, History, NetworkKind, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step,
-};
+use quorate::model::{Facts, History, Property, Step};
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
 use super::decisions::Decisions;
 use crate::consensus::paxos::Value;
 
-quorate::params! {
+quorate::protocol! {
+    /// Flawed Paxos: random proposal ids, never compared.
+    pub protocol PaxosRandomId;
+    source "a common mistake; the correct protocol: Lamport, Paxos Made Simple (2001), \
+            https://lamport.azurewebsites.net/pubs/paxos-simple.pdf";
+    modelled "every method; the random id is a non-deterministic choice; each send goes to all nodes";
+    left_out "nothing; the scheme does not say what calls its methods: here a message does";
+
     /// The nodes that take part, and the repair that makes the scheme run.
-    pub struct Sizes {
+    params Sizes {
         /// Number of nodes.
-        pub nodes: usize = 3, in 1..=5;
+        nodes = 3 in 1..=5,
         /// How many of them propose, each a value of its own.
-        pub proposers: usize = 2, in 1..=3;
+        proposers = 2 in 1..=3,
         /// `MAX_PROPOSAL_ID`.
-        pub max_proposal_id: usize = 2, in 1..=4;
+        max_proposal_id = 2 in 1..=4,
         /// R1: whether the receiver of a proposal puts it into `proposals`.
-        pub receivers_store: bool = false;
+        receivers_store = false,
+    }
+
+    require params.proposers <= params.nodes,
+        "`proposers` is {}, but there are only {} nodes", params.proposers, params.nodes;
+
+    role node: [Node; params.nodes] = Node {
+        value: protocol.value(index),
+        nodes: node.to_vec(),
+        max_proposal_id: params.max_proposal_id,
+        receivers_store: params.receivers_store,
+    };
+    network Duplicating;
+    history Decisions<Value>;
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::Proposal(id, value) => "proposal {id}: {value}",
+            Msg::Vote(id, value) => "vote {id}: {value}",
+            Msg::Promise(id, value) => "promise {id}: {value}",
+            Msg::Confirm(id, value) => "confirm {id}: {value}",
+        }
+        choice {
+            ProposalId(id) => "draws the proposal id {id}",
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Node>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
+            if let (Some(before), Some(after)) = (step.before, step.after)
+                && before.confirms != after.confirms
+            {
+                facts.extend(after.confirms.values().map(|value| (step.node, *value)));
+            }
+        }
     }
 }
 
@@ -180,24 +220,9 @@ impl Actor for Node {
     }
 }
 
-/// Paxos with random numbers.
-#[derive(Clone, Debug)]
-pub struct PaxosRandomId {
-    sizes: Sizes,
-}
-
 impl PaxosRandomId {
     fn value(&self, node: usize) -> Option<Value> {
-        (node < self.sizes.proposers).then(|| Value::of(node.into()))
-    }
-
-    fn node(&self, node: usize) -> Node {
-        Node {
-            value: self.value(node),
-            nodes: Id::vec_from(0..self.sizes.nodes),
-            max_proposal_id: self.sizes.max_proposal_id,
-            receivers_store: self.sizes.receivers_store,
-        }
+        (node < self.params.proposers).then(|| Value::of(node.into()))
     }
 
     fn is_of_another(&self, node: Id, value: Value) -> bool {
@@ -205,68 +230,15 @@ impl PaxosRandomId {
     }
 }
 
-impl Protocol for PaxosRandomId {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "paxos-random-id",
-        title: "Flawed Paxos: random proposal ids, never compared",
-        source: "a common mistake; the correct protocol: Lamport, Paxos Made Simple (2001), \
-                 https://lamport.azurewebsites.net/pubs/paxos-simple.pdf",
-        modelled: "every method; the random id is a non-deterministic choice; each send goes to all nodes",
-        left_out: "nothing; the scheme does not say what calls its methods: here a message does",
-    };
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Node;
-    type History = Decisions<Value>;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        if sizes.proposers > sizes.nodes {
-            return Err(format!("`proposers` is {}, but there are only {} nodes", sizes.proposers, sizes.nodes));
-        }
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<Node> {
-        Roster::new().role("node", (0..self.sizes.nodes).map(|node| self.node(node)))
-    }
-
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn history(&self) -> Decisions<Value> {
-        Decisions::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Node>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
-        if let (Some(before), Some(after)) = (step.before, step.after)
-            && before.confirms != after.confirms
-        {
-            facts.extend(after.confirms.values().map(|value| (step.node, *value)));
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::always("agreement", "no two different values are confirmed")
-                .by_history(|_, it: &Decisions<_>| it.disagreement()),
-            Property::sometimes("confirmed", "a value is confirmed").by_history(|_, it: &Decisions<_>| it.decision()),
-            Property::sometimes("confirmed-by-another", "a node confirms a value that it did not propose").by_history(
-                |paxos: &Self, it: &Decisions<_>| it.decision_where(|node, value| paxos.is_of_another(node, *value)),
-            ),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Proposal(id, value) => "proposal {id}: {value}",
-            Msg::Vote(id, value) => "vote {id}: {value}",
-            Msg::Promise(id, value) => "promise {id}: {value}",
-            Msg::Confirm(id, value) => "confirm {id}: {value}",
-        }
-        choice {
-            ProposalId(id) => "draws the proposal id {id}",
-        }
-    }
+fn all_properties() -> Vec<Property<PaxosRandomId>> {
+    vec![
+        Property::always("agreement", "no two different values are confirmed")
+            .by_history(|_, it: &Decisions<_>| it.disagreement()),
+        Property::sometimes("confirmed", "a value is confirmed").by_history(|_, it: &Decisions<_>| it.decision()),
+        Property::sometimes("confirmed-by-another", "a node confirms a value that it did not propose").by_history(
+            |paxos: &PaxosRandomId, it: &Decisions<_>| {
+                it.decision_where(|node, value| paxos.is_of_another(node, *value))
+            },
+        ),
+    ]
 }

@@ -35,14 +35,13 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Facts, History, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster, Step};
+use quorate::model::{Facts, History, Node, Property, Step};
 use quorate::system::Evidence;
-use quorate::{Actor, Id, Out, choice_param, params};
+use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
 use super::decisions::Decisions;
-use super::electorate;
 use crate::consensus::paxos::Value;
 
 choice_param! {
@@ -55,17 +54,56 @@ choice_param! {
     }
 }
 
-params! {
+quorate::protocol! {
+    /// Flawed Paxos: a node votes for every candidate.
+    pub protocol PaxosVoteForAll;
+    source "a common mistake; the correct protocol: Lamport, Paxos Made Simple (2001), \
+            https://lamport.azurewebsites.net/pubs/paxos-simple.pdf";
+    modelled "all four steps; \"enough\" is a majority, or all";
+    left_out "the random proposal id, which no rule reads; a node that campaigns again, for which there is no rule";
+
     /// The nodes that take part, and what the scheme leaves open.
-    pub struct Sizes {
+    params Sizes {
         /// Number of nodes.
-        pub nodes: usize = 3, in 2..=5;
+        nodes = 3 in 2..=5,
         /// Number of nodes that campaign, each with a value of its own.
-        pub candidates: usize = 2, in 1..=5;
+        candidates = 2 in 1..=5,
         /// How many votes are enough.
-        pub enough: Enough = Enough::Majority;
+        enough = Enough::Majority,
         /// A fix: a node votes once, and a candidate votes for itself.
-        pub one_vote: bool = false;
+        one_vote = false,
+    }
+
+    require params.candidates <= params.nodes,
+        "`candidates` is {}, but there are only {} nodes", params.candidates, params.nodes;
+
+    role node: [PaxosNode; params.nodes] =
+        PaxosNode { others: peers, stands: index < params.candidates, sizes: params.clone() };
+    history Decisions<Value>;
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::VoteRequest => "vote for me",
+            Msg::VoteReply => "vote granted",
+            Msg::Promise(value) => "the decision is {value}",
+            Msg::Confirm => "agreed",
+        }
+        timer {
+            Stand => "stands for election",
+        }
+    }
+
+    impl {
+        const ALIASES: &'static [&'static str] = &["paxos-leader-vote"];
+
+        fn observe(&self, step: &Step<'_, PaxosNode>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
+            if let (Some(before), Some(NodeState { value: Some(value), .. })) = (step.before, step.after)
+                && before.value != Some(*value)
+            {
+                facts.push((step.node, *value));
+            }
+        }
     }
 }
 
@@ -183,73 +221,15 @@ impl Actor for PaxosNode {
     }
 }
 
-/// Paxos with votes for every candidate.
-#[derive(Clone, Debug)]
-pub struct PaxosVoteForAll {
-    sizes: Sizes,
-}
-
-impl Protocol for PaxosVoteForAll {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "paxos-vote-for-all",
-        title: "Flawed Paxos: a node votes for every candidate",
-        source: "a common mistake; the correct protocol: Lamport, Paxos Made Simple (2001), \
-                 https://lamport.azurewebsites.net/pubs/paxos-simple.pdf",
-        modelled: "all four steps; \"enough\" is a majority, or all",
-        left_out: "the random proposal id, which no rule reads; a node that campaigns again, for which there is no \
-                   rule",
-    };
-    const ALIASES: &'static [&'static str] = &["paxos-leader-vote"];
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = PaxosNode;
-    type History = Decisions<Value>;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        electorate::enough(sizes.nodes, sizes.candidates, "nodes")?;
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<PaxosNode> {
-        let node = |others, stands| PaxosNode { others, stands, sizes: self.sizes.clone() };
-        Roster::new().role("node", electorate::members(self.sizes.nodes, self.sizes.candidates, node))
-    }
-
-    fn history(&self) -> Decisions<Value> {
-        Decisions::default()
-    }
-
-    fn observe(&self, step: &Step<'_, PaxosNode>, facts: &mut Facts<<Decisions<Value> as History>::Fact>) {
-        if let (Some(before), Some(NodeState { value: Some(value), .. })) = (step.before, step.after)
-            && before.value != Some(*value)
-        {
-            facts.push((step.node, *value));
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::always("agreement", "no two different values are decided, or agreed to")
-                .by_history(|_, it: &Decisions<_>| it.disagreement()),
-            Property::no_deadlock("terminates", "in a final state, a value is decided")
-                .by_history(|_, it: &Decisions<_>| it.indecision()),
-            Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
-            confirmed(),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::VoteRequest => "vote for me",
-            Msg::VoteReply => "vote granted",
-            Msg::Promise(value) => "the decision is {value}",
-            Msg::Confirm => "agreed",
-        }
-        timer {
-            Stand => "stands for election",
-        }
-    }
+fn all_properties() -> Vec<Property<PaxosVoteForAll>> {
+    vec![
+        Property::always("agreement", "no two different values are decided, or agreed to")
+            .by_history(|_, it: &Decisions<_>| it.disagreement()),
+        Property::no_deadlock("terminates", "in a final state, a value is decided")
+            .by_history(|_, it: &Decisions<_>| it.indecision()),
+        Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
+        confirmed(),
+    ]
 }
 
 fn confirmed() -> Property<PaxosVoteForAll> {

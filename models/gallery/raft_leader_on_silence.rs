@@ -35,27 +35,64 @@
 
 use std::borrow::Cow;
 
-use quorate::model::{Deviations, Facts, History, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step};
-use quorate::{Actor, Id, Out, params};
+use quorate::model::{Facts, History, Property, Step};
+use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
 use super::elections::{Elections, Term};
-use super::electorate;
 use crate::stores::ticks;
 
-params! {
+quorate::protocol! {
+    /// Flawed Raft: a candidate leads if it gets no reply.
+    pub protocol RaftLeaderOnSilence;
+    source "a common mistake; the correct protocol: Ongaro and Ousterhout, In Search of an Understandable Consensus \
+            Algorithm (2014), https://raft.github.io/raft.pdf";
+    modelled "the election, with answers of candidates and leaders, or of followers too; permanent crashes";
+    left_out "the log: no rule says what is compared or when an entry is committed";
+
     /// The servers that take part, for how long, and what the scheme leaves open.
-    pub struct Sizes {
+    params Sizes {
         /// Number of servers.
-        pub servers: usize = 3, in 2..=5;
+        servers = 3 in 2..=5,
         /// Number of servers that may become candidates.
-        pub candidates: usize = 2, in 1..=5;
+        candidates = 2 in 1..=5,
         /// How many elections each of them begins.
-        pub elections: usize = 1, in 1..=3;
+        elections = 1 in 1..=3,
         /// Whether followers answer, as well as candidates and leaders.
-        pub followers_answer: bool = false;
+        followers_answer = false,
         /// The election timeout in ticks, in timed mode.
-        pub timeout: usize = 3, in 1..=8;
+        timeout = 3 in 1..=8,
+    }
+
+    require params.candidates <= params.servers,
+        "`candidates` is {}, but there are only {} servers", params.candidates, params.servers;
+
+    role server: [Server; params.servers] =
+        Server { others: peers, stands: index < params.candidates, sizes: params.clone() };
+    history Elections;
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::VoteRequest(term) => "RequestVote term {term}",
+            Msg::VoteResponse(term) => "vote granted, term {term}",
+        }
+        timer {
+            ElectionTimeout => "election timeout",
+        }
+    }
+
+    impl {
+        const ALIASES: &'static [&'static str] = &["raft-silence"];
+
+        fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<<Elections as History>::Fact>) {
+            if let (Some(before), Some(after)) = (step.before, step.after)
+                && before.role != after.role
+                && after.role == Role::Leader
+            {
+                facts.push((after.term, step.node));
+            }
+        }
     }
 }
 
@@ -172,69 +209,12 @@ impl Actor for Server {
     }
 }
 
-/// Raft whose leader is a candidate without answers.
-#[derive(Clone, Debug)]
-pub struct RaftLeaderOnSilence {
-    sizes: Sizes,
-}
-
-impl Protocol for RaftLeaderOnSilence {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "raft-leader-on-silence",
-        title: "Flawed Raft: a candidate leads if it gets no reply",
-        source: "a common mistake; the correct protocol: Ongaro and Ousterhout, In Search of an Understandable \
-                 Consensus Algorithm (2014), https://raft.github.io/raft.pdf",
-        modelled: "the election, with answers of candidates and leaders, or of followers too; permanent crashes",
-        left_out: "the log: no rule says what is compared or when an entry is committed",
-    };
-    const ALIASES: &'static [&'static str] = &["raft-silence"];
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Server;
-    type History = Elections;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        electorate::enough(sizes.servers, sizes.candidates, "servers")?;
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<Server> {
-        let server = |others, stands| Server { others, stands, sizes: self.sizes.clone() };
-        Roster::new().role("server", electorate::members(self.sizes.servers, self.sizes.candidates, server))
-    }
-
-    fn history(&self) -> Elections {
-        Elections::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<<Elections as History>::Fact>) {
-        if let (Some(before), Some(after)) = (step.before, step.after)
-            && before.role != after.role
-            && after.role == Role::Leader
-        {
-            facts.push((after.term, step.node));
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::always("election-safety", "no two servers are elected in one term")
-                .by_history(|_, elections: &Elections| elections.rivals()),
-            Property::no_deadlock("elects", "in a final state, a server was elected")
-                .by_history(|_, elections: &Elections| elections.vacancy()),
-            Property::sometimes("leads", "a server is elected")
-                .by_history(|_, elections: &Elections| elections.leader()),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::VoteRequest(term) => "RequestVote term {term}",
-            Msg::VoteResponse(term) => "vote granted, term {term}",
-        }
-        timer {
-            ElectionTimeout => "election timeout",
-        }
-    }
+fn all_properties() -> Vec<Property<RaftLeaderOnSilence>> {
+    vec![
+        Property::always("election-safety", "no two servers are elected in one term")
+            .by_history(|_, elections: &Elections| elections.rivals()),
+        Property::no_deadlock("elects", "in a final state, a server was elected")
+            .by_history(|_, elections: &Elections| elections.vacancy()),
+        Property::sometimes("leads", "a server is elected").by_history(|_, elections: &Elections| elections.leader()),
+    ]
 }

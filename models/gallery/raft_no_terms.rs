@@ -35,27 +35,59 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{
-    Cause, Deviations, Facts, History, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster, Step,
-};
+use quorate::model::{Cause, Facts, History, Node, Property, Step};
 use quorate::system::Evidence;
-use quorate::{Actor, Id, Out, params};
+use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::electorate;
+quorate::protocol! {
+    /// Flawed Raft: elections have no terms.
+    pub protocol RaftNoTerms;
+    source "a common mistake; the correct protocol: Ongaro and Ousterhout, In Search of an Understandable Consensus \
+            Algorithm (2014), https://raft.github.io/raft.pdf";
+    modelled "all four steps, and a client at each leader; a node may time out at any moment";
+    left_out "heartbeats, which only delay that moment; crashes, for which there is no rule";
 
-params! {
     /// The size of the cluster, and the bounds of the search.
-    pub struct Sizes {
+    params Sizes {
         /// Number of nodes.
-        pub nodes: usize = 3, in 2..=5;
+        nodes = 3 in 2..=5,
         /// Number of nodes that may time out.
-        pub candidates: usize = 2, in 1..=5;
+        candidates = 2 in 1..=5,
         /// How often each may time out.
-        pub timeouts: usize = 1, in 1..=2;
+        timeouts = 1 in 1..=2,
         /// How many entries each leader is asked to append.
-        pub entries: usize = 0, in 0..=2;
+        entries = 0 in 0..=2,
+    }
+
+    require params.candidates <= params.nodes,
+        "`candidates` is {}, but there are only {} nodes", params.candidates, params.nodes;
+
+    role node: [RaftNode; params.nodes] =
+        RaftNode { others: peers, stands: index < params.candidates, sizes: params.clone() };
+    history Ghost;
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::RequestVote(attempt) => "RequestVote, attempt {attempt}",
+            Msg::VoteReply(attempt) => "vote granted, attempt {attempt}",
+            Msg::Copy(log) => "replicate the log {log:?}",
+            Msg::AppendEntries(length) => "agreed to a log of {length}",
+        }
+        timer {
+            LeaderTimeout => "election timeout",
+        }
+        choice {
+            Request(value) => "a client proposes {value}",
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, RaftNode>, facts: &mut Facts<Fact>) {
+            self.facts_of(step, facts);
+        }
     }
 }
 
@@ -240,47 +272,13 @@ impl History for Ghost {
     }
 }
 
-/// Raft without terms.
-#[derive(Clone, Debug)]
-pub struct RaftNoTerms {
-    sizes: Sizes,
-}
-
-impl Protocol for RaftNoTerms {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "raft-no-terms",
-        title: "Flawed Raft: elections have no terms",
-        source: "a common mistake; the correct protocol: Ongaro and Ousterhout, In Search of an Understandable \
-                 Consensus Algorithm (2014), https://raft.github.io/raft.pdf",
-        modelled: "all four steps, and a client at each leader; a node may time out at any moment",
-        left_out: "heartbeats, which only delay that moment; crashes, for which there is no rule",
-    };
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = RaftNode;
-    type History = Ghost;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        electorate::enough(sizes.nodes, sizes.candidates, "nodes")?;
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<RaftNode> {
-        let node = |others, stands| RaftNode { others, stands, sizes: self.sizes.clone() };
-        Roster::new().role("node", electorate::members(self.sizes.nodes, self.sizes.candidates, node))
-    }
-
-    fn history(&self) -> Ghost {
-        Ghost::default()
-    }
-
-    fn observe(&self, step: &Step<'_, RaftNode>, facts: &mut Facts<Fact>) {
+impl RaftNoTerms {
+    fn facts_of(&self, step: &Step<'_, RaftNode>, facts: &mut Facts<Fact>) {
         let (Cause::Deliver { msg, .. }, Some(before), Some(after)) = (&step.cause, step.before, step.after) else {
             return;
         };
         match msg {
-            Msg::AppendEntries(_) if 2 * after.agreed.len() > self.sizes.nodes => {
+            Msg::AppendEntries(_) if 2 * after.agreed.len() > self.params.nodes => {
                 facts.push(Fact::Acknowledged(after.log.clone()));
             }
             Msg::Copy(log) => {
@@ -292,39 +290,22 @@ impl Protocol for RaftNoTerms {
             Msg::RequestVote(_) | Msg::VoteReply(_) | Msg::AppendEntries(_) => {}
         }
     }
+}
 
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            one_leader(),
-            Property::always("acknowledged-stays", "no copy erases an acknowledged entry").by_history(
-                |_, ghost: &Ghost| {
-                    let (node, entry) = ghost.erased?;
-                    Some(Evidence::new(format!("{entry} was acknowledged, and a copy erased it at {node:?}")))
-                },
-            ),
-            Property::sometimes("acknowledges", "an entry is acknowledged to a client").by_history(
-                |_, ghost: &Ghost| {
-                    let entry = ghost.acknowledged.first()?;
-                    Some(Evidence::new(format!("{entry} is acknowledged")))
-                },
-            ),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::RequestVote(attempt) => "RequestVote, attempt {attempt}",
-            Msg::VoteReply(attempt) => "vote granted, attempt {attempt}",
-            Msg::Copy(log) => "replicate the log {log:?}",
-            Msg::AppendEntries(length) => "agreed to a log of {length}",
-        }
-        timer {
-            LeaderTimeout => "election timeout",
-        }
-        choice {
-            Request(value) => "a client proposes {value}",
-        }
-    }
+fn all_properties() -> Vec<Property<RaftNoTerms>> {
+    vec![
+        one_leader(),
+        Property::always("acknowledged-stays", "no copy erases an acknowledged entry").by_history(
+            |_, ghost: &Ghost| {
+                let (node, entry) = ghost.erased?;
+                Some(Evidence::new(format!("{entry} was acknowledged, and a copy erased it at {node:?}")))
+            },
+        ),
+        Property::sometimes("acknowledges", "an entry is acknowledged to a client").by_history(|_, ghost: &Ghost| {
+            let entry = ghost.acknowledged.first()?;
+            Some(Evidence::new(format!("{entry} is acknowledged")))
+        }),
+    ]
 }
 
 fn one_leader() -> Property<RaftNoTerms> {

@@ -42,9 +42,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Gather, NetworkKind, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster};
+use quorate::model::{Gather, Node, Property};
 use quorate::system::Evidence;
-use quorate::{Actor, Id, Out, choice_param, params};
+use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -71,17 +71,56 @@ choice_param! {
     }
 }
 
-params! {
+quorate::protocol! {
+    /// Flawed three-phase commit: a late DoCommit causes an abort.
+    pub protocol ThreePhaseTimeoutAbort;
+    source "a common mistake; the correct protocol: Skeen, Nonblocking Commit Protocols (1981), \
+            https://doi.org/10.1145/582318.582339";
+    modelled "Three phases, a check before the commit, a participant that interrupts the transaction when it cannot \
+              commit in time, permanent crashes. A multicast is one send per step.";
+    left_out "Recovery and lost messages, for which there is no rule.";
+
     /// The number of participants, and what the scheme leaves open.
-    pub struct Sizes {
+    params Sizes {
         /// Number of participants.
-        pub participants: usize = 2, in 1..=5;
+        participants = 2 in 1..=5,
         /// How a participant finds that it cannot commit in time: when the coordinator has crashed, or at any moment.
-        pub detector: Detector = Detector::Absent;
+        detector = Detector::Absent,
         /// How a message to all participants is sent.
-        pub multicast: Multicast = Multicast::OneByOne;
+        multicast = Multicast::OneByOne,
         /// What the coordinator does with the report of a timeout.
-        pub report: Report = Report::Noted;
+        report = Report::Noted,
+    }
+
+    role coordinator: Member =
+        Member::Coordinator(Coordinator { participants: participant.iter().copied().gather(), sizes: params.clone() });
+    role participant: [Member; params.participants] =
+        Member::Participant(Participant { coordinator, peers: peers.into_iter().gather(), sizes: params.clone() });
+    network Fifo;
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::Answer(true) => "vote Yes",
+            Msg::Answer(false) => "vote No",
+            Msg::Checked(true) => "the check succeeded",
+            Msg::Checked(false) => "the check failed",
+            Msg::Down => "the sender has crashed",
+        }
+        timer {
+            TooLate => "stops waiting",
+        }
+        choice {
+            Pick::SendTo(to) => "sends next to {to:?}",
+            Pick::Answer(true) => "votes Yes",
+            Pick::Answer(false) => "votes No",
+            Pick::Check(true) => "its check succeeds",
+            Pick::Check(false) => "its check fails",
+        }
+    }
+
+    impl {
+        const ALIASES: &'static [&'static str] = &["three-phase-article"];
     }
 }
 
@@ -390,82 +429,13 @@ impl Actor for Member {
     }
 }
 
-/// Three-phase commit in which a participant aborts in the last phase.
-#[derive(Clone, Debug)]
-pub struct ThreePhaseTimeoutAbort {
-    sizes: Sizes,
-}
-
-impl Protocol for ThreePhaseTimeoutAbort {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "three-phase-timeout-abort",
-        title: "Flawed three-phase commit: a late DoCommit causes an abort",
-        source: "a common mistake; the correct protocol: Skeen, Nonblocking Commit Protocols (1981), \
-                 https://doi.org/10.1145/582318.582339",
-        modelled: "Three phases, a check before the commit, a participant that interrupts the transaction when it \
-                   cannot commit in time, permanent crashes. A multicast is one send per step.",
-        left_out: "Recovery and lost messages, for which there is no rule.",
-    };
-    const ALIASES: &'static [&'static str] = &["three-phase-article"];
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        Ok(Self { sizes })
-    }
-
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Fifo
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let participants: BTreeSet<Id> = (1..=self.sizes.participants).map(Id::from).gather();
-        let participant = |me: Id| {
-            Member::Participant(Participant {
-                coordinator: Id::from(0),
-                peers: participants.iter().copied().filter(|peer| *peer != me).gather(),
-                sizes: self.sizes.clone(),
-            })
-        };
-        let coordinator = Coordinator { participants: participants.clone(), sizes: self.sizes.clone() };
-        Roster::new()
-            .role("coordinator", [Member::Coordinator(coordinator)])
-            .role("participant", participants.iter().copied().map(participant))
-    }
-
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            properties::agreement(),
-            non_blocking(),
-            all("all-commit", "All participants commit", Outcome::Commit),
-            all("all-abort", "All participants abort", Outcome::Abort),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Answer(true) => "vote Yes",
-            Msg::Answer(false) => "vote No",
-            Msg::Checked(true) => "the check succeeded",
-            Msg::Checked(false) => "the check failed",
-            Msg::Down => "the sender has crashed",
-        }
-        timer {
-            TooLate => "stops waiting",
-        }
-        choice {
-            Pick::SendTo(to) => "sends next to {to:?}",
-            Pick::Answer(true) => "votes Yes",
-            Pick::Answer(false) => "votes No",
-            Pick::Check(true) => "its check succeeds",
-            Pick::Check(false) => "its check fails",
-        }
-    }
+fn all_properties() -> Vec<Property<ThreePhaseTimeoutAbort>> {
+    vec![
+        properties::agreement(),
+        non_blocking(),
+        all("all-commit", "All participants commit", Outcome::Commit),
+        all("all-abort", "All participants abort", Outcome::Abort),
+    ]
 }
 
 impl Deciding for ThreePhaseTimeoutAbort {

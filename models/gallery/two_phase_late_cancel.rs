@@ -39,9 +39,9 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Deviations, Gather, NetworkKind, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster};
+use quorate::model::{Gather, Node, Property};
 use quorate::system::Evidence;
-use quorate::{Actor, Id, Out, choice_param, params};
+use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
 
 choice_param! {
@@ -54,17 +54,54 @@ choice_param! {
     }
 }
 
-params! {
+quorate::protocol! {
+    /// Flawed two-phase commit: a commit is cancelled halfway.
+    pub protocol TwoPhaseLateCancel;
+    source "a common mistake; the correct protocol: Gray, Notes on Data Base Operating Systems (1978), \
+            https://doi.org/10.1007/3-540-08755-9_9";
+    modelled "Both phases and the rule that cancels; several coordinators; a multicast is one send per step; permanent \
+              crashes of coordinators.";
+    left_out "Timeouts, recovery, lost messages and locks, for which there is no rule.";
+
     /// The nodes that take part, and what the scheme leaves open.
-    pub struct Sizes {
+    params Sizes {
         /// Number of participants.
-        pub participants: usize = 2, in 1..=4;
+        participants = 2 in 1..=4,
         /// Number of coordinators.
-        pub coordinators: usize = 2, in 1..=3;
+        coordinators = 2 in 1..=3,
         /// When they compare numbers.
-        pub rule: Rule = Rule::Always;
+        rule = Rule::Always,
         /// Whether a participant may fail to execute.
-        pub may_fail: bool = false;
+        may_fail = false,
+    }
+
+    role coordinator: [SequenceActor; params.coordinators] = SequenceActor::Coordinator(Coordinator {
+        number: index as Number + 1,
+        participants: participant.iter().copied().gather(),
+        rule: params.rule,
+    });
+    role participant: [SequenceActor; params.participants] = SequenceActor::Participant { may_fail: params.may_fail };
+    network Fifo;
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::Prepare(number) => "prepare transaction {number}",
+            Msg::Executed(number, true, own) => "transaction {number} succeeded, own number {own}",
+            Msg::Executed(number, false, own) => "transaction {number} failed, own number {own}",
+            Msg::Commit(number) => "commit transaction {number}",
+            Msg::Committed(number, own) => "transaction {number} committed, own number {own}",
+            Msg::Cancel(number) => "cancel transaction {number}",
+        }
+        choice {
+            Pick::SendTo(to) => "sends next to {to:?}",
+            Pick::Execute(number, true) => "transaction {number} succeeds",
+            Pick::Execute(number, false) => "transaction {number} fails",
+        }
+    }
+
+    impl {
+        const ALIASES: &'static [&'static str] = &["two-phase-sequence"];
     }
 }
 
@@ -291,74 +328,13 @@ impl Actor for SequenceActor {
     }
 }
 
-/// Two-phase commit that cancels while it commits.
-#[derive(Clone, Debug)]
-pub struct TwoPhaseLateCancel {
-    sizes: Sizes,
-}
-
-impl Protocol for TwoPhaseLateCancel {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "two-phase-late-cancel",
-        title: "Flawed two-phase commit: a commit is cancelled halfway",
-        source: "a common mistake; the correct protocol: Gray, Notes on Data Base Operating Systems (1978), \
-                 https://doi.org/10.1007/3-540-08755-9_9",
-        modelled: "Both phases and the rule that cancels; several coordinators; a multicast is one send per step; \
-                   permanent crashes of coordinators.",
-        left_out: "Timeouts, recovery, lost messages and locks, for which there is no rule.",
-    };
-    const ALIASES: &'static [&'static str] = &["two-phase-sequence"];
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = SequenceActor;
-    type History = ();
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        Ok(Self { sizes })
-    }
-
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Fifo
-    }
-
-    fn roster(&self) -> Roster<SequenceActor> {
-        let Sizes { participants, coordinators, rule, may_fail } = self.sizes.clone();
-        let ids: BTreeSet<Id> = (0..participants).map(|n| Id::from(coordinators + n)).gather();
-        let coordinator = |n: usize| {
-            SequenceActor::Coordinator(Coordinator { number: n as Number + 1, participants: ids.clone(), rule })
-        };
-        Roster::new()
-            .role("coordinator", (0..coordinators).map(coordinator))
-            .role("participant", vec![SequenceActor::Participant { may_fail }; participants])
-    }
-
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            agreement(),
-            termination(),
-            all_end("commits", "all participants commit a transaction", Stage::Committed),
-            all_end("cancels", "all participants cancel a transaction", Stage::Cancelled),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Prepare(number) => "prepare transaction {number}",
-            Msg::Executed(number, true, own) => "transaction {number} succeeded, own number {own}",
-            Msg::Executed(number, false, own) => "transaction {number} failed, own number {own}",
-            Msg::Commit(number) => "commit transaction {number}",
-            Msg::Committed(number, own) => "transaction {number} committed, own number {own}",
-            Msg::Cancel(number) => "cancel transaction {number}",
-        }
-        choice {
-            Pick::SendTo(to) => "sends next to {to:?}",
-            Pick::Execute(number, true) => "transaction {number} succeeds",
-            Pick::Execute(number, false) => "transaction {number} fails",
-        }
-    }
+fn all_properties() -> Vec<Property<TwoPhaseLateCancel>> {
+    vec![
+        agreement(),
+        termination(),
+        all_end("commits", "all participants commit a transaction", Stage::Committed),
+        all_end("cancels", "all participants cancel a transaction", Stage::Cancelled),
+    ]
 }
 
 /// The transactions of a participant; `None` for a coordinator.
@@ -380,7 +356,7 @@ fn with(readings: &[Reading], of: Number, stage: Stage) -> Option<Id> {
 fn agreement() -> Property<TwoPhaseLateCancel> {
     let claim = "no participant commits a transaction that another cancels";
     Property::always("agreement", claim).by_nodes(read, |commit: &TwoPhaseLateCancel, readings| {
-        (1..=commit.sizes.coordinators as Number).find_map(|of| {
+        (1..=commit.params.coordinators as Number).find_map(|of| {
             let (committed, cancelled) = (with(readings, of, Stage::Committed)?, with(readings, of, Stage::Cancelled)?);
             Some(Evidence::new(format!("{committed:?} has committed transaction {of}, {cancelled:?} has cancelled it")))
         })
@@ -390,7 +366,7 @@ fn agreement() -> Property<TwoPhaseLateCancel> {
 fn termination() -> Property<TwoPhaseLateCancel> {
     let claim = "in a final state, no participant holds a transaction that is neither committed nor cancelled";
     Property::no_deadlock("termination", claim).by_nodes(read, |commit: &TwoPhaseLateCancel, readings| {
-        (1..=commit.sizes.coordinators as Number).find_map(|of| {
+        (1..=commit.params.coordinators as Number).find_map(|of| {
             let holder = with(readings, of, Stage::Executed)?;
             Some(Evidence::new(format!("{holder:?} has executed transaction {of}, and will never learn the outcome")))
         })
@@ -400,7 +376,7 @@ fn termination() -> Property<TwoPhaseLateCancel> {
 fn all_end(name: &str, about: &str, stage: Stage) -> Property<TwoPhaseLateCancel> {
     Property::sometimes(name, about).by_nodes(read, move |commit: &TwoPhaseLateCancel, readings| {
         let ends = |reading: &BTreeMap<Number, Stage>, of| reading.get(&of) == Some(&stage);
-        let mut numbers = 1..=commit.sizes.coordinators as Number;
+        let mut numbers = 1..=commit.params.coordinators as Number;
         let of = numbers.find(|of| readings.iter().flatten().all(|reading| ends(reading, *of)))?;
         Some(Evidence::new(format!("all participants have transaction {of} {stage:?}")))
     })

@@ -50,11 +50,9 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{
-    Cause, Deviations, Facts, Gather, History, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step,
-};
+use quorate::model::{Cause, Facts, Gather, History, Property, Step};
 use quorate::system::Evidence;
-use quorate::{Actor, Id, Out, choice_param, params};
+use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
 
 choice_param! {
@@ -67,15 +65,56 @@ choice_param! {
     }
 }
 
-params! {
+quorate::protocol! {
+    /// Flawed two-phase commit: old votes count again.
+    pub protocol TwoPhaseStaleVotes;
+    source "a common mistake; the correct protocol: Gray, Notes on Data Base Operating Systems (1978), \
+            https://doi.org/10.1007/3-540-08755-9_9";
+    modelled "One caller of commit(), one transaction after another, calls as request and reply; the set V of prepared \
+              participants is never emptied.";
+    left_out "Timeouts, recovery and lost messages, for which there is no rule.";
+
     /// How many participants and transactions there are.
-    pub struct Sizes {
+    params Sizes {
         /// Number of participants.
-        pub participants: usize = 2, in 1..=4;
+        participants = 2 in 1..=4,
         /// How often `commit` is called.
-        pub transactions: usize = 2, in 1..=3;
+        transactions = 2 in 1..=3,
         /// Which participants are rolled back when one refuses.
-        pub rollback: Rollback = Rollback::All;
+        rollback = Rollback::All,
+    }
+
+    role coordinator: BlockActor = BlockActor::Coordinator(Coordinator {
+        participants: participant.to_vec(),
+        rollback: params.rollback,
+        transactions: params.transactions,
+    });
+    role participant: [BlockActor; params.participants] = BlockActor::Participant { caller: coordinator };
+    history Ledger;
+    properties vec![commit_validity(), termination(), commits(), rolls_back()];
+
+    labels {
+        message {
+            Msg::Prepared(true) => "vote Yes",
+            Msg::Prepared(false) => "vote No",
+        }
+        choice {
+            true => "votes Yes",
+            false => "votes No",
+        }
+    }
+
+    impl {
+        const ALIASES: &'static [&'static str] = &["two-phase-block"];
+
+        fn observe(&self, step: &Step<'_, BlockActor>, facts: &mut Facts<(Id, LocalTransaction)>) {
+            if let (Cause::Deliver { msg: Msg::Commit, .. }, Some(State::Participant(local))) =
+                (&step.cause, step.before)
+                && *local != Some(true)
+            {
+                facts.push((step.node, *local));
+            }
+        }
     }
 }
 
@@ -288,72 +327,6 @@ impl History for Ledger {
 
     fn record(&mut self, fact: &Self::Fact) {
         self.committed_unexecuted.get_or_insert(*fact);
-    }
-}
-
-/// Two-phase commit that counts old votes again.
-#[derive(Clone, Debug)]
-pub struct TwoPhaseStaleVotes {
-    sizes: Sizes,
-}
-
-impl Protocol for TwoPhaseStaleVotes {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "two-phase-stale-votes",
-        title: "Flawed two-phase commit: old votes count again",
-        source: "a common mistake; the correct protocol: Gray, Notes on Data Base Operating Systems (1978), \
-                 https://doi.org/10.1007/3-540-08755-9_9",
-        modelled: "One caller of commit(), one transaction after another, calls as request and reply; the set V of \
-                   prepared participants is never emptied.",
-        left_out: "Timeouts, recovery and lost messages, for which there is no rule.",
-    };
-    const ALIASES: &'static [&'static str] = &["two-phase-block"];
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = BlockActor;
-    type History = Ledger;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<BlockActor> {
-        let coordinator = Coordinator {
-            participants: (1..=self.sizes.participants).map(Id::from).collect(),
-            rollback: self.sizes.rollback,
-            transactions: self.sizes.transactions,
-        };
-        Roster::new()
-            .role("coordinator", [BlockActor::Coordinator(coordinator)])
-            .role("participant", vec![BlockActor::Participant { caller: Id::from(0) }; self.sizes.participants])
-    }
-
-    fn history(&self) -> Ledger {
-        Ledger::default()
-    }
-
-    fn observe(&self, step: &Step<'_, BlockActor>, facts: &mut Facts<(Id, LocalTransaction)>) {
-        if let (Cause::Deliver { msg: Msg::Commit, .. }, Some(State::Participant(local))) = (&step.cause, step.before)
-            && *local != Some(true)
-        {
-            facts.push((step.node, *local));
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![commit_validity(), termination(), commits(), rolls_back()]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Prepared(true) => "vote Yes",
-            Msg::Prepared(false) => "vote No",
-        }
-        choice {
-            true => "votes Yes",
-            false => "votes No",
-        }
     }
 }
 

@@ -19,40 +19,73 @@
 //!
 //! [*A Comprehensive Study of Convergent and Commutative Replicated Data Types*]: https://hal.inria.fr/inria-00555588
 
-use quorate::model::{
-    Deviations, Facts, History, NetworkKind, Node, Property, Protocol, ProtocolInfo, Roster, Step, World,
-};
+use quorate::Id;
+use quorate::model::{Deviations, Facts, History, Node, Property, Step, World};
 use quorate::system::Evidence;
-use quorate::{Id, deviations, params};
 use serde::Serialize;
 
-use super::exchange::{Exchange, Replica, Replicated, converges, divergence, is_write, others};
+use super::exchange::{Exchange, Replica, Replicated, converges, divergence, is_write};
 
-params! {
+quorate::protocol! {
+    /// Conflict-free replicated counter (G-Counter).
+    pub protocol CrdtCounter;
+    source "Shapiro et al., A Comprehensive Study of Convergent and Commutative Replicated Data Types (2011), \
+            specification 6, https://hal.inria.fr/inria-00555588";
+    modelled "A slot for each replica, merged by maximum, in any order and more than once; crashes of replicas that \
+              save";
+    left_out "Decrements (a second such counter, subtracted), membership changes";
+
     /// The replicas, and how far they count.
-    pub struct Sizes {
+    params Sizes {
         /// Number of replicas.
-        pub replicas: usize = 2, in 2..=4;
+        replicas = 2 in 2..=4,
         /// How many of them count.
-        pub counting: usize = 2, in 1..=4;
+        counting = 2 in 1..=4,
         /// How often each of these adds one.
-        pub increments: usize = 1, in 1..=4;
+        increments = 1 in 1..=4,
         /// Which side sends its data in an exchange.
-        pub exchange: Exchange = Exchange::Push;
+        exchange = Exchange::Push,
     }
-}
 
-deviations! {
     /// Mistakes of a replica.
-    pub enum Deviation {
+    deviations {
         /// A merge adds the vectors, so a repeated merge counts twice.
-        MergeSum = "merge-sum" breaks "no-overcount";
+        MergeSum breaks no_overcount,
         /// A received vector replaces the replica's own.
-        MergeReplace = "merge-replace" breaks "monotone";
+        MergeReplace breaks monotone,
         /// All replicas add to one slot.
-        SharedSlot = "shared-slot" breaks "adds-up";
+        SharedSlot breaks adds_up,
         /// A replica does not save, and its slot restarts from 0 after a crash.
-        ForgetSlot = "forget-slot" breaks "adds-up";
+        ForgetSlot breaks adds_up,
+    }
+
+    role replica: [Replica<GCounter>; params.replicas] = Replica {
+        replicated: GCounter { replicas: params.replicas, deviations },
+        peers,
+        exchange: params.exchange,
+        writes: if index < params.counting { params.increments as u8 } else { 0 },
+        durable: !deviations.has(Deviation::ForgetSlot),
+        once: false,
+    };
+    network Duplicating;
+    history Acknowledged;
+    properties vec![converges(), adds_up(), no_overcount(), monotone(), divergence(), counted()];
+
+    labels {
+        message {
+            message => "{message}",
+        }
+        timer {
+            timer => "{timer}",
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Replica<GCounter>>, facts: &mut Facts<()>) {
+            if is_write(step) {
+                facts.push(());
+            }
+        }
     }
 }
 
@@ -110,74 +143,6 @@ impl History for Acknowledged {
     }
 }
 
-/// A replicated counter.
-#[derive(Clone, Debug)]
-pub struct CrdtCounter {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for CrdtCounter {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "crdt-counter",
-        title: "Conflict-free replicated counter (G-Counter)",
-        source: "Shapiro et al., A Comprehensive Study of Convergent and Commutative Replicated Data Types (2011), \
-                 specification 6, https://hal.inria.fr/inria-00555588",
-        modelled: "A slot for each replica, merged by maximum, in any order and more than once; crashes of replicas \
-                   that save",
-        left_out: "Decrements (a second such counter, subtracted), membership changes",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Replica<GCounter>;
-    type History = Acknowledged;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Replica<GCounter>> {
-        let Sizes { replicas, counting, increments, exchange } = self.sizes;
-        let replica = |ix: usize| Replica {
-            replicated: GCounter { replicas, deviations: self.deviations },
-            peers: others(replicas, ix),
-            exchange,
-            writes: if ix < counting { increments as u8 } else { 0 },
-            durable: !self.deviations.has(Deviation::ForgetSlot),
-            once: false,
-        };
-        Roster::new().role("replica", (0..replicas).map(replica))
-    }
-
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn history(&self) -> Acknowledged {
-        Acknowledged::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Replica<GCounter>>, facts: &mut Facts<()>) {
-        if is_write(step) {
-            facts.push(());
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![converges(), adds_up(), no_overcount(), monotone(), divergence(), counted()]
-    }
-
-    quorate::labels! {
-        message {
-            message => "{message}",
-        }
-        timer {
-            timer => "{timer}",
-        }
-    }
-}
-
 fn vector(node: &Node<'_, Replica<GCounter>>) -> Option<Vector> {
     node.state.map(|replica| replica.value.clone())
 }
@@ -219,7 +184,7 @@ fn counted() -> Property<CrdtCounter> {
     let claim = "All increments are made, and all replicas have them";
     Property::sometimes("counted", claim).by_nodes(
         |protocol: &CrdtCounter, node| {
-            let Sizes { counting, increments, .. } = protocol.sizes;
+            let Sizes { counting, increments, .. } = protocol.params;
             sum(node).map(usize::from) == Some(counting * increments)
         },
         |_, all| all.iter().all(|all| *all).then(|| Evidence::new("all replicas hold all increments")),

@@ -28,36 +28,72 @@
 //! [*A Comprehensive Study of Convergent and Commutative Replicated Data Types*]: https://hal.inria.fr/inria-00555588
 //! [*BASE: An Acid Alternative*]: https://queue.acm.org/detail.cfm?id=1394128
 
-use quorate::model::{
-    Deviations, Facts, History, NetworkKind, Node, Property, Protocol, ProtocolInfo, Roster, Step, World,
-};
+use quorate::Id;
+use quorate::model::{Deviations, Facts, History, Node, Property, Step, World};
 use quorate::system::Evidence;
-use quorate::{Id, deviations, params};
 use serde::Serialize;
 
-use super::exchange::{Exchange, Msg, Replica, Replicated, converges, is_write, others};
+use super::exchange::{Exchange, Msg, Replica, Replicated, converges, is_write};
 
-params! {
+quorate::protocol! {
+    /// Last writer wins, and BASE.
+    pub protocol LwwRegister;
+    source "Johnson and Thomas, RFC 677 (1975); Thomas 1979; Lamport 1978; Shapiro et al. 2011, 3.2.1, \
+            https://hal.inria.fr/inria-00555588; Pritchett, BASE: An Acid Alternative (2008)";
+    modelled "A timestamped register at replicas that accept writes locally and exchange them, in any order and more \
+              than once; clients that read and increment it";
+    left_out "Other registers (each has timestamps of its own), crashes (a restarted replica looks like a slow one), \
+              deletions (see `anti-entropy`)";
+
     /// The replicas, and the number of writes.
-    pub struct Sizes {
+    params Sizes {
         /// Number of replicas.
-        pub replicas: usize = 2, in 2..=4;
+        replicas = 2 in 2..=4,
         /// How many of them take writes.
-        pub writers: usize = 2, in 1..=4;
+        writers = 2 in 1..=4,
         /// How often each of these is written.
-        pub writes: usize = 1, in 1..=4;
+        writes = 1 in 1..=4,
     }
-}
 
-deviations! {
     /// Mistakes of a replica.
-    pub enum Deviation {
+    deviations {
         /// It keeps its own write if another has the same clock.
-        NoTieBreak = "no-tie-break" breaks "converges";
+        NoTieBreak breaks converges,
         /// It adopts every value that it receives, regardless of the timestamp.
-        LastArrival = "last-arrival" breaks "monotone";
+        LastArrival breaks monotone,
         /// A write uses the replica's local clock, which ignores the writes that it has received.
-        OwnClock = "own-clock" breaks "write-visible";
+        OwnClock breaks write_visible,
+    }
+
+    role replica: [Replica<LastWriterWins>; params.replicas] = Replica {
+        replicated: LastWriterWins { deviations },
+        peers,
+        exchange: Exchange::Push,
+        writes: if index < params.writers { params.writes as u8 } else { 0 },
+        durable: false,
+        once: false,
+    };
+    network Duplicating;
+    history Acknowledged;
+    properties vec![converges(), no_lost_update(), monotone(), write_visible(), divergence(), soft_state()];
+
+    labels {
+        message {
+            Msg::Tell(value) => "push {value}",
+            Msg::Compare(value) => "push-pull {value}",
+            Msg::Ask => "pull",
+        }
+        timer {
+            timer => "{timer}",
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Replica<LastWriterWins>>, facts: &mut Facts<()>) {
+            if is_write(step) {
+                facts.push(());
+            }
+        }
     }
 }
 
@@ -134,77 +170,6 @@ impl History for Acknowledged {
 
     fn record(&mut self, (): &()) {
         self.0 += 1;
-    }
-}
-
-/// A replicated register.
-#[derive(Clone, Debug)]
-pub struct LwwRegister {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for LwwRegister {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "lww-register",
-        title: "Last writer wins, and BASE",
-        source: "Johnson and Thomas, RFC 677 (1975); Thomas 1979; Lamport 1978; Shapiro et al. 2011, 3.2.1, \
-                 https://hal.inria.fr/inria-00555588; Pritchett, BASE: An Acid Alternative (2008)",
-        modelled: "A timestamped register at replicas that accept writes locally and exchange them, in any order and \
-                   more than once; clients that read and increment it",
-        left_out: "Other registers (each has timestamps of its own), crashes (a restarted replica looks like a slow \
-                   one), deletions (see `anti-entropy`)",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Replica<LastWriterWins>;
-    type History = Acknowledged;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Replica<LastWriterWins>> {
-        let Sizes { replicas, writers, writes } = self.sizes;
-        let replica = |ix: usize| Replica {
-            replicated: LastWriterWins { deviations: self.deviations },
-            peers: others(replicas, ix),
-            exchange: Exchange::Push,
-            writes: if ix < writers { writes as u8 } else { 0 },
-            durable: false,
-            once: false,
-        };
-        Roster::new().role("replica", (0..replicas).map(replica))
-    }
-
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn history(&self) -> Acknowledged {
-        Acknowledged::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Replica<LastWriterWins>>, facts: &mut Facts<()>) {
-        if is_write(step) {
-            facts.push(());
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![converges(), no_lost_update(), monotone(), write_visible(), divergence(), soft_state()]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Tell(value) => "push {value}",
-            Msg::Compare(value) => "push-pull {value}",
-            Msg::Ask => "pull",
-        }
-        timer {
-            timer => "{timer}",
-        }
     }
 }
 

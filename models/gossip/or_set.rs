@@ -25,43 +25,88 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::{
-    Deviations, Facts, Gather, History, NetworkKind, Node, Property, Protocol, ProtocolInfo, Roster, Step, World,
-};
+use quorate::Id;
+use quorate::model::{Deviations, Facts, Gather, History, Node, Property, Step, World};
 use quorate::system::Evidence;
-use quorate::{Id, deviations, params};
 use serde::Serialize;
 
-use super::exchange::{Exchange, Msg, Replica, Replicated, converges, divergence, is_write, others};
+use super::exchange::{Exchange, Msg, Replica, Replicated, converges, divergence, is_write};
 
-params! {
+quorate::protocol! {
+    /// Observed-remove set (OR-Set).
+    pub protocol OrSet;
+    source "Shapiro et al., A Comprehensive Study of Convergent and Commutative Replicated Data Types (2011), \
+            specification 15, https://hal.inria.fr/inria-00555588; Bieniusa et al., An Optimized Conflict-free \
+            Replicated Set (2012)";
+    modelled "Adds with a tag each, removes of the tags that were seen, exchanged in any order and more than once; \
+              crashes of replicas that save";
+    left_out "More than one element (they are independent); garbage collection of removed tags; the precondition of \
+              remove (removing an absent element changes nothing)";
+
     /// The replicas, and what their clients do.
-    pub struct Sizes {
+    params Sizes {
         /// Number of replicas.
-        pub replicas: usize = 2, in 2..=4;
+        replicas = 2 in 2..=4,
         /// How many of them have clients.
-        pub writing: usize = 2, in 1..=4;
+        writing = 2 in 1..=4,
         /// How often each of these adds the element, removes it, adds it and so on: 1 is to add it only.
-        pub writes: usize = 2, in 1..=4;
+        writes = 2 in 1..=4,
         /// How many of these add it once, and do no more.
-        pub adding: usize = 0, in 0..=4;
+        adding = 0 in 0..=4,
         /// Which side sends its data in an exchange.
-        pub exchange: Exchange = Exchange::Push;
+        exchange = Exchange::Push,
     }
-}
 
-deviations! {
     /// Mistakes of a replica.
-    pub enum Deviation {
+    deviations {
         /// A remove deletes the element with all its present and future tags.
-        RemoveElement = "remove-element" breaks "add-wins";
+        RemoveElement breaks add_wins,
         /// All adds of a replica have one tag.
-        SharedTag = "shared-tag" breaks "add-wins";
+        SharedTag breaks add_wins,
         /// Removed tags are dropped without a tombstone. That works for operations in causal order (specification 15),
         /// but not for merged states.
-        NoTombstones = "no-tombstones" breaks "stays-removed";
+        NoTombstones breaks stays_removed,
         /// Received tags replace the replica's own.
-        MergeReplace = "merge-replace" breaks "converges";
+        MergeReplace breaks converges,
+    }
+
+    role replica: [Replica<Rules>; params.replicas] = Replica {
+        replicated: Rules { deviations },
+        peers,
+        exchange: params.exchange,
+        writes: match index {
+            _ if index >= params.writing => 0,
+            _ if index < params.adding => 1,
+            _ => params.writes as u8,
+        },
+        durable: true,
+        once: false,
+    };
+    network Duplicating;
+    history Adds;
+    properties vec![converges(), add_wins(), stays_removed(), divergence(), outlived(), emptied()];
+
+    labels {
+        message {
+            Msg::Tell(value) => "push {value}",
+            Msg::Compare(value) => "push-pull {value}",
+            Msg::Ask => "pull",
+        }
+        timer {
+            timer => "{timer}",
+        }
+    }
+
+    impl {
+        /// The observer gives each add a unique tag of its own, but a remove reports the replica's tags. So with
+        /// `shared-tag` a remove appears to have seen only the first add, and `add-wins` may fail on a run that ends
+        /// with a remove. The check uses three writes, of which the last is an add.
+        fn observe(&self, step: &Step<'_, Replica<Rules>>, facts: &mut Facts<Fact>) {
+            let Some(before) = step.before.filter(|_| is_write(step)) else { return };
+            let nth = before.written;
+            let added = Fact::Added(Tag { replica: step.node, nth });
+            facts.push(if is_add(nth) { added } else { Fact::Removed(before.value.added.clone()) });
+        }
     }
 }
 
@@ -191,83 +236,6 @@ impl Adds {
     /// An add that no remove has seen.
     fn unseen(&self) -> Option<Tag> {
         self.made.difference(&self.seen).next().copied()
-    }
-}
-
-/// A replicated set.
-#[derive(Clone, Debug)]
-pub struct OrSet {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for OrSet {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "or-set",
-        title: "Observed-remove set (OR-Set)",
-        source: "Shapiro et al., A Comprehensive Study of Convergent and Commutative Replicated Data Types (2011), \
-                 specification 15, https://hal.inria.fr/inria-00555588; Bieniusa et al., An Optimized Conflict-free \
-                 Replicated Set (2012)",
-        modelled: "Adds with a tag each, removes of the tags that were seen, exchanged in any order and more than \
-                   once; crashes of replicas that save",
-        left_out: "More than one element (they are independent); garbage collection of removed tags; the precondition \
-                   of remove (removing an absent element changes nothing)",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Replica<Rules>;
-    type History = Adds;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Replica<Rules>> {
-        let Sizes { replicas, writing, writes, adding, exchange } = self.sizes;
-        let writes = |ix: usize| if ix < adding { 1 } else { writes as u8 };
-        let replica = |ix: usize| Replica {
-            replicated: Rules { deviations: self.deviations },
-            peers: others(replicas, ix),
-            exchange,
-            writes: if ix < writing { writes(ix) } else { 0 },
-            durable: true,
-            once: false,
-        };
-        Roster::new().role("replica", (0..replicas).map(replica))
-    }
-
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn history(&self) -> Adds {
-        Adds::default()
-    }
-
-    /// The observer gives each add a unique tag of its own, but a remove reports the replica's tags. So with
-    /// `shared-tag` a remove appears to have seen only the first add, and `add-wins` may fail on a run that ends with a
-    /// remove. The check uses three writes, of which the last is an add.
-    fn observe(&self, step: &Step<'_, Replica<Rules>>, facts: &mut Facts<Fact>) {
-        let Some(before) = step.before.filter(|_| is_write(step)) else { return };
-        let nth = before.written;
-        let added = Fact::Added(Tag { replica: step.node, nth });
-        facts.push(if is_add(nth) { added } else { Fact::Removed(before.value.added.clone()) });
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![converges(), add_wins(), stays_removed(), divergence(), outlived(), emptied()]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Tell(value) => "push {value}",
-            Msg::Compare(value) => "push-pull {value}",
-            Msg::Ask => "pull",
-        }
-        timer {
-            timer => "{timer}",
-        }
     }
 }
 

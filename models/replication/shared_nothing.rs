@@ -25,41 +25,70 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Node, Property, Protocol, ProtocolInfo, Roster, WriteAhead};
+use quorate::model::{Deviations, Node, Property, WriteAhead};
 use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-quorate::params! {
-    /// The size of the cluster, and the bounds of the search.
-    pub struct Sizes {
-        /// Number of shards. The first one owns the key at the start.
-        pub shards: usize = 2, in 2..=4;
-        /// Number of routers.
-        pub routers: usize = 2, in 1..=4;
-        /// How often each router writes.
-        pub writes: usize = 1, in 1..=3;
-        /// How often the key moves.
-        pub moves: usize = 1, in 0..=3;
-    }
-}
+quorate::protocol! {
+    /// Shared nothing: moving a key between shards.
+    pub protocol SharedNothing;
+    source "Stonebraker, The Case for Shared Nothing (1986), https://dsf.berkeley.edu/papers/hpts85-nothing.pdf; the \
+            map with a version as in MongoDB and Redis Cluster";
+    modelled "one key; its move by freezing, copying, saving the new map and announcing it; routers whose maps may be \
+              old; crashes of any member";
+    left_out "other keys, which move independently; writes of several keys, which need atomic commit; loss of \
+              messages, which the transport sends again; copies of a shard";
 
-quorate::deviations! {
+    /// The size of the cluster, and the bounds of the search.
+    params Sizes {
+        /// Number of shards. The first one owns the key at the start.
+        shards = 2 in 2..=4,
+        /// Number of routers.
+        routers = 2 in 1..=4,
+        /// How often each router writes.
+        writes = 1 in 1..=3,
+        /// How often the key moves.
+        moves = 1 in 0..=3,
+    }
+
     /// Mistakes of a shard, a router or the rebalancer.
-    pub enum Deviation {
+    deviations {
         /// A shard keeps accepting writes after it has sent its copy, until it receives the new map.
-        CopyThenSwitch = "copy-then-switch" breaks "no-lost-write";
+        CopyThenSwitch breaks no_lost_write,
         /// The new map is given to all before the key is copied.
-        SwitchThenCopy = "switch-then-copy" breaks "no-lost-write";
+        SwitchThenCopy breaks no_lost_write,
         /// A shard accepts a write that was routed by an old map.
-        StaleRouter = "stale-router" breaks "no-lost-write";
+        StaleRouter breaks no_lost_write,
         /// A shard installs a duplicate copy.
-        InstallAgain = "install-again" breaks "no-lost-write";
+        InstallAgain breaks no_lost_write,
         /// A router does not retry a refused write.
-        NeverAgain = "never-again" breaks "answered";
+        NeverAgain breaks answered,
         /// A rebalancer that crashes between saving the new map and announcing it does not announce it after a restart.
-        AnnounceOnce = "announce-once" breaks "answered";
+        AnnounceOnce breaks answered,
+    }
+
+    role shard: [Member; params.shards] = Member { role: Role::Shard, sizes: params.clone(), deviations };
+    role router: [Member; params.routers] = Member { role: Role::Router, sizes: params.clone(), deviations };
+    role rebalancer: Member = Member { role: Role::Rebalancer, sizes: params.clone(), deviations };
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::Write { version, number } => "write {number}, by map {version}",
+            Msg::Written { number } => "write {number} is done",
+            Msg::Refused { number, .. } => "write {number} is refused: old map",
+            Msg::Freeze { version } => "freeze the key for map {version}",
+            Msg::Copy { version, writes } => ("data for map {version}: {} written", writes.len()),
+            Msg::Install { version, writes } => ("install for map {version}: {} written", writes.len()),
+            Msg::Installed { version } => "installed for map {version}",
+            Msg::Map { version } => "map {version}",
+        }
+        timer {
+            Timer::Begin => "starts to move the key",
+            Timer::Announce => "announces its map",
+        }
     }
 }
 
@@ -413,91 +442,33 @@ impl Actor for Member {
     }
 }
 
-/// Shards, routers and a rebalancer with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct SharedNothing {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for SharedNothing {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "shared-nothing",
-        title: "Shared nothing: moving a key between shards",
-        source: "Stonebraker, The Case for Shared Nothing (1986), https://dsf.berkeley.edu/papers/hpts85-nothing.pdf; \
-                 the map with a version as in MongoDB and Redis Cluster",
-        modelled: "one key; its move by freezing, copying, saving the new map and announcing it; routers whose maps may be old; \
-                   crashes of any member",
-        left_out: "other keys, which move independently; writes of several keys, which need atomic commit; loss of \
-                   messages, which the transport sends again; copies of a shard",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let members = |role, count| {
-            (0..count).map(move |_| Member { role, sizes: self.sizes.clone(), deviations: self.deviations })
-        };
-        Roster::new()
-            .role("shard", members(Role::Shard, self.sizes.shards))
-            .role("router", members(Role::Router, self.sizes.routers))
-            .role("rebalancer", members(Role::Rebalancer, 1))
-    }
-
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::always("no-double-owner", "No two shards accept writes to the key").by_nodes(owned, two_owners),
-            Property::always("no-lost-write", "The shard that owns the key has every acknowledged write")
-                .by_nodes(account, lost_write),
-            Property::eventually_always("answered", "All writes are answered").by_nodes(open_write, |_, open| {
-                let (router, number) = first(open)?;
-                Some(Evidence::new(format!("write {number} of {router:?} is open")))
-            }),
-            Property::sometimes("refused", "A router is refused, since its map is old").by_nodes(
-                |_, node| matches!(node.state, Some(State::Router(me)) if me.refused),
-                |_, refused: &[bool]| {
-                    let router = refused.iter().position(|refused| *refused)?;
-                    Some(Evidence::new(format!("{:?} is refused", Id::from(router))))
-                },
-            ),
-            Property::sometimes("stale", "The key has moved, and a router writes by an older map").by_nodes(map, stale),
-            Property::sometimes("done", "All moves are complete, and all writes are answered").by_nodes(
-                |it: &Self, node| match node.state {
-                    Some(State::Rebalancer(me)) => me.version <= it.sizes.moves,
-                    Some(State::Router(_)) => open_write(it, node).is_some(),
-                    Some(State::Shard(_)) => false,
-                    None => true,
-                },
-                |_, undone| (!undone.contains(&true)).then(|| Evidence::new("all moves and writes are complete")),
-            ),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Write { version, number } => "write {number}, by map {version}",
-            Msg::Written { number } => "write {number} is done",
-            Msg::Refused { number, .. } => "write {number} is refused: old map",
-            Msg::Freeze { version } => "freeze the key for map {version}",
-            Msg::Copy { version, writes } => ("data for map {version}: {} written", writes.len()),
-            Msg::Install { version, writes } => ("install for map {version}: {} written", writes.len()),
-            Msg::Installed { version } => "installed for map {version}",
-            Msg::Map { version } => "map {version}",
-        }
-        timer {
-            Timer::Begin => "starts to move the key",
-            Timer::Announce => "announces its map",
-        }
-    }
+fn all_properties() -> Vec<Property<SharedNothing>> {
+    vec![
+        Property::always("no-double-owner", "No two shards accept writes to the key").by_nodes(owned, two_owners),
+        Property::always("no-lost-write", "The shard that owns the key has every acknowledged write")
+            .by_nodes(account, lost_write),
+        Property::eventually_always("answered", "All writes are answered").by_nodes(open_write, |_, open| {
+            let (router, number) = first(open)?;
+            Some(Evidence::new(format!("write {number} of {router:?} is open")))
+        }),
+        Property::sometimes("refused", "A router is refused, since its map is old").by_nodes(
+            |_, node| matches!(node.state, Some(State::Router(me)) if me.refused),
+            |_, refused: &[bool]| {
+                let router = refused.iter().position(|refused| *refused)?;
+                Some(Evidence::new(format!("{:?} is refused", Id::from(router))))
+            },
+        ),
+        Property::sometimes("stale", "The key has moved, and a router writes by an older map").by_nodes(map, stale),
+        Property::sometimes("done", "All moves are complete, and all writes are answered").by_nodes(
+            |it: &SharedNothing, node| match node.state {
+                Some(State::Rebalancer(me)) => me.version <= it.params.moves,
+                Some(State::Router(_)) => open_write(it, node).is_some(),
+                Some(State::Shard(_)) => false,
+                None => true,
+            },
+            |_, undone| (!undone.contains(&true)).then(|| Evidence::new("all moves and writes are complete")),
+        ),
+    ]
 }
 
 /// The first node with a reading, and that reading.
@@ -508,7 +479,7 @@ fn first<T>(of: &[Option<T>]) -> Option<(Id, &T)> {
 /// The data of the key at a live shard that accepts writes to it.
 fn owned(it: &SharedNothing, node: &Node<'_, Member>) -> Option<Writes> {
     match node.state? {
-        State::Shard(me) => (it.sizes.owner(me.version) == node.id).then(|| me.writes.clone()),
+        State::Shard(me) => (it.params.owner(me.version) == node.id).then(|| me.writes.clone()),
         State::Router(_) | State::Rebalancer(_) => None,
     }
 }
@@ -540,7 +511,7 @@ fn lost_write(_: &SharedNothing, accounts: &[(Option<Writes>, usize)]) -> Option
 /// The number of a router's open write.
 fn open_write(it: &SharedNothing, node: &Node<'_, Member>) -> Option<usize> {
     match node.state? {
-        State::Router(me) => Some(me.open).filter(|open| *open <= it.sizes.writes),
+        State::Router(me) => Some(me.open).filter(|open| *open <= it.params.writes),
         State::Shard(_) | State::Rebalancer(_) => None,
     }
 }

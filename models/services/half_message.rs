@@ -16,37 +16,71 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use quorate::model::{Deviations, NetworkKind, Node, Property, Protocol, ProtocolInfo, Roster};
+use quorate::model::{Deviations, Node, Property};
 use quorate::system::Evidence;
-use quorate::{Actor, Id, Out, deviations, params};
+use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-params! {
-    /// The bounds of the search.
-    pub struct Params {
-        /// Number of transactions, one after the other.
-        pub events: usize = 1, in 1..=3;
-    }
-}
+quorate::protocol! {
+    /// Transactional messages with half messages and checks.
+    pub protocol HalfMessage;
+    source "documentation of Apache RocketMQ, Transaction Message, \
+            https://rocketmq.apache.org/docs/featureBehavior/04transactionmessage/";
+    modelled "a half message stored before the service commits, the report of the outcome, the broker's check for a \
+              missing report, a consumer that detects duplicates, crashes and losses";
+    left_out "the content of messages; a limit on the broker's checks; message order";
 
-deviations! {
+    /// The bounds of the search.
+    params {
+        /// Number of transactions, one after the other.
+        events = 1 in 1..=3,
+    }
+
     /// Mistakes of the service, the broker or the consumer.
-    pub enum Deviation {
+    deviations {
         /// The service commits before the broker has the half message.
-        CommitFirst = "commit-first" breaks "no-lost-event";
+        CommitFirst breaks no_lost_event,
         /// The broker never queries the outcome of a transaction.
-        NoCheck = "no-check" breaks "no-lost-event";
+        NoCheck breaks no_lost_event,
         /// The service reports a running transaction as rolled back.
-        UnderWayIsNo = "under-way-is-no" breaks "no-lost-event";
+        UnderWayIsNo breaks no_lost_event,
         /// The broker drops a message after one delivery attempt.
-        DropShown = "drop-shown" breaks "no-lost-event";
+        DropShown breaks no_lost_event,
         /// The broker delivers a half message.
-        ShowHalf = "show-half" breaks "no-ghost-event";
+        ShowHalf breaks no_ghost_event,
         /// The service reports an unknown transaction as running.
-        UnknownIsUnderWay = "unknown-is-under-way" breaks "settled";
+        UnknownIsUnderWay breaks settled,
         /// The consumer does not detect duplicates.
-        NoMemory = "no-memory" breaks "at-most-once";
+        NoMemory breaks at_most_once,
+    }
+
+    role service: Member = Member { role: Role::Service, params: params.clone(), deviations };
+    role broker: Member = Member { role: Role::Broker, params: params.clone(), deviations };
+    role consumer: Member = Member { role: Role::Consumer, params: params.clone(), deviations };
+    // A message may come late, more than once, or never.
+    network Duplicating;
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::Half(event) => "half message {event}",
+            Msg::Kept(event) => "half message {event} is stored",
+            Msg::End(event, outcome) => "transaction {event} is {outcome:?}",
+            Msg::Check(event) => "check transaction {event}",
+            Msg::Show(event) => "message {event}",
+            Msg::Seen(event) => "ack {event}",
+        }
+        timer {
+            Timer::Request => "starts a transaction",
+            Timer::Again(event) => "resends half message {event}",
+            Timer::Tell(event) => "reports the end of transaction {event}",
+            Timer::Check(event) => "checks transaction {event}",
+            Timer::Show(event) => "delivers message {event}",
+        }
+        choice {
+            Turn(event, outcome) => "transaction {event} is {outcome:?}",
+        }
     }
 }
 
@@ -312,92 +346,27 @@ impl Actor for Member {
     }
 }
 
-/// Message transactions with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct HalfMessage {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for HalfMessage {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "half-message",
-        title: "Transactional messages with half messages and checks",
-        source: "documentation of Apache RocketMQ, Transaction Message, \
-                 https://rocketmq.apache.org/docs/featureBehavior/04transactionmessage/",
-        modelled: "a half message stored before the service commits, the report of the outcome, the broker's check for \
-                   a missing report, a consumer that detects duplicates, crashes and losses",
-        left_out: "the content of messages; a limit on the broker's checks; message order",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { params, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let member = |role| [Member { role, params: self.params.clone(), deviations: self.deviations }];
-        Roster::new()
-            .role("service", member(Role::Service))
-            .role("broker", member(Role::Broker))
-            .role("consumer", member(Role::Consumer))
-    }
-
-    /// A message may come late, more than once, or never.
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::eventually_always("no-lost-event", "Every committed event takes effect").by_nodes(seen, lost),
-            Property::always("no-ghost-event", "Only committed events take effect").by_nodes(seen, ghost),
-            Property::always("at-most-once", "No message takes effect twice").by_nodes(seen, |_, all| {
-                let (event, count) = effects(all).find(|(_, count)| **count > 1)?;
-                Some(Evidence::new(format!("message {event} has taken effect {count} times")))
-            }),
-            Property::eventually_always("settled", "No half message is kept forever").by_nodes(seen, |_, all| {
-                let (event, _) = kept(all).find(|(_, kept)| **kept == Kept::Half)?;
-                Some(Evidence::new(format!("message {event} is neither delivered nor dropped")))
-            }),
-            Property::sometimes("done", "A committed transaction has taken effect").by_nodes(seen, |_, all| {
-                let (event, _) = effects(all).next()?;
-                Some(Evidence::new(format!("message {event} has taken effect")))
-            }),
-            Property::sometimes("dropped", "A half message is dropped").by_nodes(seen, |_, all| {
-                let (event, _) =
-                    kept(all).find(|(event, kept)| **kept == Kept::Dropped && !is_committed(all, **event))?;
-                Some(Evidence::new(format!("message {event} is dropped")))
-            }),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Half(event) => "half message {event}",
-            Msg::Kept(event) => "half message {event} is stored",
-            Msg::End(event, outcome) => "transaction {event} is {outcome:?}",
-            Msg::Check(event) => "check transaction {event}",
-            Msg::Show(event) => "message {event}",
-            Msg::Seen(event) => "ack {event}",
-        }
-        timer {
-            Timer::Request => "starts a transaction",
-            Timer::Again(event) => "resends half message {event}",
-            Timer::Tell(event) => "reports the end of transaction {event}",
-            Timer::Check(event) => "checks transaction {event}",
-            Timer::Show(event) => "delivers message {event}",
-        }
-        choice {
-            Turn(event, outcome) => "transaction {event} is {outcome:?}",
-        }
-    }
+fn all_properties() -> Vec<Property<HalfMessage>> {
+    vec![
+        Property::eventually_always("no-lost-event", "Every committed event takes effect").by_nodes(seen, lost),
+        Property::always("no-ghost-event", "Only committed events take effect").by_nodes(seen, ghost),
+        Property::always("at-most-once", "No message takes effect twice").by_nodes(seen, |_, all| {
+            let (event, count) = effects(all).find(|(_, count)| **count > 1)?;
+            Some(Evidence::new(format!("message {event} has taken effect {count} times")))
+        }),
+        Property::eventually_always("settled", "No half message is kept forever").by_nodes(seen, |_, all| {
+            let (event, _) = kept(all).find(|(_, kept)| **kept == Kept::Half)?;
+            Some(Evidence::new(format!("message {event} is neither delivered nor dropped")))
+        }),
+        Property::sometimes("done", "A committed transaction has taken effect").by_nodes(seen, |_, all| {
+            let (event, _) = effects(all).next()?;
+            Some(Evidence::new(format!("message {event} has taken effect")))
+        }),
+        Property::sometimes("dropped", "A half message is dropped").by_nodes(seen, |_, all| {
+            let (event, _) = kept(all).find(|(event, kept)| **kept == Kept::Dropped && !is_committed(all, **event))?;
+            Some(Evidence::new(format!("message {event} is dropped")))
+        }),
+    ]
 }
 
 /// The state of a member, or its disk while it is down.

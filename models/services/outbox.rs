@@ -15,73 +15,92 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use quorate::model::{Deviations, Node, Property, Protocol, ProtocolInfo, Roster};
+use quorate::model::{Deviations, Node, Property};
 use quorate::system::Evidence;
-use quorate::{Actor, Id, Out, deviations, params};
-use serde::Serialize;
+use quorate::{Actor, Id, Out};
 use stateright::actor::model_timeout;
 
-params! {
+quorate::protocol! {
+    /// Transactional outbox.
+    pub protocol Outbox;
+    source "Bernstein and Newcomer, Principles of Transaction Processing (2009), chapter 4; Helland, Life beyond \
+            Distributed Transactions (2007), https://www.cidrdb.org/cidr2007/papers/cidr07p15.pdf";
+    modelled "events committed with their rows, a relay that publishes and marks, a consumer that detects duplicates, \
+              crashes between any two steps";
+    left_out "the broker, which loses nothing; several relays, which only add duplicates; message order";
+
     /// The bounds of the search.
-    pub struct Params {
+    params {
         /// Number of events.
-        pub events: usize = 1, in 1..=3;
+        events = 1 in 1..=3,
     }
-}
 
-deviations! {
     /// Mistakes of the service or the consumer.
-    pub enum Deviation {
+    deviations {
         /// Unpublished events are kept only in memory.
-        NoOutbox = "no-outbox" breaks "no-lost-event";
+        NoOutbox breaks no_lost_event,
         /// An event is published before it is committed.
-        PublishFirst = "publish-first" breaks "no-ghost-event";
+        PublishFirst breaks no_ghost_event,
         /// A row is marked before it is published.
-        MarkFirst = "mark-first" breaks "no-lost-event";
+        MarkFirst breaks no_lost_event,
         /// The consumer does not detect duplicates.
-        NoMemory = "no-memory" breaks "at-most-once";
+        NoMemory breaks at_most_once,
     }
-}
 
-/// The row of an event in the outbox.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum Row {
-    /// It is to be published.
-    Open,
-    /// It was published.
-    Published,
-}
+    /// The row of an event in the outbox.
+    enum Row {
+        /// It is to be published.
+        Open,
+        /// It was published.
+        Published,
+    }
 
-/// The rows of committed events.
-pub type Rows = BTreeMap<usize, Row>;
+    /// The rows of committed events.
+    type Rows = BTreeMap<usize, Row>;
 
-/// How often each event has taken effect.
-pub type Effects = BTreeMap<usize, usize>;
+    /// How often each event has taken effect.
+    type Effects = BTreeMap<usize, usize>;
 
-/// An event, by its number from 1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub struct Event(pub usize);
+    /// An event, by its number from 1.
+    #[derive(Copy)]
+    struct Event(pub usize);
 
-/// The timers of the service.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub enum Timer {
-    /// It is asked for the event with this number.
-    Request(usize),
-    /// It commits it.
-    Commit(usize),
-    /// Its relay publishes it.
-    Publish(usize),
-    /// Its relay marks it.
-    Mark(usize),
-}
+    /// The timers of the service.
+    #[derive(Copy)]
+    enum Timer {
+        /// It is asked for the event with this number.
+        Request(usize),
+        /// It commits it.
+        Commit(usize),
+        /// Its relay publishes it.
+        Publish(usize),
+        /// Its relay marks it.
+        Mark(usize),
+    }
 
-/// A member's state, and what it has on disk.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum State {
-    /// The state of the service.
-    Service(Rows),
-    /// The state of the consumer.
-    Consumer(Effects),
+    /// A member's state, and what it has on disk.
+    enum State {
+        /// The state of the service.
+        Service(Rows),
+        /// The state of the consumer.
+        Consumer(Effects),
+    }
+
+    role service: Member = Member { is_service: true, params: params.clone(), deviations };
+    role consumer: Member = Member { is_service: false, params: params.clone(), deviations };
+    properties all_properties();
+
+    labels {
+        message {
+            Event(number) => "event {number}",
+        }
+        timer {
+            Timer::Request(number) => "gets request {number}",
+            Timer::Commit(number) => "commits event {number}",
+            Timer::Publish(number) => "the relay publishes event {number}",
+            Timer::Mark(number) => "the relay marks event {number} as sent",
+        }
+    }
 }
 
 /// The service or the consumer.
@@ -191,65 +210,18 @@ impl Actor for Member {
     }
 }
 
-/// An outbox with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct Outbox {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for Outbox {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "outbox",
-        title: "Transactional outbox",
-        source: "Bernstein and Newcomer, Principles of Transaction Processing (2009), chapter 4; Helland, Life beyond \
-                 Distributed Transactions (2007), https://www.cidrdb.org/cidr2007/papers/cidr07p15.pdf",
-        modelled: "events committed with their rows, a relay that publishes and marks, a consumer that detects \
-                   duplicates, crashes between any two steps",
-        left_out: "the broker, which loses nothing; several relays, which only add duplicates; message order",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { params, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let member = |is_service| Member { is_service, params: self.params.clone(), deviations: self.deviations };
-        Roster::new().role("service", [member(true)]).role("consumer", [member(false)])
-    }
-
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::eventually_always("no-lost-event", "Every committed event takes effect").by_nodes(seen, lost),
-            Property::always("no-ghost-event", "Only committed events take effect").by_nodes(seen, ghost),
-            Property::always("at-most-once", "No event takes effect twice").by_nodes(seen, |_, all| {
-                let (event, count) = effects(all).find(|(_, count)| **count > 1)?;
-                Some(Evidence::new(format!("event {event} has taken effect {count} times")))
-            }),
-            Property::sometimes("done", "All events have taken effect").by_nodes(seen, |it: &Self, all| {
-                (effects(all).count() == it.params.events).then(|| Evidence::new("all events have taken effect"))
-            }),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Event(number) => "event {number}",
-        }
-        timer {
-            Timer::Request(number) => "gets request {number}",
-            Timer::Commit(number) => "commits event {number}",
-            Timer::Publish(number) => "the relay publishes event {number}",
-            Timer::Mark(number) => "the relay marks event {number} as sent",
-        }
-    }
+fn all_properties() -> Vec<Property<Outbox>> {
+    vec![
+        Property::eventually_always("no-lost-event", "Every committed event takes effect").by_nodes(seen, lost),
+        Property::always("no-ghost-event", "Only committed events take effect").by_nodes(seen, ghost),
+        Property::always("at-most-once", "No event takes effect twice").by_nodes(seen, |_, all| {
+            let (event, count) = effects(all).find(|(_, count)| **count > 1)?;
+            Some(Evidence::new(format!("event {event} has taken effect {count} times")))
+        }),
+        Property::sometimes("done", "All events have taken effect").by_nodes(seen, |it: &Outbox, all| {
+            (effects(all).count() == it.params.events).then(|| Evidence::new("all events have taken effect"))
+        }),
+    ]
 }
 
 /// The state of a member, or its disk while it is down.

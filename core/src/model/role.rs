@@ -247,8 +247,9 @@ macro_rules! roles {
                         $crate::roles!(@variant $member $role role $(($actor))?),
                         $crate::roles!(@variant $state $own own $(($unnamed))? $({ $field })?),
                     ) => {
-                        $crate::roles!(@call $(($actor))?
-                            on_msg(role, id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), src, msg, out));
+                        $crate::roles!(@call $(($actor))? on_msg(
+                            role, id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), src, msg, out
+                        ));
                     })+
                     #[allow(unreachable_patterns, reason = "there may be one role")]
                     _ => unreachable!("a member has the state of its own role"),
@@ -267,8 +268,9 @@ macro_rules! roles {
                         $crate::roles!(@variant $member $role role $(($actor))?),
                         $crate::roles!(@variant $state $own own $(($unnamed))? $({ $field })?),
                     ) => {
-                        $crate::roles!(@call $(($actor))?
-                            on_timeout(role, id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), timer, out));
+                        $crate::roles!(@call $(($actor))? on_timeout(
+                            role, id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), timer, out
+                        ));
                     })+
                     #[allow(unreachable_patterns, reason = "there may be one role")]
                     _ => unreachable!("a member has the state of its own role"),
@@ -287,8 +289,9 @@ macro_rules! roles {
                         $crate::roles!(@variant $member $role role $(($actor))?),
                         $crate::roles!(@variant $state $own own $(($unnamed))? $({ $field })?),
                     ) => {
-                        $crate::roles!(@call $(($actor))?
-                            on_random(role, id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), random, out));
+                        $crate::roles!(@call $(($actor))? on_random(
+                            role, id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), random, out
+                        ));
                     })+
                     #[allow(unreachable_patterns, reason = "there may be one role")]
                     _ => unreachable!("a member has the state of its own role"),

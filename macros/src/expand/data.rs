@@ -39,10 +39,10 @@ fn params(declaration: &Declaration) -> Option<TokenStream> {
         let bounds = param.bounds.iter();
         quote!(#[doc = #about] pub #ident: #ty = #default #(, in #bounds)*;)
     });
-    let ident = &declaration.params_ident;
+    let (ident, attrs) = (&declaration.params_ident, documented(&declaration.params_attrs, "The parameters."));
     Some(quote! {
         ::quorate::params! {
-            /// The parameters.
+            #attrs
             #vis struct #ident { #(#fields)* }
         }
     })
@@ -56,14 +56,21 @@ fn deviations(declaration: &Declaration) -> Option<TokenStream> {
         let effect = deviation.breaks.as_ref().map(kebab).map_or(quote!(harmless), |broken| quote!(breaks #broken));
         quote!(#[doc = #about] #ident = #name #effect;)
     });
+    let attrs = documented(&declaration.deviations_attrs, "The deliberate mistakes.");
     (!deviations.is_empty()).then(|| {
         quote! {
             ::quorate::deviations! {
-                /// The deliberate mistakes.
+                #attrs
                 #vis enum Deviation { #(#variants)* }
             }
         }
     })
+}
+
+/// `attrs`, with `default` as the documentation if they have none.
+fn documented(attrs: &[Attribute], default: &str) -> TokenStream {
+    let default = attrs.iter().all(|attr| !attr.path().is_ident("doc")).then(|| quote!(#[doc = #default]));
+    quote!(#default #(#attrs)*)
 }
 
 /// Derives `Serialize` and `traits`, as far as `attrs` do not. The result comes first, because it introduces

@@ -41,46 +41,77 @@ mod properties;
 
 use std::collections::BTreeSet;
 
-use quorate::model::{Deviations, Gather, NetworkKind, Property, Protocol, ProtocolInfo, Roster, WriteAhead};
-use quorate::{Actor, Id, Out, deviations, params};
+use quorate::model::Gather;
 use serde::Serialize;
 
 pub use super::value::Value;
 pub use process::{Process, ProcessState};
 
-params! {
-    /// The numbers of processes and liars.
-    pub struct Sizes {
-        /// Number of processes, n.
-        pub processes: usize = 4, in 2..=10;
-        /// Number of liars that the thresholds tolerate: t.
-        pub tolerated: usize = 1, in 0..=3;
-        /// Number of processes that lie: the last ones.
-        pub liars: usize = 1, in 0..=3;
-        /// Whether the sender is one of them.
-        pub sender_lies: bool = true;
-    }
-}
+quorate::protocol! {
+    /// Bracha's reliable broadcast.
+    pub protocol Bracha;
+    source "Bracha, Asynchronous Byzantine Agreement Protocols (Information and Computation 75, 1987), figure 1";
+    modelled "One broadcast by a sender that may lie, with every step and condition; faulty processes that collude and \
+              send each process any message, or none";
+    left_out "More than two values. Lies that complete no count: no process acts on them, and they can be sent again \
+              later.";
 
-deviations! {
+    /// The numbers of processes and liars.
+    params Sizes {
+        /// Number of processes, n.
+        processes = 4 in 2..=10,
+        /// Number of liars that the thresholds tolerate: t.
+        tolerated = 1 in 0..=3,
+        /// Number of processes that lie: the last ones.
+        liars = 1 in 0..=3,
+        /// Whether the sender is one of them.
+        sender_lies = true,
+    }
+
     /// Mistakes of a correct process.
-    pub enum Deviation {
+    deviations {
         /// Half of all processes are enough to be ready, instead of more than (n + t) / 2.
-        EchoSmall = "echo-small" breaks "one-ready";
+        EchoSmall breaks one_ready,
         /// One process that is ready makes others ready, instead of t + 1.
-        AmplifyAtOne = "amplify-at-one" breaks "validity";
+        AmplifyAtOne breaks validity,
         /// A process does not become ready when t + 1 others are.
-        NoAmplify = "no-amplify" breaks "totality";
+        NoAmplify breaks totality,
         /// A process delivers when t + 1 are ready, instead of 2t + 1.
-        DeliverEarly = "deliver-early" breaks "totality";
+        DeliverEarly breaks totality,
         /// A process delivers when all processes are ready.
-        WaitForAll = "wait-for-all" breaks "termination";
+        WaitForAll breaks termination,
         /// A process echoes each value that it receives, not only the first one.
-        EchoTwice = "echo-twice" breaks "one-ready";
+        EchoTwice breaks one_ready,
         /// A process may be ready for both values.
-        ReadyTwice = "ready-twice" harmless;
+        ReadyTwice harmless,
         /// A process echoes only the sender's initial message, not values that others echo or are ready for.
-        EchoInitialOnly = "echo-initial-only" harmless;
+        EchoInitialOnly harmless,
+    }
+
+    require params.liars < params.processes,
+        "{} liars leave no correct process among {}", params.liars, params.processes;
+    require params.liars > 0 || !params.sender_lies, "`sender_lies` needs `liars` to be at least 1";
+
+    role process: [Member; params.processes - params.liars] = Member::Correct(Process {
+        id,
+        sender: if params.sender_lies { liar[liar.len() - 1] } else { process[0] },
+        peers: [&peers, liar].concat(),
+        lies: Value::ALL.into_iter().flat_map(|value| protocol.lies_about(value)).gather(),
+        sizes: params.clone(),
+        deviations,
+    });
+    role liar: [Member; params.liars] = Member::Liar;
+    // A message may arrive late or more than once.
+    network Duplicating;
+    properties properties::all();
+
+    labels {
+        message {
+            Msg { kind, value } => "{kind:?} {value}",
+        }
+        choice {
+            Lie { said: Msg { kind, value }, voices } => "receives {kind:?} {value} from {voices} faulty",
+        }
     }
 }
 
@@ -148,81 +179,11 @@ impl State {
     }
 }
 
-/// Reliable broadcast with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct Bracha {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
 impl Bracha {
-    fn correct_count(&self) -> usize {
-        self.sizes.processes - self.sizes.liars
-    }
-
-    fn process(&self, id: Id) -> Process {
-        let lies = Value::ALL.into_iter().flat_map(|value| self.lies_about(value)).gather();
-        let peers = Id::vec_from(0..self.sizes.processes).into_iter().filter(|peer| *peer != id).collect();
-        let sender = if self.sizes.sender_lies { self.sizes.processes - 1 } else { 0 };
-        Process { id, sender: Id::from(sender), peers, lies, sizes: self.sizes.clone(), deviations: self.deviations }
-    }
-
     fn lies_about(&self, value: Value) -> BTreeSet<Lie> {
         let initial = Lie { said: Msg { kind: Kind::Initial, value }, voices: 1 };
-        let others = (1..=self.sizes.liars)
+        let others = (1..=self.params.liars)
             .flat_map(|voices| [Kind::Echo, Kind::Ready].map(|kind| Lie { said: Msg { kind, value }, voices }));
-        others.chain(self.sizes.sender_lies.then_some(initial)).gather()
-    }
-}
-
-impl Protocol for Bracha {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "bracha",
-        title: "Bracha's reliable broadcast",
-        source: "Bracha, Asynchronous Byzantine Agreement Protocols (Information and Computation 75, 1987), figure 1",
-        modelled: "One broadcast by a sender that may lie, with every step and condition; faulty processes that \
-                   collude and send each process any message, or none",
-        left_out: "More than two values. Lies that complete no count: no process acts on them, and they can be sent \
-                   again later.",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if sizes.liars >= sizes.processes {
-            return Err(format!("{} liars leave no correct process among {}", sizes.liars, sizes.processes));
-        }
-        if sizes.sender_lies && sizes.liars == 0 {
-            return Err("`sender_lies` needs `liars` to be at least 1".to_owned());
-        }
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let correct = Id::vec_from(0..self.correct_count()).into_iter().map(|id| Member::Correct(self.process(id)));
-        Roster::new().role("process", correct).role("liar", vec![Member::Liar; self.sizes.liars])
-    }
-
-    /// A message may arrive late or more than once.
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
-        message {
-            Msg { kind, value } => "{kind:?} {value}",
-        }
-        choice {
-            Lie { said: Msg { kind, value }, voices } => "receives {kind:?} {value} from {voices} faulty",
-        }
+        others.chain(self.params.sender_lies.then_some(initial)).gather()
     }
 }

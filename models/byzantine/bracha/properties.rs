@@ -66,7 +66,7 @@ fn differ(readings: &[Reading<Value>], does: &str) -> Option<Evidence> {
 fn another_value(bracha: &Bracha, delivered: &[Reading<Value>]) -> Option<Evidence> {
     let (process, value) = known(delivered).find(|(_, value)| *value != Value::A)?;
     let property = || Evidence::new(format!("{process:?} delivers {value}, and the sender has sent {}", Value::A));
-    (!bracha.sizes.sender_lies).then(property)
+    (!bracha.params.sender_lies).then(property)
 }
 
 fn one_waits_in_vain(_: &Bracha, delivered: &[Reading<Value>]) -> Option<Evidence> {
@@ -75,7 +75,7 @@ fn one_waits_in_vain(_: &Bracha, delivered: &[Reading<Value>]) -> Option<Evidenc
 }
 
 fn one_waits(bracha: &Bracha, delivered: &[Reading<Value>]) -> Option<Evidence> {
-    let waits = without(delivered).filter(|_| !bracha.sizes.sender_lies)?;
+    let waits = without(delivered).filter(|_| !bracha.params.sender_lies)?;
     Some(Evidence::new(format!("{waits:?} has not delivered")))
 }
 

@@ -54,8 +54,8 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
 
-use quorate::model::{Deviations, Gather, NetworkKind, Property, Protocol, ProtocolInfo, Roster, WriteAhead};
-use quorate::{Actor, Id, Out, deviations, params};
+use quorate::model::{Gather, WriteAhead};
+use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -63,38 +63,69 @@ pub use super::value::Value;
 pub use lies::Liars;
 pub use process::{Process, ProcessState};
 
-params! {
+quorate::protocol! {
+    /// Authenticated broadcast of Dolev and Strong.
+    pub protocol DolevStrong;
+    source "Dolev and Strong, Authenticated Algorithms for Byzantine Agreement (SIAM J. Comput. 12(4), 1983)";
+    modelled "Rounds, individual relays and signature chains; liars that collude and send each process nothing, one \
+              value or both in each round, with chains that are valid as far as their keys allow, too short, padded, \
+              or not signed by the sender";
+    left_out "More than two values. Liars that relay a correct process's signature: that process has already sent the \
+              value to all. The order of messages within a round: values are signed at its end. The variant with fewer \
+              messages.";
+
     /// The numbers of processes and liars.
-    pub struct Sizes {
+    params Sizes {
         /// Number of processes, the sender included: n.
-        pub processes: usize = 4, in 2..=7;
+        processes = 4 in 2..=7,
         /// Number of liars that the algorithm tolerates, with one more round: f.
-        pub tolerated: usize = 1, in 0..=5;
+        tolerated = 1 in 0..=5,
         /// Number of processes that lie, a sender that lies included; the others are the last ones.
-        pub liars: usize = 1, in 0..=5;
+        liars = 1 in 0..=5,
         /// Whether the sender is one of them.
-        pub sender_lies: bool = true;
+        sender_lies = true,
         /// Whether processes resend their messages. Only `termination` needs this, and it makes the liveness search
         /// much longer.
-        pub resends: bool = true;
+        resends = true,
     }
-}
 
-deviations! {
     /// Mistakes of a correct process.
-    pub enum Deviation {
+    deviations {
         /// It decides after f rounds.
-        RoundLess = "round-less" breaks "agreement";
+        RoundLess breaks agreement,
         /// It accepts a value with fewer signatures than rounds have passed.
-        FewSignatures = "few-signatures" breaks "agreement";
+        FewSignatures breaks agreement,
         /// It counts signatures without checking that they are of different processes.
-        SignersRepeat = "signers-repeat" breaks "agreement";
+        SignersRepeat breaks agreement,
         /// It relays only the first value that it accepts.
-        RelayFirst = "relay-first" breaks "agreement";
+        RelayFirst breaks agreement,
         /// It accepts a value that the sender has not signed.
-        AcceptUnsigned = "accept-unsigned" breaks "validity";
+        AcceptUnsigned breaks validity,
         /// It waits for a value until it has one.
-        NoDefault = "no-default" breaks "termination";
+        NoDefault breaks termination,
+    }
+
+    require params.liars > 0 || !params.sender_lies, "`sender_lies` needs `liars` to be at least 1";
+    require params.liars + usize::from(!params.sender_lies) < params.processes,
+        "{} liars leave no correct receiver among {} processes", params.liars, params.processes;
+
+    role sender: Member = protocol.member(id);
+    role process: [Member; params.processes + usize::from(params.sender_lies) - params.liars - 1] = protocol.member(id);
+    role liar: [Member; params.processes - 1 - process.len()] = protocol.member(id);
+    // A message may come before its turn, and again.
+    network Duplicating;
+    properties properties::all();
+
+    labels {
+        message {
+            Msg { round, chains } => ("round {round}: {}", signed(chains)),
+        }
+        timer {
+            Resend => "resends",
+        }
+        choice {
+            chains => ("forged: {}", signed(chains)),
+        }
     }
 }
 
@@ -233,95 +264,27 @@ impl Actor for Member {
     }
 }
 
-/// The algorithm with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct DolevStrong {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
 /// The sender's id.
 const SENDER: usize = 0;
 
 impl DolevStrong {
     fn is_liar(&self, id: Id) -> bool {
-        let Sizes { processes, liars, sender_lies, .. } = self.sizes;
+        let Sizes { processes, liars, sender_lies, .. } = self.params;
         let correct = processes + usize::from(sender_lies) - liars;
         if usize::from(id) == SENDER { sender_lies } else { usize::from(id) >= correct }
     }
 
     fn member(&self, id: Id) -> Member {
-        let all = Id::vec_from(0..self.sizes.processes);
+        let all = Id::vec_from(0..self.params.processes);
         let (liars, correct): (Vec<Id>, Vec<Id>) = all.into_iter().partition(|process| self.is_liar(*process));
         let others = correct.iter().copied().filter(|other| usize::from(*other) != SENDER && *other != id).collect();
         match (self.is_liar(id), usize::from(id) == SENDER) {
             (true, _) => Member::Liar,
             (false, true) => Member::Sender { processes: others },
             (false, false) => {
-                let (sizes, deviations) = (self.sizes.clone(), self.deviations);
+                let (sizes, deviations) = (self.params.clone(), self.deviations);
                 Member::Correct(Process { id, others, liars: Liars(liars), sizes, deviations })
             }
-        }
-    }
-}
-
-impl Protocol for DolevStrong {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "dolev-strong",
-        title: "Authenticated broadcast of Dolev and Strong",
-        source: "Dolev and Strong, Authenticated Algorithms for Byzantine Agreement (SIAM J. Comput. 12(4), 1983)",
-        modelled: "Rounds, individual relays and signature chains; liars that collude and send each process nothing, \
-                   one value or both in each round, with chains that are valid as far as their keys allow, too short, \
-                   padded, or not signed by the sender",
-        left_out: "More than two values. Liars that relay a correct process's signature: that process has already sent \
-                   the value to all. The order of messages within a round: values are signed at its end. The variant \
-                   with fewer messages.",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if sizes.sender_lies && sizes.liars == 0 {
-            return Err("`sender_lies` needs `liars` to be at least 1".to_owned());
-        }
-        if sizes.liars + usize::from(!sizes.sender_lies) >= sizes.processes {
-            return Err(format!("{} liars leave no correct receiver among {} processes", sizes.liars, sizes.processes));
-        }
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let (correct, liars): (Vec<Id>, Vec<Id>) =
-            (1..self.sizes.processes).map(Id::from).partition(|id| !self.is_liar(*id));
-        Roster::new()
-            .role("sender", [self.member(Id::from(SENDER))])
-            .role("process", correct.into_iter().map(|id| self.member(id)))
-            .role("liar", liars.into_iter().map(|id| self.member(id)))
-    }
-
-    /// A message may come before its turn, and again.
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
-        message {
-            Msg { round, chains } => ("round {round}: {}", signed(chains)),
-        }
-        timer {
-            Resend => "resends",
-        }
-        choice {
-            chains => ("forged: {}", signed(chains)),
         }
     }
 }

@@ -52,7 +52,7 @@ fn differ(_: &DolevStrong, readings: &[Reading]) -> Option<Evidence> {
 
 fn another_value(it: &DolevStrong, readings: &[Reading]) -> Option<Evidence> {
     let (process, wrong) = decided(readings).find(|(_, decision)| *decision != Decision::On(Value::A))?;
-    let is_told = !it.sizes.sender_lies;
+    let is_told = !it.params.sender_lies;
     is_told.then(|| Evidence::new(format!("{process:?} decides {wrong}, and the sender sent {}", Value::A)))
 }
 

@@ -44,55 +44,105 @@ mod properties;
 use std::collections::BTreeSet;
 use std::fmt;
 
-use quorate::model::{Deviations, Gather, NetworkKind, Property, Protocol, ProtocolInfo, Roster, WriteAhead};
-use quorate::{Actor, Id, Out, deviations, params};
+use quorate::Id;
+use quorate::model::Gather;
 use serde::Serialize;
 
 pub use general::{General, GeneralState};
 
-params! {
+quorate::protocol! {
+    /// Byzantine generals.
+    pub protocol OralMessages;
+    source "Lamport, Shostak and Pease, The Byzantine Generals Problem (TOPLAS 1982), sections 3 and 4, \
+            https://lamport.azurewebsites.net/pubs/byz.pdf";
+    modelled "OM(m) for m up to 2, and SM(1), message by message; traitors that collude and send each general any \
+              order, or none";
+    left_out "More than two orders. The order of messages within a round, and between generals: no relay depends on \
+              it. SM(m) for m > 1. Missing communication paths.";
+
     /// The numbers of generals and traitors.
-    pub struct Sizes {
+    params Sizes {
         /// Number of generals, the commander included: n.
-        pub generals: usize = 4, in 2..=7;
+        generals = 4 in 2..=7,
         /// How often generals relay an order: m.
-        pub rounds: usize = 1, in 0..=2;
+        rounds = 1 in 0..=2,
         /// Number of traitors, a commander that lies included; the others are the last generals.
-        pub traitors: usize = 1, in 0..=3;
+        traitors = 1 in 0..=3,
         /// Whether the commander is one of them.
-        pub commander_lies: bool = true;
+        commander_lies = true,
         /// Whether messages are signed.
-        pub signed: bool = false;
+        signed = false,
         /// Whether generals resend their messages. Only `decides` needs this, and it makes the liveness search much
         /// longer.
-        pub resends: bool = true;
+        resends = true,
     }
-}
 
-deviations! {
     /// Mistakes of a loyal lieutenant.
-    pub enum Deviation {
+    deviations {
         /// It obeys the order that it received from the commander, without regard to the others.
-        ObeyCommander = "obey-commander" breaks "ic1";
+        ObeyCommander breaks ic1,
         /// It counts the orders that the others received, but not its own.
-        OwnNotCounted = "own-not-counted" breaks "ic2";
+        OwnNotCounted breaks ic2,
         /// In a tie it obeys the order that it received itself, instead of the default.
-        TieOwn = "tie-own" breaks "ic1";
+        TieOwn breaks ic1,
         /// It waits for a missing order, instead of taking the default.
-        NoDefault = "no-default" breaks "decides";
+        NoDefault breaks decides,
         /// It accepts an order that the commander has not signed.
-        AcceptUnsigned = "accept-unsigned" breaks "ic2";
+        AcceptUnsigned breaks ic2,
     }
-}
 
-/// An order.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Order {
-    /// What a loyal commander orders.
-    Attack,
-    /// The default if there is no order.
-    Retreat,
+    /// An order.
+    #[serde(rename_all = "kebab-case")]
+    enum Order {
+        /// What a loyal commander orders.
+        Attack,
+        /// The default if there is no order.
+        Retreat,
+    }
+
+    /// The orders in one message: one, none from a traitor that is silent, both from one that signs both.
+    type Orders = BTreeSet<Order>;
+
+    /// The route of an order: the commander, then the generals that relayed it.
+    type Path = Vec<Id>;
+
+    /// An order that is given or passed on.
+    struct Msg {
+        /// Its route. The last general is the sender.
+        pub path: Path,
+        /// The orders.
+        pub orders: Orders,
+    }
+
+    /// The timer for resending messages.
+    #[derive(Copy)]
+    struct Resend;
+
+    require params.traitors > 0 || !params.commander_lies, "`commander_lies` needs `traitors` to be at least 1";
+    /// The number of lieutenants that are traitors.
+    let disloyal: usize = params.traitors - usize::from(params.commander_lies);
+    require disloyal + 1 < params.generals,
+        "{} traitors leave no loyal lieutenant among {}", params.traitors, params.generals;
+    require params.rounds <= 1 || !params.signed, "`signed` needs `rounds` to be at most 1";
+
+    role commander: Member = if params.commander_lies { Member::Traitor } else { protocol.loyal(id) };
+    role lieutenant: [Member; params.generals - 1 - disloyal] = protocol.loyal(id);
+    role traitor: [Member; disloyal] = Member::Traitor;
+    // A message may come before its turn, and again.
+    network Duplicating;
+    properties properties::all();
+
+    labels {
+        message {
+            Msg { path, orders } => "{orders:?} by way of {path:?}",
+        }
+        timer {
+            Resend => "resends",
+        }
+        choice {
+            orders => "a traitor says {orders:?}",
+        }
+    }
 }
 
 impl fmt::Display for Order {
@@ -102,21 +152,6 @@ impl fmt::Display for Order {
             Self::Retreat => "retreat",
         })
     }
-}
-
-/// The orders in one message: one, none from a traitor that is silent, both from one that signs both.
-pub type Orders = BTreeSet<Order>;
-
-/// The route of an order: the commander, then the generals that relayed it.
-pub type Path = Vec<Id>;
-
-/// An order that is given or passed on.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub struct Msg {
-    /// Its route. The last general is the sender.
-    pub path: Path,
-    /// The orders.
-    pub orders: Orders,
 }
 
 /// The commands that a role can issue. A choice is what a traitor says. A loyal general saves its whole state: one
@@ -154,96 +189,14 @@ impl State {
     }
 }
 
-/// The timer for resending messages.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub struct Resend;
-
-/// The algorithms OM(m) and SM(1) with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct OralMessages {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
 /// The commander's id.
 const COMMANDER: usize = 0;
 
 impl OralMessages {
-    fn is_traitor(&self, id: Id) -> bool {
-        let Sizes { generals, traitors, commander_lies, .. } = self.sizes;
-        let lieutenants = generals + usize::from(commander_lies) - traitors;
-        if usize::from(id) == COMMANDER { commander_lies } else { usize::from(id) >= lieutenants }
-    }
-
-    fn member(&self, id: Id) -> Member {
-        if self.is_traitor(id) {
-            return Member::Traitor;
-        }
-        let generals = Id::vec_from(0..self.sizes.generals);
-        let traitors = generals.iter().copied().filter(|general| self.is_traitor(*general)).gather();
-        Member::Loyal(General { id, generals, traitors, sizes: self.sizes.clone(), deviations: self.deviations })
-    }
-}
-
-impl Protocol for OralMessages {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "oral-messages",
-        title: "Byzantine generals",
-        source: "Lamport, Shostak and Pease, The Byzantine Generals Problem (TOPLAS 1982), sections 3 and 4, \
-                 https://lamport.azurewebsites.net/pubs/byz.pdf",
-        modelled: "OM(m) for m up to 2, and SM(1), message by message; traitors that collude and send each general any \
-                   order, or none",
-        left_out: "More than two orders. The order of messages within a round, and between generals: no relay depends \
-                   on it. SM(m) for m > 1. Missing communication paths.",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if sizes.commander_lies && sizes.traitors == 0 {
-            return Err("`commander_lies` needs `traitors` to be at least 1".to_owned());
-        }
-        if sizes.traitors - usize::from(sizes.commander_lies) + 1 >= sizes.generals {
-            return Err(format!("{} traitors leave no loyal lieutenant among {}", sizes.traitors, sizes.generals));
-        }
-        if sizes.signed && sizes.rounds > 1 {
-            return Err("`signed` needs `rounds` to be at most 1".to_owned());
-        }
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let (lieutenants, traitors): (Vec<Id>, Vec<Id>) =
-            (1..self.sizes.generals).map(Id::from).partition(|id| !self.is_traitor(*id));
-        Roster::new()
-            .role("commander", [self.member(Id::from(COMMANDER))])
-            .role("lieutenant", lieutenants.into_iter().map(|id| self.member(id)))
-            .role("traitor", traitors.into_iter().map(|id| self.member(id)))
-    }
-
-    /// A message may come before its turn, and again.
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
-        message {
-            Msg { path, orders } => "{orders:?} by way of {path:?}",
-        }
-        timer {
-            Resend => "resends",
-        }
-        choice {
-            orders => "a traitor says {orders:?}",
-        }
+    fn loyal(&self, id: Id) -> Member {
+        let commander = self.params.commander_lies.then_some(self.commander);
+        let traitors = self.traitor.iter().copied().chain(commander).gather();
+        let generals = Id::vec_from(0..self.params.generals);
+        Member::Loyal(General { id, generals, traitors, sizes: self.params.clone(), deviations: self.deviations })
     }
 }

@@ -42,7 +42,7 @@ fn differ(_: &OralMessages, decisions: &[Decision]) -> Option<Evidence> {
 
 fn disobeys(it: &OralMessages, decisions: &[Decision]) -> Option<Evidence> {
     let (lieutenant, order) = decided(decisions).find(|(_, order)| *order != Order::Attack)?;
-    let is_told = !it.sizes.commander_lies;
+    let is_told = !it.params.commander_lies;
     is_told.then(|| Evidence::new(format!("{lieutenant:?} decides to {order}, and the order is to {}", Order::Attack)))
 }
 

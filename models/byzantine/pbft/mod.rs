@@ -82,7 +82,7 @@ mod witnesses;
 use std::collections::BTreeSet;
 
 use quorate::Id;
-use quorate::model::{Deviations, Gather, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Roster};
+use quorate::model::{Gather, Node};
 use quorate::stateright::actor::Envelope;
 
 pub use client::{Client, ClientState};
@@ -90,188 +90,109 @@ pub use member::{Liar, Member, State};
 pub use message::{Certificate, Lie, Msg, Proof, Request, Seq, Timer, View};
 pub use replica::{Commands, Phase, Replica, ReplicaState, Slot};
 
-quorate::params! {
+quorate::protocol! {
+    /// Practical Byzantine Fault Tolerance.
+    pub protocol Pbft;
+    source "Castro and Liskov, Practical Byzantine Fault Tolerance (OSDI 1999), section 4, \
+            https://pmg.csail.mit.edu/papers/osdi99.pdf";
+    modelled "normal operation, checkpoints, view changes with certificates, clients, crashes with a disk; faulty \
+              replicas that collude and send each node anything that signatures allow";
+    left_out "the operations (a result is a position in the order of execution); fetching the state of a checkpoint \
+              (it arrives with the proof); how requests reach replicas; MACs; tentative execution and reads without \
+              agreement; proactive recovery";
+
     /// The size of the group, the liars, and the bounds.
-    pub struct Params {
+    params {
         /// Number of replicas. The protocol needs at least 3f + 1.
-        pub replicas: usize = 4, in 3..=7;
+        replicas = 4 in 3..=7,
         /// How many liars the quorums tolerate: f.
-        pub tolerated: usize = 1, in 1..=2;
+        tolerated = 1 in 1..=2,
         /// Number of replicas that lie.
-        pub liars: usize = 1, in 0..=2;
+        liars = 1 in 0..=2,
         /// The id of the first liar; replica 0 is the primary of the first view.
-        pub first_liar: usize = 0, in 0..=6;
+        first_liar = 0 in 0..=6,
         /// Whether liars only stay silent, as if they had crashed.
-        pub silent: bool = false;
+        silent = false,
         /// Number of views. No view change starts in the last one.
-        pub views: usize = 2, in 1..=4;
+        views = 2 in 1..=4,
         /// Whether the run starts when all correct replicas have timed out in view 0, before any message has arrived.
-        pub timed_out: bool = false;
+        timed_out = false,
         /// Number of sequence numbers.
-        pub numbers: usize = 1, in 1..=2;
+        numbers = 1 in 1..=2,
         /// Number of sequence numbers between the water marks: the paper's k.
-        pub window: usize = 2, in 1..=2;
+        window = 2 in 1..=2,
         /// Whether replicas take a checkpoint after each request.
-        pub checkpoints: bool = false;
+        checkpoints = false,
         /// Number of clients that wait for an answer.
-        pub clients: usize = 0, in 0..=2;
+        clients = 0 in 0..=2,
         /// Whether replicas resend their messages. Only `progress` needs this, and it makes the liveness search much
         /// longer.
-        pub resends: bool = true;
+        resends = true,
     }
-}
 
-impl Params {
-    /// The size of a quorum: 2f + 1 for the paper's 3f + 1 replicas. With more replicas it grows, so that any two
-    /// quorums still share f + 1 members, one of which is correct.
-    fn quorum(&self) -> usize {
-        (2 * self.tolerated + 1).max((self.replicas + self.tolerated) / 2 + 1)
-    }
-}
-
-quorate::deviations! {
     /// Mistakes of a correct replica or a client.
-    pub enum Deviation {
+    deviations {
         /// 2f - 1 prepares make a certificate, instead of 2f.
-        PrepareQuorumSmall = "prepare-quorum-small" breaks "prepared-unique";
+        PrepareQuorumSmall breaks prepared_unique,
         /// 2f commits are enough, instead of 2f + 1.
-        CommitQuorumSmall = "commit-quorum-small" breaks "agreement";
+        CommitQuorumSmall breaks agreement,
         /// A replica executes a request as soon as it is prepared, without the commit phase.
-        ExecuteOnPrepared = "execute-on-prepared" breaks "agreement";
+        ExecuteOnPrepared breaks agreement,
         /// A replica counts all prepares for a sequence number, also those for another request.
-        DigestNotChecked = "digest-not-checked" breaks "prepared-unique";
+        DigestNotChecked breaks prepared_unique,
         /// A backup accepts a second pre-prepare for the same sequence number.
-        AcceptTwo = "accept-two" breaks "prepared-unique";
+        AcceptTwo breaks prepared_unique,
         /// A backup accepts a request that no client has signed.
-        RequestNotSigned = "request-not-signed" breaks "validity";
+        RequestNotSigned breaks validity,
         /// A replica executes a committed request although an earlier sequence number is not committed.
-        ExecuteWithGap = "execute-with-gap" breaks "same-order";
+        ExecuteWithGap breaks same_order,
         /// A replica executes a request twice if it is committed under two sequence numbers.
-        ExecuteAgain = "execute-again" breaks "executed-once";
+        ExecuteAgain breaks executed_once,
         /// A replica continues in the old view after it has sent its view change.
-        NoStopOldView = "no-stop-old-view" breaks "agreement";
+        NoStopOldView breaks agreement,
         /// A replica enters a new view although it has asked for a later one.
-        ReturnToOldView = "return-to-old-view" breaks "view-change-safe";
+        ReturnToOldView breaks view_change_safe,
         /// 2f view changes make a new view, instead of 2f + 1.
-        ViewChangeQuorumSmall = "view-change-quorum-small" breaks "agreement";
+        ViewChangeQuorumSmall breaks agreement,
         /// A new view ignores the certificates in its view changes.
-        NoCertificates = "no-certificates" breaks "agreement";
+        NoCertificates breaks agreement,
         /// A view change contains no certificates.
-        OmitCertificates = "omit-certificates" breaks "agreement";
+        OmitCertificates breaks agreement,
         /// A replica does not check the certificates in a view change.
-        ForgedCertificate = "forged-certificate" breaks "agreement";
+        ForgedCertificate breaks agreement,
         /// A replica that has executed all requests does not join the view change of others.
-        NoJoin = "no-join" breaks "progress";
+        NoJoin breaks progress,
         /// A new view ignores the checkpoints in its view changes.
-        IgnoreCheckpoint = "ignore-checkpoint" breaks "view-change-safe";
+        IgnoreCheckpoint breaks view_change_safe,
         /// A checkpoint is stable when f + 1 replicas have it, instead of 2f + 1.
-        CheckpointSmall = "checkpoint-small" breaks "stable-backed";
+        CheckpointSmall breaks stable_backed,
         /// A replica discards its certificates when it takes a checkpoint, before that is stable.
-        DiscardEarly = "discard-early" breaks "view-change-safe";
+        DiscardEarly breaks view_change_safe,
         /// A replica discards nothing when a checkpoint is stable.
-        KeepLog = "keep-log" breaks "within-marks";
+        KeepLog breaks within_marks,
         /// A backup accepts a number above the high water mark.
-        AcceptAbove = "accept-above" breaks "within-marks";
+        AcceptAbove breaks within_marks,
         /// A replica does not forward the proof of a stable checkpoint.
-        KeepProof = "keep-proof" breaks "progress";
+        KeepProof breaks progress,
         /// A replica saves nothing, and starts from the beginning after a crash.
-        Forget = "forget" breaks "agreement";
+        Forget breaks agreement,
         /// A client accepts the first answer, instead of f + 1 equal ones.
-        AcceptOneAnswer = "accept-one-answer" breaks "answer-true";
-    }
-}
-
-/// PBFT with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct Pbft {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl Pbft {
-    fn liars(&self) -> BTreeSet<Id> {
-        (self.params.first_liar..).take(self.params.liars).map(Id::from).gather()
+        AcceptOneAnswer breaks answer_true,
     }
 
-    fn replica(&self, id: Id) -> Member {
-        let (mut liars, params) = (self.liars(), self.params.clone());
-        if liars.contains(&id) {
-            return Member::Liar(Liar);
-        }
-        if params.silent {
-            // A silent liar never completes a count.
-            liars.clear();
-        }
-        let peers = Id::vec_from(0..params.replicas).into_iter().filter(|peer| *peer != id).collect();
-        let lies = lies::to_replica(&params, &liars);
-        Member::Correct(Replica { id, peers, liars, lies, params, deviations: self.deviations })
-    }
+    require params.first_liar + params.liars <= params.replicas,
+        "there are only {} replicas, too few for the liars", params.replicas;
+    require params.window >= params.numbers || params.checkpoints,
+        "without `checkpoints` the water marks never move: `window` must be at least `numbers`";
+    require params.views >= 2 || !params.timed_out, "`timed_out` needs at least 2 views";
 
-    fn client(&self) -> Member {
-        let Params { tolerated, liars, silent, .. } = self.params;
-        let liars = if silent { 0 } else { liars };
-        let lies = lies::to_client(liars, self.params.numbers);
-        Member::Client(Client { tolerated, liars, lies, deviations: self.deviations })
-    }
-}
+    role replica: [Member; params.replicas] = protocol.replica(id);
+    role client: [Member; params.clients] = protocol.client();
+    // A message may arrive late, more than once, or never.
+    network Duplicating;
+    properties properties::all().into_iter().chain(witnesses::all()).collect();
 
-impl Protocol for Pbft {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "pbft",
-        title: "Practical Byzantine Fault Tolerance",
-        source: "Castro and Liskov, Practical Byzantine Fault Tolerance (OSDI 1999), section 4, \
-                 https://pmg.csail.mit.edu/papers/osdi99.pdf",
-        modelled: "normal operation, checkpoints, view changes with certificates, clients, crashes with a disk; faulty \
-                   replicas that collude and send each node anything that signatures allow",
-        left_out: "the operations (a result is a position in the order of execution); fetching the state of a \
-                   checkpoint (it arrives with the proof); how requests reach replicas; MACs; tentative execution and \
-                   reads without agreement; proactive recovery",
-    };
-
-    const REDUCTIONS: Reductions = Reductions::STALE_MESSAGES;
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if params.first_liar + params.liars > params.replicas {
-            return Err(format!("there are only {} replicas, too few for the liars", params.replicas));
-        }
-        if params.window < params.numbers && !params.checkpoints {
-            return Err(
-                "without `checkpoints` the water marks never move: `window` must be at least `numbers`".to_owned()
-            );
-        }
-        if params.timed_out && params.views < 2 {
-            return Err("`timed_out` needs at least 2 views".to_owned());
-        }
-        Ok(Self { params, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        Roster::new()
-            .role("replica", Id::vec_from(0..self.params.replicas).into_iter().map(|id| self.replica(id)))
-            .role("client", (0..self.params.clients).map(|_| self.client()))
-    }
-
-    /// A message may arrive late, more than once, or never.
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn history(&self) {}
-
-    fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
-        self.is_over(node, message)
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all().into_iter().chain(witnesses::all()).collect()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::PrePrepare(Certificate { seq, view, request }) => "PRE-PREPARE view {view}, n {seq}: {request}",
             Msg::Prepare(Certificate { seq, view, request }) => "PREPARE view {view}, n {seq}: {request}",
@@ -298,5 +219,46 @@ impl Protocol for Pbft {
             Lie::NewView(Some(Certificate { seq, request, .. }), _) => "the faulty send NEW-VIEW, n {seq}: {request}",
             Lie::Reply(seq) => "the faulty send REPLY n {seq}",
         }
+    }
+
+    impl {
+        fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
+            self.is_over(node, message)
+        }
+    }
+}
+
+impl Params {
+    /// The size of a quorum: 2f + 1 for the paper's 3f + 1 replicas. With more replicas it grows, so that any two
+    /// quorums still share f + 1 members, one of which is correct.
+    fn quorum(&self) -> usize {
+        (2 * self.tolerated + 1).max((self.replicas + self.tolerated) / 2 + 1)
+    }
+}
+
+impl Pbft {
+    fn liars(&self) -> BTreeSet<Id> {
+        (self.params.first_liar..).take(self.params.liars).map(Id::from).gather()
+    }
+
+    fn replica(&self, id: Id) -> Member {
+        let (mut liars, params) = (self.liars(), self.params.clone());
+        if liars.contains(&id) {
+            return Member::Liar(Liar);
+        }
+        if params.silent {
+            // A silent liar never completes a count.
+            liars.clear();
+        }
+        let peers = Id::vec_from(0..params.replicas).into_iter().filter(|peer| *peer != id).collect();
+        let lies = lies::to_replica(&params, &liars);
+        Member::Correct(Replica { id, peers, liars, lies, params, deviations: self.deviations })
+    }
+
+    fn client(&self) -> Member {
+        let Params { tolerated, liars, silent, .. } = self.params;
+        let liars = if silent { 0 } else { liars };
+        let lies = lies::to_client(liars, self.params.numbers);
+        Member::Client(Client { tolerated, liars, lies, deviations: self.deviations })
     }
 }

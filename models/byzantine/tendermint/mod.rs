@@ -57,7 +57,7 @@ mod rules;
 mod start;
 mod validator;
 
-use quorate::model::{Deviations, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Roster};
+use quorate::model::Node;
 use quorate::{Envelope, Id};
 
 pub use member::{Liar, Member, State};
@@ -65,25 +65,99 @@ pub use message::{Block, Msg, Polka, Round, Timer};
 pub use start::Start;
 pub use validator::{Commands, Step, Validator, ValidatorState};
 
-quorate::params! {
+quorate::protocol! {
+    /// Tendermint consensus.
+    pub protocol Tendermint;
+    source "Buchman, Kwon and Milosevic, The latest gossip on BFT consensus (2018), algorithm 1";
+    modelled "one height: rotating proposers, prevotes and precommits, locked and valid blocks, timeouts, round \
+              skipping, restarts from disk; liars that collude and send each validator any proposal or vote";
+    left_out "further heights, voting power, changes of the validator set; growing timeouts (the last round has none); \
+              fetching a block (it arrives with its quorum)";
+
     /// The validators, the liars, and the bounds of the search.
     #[non_exhaustive]
-    pub struct Params {
+    params {
         /// Number of validators, each with one vote.
-        pub validators: usize = 4, in 3..=7;
+        validators = 4 in 3..=7,
         /// Number of validators that lie.
-        pub liars: usize = 1, in 0..=2;
+        liars = 1 in 0..=2,
         /// The id of the first liar, which is also the round in which it proposes.
-        pub first_liar: usize = 3, in 0..=6;
+        first_liar = 3 in 0..=6,
         /// Whether liars only stay silent, as if they had crashed.
-        pub silent: bool = false;
+        silent = false,
         /// Number of rounds. The last one has no timeouts.
-        pub rounds: usize = 1, in 1..=5;
+        rounds = 1 in 1..=5,
         /// Whether to leave out what only `termination` needs: nil votes, round skipping and gossip. Timeouts then
         /// fire without a quorum of votes, and the search is much smaller.
-        pub safety_only: bool = false;
+        safety_only = false,
         /// The state in which a run starts.
-        pub start: Start = Start::Empty;
+        start = Start::Empty,
+    }
+
+    /// Mistakes of a correct validator.
+    #[non_exhaustive]
+    deviations {
+        /// A validator locks a block on 2f prevotes, instead of 2f + 1.
+        PrevoteQuorumSmall breaks one_lock_per_round,
+        /// A validator decides on 2f precommits, instead of 2f + 1.
+        PrecommitQuorumSmall breaks agreement,
+        /// A validator does not check that a block is valid.
+        NoValidation breaks validity,
+        /// A locked validator prevotes for any proposal.
+        IgnoreLock breaks agreement,
+        /// A validator believes the valid round of a proposal without the prevotes of that round.
+        TrustValidRound breaks agreement,
+        /// A quorum of prevotes overrides a lock even if it is older than the lock.
+        UnlockOnOlder breaks agreement,
+        /// A validator does not save its lock.
+        ForgetLock breaks agreement,
+        /// A locked validator never prevotes for another block.
+        NeverUnlock breaks termination,
+        /// A proposer always proposes a new block, instead of its valid block.
+        IgnoreValidBlock breaks termination,
+        /// One message of a later round makes a validator skip to it, instead of f + 1.
+        SkipOnOne breaks termination,
+        /// A validator that decides does not relay the precommits.
+        KeepDecision breaks termination,
+        /// A validator counts its own precommit as soon as it prevotes, so it can decide without a lock. This is safe
+        /// only because it stops voting when it decides.
+        CountOwnPrecommitEarly harmless,
+        /// The round timer still fires after the decision, and the validator votes in the next round. This is safe
+        /// only because every precommit that was counted comes with a lock.
+        TimerAfterDecision harmless,
+    }
+
+    require params.liars == 0 || params.first_liar + params.liars <= params.validators,
+        "`first_liar` is {}, but must be at most {}", params.first_liar, params.validators - params.liars;
+    require params.rounds >= params.start.rounds_min(),
+        "this `start` needs at least {} rounds", params.start.rounds_min();
+    require params.start == Start::Empty || (params.validators, params.liars, params.first_liar) == (4, 1, 3),
+        "a start other than `empty` needs 4 validators, of which the last one lies";
+
+    role validator: [Member; params.validators] = protocol.member(id);
+    // Gossip delivers a message late, and more than once.
+    network Duplicating;
+    properties properties::all();
+
+    labels {
+        message {
+            message => "{message}",
+        }
+        timer {
+            Timer::Propose => "timeoutPropose",
+            Timer::Prevote => "timeoutPrevote",
+            Timer::Precommit => "timeoutPrecommit",
+            Timer::Gossip => "gossips its messages",
+        }
+        choice {
+            message => "the faulty send {message}",
+        }
+    }
+
+    impl {
+        fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
+            node.storage.is_some_and(|me| me.is_past(message.msg, &self.params))
+        }
     }
 }
 
@@ -116,48 +190,6 @@ impl Params {
     }
 }
 
-quorate::deviations! {
-    /// Mistakes of a correct validator.
-    #[non_exhaustive]
-    pub enum Deviation {
-        /// A validator locks a block on 2f prevotes, instead of 2f + 1.
-        PrevoteQuorumSmall = "prevote-quorum-small" breaks "one-lock-per-round";
-        /// A validator decides on 2f precommits, instead of 2f + 1.
-        PrecommitQuorumSmall = "precommit-quorum-small" breaks "agreement";
-        /// A validator does not check that a block is valid.
-        NoValidation = "no-validation" breaks "validity";
-        /// A locked validator prevotes for any proposal.
-        IgnoreLock = "ignore-lock" breaks "agreement";
-        /// A validator believes the valid round of a proposal without the prevotes of that round.
-        TrustValidRound = "trust-valid-round" breaks "agreement";
-        /// A quorum of prevotes overrides a lock even if it is older than the lock.
-        UnlockOnOlder = "unlock-on-older" breaks "agreement";
-        /// A validator does not save its lock.
-        ForgetLock = "forget-lock" breaks "agreement";
-        /// A locked validator never prevotes for another block.
-        NeverUnlock = "never-unlock" breaks "termination";
-        /// A proposer always proposes a new block, instead of its valid block.
-        IgnoreValidBlock = "ignore-valid-block" breaks "termination";
-        /// One message of a later round makes a validator skip to it, instead of f + 1.
-        SkipOnOne = "skip-on-one" breaks "termination";
-        /// A validator that decides does not relay the precommits.
-        KeepDecision = "keep-decision" breaks "termination";
-        /// A validator counts its own precommit as soon as it prevotes, so it can decide without a lock. This is safe
-        /// only because it stops voting when it decides.
-        CountOwnPrecommitEarly = "count-own-precommit-early" harmless;
-        /// The round timer still fires after the decision, and the validator votes in the next round. This is safe
-        /// only because every precommit that was counted comes with a lock.
-        TimerAfterDecision = "timer-after-decision" harmless;
-    }
-}
-
-/// Tendermint with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct Tendermint {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
 impl Tendermint {
     fn member(&self, id: Id) -> Member {
         if self.params.is_liar(id) {
@@ -166,72 +198,5 @@ impl Tendermint {
         let all = (0..self.params.validators).map(Id::from);
         let peers = all.filter(|peer| *peer != id && !self.params.is_liar(*peer)).collect();
         Member::Correct(Validator { id, peers, params: self.params.clone(), deviations: self.deviations })
-    }
-}
-
-impl Protocol for Tendermint {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "tendermint",
-        title: "Tendermint consensus",
-        source: "Buchman, Kwon and Milosevic, The latest gossip on BFT consensus (2018), algorithm 1",
-        modelled: "one height: rotating proposers, prevotes and precommits, locked and valid blocks, timeouts, round \
-                   skipping, restarts from disk; liars that collude and send each validator any proposal or vote",
-        left_out: "further heights, voting power, changes of the validator set; growing timeouts (the last round has \
-                   none); fetching a block (it arrives with its quorum)",
-    };
-
-    const REDUCTIONS: Reductions = Reductions::STALE_MESSAGES;
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        let Params { validators, liars, first_liar, .. } = params;
-        if liars > 0 && first_liar + liars > validators {
-            return Err(format!("`first_liar` is {first_liar}, but must be at most {}", validators - liars));
-        }
-        if params.rounds < params.start.rounds_min() {
-            return Err(format!("this `start` needs at least {} rounds", params.start.rounds_min()));
-        }
-        if params.start != Start::Empty && (validators, liars, first_liar) != (4, 1, 3) {
-            return Err("a start other than `empty` needs 4 validators, of which the last one lies".to_owned());
-        }
-        Ok(Self { params, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        Roster::new().role("validator", (0..self.params.validators).map(|id| self.member(Id::from(id))))
-    }
-
-    /// Gossip delivers a message late, and more than once.
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn history(&self) {}
-
-    fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
-        node.storage.is_some_and(|me| me.is_past(message.msg, &self.params))
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
-        message {
-            message => "{message}",
-        }
-        timer {
-            Timer::Propose => "timeoutPropose",
-            Timer::Prevote => "timeoutPrevote",
-            Timer::Precommit => "timeoutPrecommit",
-            Timer::Gossip => "gossips its messages",
-        }
-        choice {
-            message => "the faulty send {message}",
-        }
     }
 }

@@ -37,11 +37,9 @@
 
 mod race;
 
-use quorate::model::{
-    Cause, Deviations, Measure, Observable, Property, PropertyBuilder, Protocol, ProtocolInfo, Roster, World,
-};
+use quorate::model::{Cause, Measure, Observable, Property, PropertyBuilder, World};
 use quorate::system::Evidence;
-use quorate::{Id, choice_param, deviations, params};
+use quorate::{Id, choice_param};
 
 pub use race::{Mining, Next, Race, Stage};
 
@@ -55,49 +53,79 @@ choice_param! {
     }
 }
 
-params! {
+quorate::protocol! {
+    /// Double spending against proof of work.
+    pub protocol DoubleSpend;
+    source "Nakamoto, Bitcoin: A Peer-to-Peer Electronic Cash System (2008), 11, https://bitcoin.org/bitcoin.pdf; \
+            Rosenfeld, Analysis of Hashrate-Based Double Spending (2014)";
+    modelled "The lengths of the honest chain and the attacker's, until the payee delivers and then until the attacker \
+              catches up or gives up; each side finds blocks in proportion to its share of the work";
+    left_out "The chains (only their lengths count), delays of announcements (they make the attacker's share larger), \
+              an attacker that never gives up (the omitted probability is at most (q/p)^(z+patience))";
+
     /// The payee's policy and the attacker's resources.
-    pub struct Sizes {
+    params Sizes {
         /// The paper's z: how many blocks are linked after that of the payment when the payee delivers.
-        pub confirmations: usize = 6, in 0..=60;
+        confirmations = 6 in 0..=60,
         /// The paper's q: the attacker's share of the work, in percent.
-        pub attacker_percent: usize = 10, in 0..=49;
+        attacker_percent = 10 in 0..=49,
         /// How many blocks the attacker has found when the payee delivers.
-        pub progress: Progress = Progress::Counted;
+        progress = Progress::Counted,
         /// How many blocks further behind than z the attacker gives up.
-        pub patience: usize = 10, in 1..=60;
+        patience = 10 in 1..=60,
         /// How many blocks the attacker finds at most; 0 for no limit.
-        pub attacker_blocks: usize = 0, in 0..=60;
+        attacker_blocks = 0 in 0..=60,
     }
-}
 
-deviations! {
     /// Mistakes of a payee.
-    pub enum Deviation {
+    deviations {
         /// It delivers one block too early.
-        DeliverEarly = "deliver-early" breaks "irreversible";
+        DeliverEarly breaks irreversible,
         /// It publishes its key long before the payment, so that the payer can mine a block ahead.
-        KeyInAdvance = "key-in-advance" breaks "irreversible";
+        KeyInAdvance breaks irreversible,
     }
-}
 
-/// One payment, and the attempt to undo it.
-#[derive(Clone, Debug)]
-pub struct DoubleSpend {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
+    role mining: Mining = Mining { sizes: params.clone(), deviations };
+    properties all_properties();
+
+    labels {
+        choice {
+            Next::Honest => "an honest miner finds a block",
+            Next::Attacker => "the attacker finds a block",
+            Next::Found(blocks) => "the attacker finds {blocks} while the payee waits",
+        }
+    }
+
+    impl {
+        fn observables() -> Vec<Observable<Self>> {
+            let reversed = |_: &Self, world: &World<'_, Self>| {
+                world.nodes.iter().any(|node| node.state.is_some_and(|race| race.stage == Stage::Reversed))
+            };
+            vec![Measure::new("reversed", "Whether the payment is undone").happens(reversed)]
+        }
+
+        /// Section 11: the next block is the attacker's with probability q.
+        fn weight(&self, _: Id, cause: &Cause<'_, Mining>) -> f64 {
+            match cause {
+                Cause::Choose(Next::Honest) => 1.0 - self.share(),
+                Cause::Choose(Next::Attacker) => self.share(),
+                Cause::Choose(Next::Found(found)) => self.poisson(*found),
+                Cause::Start | Cause::Deliver { .. } | Cause::Timeout(()) | Cause::Crash | Cause::Restart => 1.0,
+            }
+        }
+    }
 }
 
 impl DoubleSpend {
     /// The attacker's share of the work.
     fn share(&self) -> f64 {
-        self.sizes.attacker_percent as f64 / 100.0
+        self.params.attacker_percent as f64 / 100.0
     }
 
     /// The probability that the attacker finds this many blocks while z honest ones are found, by a Poisson
     /// distribution; for z itself, z or more.
     fn poisson(&self, found: usize) -> f64 {
-        let z = self.sizes.confirmations;
+        let z = self.params.confirmations;
         let mean = z as f64 * self.share() / (1.0 - self.share());
         let mut density = (-mean).exp();
         let mut below = 0.0;
@@ -109,77 +137,22 @@ impl DoubleSpend {
     }
 }
 
-impl Protocol for DoubleSpend {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "double-spend",
-        title: "Double spending against proof of work",
-        source: "Nakamoto, Bitcoin: A Peer-to-Peer Electronic Cash System (2008), 11, https://bitcoin.org/bitcoin.pdf; \
-                 Rosenfeld, Analysis of Hashrate-Based Double Spending (2014)",
-        modelled: "The lengths of the honest chain and the attacker's, until the payee delivers and then until the \
-                   attacker catches up or gives up; each side finds blocks in proportion to its share of the work",
-        left_out: "The chains (only their lengths count), delays of announcements (they make the attacker's share \
-                   larger), an attacker that never gives up (the omitted probability is at most (q/p)^(z+patience))",
+fn all_properties() -> Vec<Property<DoubleSpend>> {
+    let stands = |claim: PropertyBuilder<DoubleSpend>, sentence: &'static str, is_there: fn(Stage) -> bool| {
+        claim.by_nodes(
+            move |_: &DoubleSpend, node| node.state.is_some_and(|race| is_there(race.stage)),
+            move |_, there| there.contains(&true).then(|| Evidence::new(sentence)),
+        )
     };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Mining;
-    type History = ();
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Mining> {
-        Roster::new().role("mining", [Mining { sizes: self.sizes.clone(), deviations: self.deviations }])
-    }
-
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        let stands = |claim: PropertyBuilder<Self>, sentence: &'static str, is_there: fn(Stage) -> bool| {
-            claim.by_nodes(
-                move |_: &Self, node| node.state.is_some_and(|race| is_there(race.stage)),
-                move |_, there| there.contains(&true).then(|| Evidence::new(sentence)),
-            )
-        };
-        let irreversible = "A payment for which the payee has delivered is not undone";
-        let delivered = "The payee has delivered, and the attacker is behind";
-        let given_up = "The attacker gives up";
-        let caught_up = "the attacker's chain is as long as the honest one, and the payment is undone";
-        vec![
-            stands(Property::always("irreversible", irreversible), caught_up, |stage| stage == Stage::Reversed),
-            stands(Property::sometimes("delivered", delivered), "the payee has delivered", |stage| {
-                matches!(stage, Stage::Delivered { .. })
-            }),
-            stands(Property::sometimes("given-up", given_up), "the attacker has given up", |stage| {
-                stage == Stage::GivenUp
-            }),
-        ]
-    }
-
-    fn observables() -> Vec<Observable<Self>> {
-        let reversed = |_: &Self, world: &World<'_, Self>| {
-            world.nodes.iter().any(|node| node.state.is_some_and(|race| race.stage == Stage::Reversed))
-        };
-        vec![Measure::new("reversed", "Whether the payment is undone").happens(reversed)]
-    }
-
-    /// Section 11: the next block is the attacker's with probability q.
-    fn weight(&self, _: Id, cause: &Cause<'_, Mining>) -> f64 {
-        match cause {
-            Cause::Choose(Next::Honest) => 1.0 - self.share(),
-            Cause::Choose(Next::Attacker) => self.share(),
-            Cause::Choose(Next::Found(found)) => self.poisson(*found),
-            Cause::Start | Cause::Deliver { .. } | Cause::Timeout(()) | Cause::Crash | Cause::Restart => 1.0,
-        }
-    }
-
-    quorate::labels! {
-        choice {
-            Next::Honest => "an honest miner finds a block",
-            Next::Attacker => "the attacker finds a block",
-            Next::Found(blocks) => "the attacker finds {blocks} while the payee waits",
-        }
-    }
+    let irreversible = "A payment for which the payee has delivered is not undone";
+    let delivered = "The payee has delivered, and the attacker is behind";
+    let given_up = "The attacker gives up";
+    let caught_up = "the attacker's chain is as long as the honest one, and the payment is undone";
+    vec![
+        stands(Property::always("irreversible", irreversible), caught_up, |stage| stage == Stage::Reversed),
+        stands(Property::sometimes("delivered", delivered), "the payee has delivered", |stage| {
+            matches!(stage, Stage::Delivered { .. })
+        }),
+        stands(Property::sometimes("given-up", given_up), "the attacker has given up", |stage| stage == Stage::GivenUp),
+    ]
 }

@@ -44,10 +44,8 @@ mod ghost;
 mod node;
 mod properties;
 
-use quorate::model::{
-    Assumption, Deviations, Facts, Measure, Observable, Property, Protocol, ProtocolInfo, Roster, Step, WriteAhead,
-};
-use quorate::{Actor, Id, Out, deviations, params};
+use quorate::Id;
+use quorate::model::{Assumption, Facts, Measure, Observable, Step};
 use serde::Serialize;
 
 pub use attacker::{Attacker, AttackerState};
@@ -55,41 +53,86 @@ pub use chain::{Block, Chain};
 pub use ghost::{Announced, Fact};
 pub use node::{Node, NodeState};
 
-params! {
-    /// The numbers of nodes and blocks, and when a block is confirmed.
-    pub struct Sizes {
-        /// Number of honest miners.
-        pub miners: usize = 2, in 1..=4;
-        /// Number of blocks that each honest miner finds.
-        pub blocks: usize = 2, in 1..=8;
-        /// Number of honest nodes that only keep the chain, such as a merchant's.
-        pub observers: usize = 0, in 0..=3;
-        /// Number of blocks that confirm a block: itself and those above it.
-        pub confirmations: usize = 2, in 1..=8;
-        /// Number of blocks that the attacker finds; 0 for no attacker.
-        pub attacker_blocks: usize = 0, in 0..=8;
-        /// Whether the attacker also makes invalid blocks.
-        pub forges: bool = false;
-    }
-}
+quorate::protocol! {
+    /// Proof of work, longest chain.
+    pub protocol ProofOfWork;
+    source "Nakamoto, Bitcoin: A Peer-to-Peer Electronic Cash System (2008), 4, 5, 11, \
+            https://bitcoin.org/bitcoin.pdf; Garay, Kiayias and Leonardos, The Bitcoin Backbone Protocol (2015)";
+    modelled "Blocks one by one, announcements that take any time, the longest-chain rule (the first chain wins a \
+              tie), confirmations; an attacker with a number of blocks, which mines in secret and publishes at any \
+              time";
+    left_out "Hashes, difficulty and time (miners find blocks in any order), requests for parents (an announcement \
+              carries its chain), what is in a block (a payment and its reversal are on two chains)";
 
-deviations! {
+    /// The numbers of nodes and blocks, and when a block is confirmed.
+    params Sizes {
+        /// Number of honest miners.
+        miners = 2 in 1..=4,
+        /// Number of blocks that each honest miner finds.
+        blocks = 2 in 1..=8,
+        /// Number of honest nodes that only keep the chain, such as a merchant's.
+        observers = 0 in 0..=3,
+        /// Number of blocks that confirm a block: itself and those above it.
+        confirmations = 2 in 1..=8,
+        /// Number of blocks that the attacker finds; 0 for no attacker.
+        attacker_blocks = 0 in 0..=8,
+        /// Whether the attacker also makes invalid blocks.
+        forges = false,
+    }
+
     /// Mistakes of an honest node.
-    pub enum Deviation {
+    deviations {
         /// It adopts a chain that is only as long as its own.
-        AcceptEqual = "accept-equal" breaks "finality";
+        AcceptEqual breaks finality,
         /// It confirms a block one block too early.
-        ConfirmEarly = "confirm-early" breaks "finality";
+        ConfirmEarly breaks finality,
         /// It adopts each chain that arrives, also a shorter one.
-        AcceptShorter = "accept-shorter" breaks "growth";
+        AcceptShorter breaks growth,
         /// It does not validate blocks.
-        AcceptInvalid = "accept-invalid" breaks "validity";
+        AcceptInvalid breaks validity,
         /// It never gives up a block of its chain.
-        NeverReorganise = "never-reorganise" breaks "same-height";
+        NeverReorganise breaks same_height,
         /// After a crash it starts from the genesis block, although its disk has a longer chain.
-        ForgetChain = "forget-chain" breaks "growth";
+        ForgetChain breaks growth,
         /// A miner does not announce its blocks.
-        Withhold = "withhold" breaks "chain-quality";
+        Withhold breaks chain_quality,
+    }
+
+    role miner: [Member; params.miners] = protocol.node(index, params.blocks);
+    role observer: [Member; params.observers] = protocol.node(id.into(), 0);
+    role attacker: [Member; usize::from(params.attacker_blocks > 0)] = Member::Attacker(Attacker {
+        id,
+        peers: [miner, observer].concat(),
+        blocks: params.attacker_blocks,
+        forges: params.forges,
+    });
+    history Announced;
+    properties properties::all();
+
+    labels {
+        message {
+            chain => "chain {chain}",
+        }
+        timer {
+            Timer::Mine => "mines a block",
+            Timer::Fork => "forks the public chain in secret",
+            Timer::Forge => "mines an invalid block",
+            Timer::Publish => "publishes its secret chain",
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+            facts.extend(ghost::announced(step));
+        }
+
+        fn assumptions() -> Vec<Assumption<Self>> {
+            vec![properties::prompt_delivery()]
+        }
+
+        fn observables() -> Vec<Observable<Self>> {
+            all_observables()
+        }
     }
 }
 
@@ -141,26 +184,19 @@ impl State {
     }
 }
 
-/// The longest-chain rule, and an attacker.
-#[derive(Clone, Debug)]
-pub struct ProofOfWork {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
 impl ProofOfWork {
     /// How many nodes are honest: they come first.
     fn honest(&self) -> usize {
-        self.sizes.miners + self.sizes.observers
+        self.params.miners + self.params.observers
     }
 
     fn everyone(&self) -> usize {
-        self.honest() + usize::from(self.sizes.attacker_blocks > 0)
+        self.honest() + usize::from(self.params.attacker_blocks > 0)
     }
 
     /// The confirmed prefix of a chain.
     fn confirmed(&self, chain: &Chain) -> Chain {
-        let on_top = self.sizes.confirmations - 1;
+        let on_top = self.params.confirmations - 1;
         let early = usize::from(self.deviations.has(Deviation::ConfirmEarly));
         chain.up_to((chain.height() + early).saturating_sub(on_top))
     }
@@ -169,84 +205,16 @@ impl ProofOfWork {
         let peers = (0..self.everyone()).filter(|peer| *peer != ix).map(Id::from).collect();
         Member::Node(Node { id: Id::from(ix), peers, blocks, deviations: self.deviations })
     }
-
-    fn attacker(&self) -> Member {
-        Member::Attacker(Attacker {
-            id: Id::from(self.honest()),
-            peers: (0..self.honest()).map(Id::from).collect(),
-            blocks: self.sizes.attacker_blocks,
-            forges: self.sizes.forges,
-        })
-    }
 }
 
-impl Protocol for ProofOfWork {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "proof-of-work",
-        title: "Proof of work, longest chain",
-        source: "Nakamoto, Bitcoin: A Peer-to-Peer Electronic Cash System (2008), 4, 5, 11, \
-                 https://bitcoin.org/bitcoin.pdf; Garay, Kiayias and Leonardos, The Bitcoin Backbone Protocol (2015)",
-        modelled: "Blocks one by one, announcements that take any time, the longest-chain rule (the first chain wins a \
-                   tie), confirmations; an attacker with a number of blocks, which mines in secret and publishes at \
-                   any time",
-        left_out: "Hashes, difficulty and time (miners find blocks in any order), requests for parents (an \
-                   announcement carries its chain), what is in a block (a payment and its reversal are on two chains)",
+fn all_observables() -> Vec<Observable<ProofOfWork>> {
+    let deepest = |_: &ProofOfWork, world: &quorate::model::World<'_, ProofOfWork>| {
+        let depths = world.nodes.iter().map(|node| match node.state {
+            Some(State::Node(node)) => node.deepest,
+            Some(State::Attacker(_)) | None => 0,
+        });
+        depths.max().unwrap_or_default() as f64
     };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = Announced;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let Sizes { miners, blocks, .. } = self.sizes;
-        Roster::new()
-            .role("miner", (0..miners).map(|ix| self.node(ix, blocks)))
-            .role("observer", (miners..self.honest()).map(|ix| self.node(ix, 0)))
-            .role("attacker", (self.honest()..self.everyone()).map(|_| self.attacker()))
-    }
-
-    fn history(&self) -> Announced {
-        Announced::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
-        facts.extend(ghost::announced(step));
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    fn assumptions() -> Vec<Assumption<Self>> {
-        vec![properties::prompt_delivery()]
-    }
-
-    fn observables() -> Vec<Observable<Self>> {
-        let deepest = |_: &Self, world: &quorate::model::World<'_, Self>| {
-            let depths = world.nodes.iter().map(|node| match node.state {
-                Some(State::Node(node)) => node.deepest,
-                Some(State::Attacker(_)) | None => 0,
-            });
-            depths.max().unwrap_or_default() as f64
-        };
-        let about = "The deepest reorganisation at an honest node, in blocks";
-        vec![Measure::new("deepest-reorganisation", about).at_end(deepest)]
-    }
-
-    quorate::labels! {
-        message {
-            chain => "chain {chain}",
-        }
-        timer {
-            Timer::Mine => "mines a block",
-            Timer::Fork => "forks the public chain in secret",
-            Timer::Forge => "mines an invalid block",
-            Timer::Publish => "publishes its secret chain",
-        }
-    }
+    let about = "The deepest reorganisation at an honest node, in blocks";
+    vec![Measure::new("deepest-reorganisation", about).at_end(deepest)]
 }

@@ -108,7 +108,7 @@ fn chain_quality() -> Property<ProofOfWork> {
     Property::eventually_always("chain-quality", property).by_nodes(
         |protocol: &ProofOfWork, node| {
             let confirmed = protocol.confirmed(&read(node)?);
-            Some((0..protocol.sizes.miners).any(|miner| confirmed.has_block_of(Id::from(miner))))
+            Some((0..protocol.params.miners).any(|miner| confirmed.has_block_of(Id::from(miner))))
         },
         |_, has| {
             let id = Id::from(has.iter().position(|has| *has == Some(false))?);

@@ -80,8 +80,8 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
-use quorate::model::{Deviations, Facts, Gather, NetworkKind, Property, Protocol, ProtocolInfo, Roster, Step};
-use quorate::{Actor, Id, Out, choice_param, deviations, params};
+use quorate::model::{Facts, Gather, Step};
+use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -104,52 +104,102 @@ choice_param! {
     }
 }
 
-params! {
-    /// The size of the cluster, and the timing assumptions.
-    pub struct Sizes {
-        /// Number of participants.
-        pub participants: usize = 2, in 1..=5;
-        /// How a node learns that another has crashed.
-        pub detector: Detector = Detector::Perfect;
-        /// With timeouts: the longest message delay that nodes assume, in milliseconds.
-        pub delay: usize = 1, in 1..=4;
-        /// How a message to all participants is sent.
-        pub multicast: Multicast = Multicast::OneByOne;
-    }
-}
+quorate::protocol! {
+    /// Three-phase commit.
+    pub protocol ThreePhase;
+    name "three-phase-commit";
+    source "Skeen, Nonblocking Commit Protocols (1981); Bernstein, Hadzilacos and Goodman, Concurrency Control and \
+            Recovery in Database Systems (1987), 7.5";
+    modelled "One transaction, three phases, the termination protocol with any number of backups, permanent crashes. \
+              Three failure detectors: perfect (a restart step marks the detection of a crash), timeouts of one round \
+              trip (timed mode), or none (a wait may end at any moment). A multicast is one send per step.";
+    left_out "The work of the transaction (a non-deterministic choice between Yes and No), other transactions (they \
+              share nothing with this one), recovery (no node waits for it), lost messages (the papers assume none), \
+              partitions (the detector `none` includes their runs).";
 
-deviations! {
+    /// The size of the cluster, and the timing assumptions.
+    params Sizes {
+        /// Number of participants.
+        participants = 2 in 1..=5,
+        /// How a node learns that another has crashed.
+        detector = Detector::Perfect,
+        /// With timeouts: the longest message delay that nodes assume, in milliseconds.
+        delay = 1 in 1..=4,
+        /// How a message to all participants is sent.
+        multicast = Multicast::OneByOne,
+    }
+
     /// Mistakes of a coordinator or a participant.
-    pub enum Deviation {
+    deviations {
         /// There is no termination protocol. When the coordinator crashes, an uncertain participant aborts and a
         /// committable one commits.
-        SimpleTimeouts = "simple-timeouts" breaks "agreement";
+        SimpleTimeouts breaks agreement,
         /// A backup commits without first sending PreCommit to uncertain participants.
-        SkipPreCommit = "skip-pre-commit" breaks "agreement";
+        SkipPreCommit breaks agreement,
         /// A backup aborts although a participant is committable.
-        AbortCommittable = "abort-committable" breaks "agreement";
+        AbortCommittable breaks agreement,
         /// The coordinator aborts when a participant crashes before acknowledging PreCommit.
-        AbortWithoutAck = "abort-without-ack" breaks "agreement";
+        AbortWithoutAck breaks agreement,
         /// A participant still accepts messages from nodes that it considers crashed.
-        ListenToTheDead = "listen-to-the-dead" breaks "agreement";
+        ListenToTheDead breaks agreement,
         /// A restarted node rejoins with the state in its log.
-        Rejoin = "rejoin" breaks "agreement";
+        Rejoin breaks agreement,
         /// The coordinator commits without waiting for acknowledgements.
-        CommitWithoutAcks = "commit-without-acks" breaks "concurrency-set";
+        CommitWithoutAcks breaks concurrency_set,
         /// The coordinator proceeds without the votes of crashed participants.
-        VotesOfTheLiving = "votes-of-the-living" breaks "commit-validity";
+        VotesOfTheLiving breaks commit_validity,
         /// A backup keeps waiting for crashed participants.
-        WaitForTheDead = "wait-for-the-dead" breaks "non-blocking";
+        WaitForTheDead breaks non_blocking,
         /// Only the first participant takes the coordinator's place.
-        OneBackup = "one-backup" breaks "non-blocking";
+        OneBackup breaks non_blocking,
         /// A backup that has already decided does not send the outcome.
-        DecidedStaySilent = "decided-stay-silent" breaks "non-blocking";
+        DecidedStaySilent breaks non_blocking,
         /// The coordinator decides at the first vote, without waiting for the others.
-        DecideEarly = "decide-early" breaks "abort-validity";
+        DecideEarly breaks abort_validity,
         /// A participant aborts when the coordinator crashes, regardless of its own state.
-        AbortOnCrash = "abort-on-crash" breaks "irrevocable";
+        AbortOnCrash breaks irrevocable,
         /// A participant that has decided obeys another outcome. A coordinator that has lost its log may send one.
-        ObeyAgain = "obey-again" breaks "irrevocable";
+        ObeyAgain breaks irrevocable,
+    }
+
+    role coordinator: ThreePhaseActor = ThreePhaseActor::Coordinator(Coordinator {
+        participants: participant.iter().copied().gather(),
+        sizes: params.clone(),
+        deviations,
+    });
+    role participant: [ThreePhaseActor; params.participants] = ThreePhaseActor::Participant(Participant {
+        me: id,
+        coordinator,
+        peers: peers.into_iter().gather(),
+        sizes: params.clone(),
+        deviations,
+    });
+    history Ledger = Ledger::new(participant.iter().copied().gather());
+    network Fifo;
+    properties properties::properties();
+
+    labels {
+        message {
+            Msg::Yes => "vote Yes",
+            Msg::No => "vote No",
+            Msg::StateReq => "what is your state?",
+            Msg::StateIs(phase) => "state {phase:?}",
+            Msg::Down => "the sender has crashed",
+            Msg::Gone(node) => "{node:?} has timed out",
+        }
+        timer {
+            Overdue(node) => "stops waiting for {node:?}",
+        }
+        choice {
+            Pick::SendTo(to) => "sends next to {to:?}",
+            Pick::Vote(vote) => "votes {vote:?}",
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, ThreePhaseActor>, facts: &mut Facts<Fact>) {
+            properties::observe(step, facts);
+        }
     }
 }
 
@@ -386,100 +436,6 @@ impl Actor for ThreePhaseActor {
             (Self::Participant(me), State::Participant(state), Pick::SendTo(to)) => me.send_next(state, to, out),
             (Self::Participant(me), State::Participant(state), Pick::Vote(vote)) => me.vote(state, vote, out),
             (Self::Coordinator(_) | Self::Participant(_), _, _) => unreachable!("{ROLE_KEPT}"),
-        }
-    }
-}
-
-/// Three-phase commit of one transaction.
-#[derive(Clone, Debug)]
-pub struct ThreePhase {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
-impl ThreePhase {
-    /// The coordinator's id.
-    const COORDINATOR: usize = 0;
-
-    /// The participants' ids.
-    fn participants(&self) -> BTreeSet<Id> {
-        (1..=self.sizes.participants).map(Id::from).gather()
-    }
-}
-
-impl Protocol for ThreePhase {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "three-phase-commit",
-        title: "Three-phase commit",
-        source: "Skeen, Nonblocking Commit Protocols (1981); Bernstein, Hadzilacos and Goodman, Concurrency Control \
-                 and Recovery in Database Systems (1987), 7.5",
-        modelled: "One transaction, three phases, the termination protocol with any number of backups, permanent \
-                   crashes. Three failure detectors: perfect (a restart step marks the detection of a crash), timeouts \
-                   of one round trip (timed mode), or none (a wait may end at any moment). A multicast is one send per \
-                   step.",
-        left_out: "The work of the transaction (a non-deterministic choice between Yes and No), other transactions \
-                   (they share nothing with this one), recovery (no node waits for it), lost messages (the papers \
-                   assume none), partitions (the detector `none` includes their runs).",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = ThreePhaseActor;
-    type History = Ledger;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { sizes, deviations })
-    }
-
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Fifo
-    }
-
-    fn roster(&self) -> Roster<ThreePhaseActor> {
-        let coordinator = ThreePhaseActor::Coordinator(Coordinator {
-            participants: self.participants(),
-            sizes: self.sizes.clone(),
-            deviations: self.deviations,
-        });
-        let participants = self.participants().into_iter().map(|me| {
-            ThreePhaseActor::Participant(Participant {
-                me,
-                coordinator: Id::from(Self::COORDINATOR),
-                peers: self.participants().into_iter().filter(|peer| *peer != me).gather(),
-                sizes: self.sizes.clone(),
-                deviations: self.deviations,
-            })
-        });
-        Roster::new().role("coordinator", [coordinator]).role("participant", participants)
-    }
-
-    fn history(&self) -> Ledger {
-        Ledger::new(self.participants())
-    }
-
-    fn observe(&self, step: &Step<'_, ThreePhaseActor>, facts: &mut Facts<Fact>) {
-        properties::observe(step, facts);
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::properties()
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Yes => "vote Yes",
-            Msg::No => "vote No",
-            Msg::StateReq => "what is your state?",
-            Msg::StateIs(phase) => "state {phase:?}",
-            Msg::Down => "the sender has crashed",
-            Msg::Gone(node) => "{node:?} has timed out",
-        }
-        timer {
-            Overdue(node) => "stops waiting for {node:?}",
-        }
-        choice {
-            Pick::SendTo(to) => "sends next to {to:?}",
-            Pick::Vote(vote) => "votes {vote:?}",
         }
     }
 }

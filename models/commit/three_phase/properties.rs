@@ -12,6 +12,9 @@ use crate::commit::decision::{Outcome, Vote};
 use crate::commit::ledger::{self, Excuse};
 use crate::commit::properties::{self, Deciding, Judged};
 
+/// The coordinator's id: it is the first role.
+const COORDINATOR: usize = 0;
+
 /// What the observer records.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub struct Ledger {
@@ -188,7 +191,7 @@ fn readings(protocol: &ThreePhase, world: &World<'_, ThreePhase>) -> Vec<Reading
 
 /// Whether at least one participant is up, and all that are up have this outcome.
 fn living_participants(readings: &[Reading], decided: impl Fn(Option<Outcome>) -> bool) -> bool {
-    let mut living = readings[ThreePhase::COORDINATOR + 1..].iter().filter(|node| node.live).peekable();
+    let mut living = readings[COORDINATOR + 1..].iter().filter(|node| node.live).peekable();
     living.peek().is_some() && living.all(|node| decided(node.phase.outcome()))
 }
 
@@ -202,7 +205,7 @@ fn abort_after_no() -> Property<ThreePhase> {
 
 /// Whether the coordinator has left no outcome and all participants that are up have this one.
 fn terminated(readings: &[Reading], outcome: Outcome) -> bool {
-    let coordinator = readings[ThreePhase::COORDINATOR];
+    let coordinator = readings[COORDINATOR];
     !coordinator.live
         && coordinator.phase.outcome().is_none()
         && living_participants(readings, |decided| decided == Some(outcome))

@@ -11,6 +11,9 @@ use crate::commit::decision::{Outcome, Vote};
 use crate::commit::ledger::{Excuse, Offence};
 use crate::commit::properties::{self, Deciding, Judged};
 
+/// The coordinator's id: it is the first role.
+const COORDINATOR: usize = 0;
+
 impl Deciding for TwoPhase {
     fn outcome(log: &Record) -> Option<Outcome> {
         log.outcome()
@@ -148,7 +151,7 @@ fn acknowledged_logged() -> Property<TwoPhase> {
 /// Whether a participant that is up has decided; `None` for all other nodes. This reads the volatile state; other
 /// properties cover the log. A participant that restarts with an empty log is undecided.
 fn up_and_decided(_: &TwoPhase, node: &Node<'_, TwoPhaseActor>) -> Option<bool> {
-    let is_participant = node.id != Id::from(TwoPhase::COORDINATOR);
+    let is_participant = node.id != Id::from(COORDINATOR);
     (is_participant && node.state.is_some()).then(|| decided(node.state).is_some())
 }
 
@@ -189,7 +192,7 @@ fn outcome_spreads() -> Property<TwoPhase> {
 }
 
 fn every_participant(logs: &[Option<Outcome>], outcome: Outcome) -> bool {
-    logs.iter().enumerate().all(|(ix, log)| ix == TwoPhase::COORDINATOR || *log == Some(outcome))
+    logs.iter().enumerate().all(|(ix, log)| ix == COORDINATOR || *log == Some(outcome))
 }
 
 fn all_logs(world: &World<'_, TwoPhase>) -> Vec<Option<Outcome>> {
@@ -223,7 +226,7 @@ fn prepared_alone() -> Property<TwoPhase> {
     Property::sometimes("prepared-alone", "A participant is prepared while the coordinator is down").by_nodes(
         |_: &TwoPhase, node| (node.state.is_some(), node.storage == Some(&Record::Prepared)),
         |_, nodes| {
-            let (coordinator_up, _) = nodes[TwoPhase::COORDINATOR];
+            let (coordinator_up, _) = nodes[COORDINATOR];
             let id = Id::from(nodes.iter().position(|(_, prepared)| *prepared)?);
             (!coordinator_up).then(|| Evidence::new(format!("{id:?} is prepared and the coordinator is down")))
         },

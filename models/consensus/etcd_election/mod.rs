@@ -20,45 +20,75 @@
 mod server;
 
 use quorate::Id;
-use quorate::model::{Deviations, Facts, LogInvariant, NetworkKind, Property, Protocol, ProtocolInfo, Roster, Step};
+use quorate::model::{Facts, LogInvariant, Property, Step};
 use quorate::system::Evidence;
 use serde::Serialize;
 
 pub use self::server::{Durable, Msg, Server, ServerState, Timer};
 
-quorate::params! {
+quorate::protocol! {
+    /// The elections of etcd.
+    pub protocol EtcdElection;
+    source "https://github.com/etcd-io/raft: raft.go; the logs of etcd 3.4";
+    modelled "terms, votes, pre-votes, check-quorum, transfer of leadership, restarts";
+    left_out "entries, so any vote that the term allows may be granted; the lease of check-quorum, which only \
+              suppresses votes; changes of membership; learners";
+
     /// The size of the cluster, the options, and the bounds.
     #[non_exhaustive]
-    pub struct Params {
+    params {
         /// Number of servers.
-        pub servers: usize = 3, in 1..=9;
+        servers = 3 in 1..=9,
         /// Whether `elections` bounds the runs. Turn it off to check a log; a full search then never ends.
-        pub bounded: bool = true;
+        bounded = true,
         /// Number of terms with elections. The first is term 2.
-        pub elections: usize = 1, in 1..=8;
+        elections = 1 in 1..=8,
         /// Whether a server collects pre-votes before it starts an election: etcd's `--pre-vote`.
-        pub pre_vote: bool = false;
+        pre_vote = false,
         /// Whether a leader may step down because it has not heard from a majority.
-        pub check_quorum: bool = true;
+        check_quorum = true,
         /// Whether a leader may ask a follower to start an election without pre-votes, as it does when it is stopped.
-        pub transfer: bool = false;
+        transfer = false,
     }
-}
 
-quorate::deviations! {
     /// Mistakes of a server.
     #[non_exhaustive]
-    pub enum Deviation {
+    deviations {
         /// It votes for several candidates in one term.
-        VoteMany = "vote-many" breaks "election-safety";
+        VoteMany breaks election_safety,
     }
-}
 
-/// etcd's elections with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct EtcdElection {
-    params: Params,
-    deviations: Deviations<Deviation>,
+    role server: [Server; params.servers] = Server { params: params.clone(), deviations };
+    network Duplicating;
+    history History;
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::Term { term } => "any message of term {term}",
+            Msg::PreVote { term } => "MsgPreVote term {term}",
+            Msg::PreVoteResp { term } => "MsgPreVoteResp term {term}",
+            Msg::Vote { term } => "MsgVote term {term}",
+            Msg::VoteResp { term } => "MsgVoteResp term {term}",
+            Msg::Heartbeat { term } => "MsgHeartbeat term {term}",
+        }
+        timer {
+            Timer::PreCampaign => "asks for pre-votes",
+            Timer::Campaign => "starts an election",
+            Timer::GiveUp => "a majority has refused",
+            Timer::NoQuorum => "has not heard from a majority",
+        }
+    }
+
+    impl {
+        const LOG_INVARIANTS: &'static [LogInvariant] =
+            &[LogInvariant::one_node("election-safety", "role", "Leader", "durable.term")];
+
+        fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<(usize, Id)>) {
+            let [before, after] = [step.before, step.after].map(|state| state.and_then(ServerState::leads));
+            facts.extend(after.filter(|_| after != before).map(|term| (term, step.node)));
+        }
+    }
 }
 
 /// The terms and leaders of all elections that were won, sorted.
@@ -75,69 +105,11 @@ impl quorate::model::History for History {
     }
 }
 
-impl Protocol for EtcdElection {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "etcd-election",
-        title: "The elections of etcd",
-        source: "https://github.com/etcd-io/raft: raft.go; the logs of etcd 3.4",
-        modelled: "terms, votes, pre-votes, check-quorum, transfer of leadership, restarts",
-        left_out: "entries, so any vote that the term allows may be granted; the lease of check-quorum, which only \
-                   suppresses votes; changes of membership; learners",
-    };
-
-    const LOG_INVARIANTS: &'static [LogInvariant] =
-        &[LogInvariant::one_node("election-safety", "role", "Leader", "durable.term")];
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Server;
-    type History = History;
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { params, deviations })
-    }
-
-    fn roster(&self) -> Roster<Server> {
-        let server = Server { params: self.params.clone(), deviations: self.deviations };
-        Roster::new().role("server", vec![server; self.params.servers])
-    }
-
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn history(&self) -> History {
-        History::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<(usize, Id)>) {
-        let [before, after] = [step.before, step.after].map(|state| state.and_then(ServerState::leads));
-        facts.extend(after.filter(|_| after != before).map(|term| (term, step.node)));
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::always("election-safety", "No term has two leaders").by_history(two_leaders),
-            Property::sometimes("elected", "A server becomes leader").by_history(elected),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Term { term } => "any message of term {term}",
-            Msg::PreVote { term } => "MsgPreVote term {term}",
-            Msg::PreVoteResp { term } => "MsgPreVoteResp term {term}",
-            Msg::Vote { term } => "MsgVote term {term}",
-            Msg::VoteResp { term } => "MsgVoteResp term {term}",
-            Msg::Heartbeat { term } => "MsgHeartbeat term {term}",
-        }
-        timer {
-            Timer::PreCampaign => "asks for pre-votes",
-            Timer::Campaign => "starts an election",
-            Timer::GiveUp => "a majority has refused",
-            Timer::NoQuorum => "has not heard from a majority",
-        }
-    }
+fn all_properties() -> Vec<Property<EtcdElection>> {
+    vec![
+        Property::always("election-safety", "No term has two leaders").by_history(two_leaders),
+        Property::sometimes("elected", "A server becomes leader").by_history(elected),
+    ]
 }
 
 fn two_leaders(_: &EtcdElection, history: &History) -> Option<Evidence> {

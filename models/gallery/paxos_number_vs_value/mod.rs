@@ -60,9 +60,9 @@ mod acceptor;
 mod message;
 mod proposer;
 
-use quorate::model::{Deviations, Facts, History, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster, Step};
+use quorate::Id;
+use quorate::model::{Facts, History, Node, Property, Step};
 use quorate::system::Evidence;
-use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
 use acceptor::{Acceptor, AcceptorState};
@@ -83,21 +83,62 @@ quorate::choice_param! {
     }
 }
 
-quorate::params! {
+quorate::protocol! {
+    /// Flawed Paxos: acceptors compare a number with a value.
+    pub protocol PaxosNumberVsValue;
+    source "a common mistake; the correct protocol: Lamport, Paxos Made Simple (2001), \
+            https://lamport.azurewebsites.net/pubs/paxos-simple.pdf";
+    modelled "every call, response and exception, with concurrent proposers";
+    left_out "the learners, which are never called";
+
     /// The nodes that take part, and the repairs that make the scheme run.
-    pub struct Sizes {
+    params Sizes {
         /// Number of acceptors.
-        pub acceptors: usize = 3, in 1..=5;
+        acceptors = 3 in 1..=5,
         /// Number of proposers.
-        pub proposers: usize = 2, in 1..=3;
+        proposers = 2 in 1..=3,
         /// How often each proposer calls `propose`, until it decides.
-        pub attempts: usize = 1, in 1..=3;
+        attempts = 1 in 1..=3,
         /// What they propose.
-        pub values: Values = Values::Text;
+        values = Values::Text,
         /// R2: whether acceptors have a method `learn`.
-        pub acceptors_learn: bool = false;
+        acceptors_learn = false,
         /// How many calls of each proposer may return None.
-        pub calls_lost: usize = 0, in 0..=4;
+        calls_lost = 0 in 0..=4,
+    }
+
+    role proposer: [Member; params.proposers] = Member::Proposer(Proposer {
+        value: protocol.value(index),
+        acceptors: acceptor.to_vec(),
+        attempts: params.attempts,
+        calls_lost: params.calls_lost,
+        acceptors_learn: params.acceptors_learn,
+    });
+    role acceptor: [Member; params.acceptors] = Member::Acceptor(Acceptor);
+    history Decisions<Object>;
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::Call(_, Method::Promise(number, value)) => "promise({number}, {value})",
+            Msg::Call(_, Method::Accept(number, value)) => "accept({number}, {value})",
+            Msg::Return(_, Ok(object)) => "returns {object}",
+            Msg::Return(_, Err(exception)) => "raises {exception:?}",
+        }
+        timer {
+            _ => "its call times out",
+        }
+    }
+
+    impl {
+        const ALIASES: &'static [&'static str] = &["paxos-class"];
+
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<<Decisions<Object> as History>::Fact>) {
+            let is_decided = matches!(step.after, Some(State::Proposer(me)) if me.frame == Frame::Decided);
+            if is_decided && step.before != step.after {
+                facts.push((step.node, self.value(step.node.into())));
+            }
+        }
     }
 }
 
@@ -123,15 +164,9 @@ quorate::roles! {
     }
 }
 
-/// Paxos that compares a number with a value.
-#[derive(Clone, Debug)]
-pub struct PaxosNumberVsValue {
-    sizes: Sizes,
-}
-
 impl PaxosNumberVsValue {
     fn value(&self, ix: usize) -> Object {
-        match (self.sizes.values, ix) {
+        match (self.params.values, ix) {
             (Values::Text, 0) => Object::Str('A'),
             (Values::Text, 1) => Object::Str('B'),
             (Values::Text, _) => Object::Str('C'),
@@ -143,81 +178,17 @@ impl PaxosNumberVsValue {
             (Values::Small, _) => Object::Int(-7),
         }
     }
-
-    fn proposer(&self, ix: usize) -> Member {
-        Member::Proposer(Proposer {
-            value: self.value(ix),
-            acceptors: Id::vec_from((0..self.sizes.acceptors).map(|n| self.sizes.proposers + n)),
-            attempts: self.sizes.attempts,
-            calls_lost: self.sizes.calls_lost,
-            acceptors_learn: self.sizes.acceptors_learn,
-        })
-    }
 }
 
-impl Protocol for PaxosNumberVsValue {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "paxos-number-vs-value",
-        title: "Flawed Paxos: acceptors compare a number with a value",
-        source: "a common mistake; the correct protocol: Lamport, Paxos Made Simple (2001), \
-                 https://lamport.azurewebsites.net/pubs/paxos-simple.pdf",
-        modelled: "every call, response and exception, with concurrent proposers",
-        left_out: "the learners, which are never called",
-    };
-    const ALIASES: &'static [&'static str] = &["paxos-class"];
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Member;
-    type History = Decisions<Object>;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        Roster::new()
-            .role("proposer", (0..self.sizes.proposers).map(|ix| self.proposer(ix)))
-            .role("acceptor", (0..self.sizes.acceptors).map(|_| Member::Acceptor(Acceptor)))
-    }
-
-    fn history(&self) -> Decisions<Object> {
-        Decisions::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<<Decisions<Object> as History>::Fact>) {
-        match (self.roster().members()[usize::from(step.node)].actor.clone(), step.after) {
-            (Member::Proposer(proposer), Some(State::Proposer(me)))
-                if me.frame == Frame::Decided && step.before != step.after =>
-            {
-                facts.push((step.node, proposer.value));
-            }
-            _ => {}
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::always("agreement", "no two different values are decided")
-                .by_history(|_, it: &Decisions<_>| it.disagreement()),
-            Property::always("no-exception", "no exception is raised").by_nodes(exception, raised),
-            Property::no_deadlock("terminates", "in a final state, a value is decided")
-                .by_history(|_, it: &Decisions<_>| it.indecision()),
-            Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
-        ]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Call(_, Method::Promise(number, value)) => "promise({number}, {value})",
-            Msg::Call(_, Method::Accept(number, value)) => "accept({number}, {value})",
-            Msg::Return(_, Ok(object)) => "returns {object}",
-            Msg::Return(_, Err(exception)) => "raises {exception:?}",
-        }
-        timer {
-            _ => "its call times out",
-        }
-    }
+fn all_properties() -> Vec<Property<PaxosNumberVsValue>> {
+    vec![
+        Property::always("agreement", "no two different values are decided")
+            .by_history(|_, it: &Decisions<_>| it.disagreement()),
+        Property::always("no-exception", "no exception is raised").by_nodes(exception, raised),
+        Property::no_deadlock("terminates", "in a final state, a value is decided")
+            .by_history(|_, it: &Decisions<_>| it.indecision()),
+        Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
+    ]
 }
 
 fn exception(_: &PaxosNumberVsValue, node: &Node<'_, Member>) -> Option<(Id, Exception)> {

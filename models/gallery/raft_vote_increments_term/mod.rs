@@ -70,78 +70,45 @@
 mod properties;
 mod server;
 
-use quorate::model::{Deviations, Facts, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step};
-use quorate::params;
-
-use super::electorate;
+use quorate::model::{Facts, Step};
 
 pub use properties::{Fact, Ghost};
 pub use server::{ElectionTimeout, Msg, Role, Server, ServerState};
 
-params! {
+quorate::protocol! {
+    /// Flawed Raft: a vote increments the voter's term.
+    pub protocol RaftVoteIncrementsTerm;
+    source "a common mistake; the correct protocol: Ongaro and Ousterhout, In Search of an Understandable Consensus \
+            Algorithm (2014), https://raft.github.io/raft.pdf";
+    modelled "the three methods, called by candidates and leaders as in Raft; crashes, with nothing saved; literal, or \
+              with R1 (candidate_term is passed) and R2 (logs is passed)";
+    left_out "heartbeats, and retries of append_entries: no violation needs them";
+
     /// The size of the cluster, the bounds and the repairs.
-    pub struct Sizes {
+    params Sizes {
         /// Number of servers.
-        pub servers: usize = 3, in 2..=5;
+        servers = 3 in 2..=5,
         /// Number of servers whose timer may fire.
-        pub candidates: usize = 2, in 1..=5;
+        candidates = 2 in 1..=5,
         /// How often it may fire between restarts.
-        pub timeouts: usize = 1, in 1..=2;
+        timeouts = 1 in 1..=2,
         /// How many entries a leader is asked to append.
-        pub entries: usize = 0, in 0..=4;
+        entries = 0 in 0..=4,
         /// Repair R1: `candidate_term` is passed.
-        pub r1_candidate_term: bool = true;
+        r1_candidate_term = true,
         /// Repair R2: `logs` is the caller's log, and is passed.
-        pub r2_logs: bool = true;
-    }
-}
-
-/// Raft whose votes increment the voter's term.
-#[derive(Clone, Debug)]
-pub struct RaftVoteIncrementsTerm {
-    sizes: Sizes,
-}
-
-impl Protocol for RaftVoteIncrementsTerm {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "raft-vote-increments-term",
-        title: "Flawed Raft: a vote increments the voter's term",
-        source: "a common mistake; the correct protocol: Ongaro and Ousterhout, In Search of an Understandable \
-                 Consensus Algorithm (2014), https://raft.github.io/raft.pdf",
-        modelled: "the three methods, called by candidates and leaders as in Raft; crashes, with nothing saved; \
-                   literal, or with R1 (candidate_term is passed) and R2 (logs is passed)",
-        left_out: "heartbeats, and retries of append_entries: no violation needs them",
-    };
-    const ALIASES: &'static [&'static str] = &["raft-class"];
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Server;
-    type History = Ghost;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        electorate::enough(sizes.servers, sizes.candidates, "servers")?;
-        Ok(Self { sizes })
+        r2_logs = true,
     }
 
-    fn roster(&self) -> Roster<Server> {
-        let server = |others, may_stand| Server { others, may_stand, sizes: self.sizes.clone() };
-        Roster::new().role("server", electorate::members(self.sizes.servers, self.sizes.candidates, server))
-    }
+    require params.candidates <= params.servers,
+        "`candidates` is {}, but there are only {} servers", params.candidates, params.servers;
 
-    fn history(&self) -> Ghost {
-        Ghost::default()
-    }
+    role server: [Server; params.servers] =
+        Server { others: peers, may_stand: index < params.candidates, sizes: params.clone() };
+    history Ghost;
+    properties properties::properties();
 
-    fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<Fact>) {
-        properties::observe(step, facts);
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::properties()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::RequestVote { candidate_term } => "request_vote term {candidate_term}",
             Msg::Vote { term, granted: true } => "vote granted, term {term}",
@@ -156,6 +123,14 @@ impl Protocol for RaftVoteIncrementsTerm {
         }
         choice {
             request => ("a client proposes {}", request.0),
+        }
+    }
+
+    impl {
+        const ALIASES: &'static [&'static str] = &["raft-class"];
+
+        fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<Fact>) {
+            properties::observe(step, facts);
         }
     }
 }

@@ -90,8 +90,8 @@ mod properties;
 
 use std::borrow::Cow;
 
-use quorate::model::{Cause, Deviations, Facts, History, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step};
-use quorate::{Actor, Id, Out, choice_param, params};
+use quorate::model::{Cause, Facts, History, Step};
+use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
 
 pub use append::{Follower, Leader};
@@ -112,31 +112,86 @@ choice_param! {
     }
 }
 
-params! {
+quorate::protocol! {
+    /// Flawed Raft: voters do not record their vote.
+    pub protocol RaftVoteNotRecorded;
+    source "a common mistake; the correct protocol: Ongaro and Ousterhout, In Search of an Understandable Consensus \
+            Algorithm (2014), https://raft.github.io/raft.pdf";
+    modelled "three fragments, each alone: votes, a candidate that grants itself votes, entries; literal, or with R1 \
+              (arguments), R2 (attributes), R3 (response), R4 (last_log_index and last_log_term are written)";
+    left_out "`Candidate.append_entries`, which repeats the follower's method, and a candidate has no entries";
+
     /// The fragment, the size of the cluster and the repairs.
-    pub struct Sizes {
+    params Sizes {
         /// Which fragment.
-        pub fragment: Fragment = Fragment::StartElection;
+        fragment = Fragment::StartElection,
         /// Number of servers.
-        pub servers: usize = 3, in 2..=5;
+        servers = 3 in 2..=5,
         /// Number of servers that campaign, once each.
-        pub candidates: usize = 2, in 1..=5;
+        candidates = 2 in 1..=5,
         /// Number of servers that are down from the beginning.
-        pub absent: usize = 0, in 0..=4;
+        absent = 0 in 0..=4,
         /// Whether a candidate may call the same follower more than once.
-        pub again: bool = false;
+        again = false,
         /// How many entries the leader is asked to append.
-        pub entries: usize = 2, in 1..=3;
+        entries = 2 in 1..=3,
         /// The leader's term: 0 if it was elected as `Candidate`, which never increments the term.
-        pub term: usize = 1, in 0..=1;
+        term = 1 in 0..=1,
         /// Repair R1: arguments are passed.
-        pub r1_arguments: bool = true;
+        r1_arguments = true,
         /// Repair R2: followers have the attributes that their methods use.
-        pub r2_attributes: bool = true;
+        r2_attributes = true,
         /// Repair R3: the response can be read.
-        pub r3_response: bool = true;
+        r3_response = true,
         /// Repair R4: a follower updates its last index and term.
-        pub r4_last: bool = true;
+        r4_last = true,
+    }
+
+    require params.candidates + params.absent <= params.servers,
+        "{} servers are too few for `candidates` plus `absent`", params.servers;
+
+    role server: [Server; params.servers] = Server {
+        others: peers,
+        stands: index < if params.fragment == Fragment::Append { 1 } else { params.candidates },
+        is_up: index < params.servers - params.absent,
+        sizes: params.clone(),
+    };
+    history Elections;
+    properties properties::properties();
+
+    labels {
+        message {
+            Msg::RequestVote => "request_vote()",
+            Msg::Voted(Ok(())) => "returns True",
+            Msg::TakeVote => "set voted_for",
+            Msg::Taken => "voted_for is set",
+            Msg::Append(call) =>
+                ("append_entries: {} after {}, commit {}", call.entries.len(), call.prev_log_index, call.leader_commit),
+            Msg::Appended(_, Ok(success)) => "returns success = {success}",
+            Msg::Voted(Err(exception)) | Msg::Appended(_, Err(exception)) =>
+                ("raises {}", exception.split(" required").next().unwrap_or(exception)),
+        }
+        timer {
+            Timer::Stand => "campaigns",
+            Timer::ElectionTimeout => "election timeout",
+        }
+        choice {
+            Pick::Call(follower) => "calls {follower:?}",
+            Pick::Append(value) => "a client proposes {value}",
+        }
+    }
+
+    impl {
+        const ALIASES: &'static [&'static str] = &["raft-fragments"];
+
+        fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<<Elections as History>::Fact>) {
+            if let Some(term) = step.after.and_then(State::elected)
+                && step.before.and_then(State::elected).is_none()
+                && !matches!(step.cause, Cause::Start)
+            {
+                facts.push((term, step.node));
+            }
+        }
     }
 }
 
@@ -257,88 +312,6 @@ impl Actor for Server {
             (State::Candidate(me), Pick::Call(follower)) => self.take_vote(me, *follower, out),
             (State::Leader(me), Pick::Append(what)) => self.append(me, *what, out),
             _ => {}
-        }
-    }
-}
-
-/// Raft whose voters remember no vote.
-#[derive(Clone, Debug)]
-pub struct RaftVoteNotRecorded {
-    sizes: Sizes,
-}
-
-impl Protocol for RaftVoteNotRecorded {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "raft-vote-not-recorded",
-        title: "Flawed Raft: voters do not record their vote",
-        source: "a common mistake; the correct protocol: Ongaro and Ousterhout, In Search of an Understandable \
-                 Consensus Algorithm (2014), https://raft.github.io/raft.pdf",
-        modelled: "three fragments, each alone: votes, a candidate that grants itself votes, entries; literal, or with \
-                   R1 (arguments), R2 (attributes), R3 (response), R4 (last_log_index and last_log_term are written)",
-        left_out: "`Candidate.append_entries`, which repeats the follower's method, and a candidate has no entries",
-    };
-    const ALIASES: &'static [&'static str] = &["raft-fragments"];
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Server;
-    type History = Elections;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        if sizes.candidates + sizes.absent > sizes.servers {
-            return Err(format!("{} servers are too few for `candidates` plus `absent`", sizes.servers));
-        }
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<Server> {
-        let all = Id::vec_from(0..self.sizes.servers);
-        let standing = if self.sizes.fragment == Fragment::Append { 1 } else { self.sizes.candidates };
-        let server = |me: &Id| Server {
-            others: all.iter().copied().filter(|other| other != me).collect(),
-            stands: usize::from(*me) < standing,
-            is_up: usize::from(*me) < self.sizes.servers - self.sizes.absent,
-            sizes: self.sizes.clone(),
-        };
-        Roster::new().role("server", all.iter().map(server))
-    }
-
-    fn history(&self) -> Elections {
-        Elections::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<<Elections as History>::Fact>) {
-        if let Some(term) = step.after.and_then(State::elected)
-            && step.before.and_then(State::elected).is_none()
-            && !matches!(step.cause, Cause::Start)
-        {
-            facts.push((term, step.node));
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::properties()
-    }
-
-    quorate::labels! {
-        message {
-            Msg::RequestVote => "request_vote()",
-            Msg::Voted(Ok(())) => "returns True",
-            Msg::TakeVote => "set voted_for",
-            Msg::Taken => "voted_for is set",
-            Msg::Append(call) =>
-                ("append_entries: {} after {}, commit {}", call.entries.len(), call.prev_log_index, call.leader_commit),
-            Msg::Appended(_, Ok(success)) => "returns success = {success}",
-            Msg::Voted(Err(exception)) | Msg::Appended(_, Err(exception)) =>
-                ("raises {}", exception.split(" required").next().unwrap_or(exception)),
-        }
-        timer {
-            Timer::Stand => "campaigns",
-            Timer::ElectionTimeout => "election timeout",
-        }
-        choice {
-            Pick::Call(follower) => "calls {follower:?}",
-            Pick::Append(value) => "a client proposes {value}",
         }
     }
 }

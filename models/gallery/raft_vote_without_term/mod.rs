@@ -55,16 +55,13 @@
 
 mod server;
 
-use quorate::model::{
-    Cause, Deviations, Facts, History, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster, Step,
-};
+use quorate::choice_param;
+use quorate::model::{Cause, Facts, History, Node, Property, Step};
 use quorate::system::Evidence;
-use quorate::{choice_param, params};
 
 pub use server::{ElectionTimeout, Msg, Request, Role, Server, ServerState};
 
 use super::elections::Elections;
-use super::electorate;
 use super::term_log::{Entry, mismatch};
 
 choice_param! {
@@ -77,91 +74,40 @@ choice_param! {
     }
 }
 
-params! {
+quorate::protocol! {
+    /// Flawed Raft: votes have no term.
+    pub protocol RaftVoteWithoutTerm;
+    source "a common mistake; the correct protocol: Ongaro and Ousterhout, In Search of an Understandable Consensus \
+            Algorithm (2014), https://raft.github.io/raft.pdf";
+    modelled "all five functions, called by candidates and leaders as in Raft";
+    left_out "Heartbeats: calls without entries change nothing. Retries: they get the same reply.";
+
     /// The servers that take part, for how long, and what the scheme leaves open.
-    pub struct Sizes {
+    params Sizes {
         /// Number of servers.
-        pub servers: usize = 3, in 2..=5;
+        servers = 3 in 2..=5,
         /// Number of servers that may campaign, once each.
-        pub candidates: usize = 2, in 1..=5;
+        candidates = 2 in 1..=5,
         /// How many entries a leader is asked to append.
-        pub entries: usize = 0, in 0..=3;
+        entries = 0 in 0..=3,
         /// The meaning of `self` in `requestVote`.
-        pub self_is: SelfIs = SelfIs::Candidate;
+        self_is = SelfIs::Candidate,
         /// Whether "grant vote" stores it in `votedFor`.
-        pub grant_stores: bool = false;
+        grant_stores = false,
         /// A fix: a request for votes contains its term; earlier terms are refused, later
         /// ones adopted.
-        pub terms_compared: bool = false;
-    }
-}
-
-/// Raft whose votes have no term.
-#[derive(Clone, Debug)]
-pub struct RaftVoteWithoutTerm {
-    sizes: Sizes,
-}
-
-impl Protocol for RaftVoteWithoutTerm {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "raft-vote-without-term",
-        title: "Flawed Raft: votes have no term",
-        source: "a common mistake; the correct protocol: Ongaro and Ousterhout, In Search of an Understandable \
-                 Consensus Algorithm (2014), https://raft.github.io/raft.pdf",
-        modelled: "all five functions, called by candidates and leaders as in Raft",
-        left_out: "Heartbeats: calls without entries change nothing. Retries: they get the same reply.",
-    };
-    const ALIASES: &'static [&'static str] = &["raft-block"];
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Server;
-    type History = Elections;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        electorate::enough(sizes.servers, sizes.candidates, "servers")?;
-        Ok(Self { sizes })
+        terms_compared = false,
     }
 
-    fn roster(&self) -> Roster<Server> {
-        let server = |others, may_stand| Server { others, may_stand, sizes: self.sizes.clone() };
-        Roster::new().role("server", electorate::members(self.sizes.servers, self.sizes.candidates, server))
-    }
+    require params.candidates <= params.servers,
+        "`candidates` is {}, but there are only {} servers", params.candidates, params.servers;
 
-    fn history(&self) -> Elections {
-        Elections::default()
-    }
+    role server: [Server; params.servers] =
+        Server { others: peers, may_stand: index < params.candidates, sizes: params.clone() };
+    history Elections;
+    properties all_properties();
 
-    fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<<Elections as History>::Fact>) {
-        let leads = |state: &ServerState| matches!(state.role, Role::Leader(_));
-        if let (Cause::Deliver { msg: Msg::Granted(_), .. }, Some(before), Some(after)) =
-            (&step.cause, step.before, step.after)
-            && !leads(before)
-            && leads(after)
-        {
-            facts.push((after.current_term, step.node));
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::always("election-safety", "no two servers are elected in one term")
-                .by_history(|_, elections: &Elections| elections.rivals()),
-            Property::always("log-matching", "logs that have an entry of one term at one index are the same up to it")
-                .by_nodes(log, |_, logs| mismatch(logs)),
-            all_committed(),
-            Property::sometimes("leads", "a server is elected")
-                .by_history(|_, elections: &Elections| elections.leader()),
-            Property::sometimes("commits", "a server's commit index rises").by_nodes(
-                |_: &RaftVoteWithoutTerm, node: &Node<'_, Server>| {
-                    node.state.is_some_and(|state| state.commit_index > 0)
-                },
-                |_, risen| risen.contains(&true).then(|| Evidence::new("a commit index is more than 0")),
-            ),
-        ]
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::RequestVote { term, last_log_index, last_log_term } =>
                 "requestVote term {term}, log ends at {last_log_index} in term {last_log_term}",
@@ -177,6 +123,42 @@ impl Protocol for RaftVoteWithoutTerm {
             request => ("a client proposes {}", request.0),
         }
     }
+
+    impl {
+        const ALIASES: &'static [&'static str] = &["raft-block"];
+
+        fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<<Elections as History>::Fact>) {
+            self.facts_of(step, facts);
+        }
+    }
+}
+
+impl RaftVoteWithoutTerm {
+    fn facts_of(&self, step: &Step<'_, Server>, facts: &mut Facts<<Elections as History>::Fact>) {
+        let leads = |state: &ServerState| matches!(state.role, Role::Leader(_));
+        if let (Cause::Deliver { msg: Msg::Granted(_), .. }, Some(before), Some(after)) =
+            (&step.cause, step.before, step.after)
+            && !leads(before)
+            && leads(after)
+        {
+            facts.push((after.current_term, step.node));
+        }
+    }
+}
+
+fn all_properties() -> Vec<Property<RaftVoteWithoutTerm>> {
+    vec![
+        Property::always("election-safety", "no two servers are elected in one term")
+            .by_history(|_, elections: &Elections| elections.rivals()),
+        Property::always("log-matching", "logs that have an entry of one term at one index are the same up to it")
+            .by_nodes(log, |_, logs| mismatch(logs)),
+        all_committed(),
+        Property::sometimes("leads", "a server is elected").by_history(|_, elections: &Elections| elections.leader()),
+        Property::sometimes("commits", "a server's commit index rises").by_nodes(
+            |_: &RaftVoteWithoutTerm, node: &Node<'_, Server>| node.state.is_some_and(|state| state.commit_index > 0),
+            |_, risen| risen.contains(&true).then(|| Evidence::new("a commit index is more than 0")),
+        ),
+    ]
 }
 
 fn log(_: &RaftVoteWithoutTerm, node: &Node<'_, Server>) -> Vec<Entry> {

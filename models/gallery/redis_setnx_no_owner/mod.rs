@@ -60,8 +60,8 @@ mod properties;
 
 use std::borrow::Cow;
 
-use quorate::model::{Cause, Deviations, Facts, History, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step};
-use quorate::{Actor, Id, Out, params};
+use quorate::model::{Cause, Facts, History, Step};
+use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
 pub use client::{Client, ClientState, Phase};
@@ -72,23 +72,64 @@ use crate::stores::redis::{Answer, Expire, Key, RedisServer, RedisStore, Request
 /// The key of the lock: `'lock:' + resource`, of the one resource.
 const LOCK: Key = "lock";
 
-params! {
+quorate::protocol! {
+    /// Flawed Redis lock: the key has no owner and no expiry.
+    pub protocol RedisSetnxNoOwner;
+    source "a common mistake; the correct lock: documentation of Redis, Distributed Locks with Redis, \
+            https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/";
+    modelled "Each step of `get_lock` and `release_lock`, each command and reply, re-sends of the client library, \
+              undisciplined callers, the missing `import time`";
+    left_out "What the lock protects: being in the critical section stands for it. The length of sleeps: timers fire \
+              at any moment, which covers every length";
+
     /// The clients of the lock, and their behaviour.
-    pub struct Sizes {
+    params Sizes {
         /// Number of clients.
-        pub clients: usize = 2, in 1..=6;
+        clients = 2 in 1..=6,
         /// How often `get_lock` tries before it returns False; the scheme tries 10 times. With 0 it never does.
-        pub tries: usize = 2, in 0..=10;
+        tries = 2 in 0..=10,
         /// How often each client acquires the lock; 0 for no limit. Unlimited tries and rounds are not counted.
-        pub rounds: usize = 1, in 0..=3;
+        rounds = 1 in 0..=3,
         /// How often each client's library may send a command again because no reply came.
-        pub resends: usize = 0, in 0..=2;
+        resends = 0 in 0..=2,
         /// Whether callers release only what they got.
-        pub disciplined: bool = true;
+        disciplined = true,
         /// Whether `import time` is missing.
-        pub verbatim: bool = false;
+        verbatim = false,
         /// Whether the store keeps the key over a restart.
-        pub durable: bool = true;
+        durable = true,
+    }
+
+    require params.resends == 0 || (params.rounds > 0 && params.tries > 0),
+        "`resends` needs `rounds` and `tries` to be at least 1";
+
+    role client: [Member; params.clients] = Member::Client(Client { store, sizes: params.clone() });
+    role store: Member = Member::Store(RedisServer { durable: params.durable, volatile: None, ttl: 0 });
+    history Ledger;
+    properties properties::all();
+
+    labels {
+        message {
+            Msg::Request(request) => "{request}",
+            Msg::Answer(answer) => "{answer}",
+        }
+        timer {
+            Timer::Start => "wants the lock",
+            Timer::Wake => "tries again",
+            Timer::Leave => "has done its work",
+            Timer::NoReply => "its command times out",
+        }
+        note {
+            (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
+        }
+    }
+
+    impl {
+        const ALIASES: &'static [&'static str] = &["redis-setnx"];
+
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<KeyChange>) {
+            self.facts_of(step, facts);
+        }
     }
 }
 
@@ -229,56 +270,9 @@ fn held(state: &State) -> bool {
     matches!(state, State::Store(store) if store.entry(LOCK).is_some())
 }
 
-/// The lock by `SETNX` and `DEL`, without owner and expiry.
-#[derive(Debug)]
-pub struct RedisSetnxNoOwner {
-    sizes: Sizes,
-}
-
 impl RedisSetnxNoOwner {
-    fn store(&self) -> Id {
-        Id::from(self.sizes.clients)
-    }
-}
-
-impl Protocol for RedisSetnxNoOwner {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "redis-setnx-no-owner",
-        title: "Flawed Redis lock: the key has no owner and no expiry",
-        source: "a common mistake; the correct lock: documentation of Redis, Distributed Locks with Redis, \
-                 https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/",
-        modelled: "Each step of `get_lock` and `release_lock`, each command and reply, re-sends of the client library, \
-                   undisciplined callers, the missing `import time`",
-        left_out: "What the lock protects: being in the critical section stands for it. The length of sleeps: timers \
-                   fire at any moment, which covers every length",
-    };
-    const ALIASES: &'static [&'static str] = &["redis-setnx"];
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Member;
-    type History = Ledger;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        if sizes.resends > 0 && (sizes.rounds == 0 || sizes.tries == 0) {
-            return Err("`resends` needs `rounds` and `tries` to be at least 1".to_owned());
-        }
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let client = Member::Client(Client { store: self.store(), sizes: self.sizes.clone() });
-        Roster::new()
-            .role("client", vec![client; self.sizes.clients])
-            .role("store", [Member::Store(RedisServer { durable: self.sizes.durable, volatile: None, ttl: 0 })])
-    }
-
-    fn history(&self) -> Ledger {
-        Ledger::default()
-    }
-
     /// What a step of the store did to the key, and for which client.
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<KeyChange>) {
+    fn facts_of(&self, step: &Step<'_, Member>, facts: &mut Facts<KeyChange>) {
         let (was_there, by) = match step.cause {
             Cause::Deliver { src, msg: Msg::Request(request) } => {
                 (step.before.is_some_and(held), Some(Grant { client: src, round: request.call.round }))
@@ -287,28 +281,8 @@ impl Protocol for RedisSetnxNoOwner {
             Cause::Restart => (true, None),
             _ => return,
         };
-        if step.node == self.store() {
+        if step.node == self.store {
             facts.extend(KeyChange::of(was_there, step.after.is_some_and(held), by));
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Request(request) => "{request}",
-            Msg::Answer(answer) => "{answer}",
-        }
-        timer {
-            Timer::Start => "wants the lock",
-            Timer::Wake => "tries again",
-            Timer::Leave => "has done its work",
-            Timer::NoReply => "its command times out",
-        }
-        note {
-            (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
         }
     }
 }

@@ -61,7 +61,7 @@ fn progress() -> Vec<Property<RedisSetnxNoOwner>> {
     vec![
         Property::no_deadlock("no-orphan", "In a final state, the key does not exist").by_world(
             |protocol: &RedisSetnxNoOwner, world: &World<'_, RedisSetnxNoOwner>| {
-                world.node(protocol.store()).state.is_some_and(held).then(|| {
+                world.node(protocol.store).state.is_some_and(held).then(|| {
                     Evidence::new(match world.history.key.owner {
                         Some(owner) => format!("the key that {owner:?} set stays forever"),
                         None => "the key stays forever".to_owned(),
@@ -88,7 +88,7 @@ fn asks(node: &Node<'_, Member>) -> bool {
 
 /// With unbounded rounds no client is ever done, so a release counts from the moment at which it is sent.
 fn handover(lock: &RedisSetnxNoOwner, phases: &[Option<Phase>]) -> Option<Evidence> {
-    let released = if lock.sizes.rounds == 0 { Phase::Releasing } else { Phase::Done };
+    let released = if lock.params.rounds == 0 { Phase::Releasing } else { Phase::Done };
     let at = |wanted| clients(phases, |phase| phase == wanted).first().copied();
     let (before, after) = (at(released)?, at(Phase::Critical)?);
     Some(Evidence::new(format!("{after:?} has the lock after {before:?}")))

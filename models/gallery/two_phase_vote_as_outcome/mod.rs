@@ -75,8 +75,7 @@ mod properties;
 
 use std::borrow::Cow;
 
-use quorate::model::{Deviations, NoDeviation, Property, Protocol, ProtocolInfo, Roster};
-use quorate::{Actor, Id, Out, params};
+use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
 pub use coordinator::{Coordinator, CoordinatorState, Line};
@@ -86,25 +85,65 @@ use crate::stores::zookeeper::{
     Call, Command, Ensemble, FromEnsemble, Path, Reply, Request, SessionTimeout, Tree, Wire, Znode,
 };
 
-params! {
+quorate::protocol! {
+    /// Flawed two-phase commit: a vote is read as the outcome.
+    pub protocol TwoPhaseVoteAsOutcome;
+    source "a common mistake; the correct protocol: Gray, Notes on Data Base Operating Systems (1978), \
+            https://doi.org/10.1007/3-540-08755-9_9";
+    modelled "Every command of both roles and every reply, exceptions, sessions that end; literal, or with R1 \
+              (requests are written), R2 (votes are read), R3 (participants vote), R4 (outcomes are written).";
+    left_out "Crashes and lost messages, for which there is no rule; ZooKeeper sees a crash as an expired session.";
+
     /// How many participants there are, which repairs are made, and what ZooKeeper does.
-    pub struct Sizes {
+    params Sizes {
         /// Number of participants.
-        pub participants: usize = 2, in 1..=4;
+        participants = 2 in 1..=4,
         /// Repair R1: the coordinator writes the requests.
-        pub r1_request: bool = true;
+        r1_request = true,
         /// Repair R2: votes are compared with what the node holds.
-        pub r2_data: bool = true;
+        r2_data = true,
         /// Repair R3: a participant votes freely on the request.
-        pub r3_vote: bool = true;
+        r3_vote = true,
         /// Repair R4: the outcome may be written over the vote, or where no node is left.
-        pub r4_outcome: bool = true;
+        r4_outcome = true,
         /// A fix, not only a repair: `commit` runs on the outcome only, `abort` if the node is gone.
-        pub outcome_is_read: bool = false;
+        outcome_is_read = false,
         /// Whether `get` raises where there is no node, as in every real client.
-        pub get_raises: bool = false;
+        get_raises = false,
         /// Whether sessions may end.
-        pub sessions_end: bool = false;
+        sessions_end = false,
+    }
+
+    role coordinator: ZookeeperActor = ZookeeperActor::Coordinator(Coordinator {
+        participants: participant.to_vec(),
+        ensemble,
+        sizes: params.clone(),
+    });
+    role participant: [ZookeeperActor; params.participants] =
+        ZookeeperActor::Participant(Participant { ensemble, sizes: params.clone() });
+    role ensemble: ZookeeperActor =
+        ZookeeperActor::Ensemble(Ensemble { ends_sessions: params.sessions_end, timeout: 0 });
+    properties properties::properties();
+
+    labels {
+        message {
+            message => "{message}",
+        }
+        timer {
+            timeout => "{timeout}",
+        }
+        choice {
+            Pick::Call(method) => "calls {method:?}",
+            Pick::Execute(true) => "its transaction succeeds",
+            Pick::Execute(false) => "its transaction fails",
+        }
+        note {
+            (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
+        }
+    }
+
+    impl {
+        const ALIASES: &'static [&'static str] = &["two-phase-zookeeper"];
     }
 }
 
@@ -225,70 +264,6 @@ impl Actor for ZookeeperActor {
                 Pick::Call(method) => me.call(id, state, *method, out),
                 Pick::Execute(well) => me.execute(id, state, *well, out),
             }
-        }
-    }
-}
-
-/// The two roles, and the ZooKeeper that connects them.
-#[derive(Clone, Debug)]
-pub struct TwoPhaseVoteAsOutcome {
-    sizes: Sizes,
-}
-
-impl Protocol for TwoPhaseVoteAsOutcome {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "two-phase-vote-as-outcome",
-        title: "Flawed two-phase commit: a vote is read as the outcome",
-        source: "a common mistake; the correct protocol: Gray, Notes on Data Base Operating Systems (1978), \
-                 https://doi.org/10.1007/3-540-08755-9_9",
-        modelled: "Every command of both roles and every reply, exceptions, sessions that end; literal, or with R1 \
-                   (requests are written), R2 (votes are read), R3 (participants vote), R4 (outcomes are written).",
-        left_out: "Crashes and lost messages, for which there is no rule; ZooKeeper sees a crash as an expired \
-                   session.",
-    };
-    const ALIASES: &'static [&'static str] = &["two-phase-zookeeper"];
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = ZookeeperActor;
-    type History = ();
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        Ok(Self { sizes })
-    }
-
-    fn roster(&self) -> Roster<ZookeeperActor> {
-        let participants: Vec<Id> = (1..=self.sizes.participants).map(Id::from).collect();
-        let ensemble = Id::from(self.sizes.participants + 1);
-        let participant = Participant { ensemble, sizes: self.sizes.clone() };
-        let coordinator = Coordinator { participants, ensemble, sizes: self.sizes.clone() };
-        let rules = Ensemble { ends_sessions: self.sizes.sessions_end, timeout: 0 };
-        Roster::new()
-            .role("coordinator", [ZookeeperActor::Coordinator(coordinator)])
-            .role("participant", vec![ZookeeperActor::Participant(participant); self.sizes.participants])
-            .role("ensemble", [ZookeeperActor::Ensemble(rules)])
-    }
-
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::properties()
-    }
-
-    quorate::labels! {
-        message {
-            message => "{message}",
-        }
-        timer {
-            timeout => "{timeout}",
-        }
-        choice {
-            Pick::Call(method) => "calls {method:?}",
-            Pick::Execute(true) => "its transaction succeeds",
-            Pick::Execute(false) => "its transaction fails",
-        }
-        note {
-            (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
         }
     }
 }

@@ -43,81 +43,46 @@
 mod properties;
 mod server;
 
-use quorate::model::{Deviations, Facts, NetworkKind, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step};
-use quorate::params;
-
-use super::electorate;
+use quorate::model::{Facts, Step};
 
 pub use properties::{Fact, Ghost};
 pub use server::{Disk, Log, Msg, Request, Role, Server, ServerState, Session, Suspicion};
 
-params! {
+quorate::protocol! {
+    /// Flawed Zab: a new leader does not synchronise.
+    pub protocol ZabNoSync;
+    source "a common mistake; the correct protocol: Junqueira, Reed and Serafini, Zab: High-performance broadcast for \
+            primary-backup systems (DSN 2011), https://doi.org/10.1109/DSN.2011.5958223";
+    modelled "replication, disks, crashes, an election of one leader per session";
+    left_out "the minimum length of a session: a leader may be suspected at any moment";
+
     /// The servers that take part, for how long, and the fix.
-    pub struct Sizes {
+    params Sizes {
         /// Number of servers.
-        pub servers: usize = 3, in 2..=5;
+        servers = 3 in 2..=5,
         /// Number of servers that may campaign.
-        pub candidates: usize = 2, in 1..=5;
+        candidates = 2 in 1..=5,
         /// How often each of them may campaign.
-        pub elections: usize = 1, in 1..=2;
+        elections = 1 in 1..=2,
         /// How many transactions each server is asked for, while it leads.
-        pub transactions: usize = 1, in 1..=2;
+        transactions = 1 in 1..=2,
         /// Whether a server saves its current session as well as its log.
-        pub session_saved: bool = true;
+        session_saved = true,
         /// A fix: a new leader takes the latest log of its voters, and all servers take
         /// that first.
-        pub synchronises: bool = false;
-    }
-}
-
-/// ZooKeeper's broadcast without synchronisation.
-#[derive(Clone, Debug)]
-pub struct ZabNoSync {
-    sizes: Sizes,
-}
-
-impl Protocol for ZabNoSync {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "zab-no-sync",
-        title: "Flawed Zab: a new leader does not synchronise",
-        source: "a common mistake; the correct protocol: Junqueira, Reed and Serafini, Zab: High-performance broadcast \
-                 for primary-backup systems (DSN 2011), https://doi.org/10.1109/DSN.2011.5958223",
-        modelled: "replication, disks, crashes, an election of one leader per session",
-        left_out: "the minimum length of a session: a leader may be suspected at any moment",
-    };
-
-    type Params = Sizes;
-    type Deviation = NoDeviation;
-    type Actor = Server;
-    type History = Ghost;
-
-    fn new(sizes: Sizes, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        electorate::enough(sizes.servers, sizes.candidates, "servers")?;
-        Ok(Self { sizes })
+        synchronises = false,
     }
 
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Fifo
-    }
+    require params.candidates <= params.servers,
+        "`candidates` is {}, but there are only {} servers", params.candidates, params.servers;
 
-    fn roster(&self) -> Roster<Server> {
-        let server = |others, stands| Server { others, stands, sizes: self.sizes.clone() };
-        Roster::new().role("server", electorate::members(self.sizes.servers, self.sizes.candidates, server))
-    }
+    role server: [Server; params.servers] =
+        Server { others: peers, stands: index < params.candidates, sizes: params.clone() };
+    network Fifo;
+    history Ghost;
+    properties properties::properties();
 
-    fn history(&self) -> Ghost {
-        Ghost::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<Fact>) {
-        properties::observe(step, self.sizes.servers, facts);
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::properties()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Stand(session) => "follow me, session {session}",
             Msg::Follow(session, (_, log)) => "follows in session {session}, with the log {log:?}",
@@ -130,6 +95,12 @@ impl Protocol for ZabNoSync {
         }
         choice {
             request => ("a client proposes {}", request.0),
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<Fact>) {
+            properties::observe(step, self.params.servers, facts);
         }
     }
 }

@@ -59,7 +59,7 @@ fn stays_deleted() -> Property<AntiEntropy> {
 fn everybody_knows() -> Property<AntiEntropy> {
     let property = "All sites have all items";
     Property::sometimes("everybody-knows", property).by_nodes(
-        |protocol: &AntiEntropy, node| items(node).is_some_and(|items| items.len() == protocol.sizes.items),
+        |protocol: &AntiEntropy, node| items(node).is_some_and(|items| items.len() == protocol.params.items),
         |_, all| all.iter().all(|all| *all).then(|| Evidence::new("all sites have all items")),
     )
 }

@@ -24,134 +24,60 @@ mod message;
 mod properties;
 mod site;
 
-use quorate::model::{Cause, Deviations, Facts, History, Property, Protocol, ProtocolInfo, Roster, Step};
-use quorate::{Id, deviations, params};
+use quorate::Id;
+use quorate::model::{Cause, Facts, History, Step};
 use serde::Serialize;
 
 pub use super::variant::{Direction, Interest, Response};
 pub use message::{Due, Msg, Pick, SiteState, Standing};
 pub use site::Site;
 
-params! {
+quorate::protocol! {
+    /// Rumour mongering.
+    pub protocol RumourMongering;
+    source "Demers et al., Epidemic Algorithms for Replicated Database Maintenance (1987), 1.4, \
+            https://doi.org/10.1145/41840.41841";
+    modelled "One rumour, message by message: push and pull, feedback and blind, counter and coin, k; anti-entropy as \
+              a back-up";
+    left_out "Other rumours (each spreads independently), cycles (contacts at any time include them), probabilities \
+              (see `epidemic`), pull with a coin (the paper does not say when it is tossed)";
+
     /// The sites, and the kind of rumour mongering.
-    pub struct Sizes {
+    params Sizes {
         /// Number of sites.
-        pub sites: usize = 3, in 2..=6;
+        sites = 3 in 2..=6,
         /// Whether sites push or pull.
-        pub direction: Direction = Direction::Push;
+        direction = Direction::Push,
         /// What makes a contact unnecessary.
-        pub response: Response = Response::Feedback;
+        response = Response::Feedback,
         /// How interest is lost.
-        pub interest: Interest = Interest::Counter;
+        interest = Interest::Counter,
         /// The paper's k. With a coin it affects only probabilities.
-        pub k: usize = 1, in 1..=4;
+        k = 1 in 1..=4,
         /// Whether anti-entropy backs it up.
-        pub backup: bool = false;
+        backup = false,
     }
-}
 
-deviations! {
     /// Mistakes of a site.
-    pub enum Deviation {
+    deviations {
         /// It never loses interest.
-        KeepInterest = "keep-interest" breaks "loses-interest";
+        KeepInterest breaks loses_interest,
         /// It loses interest one contact too late.
-        LoseInterestLate = "lose-interest-late" breaks "traffic";
+        LoseInterestLate breaks traffic,
         /// Anti-entropy compares only hot rumours.
-        CompareHotOnly = "compare-hot-only" breaks "reaches-everybody";
+        CompareHotOnly breaks reaches_everybody,
         /// It compares with each other site once.
-        CompareOnce = "compare-once" breaks "spreads";
-    }
-}
-
-/// What the observer records: how many messages with the rumour were sent. Counted only where they are bounded.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
-pub struct Traffic {
-    /// Messages.
-    pub messages: usize,
-}
-
-impl History for Traffic {
-    type Fact = ();
-
-    fn record(&mut self, (): &()) {
-        self.messages += 1;
-    }
-}
-
-/// Rumour mongering.
-#[derive(Clone, Debug)]
-pub struct RumourMongering {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
-impl RumourMongering {
-    /// Whether the paper bounds the traffic: where counters say when a site stops pushing.
-    fn is_bounded(&self) -> bool {
-        let Sizes { direction, response, interest, .. } = self.sizes;
-        let keeps = self.deviations.has(Deviation::KeepInterest);
-        (direction, response, interest, keeps) == (Direction::Push, Response::Feedback, Interest::Counter, false)
-    }
-}
-
-impl Protocol for RumourMongering {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "rumour-mongering",
-        title: "Rumour mongering",
-        source: "Demers et al., Epidemic Algorithms for Replicated Database Maintenance (1987), 1.4, \
-                 https://doi.org/10.1145/41840.41841",
-        modelled: "One rumour, message by message: push and pull, feedback and blind, counter and coin, k; anti-entropy \
-                   as a back-up",
-        left_out: "Other rumours (each spreads independently), cycles (contacts at any time include them), \
-                   probabilities (see `epidemic`), pull with a coin (the paper does not say when it is tossed)",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Site;
-    type History = Traffic;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if sizes.direction == Direction::Pull && sizes.interest == Interest::Coin {
-            return Err("pull with a coin is not supported: the paper does not say when the coin is tossed".to_owned());
-        }
-        Ok(Self { sizes, deviations })
+        CompareOnce breaks spreads,
     }
 
-    fn roster(&self) -> Roster<Site> {
-        let site = |ix: usize| Site {
-            peers: (0..self.sizes.sites).filter(|peer| *peer != ix).map(Id::from).collect(),
-            begins: ix == 0,
-            sizes: self.sizes.clone(),
-            deviations: self.deviations,
-        };
-        Roster::new().role("site", (0..self.sizes.sites).map(site))
-    }
+    require params.direction != Direction::Pull || params.interest != Interest::Coin,
+        "pull with a coin is not supported: the paper does not say when the coin is tossed";
 
-    fn history(&self) -> Traffic {
-        Traffic::default()
-    }
+    role site: [Site; params.sites] = Site { peers, begins: index == 0, sizes: params.clone(), deviations };
+    history Traffic;
+    properties properties::all();
 
-    fn observe(&self, step: &Step<'_, Site>, facts: &mut Facts<()>) {
-        if self.is_bounded() {
-            facts.extend(step.sent.iter().filter(|sent| sent.msg == Msg::Rumour).map(|_| ()));
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    /// The coin is tossed with probability 1/k.
-    fn weight(&self, _: Id, cause: &Cause<'_, Site>) -> f64 {
-        match cause {
-            Cause::Choose(Pick::Stays) => self.sizes.k as f64 - 1.0,
-            _ => 1.0,
-        }
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Rumour => "the rumour",
             Msg::Feedback { necessary: true } => "it was news",
@@ -171,5 +97,45 @@ impl Protocol for RumourMongering {
             Pick::Loses => "loses interest",
             Pick::Stays => "stays interested",
         }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Site>, facts: &mut Facts<()>) {
+            if self.is_bounded() {
+                facts.extend(step.sent.iter().filter(|sent| sent.msg == Msg::Rumour).map(|_| ()));
+            }
+        }
+
+        /// The coin is tossed with probability 1/k.
+        fn weight(&self, _: Id, cause: &Cause<'_, Site>) -> f64 {
+            match cause {
+                Cause::Choose(Pick::Stays) => self.params.k as f64 - 1.0,
+                _ => 1.0,
+            }
+        }
+    }
+}
+
+/// What the observer records: how many messages with the rumour were sent. Counted only where they are bounded.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+pub struct Traffic {
+    /// Messages.
+    pub messages: usize,
+}
+
+impl History for Traffic {
+    type Fact = ();
+
+    fn record(&mut self, (): &()) {
+        self.messages += 1;
+    }
+}
+
+impl RumourMongering {
+    /// Whether the paper bounds the traffic: where counters say when a site stops pushing.
+    fn is_bounded(&self) -> bool {
+        let Sizes { direction, response, interest, .. } = self.params;
+        let keeps = self.deviations.has(Deviation::KeepInterest);
+        (direction, response, interest, keeps) == (Direction::Push, Response::Feedback, Interest::Counter, false)
     }
 }

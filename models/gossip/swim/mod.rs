@@ -35,105 +35,69 @@ mod member;
 mod properties;
 mod view;
 
-use quorate::model::{Deviations, Property, Protocol, ProtocolInfo, Roster};
-use quorate::{Id, deviations, params};
-
 pub use member::{Member, MemberState, Msg, Says, Timer};
 pub use view::{Opinion, View};
 
-params! {
+quorate::protocol! {
+    /// SWIM group membership.
+    pub protocol Swim;
+    source "Das, Gupta and Motivala, SWIM: Scalable Weakly-consistent Infection-style Process Group Membership \
+            Protocol (2002), 3.1, 4.1 to 4.3, https://doi.org/10.1109/DSN.2002.1028914";
+    modelled "Round-robin pings, indirect pings, suspicion, refutation by incarnation, confirmation, opinions on all \
+              messages, or on a bounded number; members that join; in timed mode, with permanent crashes and lost \
+              messages";
+    left_out "Leaving (it spreads as a death does), how a member that joins finds another, the choice of helpers (no \
+              rule depends on it), more refutations than losses make necessary. Idealised by default: every message \
+              carries all opinions";
+
     /// The group, and its times in ticks.
-    pub struct Sizes {
+    params Sizes {
         /// Number of members.
-        pub members: usize = 2, in 2..=4;
+        members = 2 in 2..=4,
         /// How many of them, the last ones, are not known to the others at first, and know one of them.
-        pub joiners: usize = 0, in 0..=2;
+        joiners = 0 in 0..=2,
         /// The paper's k: the number of members that send an indirect ping.
-        pub helpers: usize = 1, in 0..=2;
+        helpers = 1 in 0..=2,
         /// Time from the end of one period to the next.
-        pub period: usize = 1, in 1..=20;
+        period = 1 in 1..=20,
         /// Timeout of a ping. That of an indirect ping is twice as long.
-        pub timeout: usize = 3, in 1..=20;
+        timeout = 3 in 1..=20,
         /// How long a suspicion may be refuted.
-        pub suspicion: usize = 8, in 1..=60;
+        suspicion = 8 in 1..=60,
         /// How often a member refutes.
-        pub refutations: usize = 2, in 0..=4;
+        refutations = 2 in 0..=4,
         /// How often a member passes an opinion on; 0 for no limit, which no implementation does.
-        pub spread: usize = 0, in 0..=10;
+        spread = 0 in 0..=10,
         /// How many opinions a message has room for; 0 for all. Needs a bounded `spread`.
-        pub room: usize = 0, in 0..=4;
+        room = 0 in 0..=4,
     }
-}
 
-deviations! {
     /// Mistakes of a member.
-    pub enum Deviation {
+    deviations {
         /// A member that does not answer is declared dead, without being suspected first.
-        NoSuspicion = "no-suspicion" breaks "accuracy";
+        NoSuspicion breaks accuracy,
         /// A refutation is in the same incarnation as the suspicion.
-        SameIncarnation = "same-incarnation" breaks "accuracy";
+        SameIncarnation breaks accuracy,
         /// An opinion that a member is alive clears a suspicion of the same incarnation.
-        AliveClears = "alive-clears" breaks "precedence";
+        AliveClears breaks precedence,
         /// A member that is believed dead is believed alive again when another says so.
-        DeadRevives = "dead-revives" breaks "precedence";
+        DeadRevives breaks precedence,
         /// An opinion of a member that is not known yet is ignored.
-        IgnoreUnknown = "ignore-unknown" breaks "joined";
+        IgnoreUnknown breaks joined,
         /// A suspicion is never confirmed.
-        NeverConfirm = "never-confirm" breaks "completeness";
-    }
-}
-
-/// A group.
-#[derive(Clone, Debug)]
-pub struct Swim {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for Swim {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "swim",
-        title: "SWIM group membership",
-        source: "Das, Gupta and Motivala, SWIM: Scalable Weakly-consistent Infection-style Process Group Membership \
-                 Protocol (2002), 3.1, 4.1 to 4.3, https://doi.org/10.1109/DSN.2002.1028914",
-        modelled: "Round-robin pings, indirect pings, suspicion, refutation by incarnation, confirmation, opinions on \
-                   all messages, or on a bounded number; members that join; in timed mode, with permanent crashes and \
-                   lost messages",
-        left_out: "Leaving (it spreads as a death does), how a member that joins finds another, the choice of helpers \
-                   (no rule depends on it), more refutations than losses make necessary. Idealised by default: every \
-                   message carries all opinions",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if sizes.room > 0 && sizes.spread == 0 {
-            return Err("`room` needs a bounded `spread`: opinions that were passed on least go first".to_owned());
-        }
-        if sizes.joiners >= sizes.members {
-            return Err(format!(
-                "with {} members, {} cannot join: at least one must be in the group from the start",
-                sizes.members, sizes.joiners
-            ));
-        }
-        Ok(Self { sizes, deviations })
+        NeverConfirm breaks completeness,
     }
 
-    fn roster(&self) -> Roster<Member> {
-        let member = |ix| Member { id: Id::from(ix), sizes: self.sizes.clone(), deviations: self.deviations };
-        Roster::new().role("member", (0..self.sizes.members).map(member))
-    }
+    require params.room == 0 || params.spread > 0,
+        "`room` needs a bounded `spread`: opinions that were passed on least go first";
+    require params.joiners < params.members,
+        "with {} members, {} cannot join: at least one must be in the group from the start",
+        params.members, params.joiners;
 
-    fn history(&self) {}
+    role member: [Member; params.members] = Member { id, sizes: params.clone(), deviations };
+    properties properties::all();
 
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg { says: Says::Ping { by }, .. } => "ping for {by:?}",
             Msg { says: Says::PingReq { target }, .. } => "ping-req {target:?}",

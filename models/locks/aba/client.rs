@@ -88,10 +88,10 @@ impl Role for Client {
         match (me.phase, msg) {
             (Phase::Reading(operation), Msg::Head(head)) => self.was_read(me, operation, head, out),
             (Phase::Preparing(Operation::Pop, head), Msg::Next(next)) => {
-                self.swing(me, Operation::Pop, head, next, out)
+                self.swing(me, Operation::Pop, head, next, out);
             }
             (Phase::Preparing(Operation::Push(cell), head), Msg::Linked) => {
-                self.swing(me, Operation::Push(cell), head, Some(cell), out)
+                self.swing(me, Operation::Push(cell), head, Some(cell), out);
             }
             // After a pop, the client owns the former top.
             (Phase::Swinging(Operation::Pop, head), Msg::Swung(true)) => {

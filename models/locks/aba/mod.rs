@@ -32,8 +32,8 @@ mod properties;
 
 use std::collections::BTreeSet;
 
-use quorate::model::{Cause, Deviations, Facts, Gather, History, Property, Protocol, ProtocolInfo, Roster, Step};
-use quorate::{Actor, Id, Out, choice_param, deviations, params};
+use quorate::model::{Cause, Facts, Gather, History, Step};
+use quorate::{Id, choice_param};
 use serde::Serialize;
 
 pub use client::{Client, ClientState, Operation, Phase};
@@ -49,33 +49,77 @@ choice_param! {
     }
 }
 
-params! {
-    /// The parameters.
-    pub struct Sizes {
-        /// Number of clients.
-        pub clients: usize = 2, in 1..=3;
-        /// How many cells are on the stack at first.
-        pub stacked: usize = 1, in 0..=3;
-        /// How many cells each client has at first.
-        pub own: usize = 1, in 0..=2;
-        /// How often each client pops or pushes.
-        pub operations: usize = 2, in 1..=4;
-        /// How a swap detects that the head has changed.
-        pub guard: Guard = Guard::Tag;
-    }
-}
+quorate::protocol! {
+    /// Stack whose head is compared and swapped (the ABA problem).
+    pub protocol Aba;
+    source "IBM System/370 Principles of Operation, COMPARE AND SWAP; Treiber 1986, Systems Programming: Coping with \
+            Parallelism; Michael and Scott 1996, Simple, Fast, and Practical Non-Blocking and Blocking Concurrent \
+            Queue Algorithms, https://doi.org/10.1145/248052.248106";
+    modelled "Each memory access of clients that pop cells and push them again. A swap compares pointer and tag, or \
+              uses a watch. Deviations remove the tag, as a Redis script does, shorten it, or restart it, as the \
+              versions of ZooKeeper and etcd do";
+    left_out "Freeing memory: a popped cell can always be read. Hazard pointers and garbage collection, which prevent \
+              reuse. Crashes of clients, which lose their cells";
 
-deviations! {
+    params Sizes {
+        /// Number of clients.
+        clients = 2 in 1..=3,
+        /// How many cells are on the stack at first.
+        stacked = 1 in 0..=3,
+        /// How many cells each client has at first.
+        own = 1 in 0..=2,
+        /// How often each client pops or pushes.
+        operations = 2 in 1..=4,
+        /// How a swap detects that the head has changed.
+        guard = Guard::Tag,
+    }
+
     /// Mistakes in the comparison of the head.
-    pub enum Deviation {
+    deviations {
         /// Only the pointer is compared: a script that compares values, a single-word compare-and-swap.
-        CompareValue = "compare-value" breaks "commit-base";
+        CompareValue breaks commit_base,
         /// There are two tags only.
-        TagWraps = "tag-wraps" breaks "commit-base";
+        TagWraps breaks commit_base,
         /// Only the version is compared, and it restarts after the stack was empty, like that of a deleted key.
-        VersionRestarts = "version-restarts" breaks "commit-base";
+        VersionRestarts breaks commit_base,
         /// A watch begins when the head is swapped, not when it is read. Only with guard `watch`.
-        WatchLate = "watch-late" breaks "commit-base";
+        WatchLate breaks commit_base,
+    }
+
+    /// The number of cells: first those on the stack, then those of each client.
+    let cells: usize = params.stacked + params.clients * params.own;
+
+    role client: [Member; params.clients] = Member::Client(Client {
+        memory,
+        own: (params.stacked + index * params.own..).take(params.own).map(Cell::from).gather(),
+        operations: params.operations,
+    });
+    role memory: Member = Member::Memory(Memory { stacked: params.stacked, cells, guard: params.guard, deviations });
+    history Ledger;
+    properties properties::all();
+
+    labels {
+        message {
+            Msg::ReadHead => "read head",
+            Msg::Head(head) => ("head = {}, tag {}", name(head.cell), head.tag),
+            Msg::ReadNext(cell) => ("read {}.next", name(Some(*cell))),
+            Msg::Next(next) => ("next = {}", name(*next)),
+            Msg::Link { cell, next } => ("set {}.next = {}", name(Some(*cell)), name(*next)),
+            Msg::Linked => "ok",
+            Msg::Swing { from, to } => ("CAS head from {} to {}", name(from.cell), name(*to)),
+            Msg::Swung(true) => "CAS succeeded",
+            Msg::Swung(false) => "CAS failed",
+        }
+        timer {
+            Timer::Pop => "pop",
+            Timer::Push(cell) => ("push {}", name(Some(*cell))),
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Stale>) {
+            self.facts_of(step, facts);
+        }
     }
 }
 
@@ -178,63 +222,9 @@ impl History for Ledger {
     }
 }
 
-/// A stack in shared memory.
-#[derive(Debug)]
-pub struct Aba {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
 impl Aba {
-    /// All cells: first those on the stack, then those of each client.
-    fn cells(&self) -> impl Iterator<Item = Cell> + use<> {
-        (0..self.sizes.stacked + self.sizes.clients * self.sizes.own).map(Cell::from)
-    }
-
-    fn client(&self, ix: usize) -> Member {
-        let Sizes { clients, stacked, own, operations, .. } = self.sizes;
-        let own = self.cells().skip(stacked + ix * own).take(own).gather();
-        Member::Client(Client { memory: Id::from(clients), own, operations })
-    }
-}
-
-impl Protocol for Aba {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "aba",
-        title: "Stack whose head is compared and swapped (the ABA problem)",
-        source: "IBM System/370 Principles of Operation, COMPARE AND SWAP; Treiber 1986, Systems Programming: Coping \
-                 with Parallelism; Michael and Scott 1996, Simple, Fast, and Practical Non-Blocking and Blocking \
-                 Concurrent Queue Algorithms, https://doi.org/10.1145/248052.248106",
-        modelled: "Each memory access of clients that pop cells and push them again. A swap compares pointer and tag, \
-                   or uses a watch. Deviations remove the tag, as a Redis script does, shorten it, or restart it, as \
-                   the versions of ZooKeeper and etcd do",
-        left_out: "Freeing memory: a popped cell can always be read. Hazard pointers and garbage collection, which \
-                   prevent reuse. Crashes of clients, which lose their cells",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = Ledger;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let (stacked, cells) = (self.sizes.stacked, self.cells().count());
-        Roster::new().role("client", (0..self.sizes.clients).map(|ix| self.client(ix))).role(
-            "memory",
-            [Member::Memory(Memory { stacked, cells, guard: self.sizes.guard, deviations: self.deviations })],
-        )
-    }
-
-    fn history(&self) -> Ledger {
-        Ledger::default()
-    }
-
     /// A successful swap must replace the same write that the client read.
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Stale>) {
+    fn facts_of(&self, step: &Step<'_, Member>, facts: &mut Facts<Stale>) {
         let (Cause::Deliver { src, msg: Msg::Swing { from, .. } }, Some(State::Memory(memory))) =
             (&step.cause, step.before)
         else {
@@ -243,28 +233,6 @@ impl Protocol for Aba {
         let (read, found) = (from.writes, memory.head.writes);
         if read != found && step.sent.iter().any(|sent| sent.msg == Msg::Swung(true)) {
             facts.push(Stale { by: *src, read, found });
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
-        message {
-            Msg::ReadHead => "read head",
-            Msg::Head(head) => ("head = {}, tag {}", name(head.cell), head.tag),
-            Msg::ReadNext(cell) => ("read {}.next", name(Some(*cell))),
-            Msg::Next(next) => ("next = {}", name(*next)),
-            Msg::Link { cell, next } => ("set {}.next = {}", name(Some(*cell)), name(*next)),
-            Msg::Linked => "ok",
-            Msg::Swing { from, to } => ("CAS head from {} to {}", name(from.cell), name(*to)),
-            Msg::Swung(true) => "CAS succeeded",
-            Msg::Swung(false) => "CAS failed",
-        }
-        timer {
-            Timer::Pop => "pop",
-            Timer::Push(cell) => ("push {}", name(Some(*cell))),
         }
     }
 }

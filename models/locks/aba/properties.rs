@@ -106,6 +106,6 @@ fn twice(places: &[Vec<Cell>]) -> Option<String> {
 
 fn lost(protocol: &Aba, places: &[Vec<Cell>]) -> Option<String> {
     let found: BTreeSet<Cell> = places.iter().flatten().copied().gather();
-    let lost = protocol.cells().find(|cell| !found.contains(cell))?;
+    let lost = (0..protocol.cells).map(Cell::from).find(|cell| !found.contains(cell))?;
     Some(format!("{lost:?} is neither on the stack nor with a client"))
 }

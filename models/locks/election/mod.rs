@@ -35,114 +35,70 @@ mod properties;
 mod store;
 
 use quorate::Id;
-use quorate::model::{Deviations, Property, Protocol, ProtocolInfo, Roster};
 
 pub use candidate::{Candidate, CandidateState, Phase};
 pub use member::{Member, State};
 pub use message::{Connection, Msg, Record, Reply, Request, Stored, Timer};
 pub use store::Store;
 
-quorate::params! {
-    /// The parameters.
-    #[non_exhaustive]
-    pub struct Params {
-        /// Number of candidates.
-        pub candidates: usize = 2, in 1..=4;
-        /// The duration of a lease in ticks (`LeaseDuration`).
-        pub lease: usize = 5, in 1..=20;
-        /// How many ticks a leader tries to renew before it stops (`RenewDeadline`).
-        pub deadline: usize = 2, in 1..=20;
-        /// The ticks between attempts (`RetryPeriod`).
-        pub retry: usize = 1, in 1..=20;
-        /// By how many ticks the first candidate's lease and deadline are longer, as during a configuration change.
-        pub longer: usize = 0, in 0..=20;
-        /// After how many ticks a request times out.
-        pub timeout: usize = 1, in 1..=20;
-        /// How often a candidate reconnects after a timeout. After that it sends no more requests.
-        pub reconnects: usize = 1, in 0..=4;
-        /// How often a leader renews before it shuts down. This bounds the versions.
-        pub renewals: usize = 2, in 1..=10;
-        /// Whether a leader frees the record when it shuts down (`ReleaseOnCancel`).
-        pub release: bool = false;
-    }
-}
+quorate::protocol! {
+    /// Leader election by a lease record (Kubernetes).
+    pub protocol LeaseElection;
+    source "Kubernetes client-go, package tools/leaderelection";
+    modelled "a versioned record, renewal by compare-and-set, expiry on each candidate's clock, the renew deadline, \
+              different lease durations, release at shutdown, timeouts and restarts";
+    left_out "the store's replication; jitter; the record's timestamps, which only show that it has changed; the \
+              leader's work, which needs fencing as in lease-lock";
 
-quorate::deviations! {
+    #[non_exhaustive]
+    params {
+        /// Number of candidates.
+        candidates = 2 in 1..=4,
+        /// The duration of a lease in ticks (`LeaseDuration`).
+        lease = 5 in 1..=20,
+        /// How many ticks a leader tries to renew before it stops (`RenewDeadline`).
+        deadline = 2 in 1..=20,
+        /// The ticks between attempts (`RetryPeriod`).
+        retry = 1 in 1..=20,
+        /// By how many ticks the first candidate's lease and deadline are longer, as during a configuration change.
+        longer = 0 in 0..=20,
+        /// After how many ticks a request times out.
+        timeout = 1 in 1..=20,
+        /// How often a candidate reconnects after a timeout. After that it sends no more requests.
+        reconnects = 1 in 0..=4,
+        /// How often a leader renews before it shuts down. This bounds the versions.
+        renewals = 2 in 1..=10,
+        /// Whether a leader frees the record when it shuts down (`ReleaseOnCancel`).
+        release = false,
+    }
+
     /// Mistakes of a candidate or the store.
     #[non_exhaustive]
-    pub enum Deviation {
+    deviations {
         /// A candidate waits for its own lease duration instead of the one in the record.
-        OwnDuration = "own-duration" breaks "one-leader";
+        OwnDuration breaks one_leader,
         /// A write does not compare the version.
-        BlindWrite = "blind-write" breaks "one-leader";
+        BlindWrite breaks one_leader,
         /// Only a new holder restarts a candidate's timer. A renewal does not.
-        IgnoreRenewals = "ignore-renewals" breaks "one-leader";
+        IgnoreRenewals breaks one_leader,
         /// A leader that cannot renew continues to lead.
-        NoDeadline = "no-deadline" breaks "one-leader";
+        NoDeadline breaks one_leader,
         /// A leader frees the record before its work has stopped.
-        ReleaseFirst = "release-first" breaks "one-leader";
+        ReleaseFirst breaks one_leader,
         /// A leader treats a version conflict as the loss of its lease.
-        ConflictIsLoss = "conflict-is-loss" breaks "no-false-loss";
+        ConflictIsLoss breaks no_false_loss,
         /// Every read restarts a candidate's timer, even if the record is unchanged.
-        RestartOnRead = "restart-on-read" breaks "succession";
-    }
-}
-
-/// An election with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct LeaseElection {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl LeaseElection {
-    fn candidate(&self, ix: usize) -> Member {
-        let Self { mut params, deviations } = self.clone();
-        if ix == 0 {
-            params.lease += params.longer;
-            params.deadline += params.longer;
-        }
-        Member::Candidate(Candidate { id: Id::from(ix), store: Id::from(params.candidates), params, deviations })
-    }
-}
-
-impl Protocol for LeaseElection {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "lease-election",
-        title: "Leader election by a lease record (Kubernetes)",
-        source: "Kubernetes client-go, package tools/leaderelection",
-        modelled: "a versioned record, renewal by compare-and-set, expiry on each candidate's clock, the renew \
-                   deadline, different lease durations, release at shutdown, timeouts and restarts",
-        left_out: "the store's replication; jitter; the record's timestamps, which only show that it has changed; the \
-                   leader's work, which needs fencing as in lease-lock",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        let Params { deadline, lease, .. } = params;
-        if deadline >= lease {
-            return Err(format!("`deadline` is {deadline}, but must be less than `lease`, which is {lease}"));
-        }
-        Ok(Self { params, deviations })
+        RestartOnRead breaks succession,
     }
 
-    fn roster(&self) -> Roster<Member> {
-        Roster::new()
-            .role("candidate", (0..self.params.candidates).map(|ix| self.candidate(ix)))
-            .role("store", [Member::Store(Store { deviations: self.deviations })])
-    }
+    require params.deadline < params.lease,
+        "`deadline` is {}, but must be less than `lease`, which is {}", params.deadline, params.lease;
 
-    fn history(&self) {}
+    role candidate: [Member; params.candidates] = protocol.candidate(index);
+    role store: Member = Member::Store(Store { deviations });
+    properties properties::all();
 
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Request(_, Request::Get) => "get the lease",
             Msg::Request(_, Request::Update(record)) => "update to {record}",
@@ -164,5 +120,16 @@ impl Protocol for LeaseElection {
                 _ => String::new(),
             }),
         }
+    }
+}
+
+impl LeaseElection {
+    fn candidate(&self, ix: usize) -> Member {
+        let Self { mut params, deviations, store, .. } = self.clone();
+        if ix == 0 {
+            params.lease += params.longer;
+            params.deadline += params.longer;
+        }
+        Member::Candidate(Candidate { id: Id::from(ix), store, params, deviations })
     }
 }

@@ -37,8 +37,8 @@ mod properties;
 
 use std::borrow::Cow;
 
-use quorate::model::{Assumption, Deviations, Facts, Property, Protocol, ProtocolInfo, Roster, Step, WriteAhead};
-use quorate::{Actor, Id, Out, choice_param, deviations, params};
+use quorate::model::{Assumption, Facts, Step, WriteAhead};
+use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
 
 pub use client::{Client, ClientState, Phase};
@@ -69,64 +69,123 @@ choice_param! {
     }
 }
 
-params! {
-    /// The parameters.
-    pub struct Sizes {
+quorate::protocol! {
+    /// Lock in etcd by a lease and creation revisions.
+    pub protocol EtcdLock;
+    source "etcd client library, package concurrency (Session, Mutex); etcd#11456; Jepsen 2020, etcd 3.4.3, \
+            https://jepsen.io/analyses/etcd-3.4.3; Burrows 2006, 2.4";
+    modelled "Transactions, lookups, watches, leases, writes and acknowledgements one by one; retries; crashes of \
+              clients and resource; leases that end at any moment, in time where that is assumed, or by the clock in \
+              timed mode with periodic keep-alives; elections, after which leases have their whole time again; \
+              unbounded rounds";
+    left_out "The cluster's replication, which makes its requests linearizable. Revoking a lease on an orderly end: \
+              here an unused lease runs out";
+
+    params Sizes {
         /// Number of clients.
-        pub clients: usize = 2, in 1..=5;
+        clients = 2 in 1..=5,
         /// How often each client requests the lock; 0 means forever.
-        pub rounds: usize = 1, in 0..=3;
+        rounds = 1 in 0..=3,
         /// How often each client retries after a timeout before it fails; with 0 it waits indefinitely.
-        pub resends: usize = 0, in 0..=2;
+        resends = 0 in 0..=2,
         /// What the lock protects.
-        pub protects: Protected = Protected::Outside;
+        protects = Protected::Outside,
         /// How the key is deleted when the lock is released.
-        pub unlock: Unlock = Unlock::Plain;
+        unlock = Unlock::Plain,
         /// Whether leases can expire. If not, a crashed client blocks the lock forever.
-        pub leases_end: bool = true;
+        leases_end = true,
         /// The time to live of a lease in ticks, in timed mode.
-        pub ttl: usize = 3, in 1..=20;
+        ttl = 3 in 1..=20,
         /// The interval of keep-alives in ticks; 0 disables them. They matter only in timed mode.
-        pub keep_alive: usize = 0, in 0..=20;
+        keep_alive = 0 in 0..=20,
         /// Whether an election renews all leases, in timed mode. An election is a pause of the cluster. This adds
         /// states, and has no effect without such pauses.
-        pub elections: bool = true;
+        elections = true,
         /// Whether replies are recorded for `linearizable`, which otherwise holds vacuously. This adds states.
-        pub answers: bool = false;
+        answers = false,
         /// How many clients run all `rounds`, if these are bounded. The others request the lock once.
-        pub repeaters: usize = 5, in 1..=5;
+        repeaters = 5 in 1..=5,
     }
-}
 
-deviations! {
     /// Mistakes in the lock.
-    pub enum Deviation {
+    deviations {
         /// The key is put without a lease.
-        NoLease = "no-lease" breaks "keys-freed";
+        NoLease breaks keys_freed,
         /// A client that has waited takes the lock without checking whether its own key is still there.
-        NoRecheck = "no-recheck" breaks "mutual-exclusion";
+        NoRecheck breaks mutual_exclusion,
         /// A client that is notified that the key before its own is gone does not look for others before it.
-        AssumeOnDelete = "assume-on-delete" breaks "mutual-exclusion";
+        AssumeOnDelete breaks mutual_exclusion,
         /// A client watches the key before its own from now on, not from the revision at which it saw it.
-        WatchFromNow = "watch-from-now" breaks "no-waiter";
+        WatchFromNow breaks no_waiter,
         /// A client that times out while waiting deletes its key and queues again.
-        LosePatience = "lose-patience" breaks "lockout-free";
+        LosePatience breaks lockout_free,
         /// The key is put without checking whether it exists, and its owner takes the revision of that write for its
         /// own.
-        BlindPut = "blind-put" breaks "no-self-block";
+        BlindPut breaks no_self_block,
         /// The key has the name of the client, not of the lease.
-        KeyByClient = "key-by-client" breaks "mutual-exclusion";
+        KeyByClient breaks mutual_exclusion,
         /// The key is deleted without checking its revision, even if `unlock` is `guarded`.
-        PlainDelete = "plain-delete" breaks "mutual-exclusion";
+        PlainDelete breaks mutual_exclusion,
         /// A keep-alive that is not answered ends all keep-alives, and the client does not count how long ago the last
         /// answer was.
-        RenewalStops = "renewal-stops" breaks "mutual-exclusion";
+        RenewalStops breaks mutual_exclusion,
         /// The token is the version of the key, not the revision that created it.
-        VersionAsToken = "version-as-token" breaks "no-stale-write";
+        VersionAsToken breaks no_stale_write,
         /// The resource accepts every write.
-        NoFencing = "no-fencing" breaks "no-stale-write";
+        NoFencing breaks no_stale_write,
         /// A client forgets its key when the delete fails, and keeps its lease alive.
-        ForgetRelease = "forget-release" breaks "keys-freed";
+        ForgetRelease breaks keys_freed,
+    }
+
+    require params.rounds > 0 || (params.resends == 0 && params.protects != Protected::Inside),
+        "`resends` and `protects = inside` need `rounds` of at least 1";
+
+    role client: [Member; params.clients] = protocol.client(index);
+    role cluster: Member = Member::Cluster(protocol.server(), protocol.numbering());
+    role resource: Member = Member::Resource(Resource { fencing: !deviations.has(Deviation::NoFencing) });
+    history Ledger = Ledger { answers: params.answers.then(Answers::default), ..Ledger::default() };
+    properties properties::all();
+
+    labels {
+        message {
+            Msg::Request(request) => "{request}",
+            Msg::Answer(answer) => "{answer}",
+            Msg::Write(write) => "{write}",
+            Msg::Written(written) => "{written}",
+        }
+        timer {
+            Timer::Start => "wants the lock",
+            Timer::Work => "is ready to write",
+            Timer::NoReply => "its request times out",
+            Timer::KeepAlive => "a keep-alive is due",
+            Timer::SessionDone => "no keep-alive was answered in time",
+            Timer::Impatient => "stops waiting for the lock",
+            Timer::LeaseOver(over) => "{over}",
+            Timer::Heartbeat(_) => "the leader runs",
+        }
+        note {
+            (State::Cluster(before), State::Cluster(after)) => Some(after.changes_since(before)),
+            (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+            ledger::observe(step, self.params.rounds > 0, facts);
+        }
+
+        /// The cluster counts the ticks in which its leader does not run. Clients detect timed mode.
+        fn tick_clock(&self, _: Id, state: &mut State) {
+            match state {
+                State::Client(client) => client.clocked = self.params.keep_alive > 0,
+                State::Cluster(keys) if self.server().has_heartbeat => keys.tick(),
+                State::Cluster(_) | State::Resource(_) => {}
+            }
+        }
+
+        fn assumptions() -> Vec<Assumption<Self>> {
+            vec![properties::holders_are_heard()]
+        }
     }
 }
 
@@ -298,116 +357,31 @@ fn replicated(before: &Keys, after: Keys, out: &mut Out<Member>) -> State {
     State::Cluster(after)
 }
 
-/// The lock by etcd's recipe.
-#[derive(Debug)]
-pub struct EtcdLock {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
 impl EtcdLock {
     fn server(&self) -> EtcdServer {
-        let (ttl, ends_leases) = (self.sizes.ttl as u8, self.sizes.leases_end);
-        EtcdServer { ttl, ends_leases, has_heartbeat: ends_leases && self.sizes.elections && self.sizes.keep_alive > 0 }
+        let (ttl, ends_leases) = (self.params.ttl as u8, self.params.leases_end);
+        EtcdServer {
+            ttl,
+            ends_leases,
+            has_heartbeat: ends_leases && self.params.elections && self.params.keep_alive > 0,
+        }
     }
 
     /// With unbounded rounds, revisions wrap around. Each client has at most one key, and a new key follows the newest.
     /// With three numbers for each client, the existing keys, the start of a watch and the next key fit into half of
     /// the circle.
     fn numbering(&self) -> Numbering {
-        if self.sizes.rounds == 0 { Numbering::circle(3 * self.sizes.clients as u32) } else { Numbering::default() }
+        if self.params.rounds == 0 { Numbering::circle(3 * self.params.clients as u32) } else { Numbering::default() }
     }
 
     fn client(&self, ix: usize) -> Member {
-        let rounds = if ix < self.sizes.repeaters { self.sizes.rounds } else { self.sizes.rounds.min(1) };
+        let rounds = if ix < self.params.repeaters { self.params.rounds } else { self.params.rounds.min(1) };
         Member::Client(Client {
             id: Id::from(ix),
-            cluster: Id::from(self.sizes.clients),
-            resource: Id::from(self.sizes.clients + 1),
-            sizes: Sizes { rounds, ..self.sizes.clone() },
+            cluster: Id::from(self.params.clients),
+            resource: Id::from(self.params.clients + 1),
+            sizes: Sizes { rounds, ..self.params.clone() },
             deviations: self.deviations,
         })
-    }
-}
-
-impl Protocol for EtcdLock {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "etcd-lock",
-        title: "Lock in etcd by a lease and creation revisions",
-        source: "etcd client library, package concurrency (Session, Mutex); etcd#11456; Jepsen 2020, etcd 3.4.3, \
-                 https://jepsen.io/analyses/etcd-3.4.3; Burrows 2006, 2.4",
-        modelled: "Transactions, lookups, watches, leases, writes and acknowledgements one by one; retries; crashes of \
-                   clients and resource; leases that end at any moment, in time where that is assumed, or by the clock \
-                   in timed mode with periodic keep-alives; elections, after which leases have their whole time again; \
-                   unbounded rounds",
-        left_out: "The cluster's replication, which makes its requests linearizable. Revoking a lease on an orderly end: \
-                   here an unused lease runs out",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = Ledger;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if sizes.rounds == 0 && (sizes.resends > 0 || sizes.protects == Protected::Inside) {
-            return Err("`resends` and `protects = inside` need `rounds` of at least 1".to_owned());
-        }
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        Roster::new()
-            .role("client", (0..self.sizes.clients).map(|ix| self.client(ix)))
-            .role("cluster", [Member::Cluster(self.server(), self.numbering())])
-            .role("resource", [Member::Resource(Resource { fencing: !self.deviations.has(Deviation::NoFencing) })])
-    }
-
-    fn history(&self) -> Ledger {
-        Ledger { answers: self.sizes.answers.then(Answers::default), ..Ledger::default() }
-    }
-
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
-        ledger::observe(step, self.sizes.rounds > 0, facts);
-    }
-
-    /// The cluster counts the ticks in which its leader does not run. Clients detect timed mode.
-    fn tick_clock(&self, _: Id, state: &mut State) {
-        match state {
-            State::Client(client) => client.clocked = self.sizes.keep_alive > 0,
-            State::Cluster(keys) if self.server().has_heartbeat => keys.tick(),
-            State::Cluster(_) | State::Resource(_) => {}
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    fn assumptions() -> Vec<Assumption<Self>> {
-        vec![properties::holders_are_heard()]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Request(request) => "{request}",
-            Msg::Answer(answer) => "{answer}",
-            Msg::Write(write) => "{write}",
-            Msg::Written(written) => "{written}",
-        }
-        timer {
-            Timer::Start => "wants the lock",
-            Timer::Work => "is ready to write",
-            Timer::NoReply => "its request times out",
-            Timer::KeepAlive => "a keep-alive is due",
-            Timer::SessionDone => "no keep-alive was answered in time",
-            Timer::Impatient => "stops waiting for the lock",
-            Timer::LeaseOver(over) => "{over}",
-            Timer::Heartbeat(_) => "the leader runs",
-        }
-        note {
-            (State::Cluster(before), State::Cluster(after)) => Some(after.changes_since(before)),
-            (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
-        }
     }
 }

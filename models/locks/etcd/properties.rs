@@ -20,7 +20,7 @@ impl Lock for EtcdLock {
 
     fn has_released(&self, state: &State) -> bool {
         let State::Client(client) = state else { return false };
-        client.phase == Phase::Done || self.sizes.rounds == 0 && matches!(client.phase, Phase::Releasing { .. })
+        client.phase == Phase::Done || self.params.rounds == 0 && matches!(client.phase, Phase::Releasing { .. })
     }
 }
 

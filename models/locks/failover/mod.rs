@@ -47,8 +47,8 @@ mod properties;
 mod sentinel;
 mod server;
 
-use quorate::model::{Assumption, Deviations, Facts, Property, Protocol, ProtocolInfo, Roster, Step};
-use quorate::{Actor, Id, Out, deviations, params};
+use quorate::Id;
+use quorate::model::{Assumption, Facts, Step};
 use serde::Serialize;
 
 pub use client::{Client, ClientState, Phase};
@@ -63,41 +63,112 @@ use crate::stores::redis::{Answer, Call, Key, RedisStore, Request};
 /// The key of the lock.
 const LOCK: Key = "lock";
 
-params! {
-    /// The parameters.
-    pub struct Sizes {
-        /// Number of clients.
-        pub clients: usize = 2, in 1..=4;
-        /// Number of replicas.
-        pub replicas: usize = 1, in 1..=4;
-        /// How many replicas must have the key before a client holds the lock; with 0 it sends no `WAIT`.
-        pub wait: usize = 1, in 0..=4;
-        /// How many replicas must be in contact for the primary to accept commands (`min-replicas-to-write`).
-        pub min_replicas: usize = 0, in 0..=4;
-        /// How often each client wants the lock.
-        pub rounds: usize = 1, in 1..=3;
-        /// Whether the sentinel can suspect the primary. If not, there is no failover.
-        pub suspects: bool = true;
-        /// Whether the first replica has the best `replica-priority`, so that it is promoted regardless of its offset.
-        pub prefers: bool = false;
-        /// Whether the sentinel reaches every replica. If not, it may stop waiting and choose among those that replied.
-        pub reaches_all: bool = true;
-        /// Whether replies are recorded for `linearizable`, which otherwise holds vacuously. This adds states.
-        pub answers: bool = false;
-    }
-}
+quorate::protocol! {
+    /// Lock on a Redis primary with replicas that take over.
+    pub protocol RedisFailover;
+    source "redis.io, Distributed Locks with Redis, Why Failover-based Implementations Are Not Enough, \
+            https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/; redis.io, WAIT; Kingsbury 2013, \
+            Jepsen: Redis";
+    modelled "Commands, replies, replication, acknowledgements and WAIT one by one; a primary that crashes, restarts \
+              empty or is falsely suspected; a sentinel that promotes by priority and offset, among all replicas or \
+              those that it reaches; one failover; min-replicas-to-write; keys that expire, only with `keys_end`";
+    left_out "The length of the time to live, fencing and retries, which `redis-lock` has. How sentinels agree on \
+              which replica to promote: there is one. What comes after the failover: the new primary has no replicas, \
+              and one that was replaced does not return";
 
-deviations! {
+    params Sizes {
+        /// Number of clients.
+        clients = 2 in 1..=4,
+        /// Number of replicas.
+        replicas = 1 in 1..=4,
+        /// How many replicas must have the key before a client holds the lock; with 0 it sends no `WAIT`.
+        wait = 1 in 0..=4,
+        /// How many replicas must be in contact for the primary to accept commands (`min-replicas-to-write`).
+        min_replicas = 0 in 0..=4,
+        /// How often each client wants the lock.
+        rounds = 1 in 1..=3,
+        /// Whether the sentinel can suspect the primary. If not, there is no failover.
+        suspects = true,
+        /// Whether the first replica has the best `replica-priority`, so that it is promoted regardless of its offset.
+        prefers = false,
+        /// Whether the sentinel reaches every replica. If not, it may stop waiting and choose among those that replied.
+        reaches_all = true,
+        /// Whether replies are recorded for `linearizable`, which otherwise holds vacuously. This adds states.
+        answers = false,
+    }
+
     /// Mistakes in the protocol.
-    pub enum Deviation {
+    deviations {
         /// A client ignores the result of `WAIT`.
-        IgnoreWait = "ignore-wait" breaks "mutual-exclusion";
+        IgnoreWait breaks mutual_exclusion,
         /// `WAIT` is sent on another connection than the key was set on.
-        WaitElsewhere = "wait-elsewhere" breaks "mutual-exclusion";
+        WaitElsewhere breaks mutual_exclusion,
         /// The first replica that replies is promoted, regardless of its offset.
-        PromoteAny = "promote-any" breaks "mutual-exclusion";
+        PromoteAny breaks mutual_exclusion,
         /// A primary executes commands though it has not heard from enough replicas.
-        IgnoreLag = "ignore-lag" breaks "no-lone-grant";
+        IgnoreLag breaks no_lone_grant,
+    }
+
+    require params.wait <= params.replicas,
+        "`wait` is {}, but must be at most `replicas`, which is {}", params.wait, params.replicas;
+    require params.min_replicas <= params.replicas,
+        "`min_replicas` is {}, but must be at most `replicas`, which is {}", params.min_replicas, params.replicas;
+    /// Whether keys expire. Only [`ExpiringFailover`] sets it.
+    let keys_end: bool = false;
+
+    role client: [Member; params.clients] =
+        Member::Client(Client { id, primary, wait: params.wait, rounds: params.rounds, deviations });
+    role primary: Member = Member::Server(protocol.server(true));
+    role replica: [Member; params.replicas] = Member::Server(protocol.server(false));
+    role sentinel: Member = Member::Sentinel(Sentinel {
+        replicas: replica.to_vec(),
+        any: deviations.has(Deviation::PromoteAny),
+        suspects: params.suspects,
+        prefers: params.prefers,
+        reaches_all: params.reaches_all,
+    });
+    history Ledger = Ledger { answers: params.answers.then(Answers::default) };
+    properties properties::all();
+
+    labels {
+        message {
+            Msg::Request(request) => "{request}",
+            Msg::Answer(answer) => "{answer}",
+            Msg::Wait { replicas, same_connection: true, .. } => "WAIT {replicas}",
+            Msg::Wait { replicas, .. } => "WAIT {replicas}, on another connection",
+            Msg::Waited { replicas, .. } => "WAIT returns {replicas}",
+            Msg::Replicate { offset, .. } => "replicate up to offset {offset}",
+            Msg::Ack { offset, .. } => "REPLCONF ACK {offset}",
+            Msg::Poll => "INFO replication",
+            Msg::Offset(offset) => "offset {offset}",
+            Msg::Promote => "REPLICAOF NO ONE",
+            Msg::Serving => "I am the primary now",
+        }
+        timer {
+            Timer::Start => "wants the lock",
+            Timer::Work => "has done its work",
+            Timer::WaitOver { client, .. } => "the WAIT of {client:?} times out",
+            Timer::Lags(replica) => "{replica:?} lags behind",
+            Timer::Suspect => "suspects the primary",
+            Timer::PollOver => "stops waiting for replicas",
+        }
+        note {
+            (State::Server(before), State::Server(after)) if before.store != after.store =>
+                Some(after.store.changes_since(&before.store)),
+        }
+        choice {
+            () => "lock expires",
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<CallFact>) {
+            ledger::observe(step, |call| facts.push(call));
+        }
+
+        fn assumptions() -> Vec<Assumption<Self>> {
+            vec![properties::only_the_dead_are_replaced()]
+        }
     }
 }
 
@@ -211,143 +282,16 @@ quorate::roles! {
     }
 }
 
-/// The lock on a primary with replicas, whose keys never expire. [`ExpiringFailover`] adds the parameter `keys_end`.
-#[derive(Debug)]
-pub struct RedisFailover {
-    sizes: Sizes,
-    keys_end: bool,
-    deviations: Deviations<Deviation>,
-}
-
 impl RedisFailover {
-    /// The server that is the primary at first.
-    fn first_primary(&self) -> Id {
-        Id::from(self.sizes.clients)
-    }
-
-    fn replicas(&self) -> Vec<Id> {
-        let first = self.sizes.clients + 1;
-        (first..first + self.sizes.replicas).map(Id::from).collect()
-    }
-
-    fn client(&self, ix: usize) -> Member {
-        let (primary, wait) = (self.first_primary(), self.sizes.wait);
-        let (id, rounds) = (Id::from(ix), self.sizes.rounds);
-        Member::Client(Client { id, primary, wait, rounds, deviations: self.deviations })
-    }
-
     fn server(&self, is_primary: bool) -> Server {
-        let replicas = if is_primary { self.replicas() } else { Vec::new() };
-        let clients = (0..self.sizes.clients).map(Id::from).collect();
-        let (min_replicas, deviations) = (self.sizes.min_replicas, self.deviations);
+        let replicas = if is_primary { self.replica.to_vec() } else { Vec::new() };
+        let clients = (0..self.params.clients).map(Id::from).collect();
+        let (min_replicas, deviations) = (self.params.min_replicas, self.deviations);
         Server { is_primary, replicas, clients, min_replicas, keys_end: self.keys_end, deviations }
     }
 
     /// Whether a server is a primary that has not heard from enough replicas.
     fn is_alone(&self, id: Id, server: &ServerState) -> bool {
-        self.server(id == self.first_primary()).is_alone(server)
-    }
-}
-
-impl Protocol for RedisFailover {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "redis-failover",
-        title: "Lock on a Redis primary with replicas that take over",
-        source: "redis.io, Distributed Locks with Redis, Why Failover-based Implementations Are Not Enough, \
-                 https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/; redis.io, WAIT; Kingsbury \
-                 2013, Jepsen: Redis",
-        modelled: "Commands, replies, replication, acknowledgements and WAIT one by one; a primary that crashes, \
-                   restarts empty or is falsely suspected; a sentinel that promotes by priority and offset, among all \
-                   replicas or those that it reaches; one failover; min-replicas-to-write; keys that expire, only \
-                   with `keys_end`",
-        left_out: "The length of the time to live, fencing and retries, which `redis-lock` has. How sentinels agree on \
-                   which replica to promote: there is one. What comes after the failover: the new primary has no \
-                   replicas, and one that was replaced does not return",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = Ledger;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if sizes.wait > sizes.replicas {
-            return Err(format!(
-                "`wait` is {}, but must be at most `replicas`, which is {}",
-                sizes.wait, sizes.replicas
-            ));
-        }
-        if sizes.min_replicas > sizes.replicas {
-            return Err(format!(
-                "`min_replicas` is {}, but must be at most `replicas`, which is {}",
-                sizes.min_replicas, sizes.replicas
-            ));
-        }
-        Ok(Self { sizes, keys_end: false, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let any = self.deviations.has(Deviation::PromoteAny);
-        Roster::new()
-            .role("client", (0..self.sizes.clients).map(|ix| self.client(ix)))
-            .role("primary", [Member::Server(self.server(true))])
-            .role("replica", self.replicas().iter().map(|_| Member::Server(self.server(false))))
-            .role(
-                "sentinel",
-                [Member::Sentinel(Sentinel {
-                    replicas: self.replicas(),
-                    any,
-                    suspects: self.sizes.suspects,
-                    prefers: self.sizes.prefers,
-                    reaches_all: self.sizes.reaches_all,
-                })],
-            )
-    }
-
-    fn history(&self) -> Ledger {
-        Ledger { answers: self.sizes.answers.then(Answers::default) }
-    }
-
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<CallFact>) {
-        ledger::observe(step, |call| facts.push(call));
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    fn assumptions() -> Vec<Assumption<Self>> {
-        vec![properties::only_the_dead_are_replaced()]
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Request(request) => "{request}",
-            Msg::Answer(answer) => "{answer}",
-            Msg::Wait { replicas, same_connection: true, .. } => "WAIT {replicas}",
-            Msg::Wait { replicas, .. } => "WAIT {replicas}, on another connection",
-            Msg::Waited { replicas, .. } => "WAIT returns {replicas}",
-            Msg::Replicate { offset, .. } => "replicate up to offset {offset}",
-            Msg::Ack { offset, .. } => "REPLCONF ACK {offset}",
-            Msg::Poll => "INFO replication",
-            Msg::Offset(offset) => "offset {offset}",
-            Msg::Promote => "REPLICAOF NO ONE",
-            Msg::Serving => "I am the primary now",
-        }
-        timer {
-            Timer::Start => "wants the lock",
-            Timer::Work => "has done its work",
-            Timer::WaitOver { client, .. } => "the WAIT of {client:?} times out",
-            Timer::Lags(replica) => "{replica:?} lags behind",
-            Timer::Suspect => "suspects the primary",
-            Timer::PollOver => "stops waiting for replicas",
-        }
-        note {
-            (State::Server(before), State::Server(after)) if before.store != after.store =>
-                Some(after.store.changes_since(&before.store)),
-        }
-        choice {
-            () => "lock expires",
-        }
+        self.server(id == self.primary).is_alone(server)
     }
 }

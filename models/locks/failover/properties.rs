@@ -123,7 +123,7 @@ fn two_primaries(readings: &[Reading]) -> Option<String> {
 pub(super) fn only_the_dead_are_replaced<P: Failover>() -> Assumption<P> {
     let broken = Condition::by_nodes(
         |protocol: &P, node| match node.state {
-            Some(State::Server(_)) => node.id == protocol.cluster().first_primary(),
+            Some(State::Server(_)) => node.id == protocol.cluster().primary,
             Some(State::Sentinel(sentinel)) => *sentinel != SentinelState::Watching,
             Some(State::Client(_)) | None => false,
         },

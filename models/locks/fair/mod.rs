@@ -29,7 +29,6 @@ mod server;
 mod watchdog;
 
 use quorate::Id;
-use quorate::model::{Deviations, Property, Protocol, ProtocolInfo, Roster};
 
 pub use client::{Client, ClientState, Phase};
 pub use member::{Member, State};
@@ -37,125 +36,79 @@ pub use message::{Msg, Owner, Reply, Request, Timer};
 pub use server::{Hold, Server, ServerState};
 pub use watchdog::Watchdog;
 
-quorate::params! {
-    /// The parameters.
+quorate::protocol! {
+    /// Fair lock, read-write lock and semaphore on one Redis.
+    pub protocol FairLock;
+    source "Redisson, RedissonFairLock and its watchdog";
+    modelled "a queue whose places expire, notifications and polling, readers, permits, re-entrance, try_lock with a \
+              waiting time, interrupts, a watchdog, calls that time out, requests that overtake each other";
+    left_out "fencing and persistence, which redis-lock has; upgrades and downgrades; retries of a failed call";
+
     #[non_exhaustive]
-    pub struct Params {
+    params {
         /// Number of clients.
-        pub clients: usize = 2, in 1..=5;
+        clients = 2 in 1..=5,
         /// How many of the clients only read. Readers share the lock with each other.
-        pub readers: usize = 0, in 0..=5;
+        readers = 0 in 0..=5,
         /// How many writers can hold the lock at once. More than 1 makes it a semaphore.
-        pub permits: usize = 1, in 1..=4;
+        permits = 1 in 1..=4,
         /// How often each client requests the lock.
-        pub rounds: usize = 1, in 1..=3;
+        rounds = 1 in 1..=3,
         /// How many nested calls take the lock in each round.
-        pub nesting: usize = 1, in 1..=3;
+        nesting = 1 in 1..=3,
         /// The waiting time of `try_lock` in ticks; with 0 a client waits indefinitely.
-        pub wait: usize = 0, in 0..=20;
+        wait = 0 in 0..=20,
         /// Whether a waiting caller can be interrupted at any moment.
-        pub interrupts: bool = false;
+        interrupts = false,
         /// The time to live of a hold in ticks. The watchdog renews it in every tick.
-        pub ttl: usize = 3, in 1..=20;
+        ttl = 3 in 1..=20,
         /// The time to live of a place in the queue in ticks; with 0 places never expire.
-        pub place_ttl: usize = 2, in 0..=20;
+        place_ttl = 2 in 0..=20,
         /// After how many ticks a waiter tries again; with 0 it relies on notifications.
-        pub poll: usize = 1, in 0..=20;
+        poll = 1 in 0..=20,
         /// After how many ticks without a reply a call fails.
-        pub timeout: usize = 1, in 1..=20;
+        timeout = 1 in 1..=20,
     }
-}
 
-impl Params {
-    fn is_reader(&self, client: Id) -> bool {
-        usize::from(client) < self.readers
-    }
-}
-
-quorate::deviations! {
     /// Mistakes of the server's scripts or of the client library.
     #[non_exhaustive]
-    pub enum Deviation {
+    deviations {
         /// A free lock is granted without checking the queue.
-        SkipQueue = "skip-queue" breaks "in-order";
+        SkipQueue breaks in_order,
         /// A waiter's attempts do not refresh its place.
-        PlaceNotRefreshed = "place-not-refreshed" breaks "keeps-place";
+        PlaceNotRefreshed breaks keeps_place,
         /// A client sleeps after it subscribes, without trying again.
-        NoRecheck = "no-recheck" breaks "lockout-free";
+        NoRecheck breaks lockout_free,
         /// A notification is ignored while an attempt is in flight.
-        DropEarlyNotification = "drop-early-notification" breaks "lockout-free";
+        DropEarlyNotification breaks lockout_free,
         /// A reader also waits for the writers behind it.
-        WaitForLaterWriters = "wait-for-later-writers" breaks "lockout-free";
+        WaitForLaterWriters breaks lockout_free,
         /// A release deletes the whole key, including the holds of other clients.
-        ReleaseAll = "release-all" breaks "mutual-exclusion";
+        ReleaseAll breaks mutual_exclusion,
         /// The count of permits omits the client that requests one.
-        ExtraPermit = "extra-permit" breaks "mutual-exclusion";
+        ExtraPermit breaks mutual_exclusion,
         /// A holder that locks again is queued like any other client.
-        NotReentrant = "not-reentrant" breaks "lockout-free";
+        NotReentrant breaks lockout_free,
         /// Holds are not counted, so the inner unlock frees the lock.
-        NoHoldCount = "no-hold-count" breaks "mutual-exclusion";
+        NoHoldCount breaks mutual_exclusion,
         /// Each refusal restarts the waiting time of `try_lock`.
-        WaitRestarts = "wait-restarts" breaks "bounded-wait";
+        WaitRestarts breaks bounded_wait,
         /// A grant starts the watchdog even if the caller has given up.
-        LateWatchdog = "late-watchdog" breaks "no-orphan";
+        LateWatchdog breaks no_orphan,
         /// An unlock that fails does not stop the watchdog.
-        RenewAfterFailedUnlock = "renew-after-failed-unlock" breaks "no-orphan";
+        RenewAfterFailedUnlock breaks no_orphan,
         /// A watchdog that has failed stays registered, so the next lock gets none.
-        StaleWatchdog = "stale-watchdog" breaks "holder-renews";
-    }
-}
-
-/// A fair lock with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct FairLock {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for FairLock {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "fair-lock",
-        title: "Fair lock, read-write lock and semaphore on one Redis",
-        source: "Redisson, RedissonFairLock and its watchdog",
-        modelled: "a queue whose places expire, notifications and polling, readers, permits, re-entrance, try_lock \
-                   with a waiting time, interrupts, a watchdog, calls that time out, requests that overtake each other",
-        left_out: "fencing and persistence, which redis-lock has; upgrades and downgrades; retries of a failed call",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        let Params { readers, clients, .. } = params;
-        if readers > clients {
-            return Err(format!("`readers` is {readers}, but must be at most `clients`, which is {clients}"));
-        }
-        Ok(Self { params, deviations })
+        StaleWatchdog breaks holder_renews,
     }
 
-    fn roster(&self) -> Roster<Member> {
-        let Self { params, deviations } = self.clone();
-        let client = Client { server: Id::from(params.clients), params: params.clone(), deviations };
-        Roster::new()
-            .role("client", vec![Member::Client(client); params.clients])
-            .role("server", [Member::Server(Server { params, deviations })])
-    }
+    require params.readers <= params.clients,
+        "`readers` is {}, but must be at most `clients`, which is {}", params.readers, params.clients;
 
-    fn history(&self) {}
+    role client: [Member; params.clients] = Member::Client(Client { server, params: params.clone(), deviations });
+    role server: Member = Member::Server(Server { params: params.clone(), deviations });
+    properties properties::all();
 
-    fn tick_clock(&self, _: Id, state: &mut State) {
-        if let State::Client(ClientState { waited: Some(waited), .. }) = state {
-            *waited = (*waited + 1).min(self.params.wait + 1);
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Request(_, Request::Lock) => "lock, or join the queue",
             Msg::Request(_, Request::Unlock) => "unlock, or leave the queue",
@@ -189,5 +142,19 @@ impl Protocol for FairLock {
                     _ => "holds the lock, with no watchdog".to_owned(),
                 }),
         }
+    }
+
+    impl {
+        fn tick_clock(&self, _: Id, state: &mut State) {
+            if let State::Client(ClientState { waited: Some(waited), .. }) = state {
+                *waited = (*waited + 1).min(self.params.wait + 1);
+            }
+        }
+    }
+}
+
+impl Params {
+    fn is_reader(&self, client: Id) -> bool {
+        usize::from(client) < self.readers
     }
 }

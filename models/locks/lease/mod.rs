@@ -37,9 +37,9 @@ mod server;
 
 use std::borrow::Cow;
 
-use quorate::model::{Cause, Deviations, Facts, Property, Protocol, ProtocolInfo, Roster, Step};
+use quorate::model::{Cause, Facts, Property, Step};
 use quorate::system::Evidence;
-use quorate::{Actor, Id, Out, deviations, params};
+use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
 pub use client::{Client, ClientState, Phase};
@@ -48,45 +48,99 @@ pub use server::{Holder, Server, ServerState};
 use super::fencing::{Fence, GrantFact, Grants, Resource, Write, Written};
 use super::properties::{self, Granting, Lock, Stance};
 
-params! {
-    /// The parameters.
-    pub struct Sizes {
-        /// Number of clients.
-        pub clients: usize = 2, in 1..=4;
-        /// How often each client wants the lock.
-        pub rounds: usize = 1, in 1..=3;
-        /// How often a client asks for the lock in one round before it gives up because another has it.
-        pub tries: usize = 2, in 1..=5;
-        /// How often each client retries after a timeout before it fails; with 0 it waits indefinitely.
-        pub resends: usize = 0, in 0..=2;
-        /// The length of the lease, in ticks of the server's clock.
-        pub lease: usize = 3, in 1..=20;
-        /// How many ticks before the end of the lease a client stops, on its own clock.
-        pub guard: usize = 0, in 0..=19;
-        /// The number of resources that a holder writes. They share one store, which checks the token once.
-        pub resources: usize = 1, in 1..=2;
-    }
-}
+quorate::protocol! {
+    /// Lock that is a lease, by clocks that differ within a bound.
+    pub protocol LeaseLock;
+    source "Gray and Cheriton 1989, Leases, 2 and 5, https://doi.org/10.1145/74850.74870; Burrows 2006, The Chubby \
+            lock service, 2.4 and 2.8; Kleppmann 2016, \
+            https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html";
+    modelled "Requests, grants, writes and acknowledgements one by one; clocks that are skewed, drift or jump; pauses \
+              between the clock check and the write; crashes of clients, server and resource; operations over two \
+              resources, in one transaction";
+    left_out "Renewal, which is another request; leases that end at a date, for which clocks must show the same time \
+              and not only run alike; a lock-delay, which is a guard on the server's side";
 
-deviations! {
+    params Sizes {
+        /// Number of clients.
+        clients = 2 in 1..=4,
+        /// How often each client wants the lock.
+        rounds = 1 in 1..=3,
+        /// How often a client asks for the lock in one round before it gives up because another has it.
+        tries = 2 in 1..=5,
+        /// How often each client retries after a timeout before it fails; with 0 it waits indefinitely.
+        resends = 0 in 0..=2,
+        /// The length of the lease, in ticks of the server's clock.
+        lease = 3 in 1..=20,
+        /// How many ticks before the end of the lease a client stops, on its own clock.
+        guard = 0 in 0..=19,
+        /// The number of resources that a holder writes. They share one store, which checks the token once.
+        resources = 1 in 1..=2,
+    }
+
     /// Mistakes in the lease.
-    pub enum Deviation {
+    deviations {
         /// The client counts from when the reply came.
-        FromReply = "from-reply" breaks "mutual-exclusion";
+        FromReply breaks mutual_exclusion,
         /// Requests of one round have no numbers: the client takes an old grant for the reply to its newer request.
-        RequestsNotNumbered = "requests-not-numbered" breaks "mutual-exclusion";
+        RequestsNotNumbered breaks mutual_exclusion,
         /// The server's clock may jump: a lease may be over at any moment.
-        ClockJumps = "clock-jumps" breaks "mutual-exclusion";
+        ClockJumps breaks mutual_exclusion,
         /// A restarted server grants the lock at once, without waiting for earlier leases to expire.
-        GrantAtOnce = "grant-at-once" breaks "mutual-exclusion";
+        GrantAtOnce breaks mutual_exclusion,
         /// The client writes without checking its clock.
-        Unchecked = "unchecked" breaks "no-late-write";
+        Unchecked breaks no_late_write,
         /// The server gives each client a fixed token instead of numbering its grants.
-        NotNumbered = "not-numbered" breaks "no-stale-write";
+        NotNumbered breaks no_stale_write,
         /// The resource accepts every write.
-        NoFencing = "no-fencing" breaks "no-stale-write";
+        NoFencing breaks no_stale_write,
         /// Each resource checks tokens separately.
-        FenceEach = "fence-each" breaks "whole-writes";
+        FenceEach breaks whole_writes,
+    }
+
+    require params.guard < params.lease,
+        "`guard` is {}, but must be less than the lease, which is {}", params.guard, params.lease;
+
+    role client: [Member; params.clients] =
+        Member::Client(Client { server, resources: resource.to_vec(), sizes: params.clone(), deviations });
+    role server: Member = Member::Server(Server { lease: params.lease as u8, deviations });
+    role resource: [Member; if deviations.has(Deviation::FenceEach) { params.resources } else { 1 }] =
+        Member::Resource(Resource { fencing: !deviations.has(Deviation::NoFencing) });
+    history Grants;
+    properties all_properties();
+
+    labels {
+        message {
+            Msg::Ask { .. } => "acquire",
+            Msg::Granted { token, .. } => "granted, token {token}",
+            Msg::Taken { .. } => "the lock is taken",
+            Msg::Release { .. } => "release",
+            Msg::Write(write) => "{write}",
+            Msg::Written(written) => "{written}",
+        }
+        timer {
+            Timer::Start => "wants the lock",
+            Timer::Wake => "tries again",
+            Timer::Work => "is ready to write",
+            Timer::Send => "sends its write",
+            Timer::NoReply => "its request times out",
+            Timer::Over => "the lease expires",
+        }
+        note {
+            (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<GrantFact>) {
+            self.facts_of(step, facts);
+        }
+
+        /// A client counts the ticks of its clock since it asked.
+        fn tick_clock(&self, _: Id, state: &mut State) {
+            if let State::Client(client) = state {
+                client.tick();
+            }
+        }
     }
 }
 
@@ -236,29 +290,6 @@ impl Actor for Member {
     }
 }
 
-/// The lease protocol.
-#[derive(Debug)]
-pub struct LeaseLock {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
-impl LeaseLock {
-    /// The number of nodes that check tokens.
-    fn fences(&self) -> usize {
-        if self.deviations.has(Deviation::FenceEach) { self.sizes.resources } else { 1 }
-    }
-
-    fn client(&self) -> Client {
-        Client {
-            server: Id::from(self.sizes.clients),
-            resources: (0..self.fences()).map(|ix| Id::from(self.sizes.clients + 1 + ix)).collect(),
-            sizes: self.sizes.clone(),
-            deviations: self.deviations,
-        }
-    }
-}
-
 impl Lock for LeaseLock {
     fn stance(state: &State) -> Option<Stance> {
         match state {
@@ -274,49 +305,8 @@ impl Granting for LeaseLock {
     }
 }
 
-impl Protocol for LeaseLock {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "lease-lock",
-        title: "Lock that is a lease, by clocks that differ within a bound",
-        source: "Gray and Cheriton 1989, Leases, 2 and 5, https://doi.org/10.1145/74850.74870; Burrows 2006, The \
-                 Chubby lock service, 2.4 and 2.8; Kleppmann 2016, \
-                 https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html",
-        modelled: "Requests, grants, writes and acknowledgements one by one; clocks that are skewed, drift or jump; \
-                   pauses between the clock check and the write; crashes of clients, server and resource; operations \
-                   over two resources, in one transaction",
-        left_out: "Renewal, which is another request; leases that end at a date, for which clocks must show the same time \
-                   and not only run alike; a lock-delay, which is a guard on the server's side",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = Grants;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if sizes.guard >= sizes.lease {
-            return Err(format!(
-                "`guard` is {}, but must be less than the lease, which is {}",
-                sizes.guard, sizes.lease
-            ));
-        }
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let server = Server { lease: self.sizes.lease as u8, deviations: self.deviations };
-        let resource = Resource { fencing: !self.deviations.has(Deviation::NoFencing) };
-        Roster::new()
-            .role("client", (0..self.sizes.clients).map(|_| Member::Client(self.client())))
-            .role("server", [Member::Server(server)])
-            .role("resource", (0..self.fences()).map(|_| Member::Resource(resource)))
-    }
-
-    fn history(&self) -> Grants {
-        Grants::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<GrantFact>) {
+impl LeaseLock {
+    fn facts_of(&self, step: &Step<'_, Member>, facts: &mut Facts<GrantFact>) {
         if let Some(State::Client(after)) = step.after
             && let Some(State::Client(before)) = step.before
             && let Some(grant) = after.entered_since(before)
@@ -325,54 +315,25 @@ impl Protocol for LeaseLock {
         }
         // Records the order at one resource. The others are symmetric.
         if let Cause::Deliver { src, msg: Msg::Write(write) } = step.cause
-            && usize::from(step.node) == self.sizes.clients + 1
+            && usize::from(step.node) == self.params.clients + 1
             && step.sent.iter().any(|sent| matches!(sent.msg, Msg::Written(Written { accepted: true, .. })))
         {
             facts.push(GrantFact::Takes { by: src, grant: write.grant });
         }
     }
+}
 
-    /// A client counts the ticks of its clock since it asked.
-    fn tick_clock(&self, _: Id, state: &mut State) {
-        if let State::Client(client) = state {
-            client.tick();
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        let mut properties = vec![
-            properties::mutual_exclusion(),
-            properties::no_late_write(),
-            properties::no_stale_write(),
-            whole_writes(),
-            properties::no_waiter(),
-            properties::refusal(),
-        ];
-        properties.extend(properties::witnesses());
-        properties
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Ask { .. } => "acquire",
-            Msg::Granted { token, .. } => "granted, token {token}",
-            Msg::Taken { .. } => "the lock is taken",
-            Msg::Release { .. } => "release",
-            Msg::Write(write) => "{write}",
-            Msg::Written(written) => "{written}",
-        }
-        timer {
-            Timer::Start => "wants the lock",
-            Timer::Wake => "tries again",
-            Timer::Work => "is ready to write",
-            Timer::Send => "sends its write",
-            Timer::NoReply => "its request times out",
-            Timer::Over => "the lease expires",
-        }
-        note {
-            (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
-        }
-    }
+fn all_properties() -> Vec<Property<LeaseLock>> {
+    let mut properties = vec![
+        properties::mutual_exclusion(),
+        properties::no_late_write(),
+        properties::no_stale_write(),
+        whole_writes(),
+        properties::no_waiter(),
+        properties::refusal(),
+    ];
+    properties.extend(properties::witnesses());
+    properties
 }
 
 /// No operation is half done.

@@ -23,8 +23,8 @@ mod properties;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Cause, Deviations, Facts, History, Property, Protocol, ProtocolInfo, Roster, Step};
-use quorate::{Actor, Id, Out, choice_param, deviations, params};
+use quorate::model::{Cause, Facts, History, Step};
+use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
 
 pub use client::{Client, ClientState, Phase};
@@ -46,36 +46,69 @@ choice_param! {
     }
 }
 
-params! {
-    /// The parameters.
-    pub struct Sizes {
+quorate::protocol! {
+    /// Optimistic control of a counter in Redis.
+    pub protocol Optimistic;
+    source "Kung and Robinson 1981, On Optimistic Methods for Concurrency Control, \
+            https://doi.org/10.1145/319566.319567; Berenson et al. 1995, P4; redis.io, Transactions, \
+            https://redis.io/docs/latest/develop/using-commands/transactions/";
+    modelled "Each command and reply of clients that add to one counter: by WATCH and EXEC, by compare-and-set, by \
+              INCR; conflicts, and tries until it succeeds; transactions of which a command fails";
+    left_out "Several keys. Request ids, which resolve unanswered writes. Starvation: among clients that add forever, \
+              a given one may keep failing";
+
+    params Sizes {
         /// Number of clients.
-        pub clients: usize = 2, in 1..=6;
+        clients = 2 in 1..=6,
         /// How often each client adds one.
-        pub rounds: usize = 1, in 1..=3;
+        rounds = 1 in 1..=3,
         /// How a write is validated.
-        pub scheme: Scheme = Scheme::Watch;
+        scheme = Scheme::Watch,
         /// Whether each transaction also contains a command that fails, such as `INCR` of a string. Only in scheme
         /// `watch`.
-        pub partly_fails: bool = false;
+        partly_fails = false,
     }
-}
 
-deviations! {
     /// Mistakes of a client.
-    pub enum Deviation {
+    deviations {
         /// The counter is set without checking for other writes.
-        Unconditional = "unconditional" breaks "no-lost-update";
+        Unconditional breaks no_lost_update,
         /// The key is watched only after it was read.
-        WatchAfterGet = "watch-after-get" breaks "no-lost-update";
+        WatchAfterGet breaks no_lost_update,
         /// A client that gets nil repeats the same write without reading again.
-        RetryWithOldValue = "retry-with-old-value" breaks "no-lost-update";
+        RetryWithOldValue breaks no_lost_update,
         /// A client treats nil as success.
-        IgnoreNil = "ignore-nil" breaks "adds-up";
+        IgnoreNil breaks adds_up,
         /// A client treats an error in a transaction as a rollback.
-        MultiIsRollback = "multi-is-rollback" breaks "adds-up";
+        MultiIsRollback breaks adds_up,
         /// A restarted client gets its old connection, with commands and replies still in flight.
-        ReuseConnection = "reuse-connection" breaks "no-lost-update";
+        ReuseConnection breaks no_lost_update,
+    }
+
+    require params.scheme == Scheme::Watch || !params.partly_fails, "`partly_fails` needs scheme = \"watch\"";
+
+    role client: [Member; params.clients] = Member::Client(Client { store, sizes: params.clone(), deviations });
+    role store: Member = Member::Store(RedisServer { durable: true, volatile: None, ttl: 0 });
+    history Ledger;
+    properties properties::all();
+
+    labels {
+        message {
+            Msg::Request(request) => "{request}",
+            Msg::Answer(answer) => "{answer}",
+        }
+        timer {
+            Timer::Start => "wants to add one",
+        }
+        note {
+            (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Commit>) {
+            self.facts_of(step, facts);
+        }
     }
 }
 
@@ -252,57 +285,9 @@ fn set_to(command: &Command) -> Option<u32> {
     }
 }
 
-/// Counters in one Redis.
-#[derive(Debug)]
-pub struct Optimistic {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
 impl Optimistic {
-    fn store(&self) -> Id {
-        Id::from(self.sizes.clients)
-    }
-}
-
-impl Protocol for Optimistic {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "optimistic",
-        title: "Optimistic control of a counter in Redis",
-        source: "Kung and Robinson 1981, On Optimistic Methods for Concurrency Control, \
-                 https://doi.org/10.1145/319566.319567; Berenson et al. 1995, P4; redis.io, Transactions, \
-                 https://redis.io/docs/latest/develop/using-commands/transactions/",
-        modelled: "Each command and reply of clients that add to one counter: by WATCH and EXEC, by compare-and-set, \
-                   by INCR; conflicts, and tries until it succeeds; transactions of which a command fails",
-        left_out: "Several keys. Request ids, which resolve unanswered writes. Starvation: among clients that add \
-                   forever, a given one may keep failing",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = Ledger;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if sizes.partly_fails && sizes.scheme != Scheme::Watch {
-            return Err("`partly_fails` needs scheme = \"watch\"".to_owned());
-        }
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let client = Client { store: self.store(), sizes: self.sizes.clone(), deviations: self.deviations };
-        Roster::new()
-            .role("client", vec![Member::Client(client); self.sizes.clients])
-            .role("store", [Member::Store(RedisServer { durable: true, volatile: None, ttl: 0 })])
-    }
-
-    fn history(&self) -> Ledger {
-        Ledger::default()
-    }
-
     /// Records the successful writes.
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Commit>) {
+    fn facts_of(&self, step: &Step<'_, Member>, facts: &mut Facts<Commit>) {
         let (Cause::Deliver { src, msg: Msg::Request(request) }, Some(State::Store(store))) =
             (&step.cause, step.before)
         else {
@@ -314,23 +299,6 @@ impl Protocol for Optimistic {
             && step.sent.iter().any(|sent| went_through(&sent.msg))
         {
             facts.push(Commit { by: *src, before: counter(store), after });
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Request(request) => "{request}",
-            Msg::Answer(answer) => "{answer}",
-        }
-        timer {
-            Timer::Start => "wants to add one",
-        }
-        note {
-            (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
         }
     }
 }

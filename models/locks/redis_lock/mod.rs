@@ -71,8 +71,8 @@ mod resource;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use quorate::model::{Deviations, Facts, Property, Protocol, ProtocolInfo, Roster, Step};
-use quorate::{Actor, Id, Out, choice_param, deviations, params};
+use quorate::model::{Facts, Step};
+use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -121,79 +121,156 @@ choice_param! {
     }
 }
 
-params! {
-    /// The parameters.
-    pub struct Sizes {
+quorate::protocol! {
+    /// Lock on one Redis with token, time to live and fencing.
+    pub protocol RedisLock;
+    source "redis.io, Distributed Locks with Redis (single instance), \
+            https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/; Burrows 2006, 2.4; Kleppmann \
+            2016, How to do distributed locking, \
+            https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html";
+    modelled "Commands, replies, writes and acknowledgements one by one; re-sends; crashes of clients, store and \
+              resource; a store that writes to disk always, every second or never; expiry that is timely or comes at \
+              any moment, or by the clock in timed mode; a watchdog that renews the lock; release by a script or by a \
+              transaction; unbounded rounds";
+    left_out "Other resources: the lock orders the writes to each independently. In asynchronous time the length of \
+              the time to live: `expiry` says what is assumed of it";
+
+    params Sizes {
         /// Number of clients.
-        pub clients: usize = 2, in 1..=6;
+        clients = 2 in 1..=6,
         /// How often a client tries to get the lock before it gives up; with 0 it never does.
-        pub tries: usize = 2, in 0..=3;
+        tries = 2 in 0..=3,
         /// How often each client requests the lock; 0 means forever, and grants are then not numbered.
-        pub rounds: usize = 1, in 0..=3;
+        rounds = 1 in 0..=3,
         /// How often each client may send a command again because no reply came, before it fails; with 0 it waits
         /// for replies without limit.
-        pub resends: usize = 0, in 0..=2;
+        resends = 0 in 0..=2,
         /// When the key of a lock may expire. In timed mode with a `ttl` the clock decides, and this has no effect.
-        pub expiry: Expiry = Expiry::Timely;
+        expiry = Expiry::Timely,
         /// What the store writes to disk.
-        pub durability: Durability = Durability::None;
+        durability = Durability::None,
         /// How a lock is deleted for its owner only.
-        pub release: Release = Release::Script;
+        release = Release::Script,
         /// The interval of the watchdog's renewals in ticks; 0 disables them. In asynchronous time they happen at any
         /// moment.
-        pub renew: usize = 0, in 0..=20;
+        renew = 0 in 0..=20,
         /// The time to live in ticks, in timed mode. With 0 a key may expire at any moment.
-        pub ttl: usize = 0, in 0..=20;
+        ttl = 0 in 0..=20,
         /// Whether replies are recorded for `linearizable`, which otherwise holds vacuously. This adds states.
-        pub answers: bool = false;
+        answers = false,
     }
-}
 
-deviations! {
     /// Mistakes in the lock.
-    pub enum Deviation {
+    deviations {
         /// The lock is set without a time to live.
-        NoTtl = "no-ttl" breaks "no-orphan";
+        NoTtl breaks no_orphan,
         /// The time to live is set by a second command, `PEXPIRE`, when the first was answered.
-        ExpireSeparately = "expire-separately" breaks "no-orphan";
+        ExpireSeparately breaks no_orphan,
         /// The value of the lock is the same for every owner.
-        ConstantToken = "constant-token" breaks "mutual-exclusion";
+        ConstantToken breaks mutual_exclusion,
         /// The lock is released by `DEL`, whichever client has it.
-        PlainDelete = "plain-delete" breaks "no-wrong-delete";
+        PlainDelete breaks no_wrong_delete,
         /// The lock is released by `GET`, a check of the value in the client, and `DEL`.
-        GetThenDelete = "get-then-delete" breaks "no-wrong-delete";
+        GetThenDelete breaks no_wrong_delete,
         /// The key is watched after it was read, not before.
-        WatchLate = "watch-late" breaks "no-wrong-delete";
+        WatchLate breaks no_wrong_delete,
         /// A holder renews the key whichever client has it: `PEXPIRE` without checking the value.
-        RenewUnchecked = "renew-unchecked" breaks "no-wrong-extend";
+        RenewUnchecked breaks no_wrong_extend,
         /// A holder renews the key by setting it again: a plain `SET`, which drops the time to live.
-        RenewBySet = "renew-by-set" breaks "no-orphan";
+        RenewBySet breaks no_orphan,
         /// A renewal that is not answered ends all renewal.
-        RenewalStops = "renewal-stops" breaks "mutual-exclusion";
+        RenewalStops breaks mutual_exclusion,
         /// A client treats nil from `EXEC` as a completed release.
-        NilIsReleased = "nil-is-released" breaks "linearizable";
+        NilIsReleased breaks linearizable,
         /// A client that asks again for the lock that it already has gets the answer that the lock is taken.
-        AcquireNotIdempotent = "acquire-not-idempotent" breaks "no-self-block";
+        AcquireNotIdempotent breaks no_self_block,
         /// A client waits for a reply without limit.
-        WaitForEver = "wait-for-ever" breaks "no-waiter";
+        WaitForEver breaks no_waiter,
         /// A client does not wait for the resource to acknowledge its write.
-        NoWriteAck = "no-write-ack" breaks "no-false-success";
+        NoWriteAck breaks no_false_success,
         /// The store comes back empty from a restart.
-        StoreForgets = "store-forgets" breaks "mutual-exclusion";
+        StoreForgets breaks mutual_exclusion,
         /// The resource accepts every write.
-        NoFencing = "no-fencing" breaks "no-stale-write";
+        NoFencing breaks no_stale_write,
         /// The resource refuses a second write with the same token.
-        RefuseEqualToken = "refuse-equal-token" breaks "no-wrongful-refusal";
+        RefuseEqualToken breaks no_wrongful_refusal,
         /// The resource refuses only a token that equals the last one.
-        RefuseOnlyEqual = "refuse-only-equal" breaks "no-stale-write";
+        RefuseOnlyEqual breaks no_stale_write,
         /// A proxy checks tokens in place of the resource, and every second client does not write through it.
-        CheckAtProxy = "check-at-proxy" breaks "no-stale-write";
+        CheckAtProxy breaks no_stale_write,
         /// The lock survives a restart of the store, and the counter of grants does not: it starts again.
-        VolatileCounter = "volatile-counter" breaks "no-stale-write";
+        VolatileCounter breaks no_stale_write,
         /// A client writes with a number of its own in place of the number of its grant.
-        TokenNotMonotone = "token-not-monotone" breaks "no-stale-write";
+        TokenNotMonotone breaks no_stale_write,
         /// The resource forgets its last token in a restart.
-        ResourceForgets = "resource-forgets" breaks "fence-monotone";
+        ResourceForgets breaks fence_monotone,
+    }
+
+    require params.resends == 0 || (params.rounds > 0 && params.tries > 0),
+        "`resends` needs `rounds` and `tries` of at least 1";
+    require params.resends == 0 || params.release != Release::Transaction,
+        "a release by transaction needs `resends = 0`, because a new connection loses its watches";
+    require params.renew == 0 || params.rounds > 0, "`renew` needs `rounds` of at least 1";
+    let durability: Durability =
+        if deviations.has(Deviation::StoreForgets) { Durability::None } else { params.durability };
+
+    role client: [Member; params.clients] =
+        Member::Client(Client { id, store, resource, sizes: params.clone(), deviations });
+    role store: Member = Member::Store(
+        RedisServer {
+            durable: durability == Durability::Always,
+            volatile: deviations.has(Deviation::VolatileCounter).then_some(FENCE),
+            ttl: params.ttl as u8,
+        },
+        durability,
+    );
+    role resource: Member = Member::Resource(Resource { deviations });
+    history Ledger = Ledger {
+        answers: params.answers.then(Answers::default),
+        order: deviations.has(Deviation::VolatileCounter).then(BTreeMap::new),
+        ..Ledger::default()
+    };
+    properties properties::all();
+
+    labels {
+        message {
+            Msg::Request(request) => "{request}",
+            Msg::Answer(answer) => "{answer}",
+            Msg::Write(write) => ("write with token {}", write.token),
+            Msg::Written { accepted: true, .. } => "write accepted",
+            Msg::Written { accepted: false, .. } => "write rejected",
+        }
+        timer {
+            Timer::Start => "wants the lock",
+            Timer::Wake => "tries again",
+            Timer::Work => "is ready to write",
+            Timer::Renew => "a renewal is due",
+            Timer::NoReply => "its command times out",
+            Timer::Expire(expire) => "{expire}",
+            Timer::Sync => "fsync",
+        }
+        note {
+            (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+            match step.node {
+                node if node == self.store => observer::of_store(step, self.only_timely(step), facts),
+                node if node == self.resource => observer::of_resource(step, facts),
+                _ => observer::of_client(step, facts),
+            }
+        }
+
+        /// The store and the clients detect timed mode.
+        fn tick_clock(&self, _: Id, state: &mut State) {
+            match state {
+                State::Client(client) => client.clocked = self.params.renew > 0,
+                State::Store(store) if self.params.ttl > 0 => store.tick(),
+                State::Store(_) | State::Resource(_) => {}
+            }
+        }
     }
 }
 
@@ -370,131 +447,10 @@ fn sync_later(
     after
 }
 
-/// The lock with token, time to live and fencing.
-#[derive(Debug)]
-pub struct RedisLock {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
 impl RedisLock {
-    fn store(&self) -> Id {
-        Id::from(self.sizes.clients)
-    }
-
-    fn resource(&self) -> Id {
-        Id::from(self.sizes.clients + 1)
-    }
-
     /// Whether an expiry in this step is assumed to be timely. Nothing is assumed if keys expire by the clock.
     fn only_timely(&self, step: &Step<'_, Member>) -> bool {
         let by_clock = matches!(step.before, Some(State::Store(store)) if store.is_clocked());
-        self.sizes.expiry == Expiry::Timely && !by_clock
-    }
-
-    fn client(&self, ix: usize) -> Member {
-        Member::Client(Client {
-            id: Id::from(ix),
-            store: self.store(),
-            resource: self.resource(),
-            sizes: self.sizes.clone(),
-            deviations: self.deviations,
-        })
-    }
-}
-
-impl Protocol for RedisLock {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "redis-lock",
-        title: "Lock on one Redis with token, time to live and fencing",
-        source: "redis.io, Distributed Locks with Redis (single instance), \
-                 https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/; Burrows 2006, 2.4; \
-                 Kleppmann 2016, How to do distributed locking, \
-                 https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html",
-        modelled: "Commands, replies, writes and acknowledgements one by one; re-sends; crashes of clients, store and \
-                   resource; a store that writes to disk always, every second or never; expiry that is timely or comes \
-                   at any moment, or by the clock in timed mode; a watchdog that renews the lock; release by a script \
-                   or by a transaction; unbounded rounds",
-        left_out: "Other resources: the lock orders the writes to each independently. In asynchronous time the length of the \
-                   time to live: `expiry` says what is assumed of it",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = Ledger;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if sizes.resends > 0 && (sizes.rounds == 0 || sizes.tries == 0) {
-            return Err("`resends` needs `rounds` and `tries` of at least 1".to_owned());
-        }
-        if sizes.resends > 0 && sizes.release == Release::Transaction {
-            return Err(
-                "a release by transaction needs `resends = 0`, because a new connection loses its watches".to_owned()
-            );
-        }
-        if sizes.rounds == 0 && sizes.renew > 0 {
-            return Err("`renew` needs `rounds` of at least 1".to_owned());
-        }
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let durability =
-            if self.deviations.has(Deviation::StoreForgets) { Durability::None } else { self.sizes.durability };
-        let durable = durability == Durability::Always;
-        let volatile = self.deviations.has(Deviation::VolatileCounter).then_some(FENCE);
-        Roster::new()
-            .role("client", (0..self.sizes.clients).map(|ix| self.client(ix)))
-            .role("store", [Member::Store(RedisServer { durable, volatile, ttl: self.sizes.ttl as u8 }, durability)])
-            .role("resource", [Member::Resource(Resource { deviations: self.deviations })])
-    }
-
-    fn history(&self) -> Ledger {
-        let order = self.deviations.has(Deviation::VolatileCounter).then(BTreeMap::new);
-        Ledger { answers: self.sizes.answers.then(Answers::default), order, ..Ledger::default() }
-    }
-
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
-        match step.node {
-            node if node == self.store() => observer::of_store(step, self.only_timely(step), facts),
-            node if node == self.resource() => observer::of_resource(step, facts),
-            _ => observer::of_client(step, facts),
-        }
-    }
-
-    /// The store and the clients detect timed mode.
-    fn tick_clock(&self, _: Id, state: &mut State) {
-        match state {
-            State::Client(client) => client.clocked = self.sizes.renew > 0,
-            State::Store(store) if self.sizes.ttl > 0 => store.tick(),
-            State::Store(_) | State::Resource(_) => {}
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Request(request) => "{request}",
-            Msg::Answer(answer) => "{answer}",
-            Msg::Write(write) => ("write with token {}", write.token),
-            Msg::Written { accepted: true, .. } => "write accepted",
-            Msg::Written { accepted: false, .. } => "write rejected",
-        }
-        timer {
-            Timer::Start => "wants the lock",
-            Timer::Wake => "tries again",
-            Timer::Work => "is ready to write",
-            Timer::Renew => "a renewal is due",
-            Timer::NoReply => "its command times out",
-            Timer::Expire(expire) => "{expire}",
-            Timer::Sync => "fsync",
-        }
-        note {
-            (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
-        }
+        self.params.expiry == Expiry::Timely && !by_clock
     }
 }

@@ -84,7 +84,7 @@ fn no_breach(name: &str, about: &str, sentence: Sentence) -> Property<RedisLock>
 }
 
 fn orphan(protocol: &RedisLock, world: &World<'_, RedisLock>) -> Option<Evidence> {
-    let stays = !world.history.untimely && world.node(protocol.store()).state.is_some_and(held);
+    let stays = !world.history.untimely && world.node(protocol.store).state.is_some_and(held);
     stays.then(|| {
         Evidence::new(match world.history.key.owner {
             Some(owner) => format!("the key that {owner:?} set stays forever"),
@@ -129,7 +129,7 @@ fn clients<'a>(world: &'a World<'a, RedisLock>) -> impl Iterator<Item = (Id, &'a
 
 /// With unbounded rounds no client is ever done, so a release counts from the moment at which it is sent.
 fn handover(lock: &RedisLock, world: &World<'_, RedisLock>) -> Option<Evidence> {
-    let released = if lock.sizes.rounds == 0 { Phase::Releasing } else { Phase::Done };
+    let released = if lock.params.rounds == 0 { Phase::Releasing } else { Phase::Done };
     let at = |phase| clients(world).find(move |(_, client)| client.phase == phase);
     let ((before, _), (after, _)) = (at(released)?, at(Phase::Holding)?);
     Some(Evidence::new(format!("{after:?} has the lock after {before:?}")))

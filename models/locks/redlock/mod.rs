@@ -39,10 +39,8 @@ mod properties;
 
 use std::borrow::Cow;
 
-use quorate::model::{
-    Assumption, Deviations, Facts, Node, Property, Protocol, ProtocolInfo, Reductions, Roster, Step, Symmetry,
-};
-use quorate::{Actor, Envelope, Id, Out, deviations, params, rename};
+use quorate::model::{Assumption, Facts, Node, Step};
+use quorate::{Actor, Envelope, Id, Out, rename};
 use serde::Serialize;
 
 pub use client::{Client, ClientState, Phase};
@@ -54,51 +52,121 @@ use crate::stores::redis::{Answer, Expire, Key, RedisServer, RedisStore, Request
 /// The key of the lock, on each server.
 const LOCK: Key = "lock";
 
-params! {
-    /// The parameters.
-    pub struct Sizes {
-        /// Number of clients.
-        pub clients: usize = 2, in 1..=4;
-        /// Number of servers.
-        pub masters: usize = 3, in 1..=7;
-        /// How often each client tries to get the lock.
-        pub rounds: usize = 1, in 1..=3;
-        /// Whether requests time out. If not, a client waits for all servers.
-        pub impatient: bool = false;
-        /// Whether a holder writes to what the lock protects, or only holds it.
-        pub writes: bool = false;
-        /// How often a holder extends its lock before it works. This needs keys with a time to live.
-        pub extensions: usize = 0, in 0..=2;
-        /// Whether a server writes each change to disk before it replies (`appendfsync always`).
-        pub durable: bool = false;
-        /// Whether keys can expire.
-        pub keys_end: bool = true;
-        /// The time to live in ticks, in timed mode.
-        pub ttl: usize = 3, in 1..=20;
-        /// The allowance for clock drift: how many ticks before the expiry a client stops.
-        pub guard: usize = 0, in 0..=19;
-        /// Whether an extension also sets the key on servers that lack it.
-        pub extend_or_set: bool = false;
-    }
-}
+quorate::protocol! {
+    /// Redlock, a lock on the majority of several Redis servers.
+    pub protocol Redlock;
+    source "redis.io, Distributed Locks with Redis, The Redlock Algorithm, \
+            https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/; Kleppmann 2016, How to do \
+            distributed locking, https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html; \
+            Sanfilippo 2016, Is Redlock safe?";
+    modelled "Commands and replies one by one; servers that crash and come back empty, at once or delayed, or with \
+              what they had; expiry at any moment, in time where that is assumed, or by the clock in timed mode; \
+              pauses between the clock check and the write; extensions of a lock that is held";
+    left_out "The random pause before the next try: it makes split votes improbable, and here they are possible. An \
+              extension that is tried again: a lock that is not extended at the first try is released";
 
-deviations! {
+    params Sizes {
+        /// Number of clients.
+        clients = 2 in 1..=4,
+        /// Number of servers.
+        masters = 3 in 1..=7,
+        /// How often each client tries to get the lock.
+        rounds = 1 in 1..=3,
+        /// Whether requests time out. If not, a client waits for all servers.
+        impatient = false,
+        /// Whether a holder writes to what the lock protects, or only holds it.
+        writes = false,
+        /// How often a holder extends its lock before it works. This needs keys with a time to live.
+        extensions = 0 in 0..=2,
+        /// Whether a server writes each change to disk before it replies (`appendfsync always`).
+        durable = false,
+        /// Whether keys can expire.
+        keys_end = true,
+        /// The time to live in ticks, in timed mode.
+        ttl = 3 in 1..=20,
+        /// The allowance for clock drift: how many ticks before the expiry a client stops.
+        guard = 0 in 0..=19,
+        /// Whether an extension also sets the key on servers that lack it.
+        extend_or_set = false,
+    }
+
     /// Mistakes in the algorithm.
-    pub enum Deviation {
+    deviations {
         /// Half of the servers are enough, rounded down.
-        HalfQuorum = "half-quorum" breaks "mutual-exclusion";
+        HalfQuorum breaks mutual_exclusion,
         /// The value of the key is the same for every owner.
-        ConstantToken = "constant-token" breaks "mutual-exclusion";
+        ConstantToken breaks mutual_exclusion,
         /// Keys have no time to live.
-        NoTtl = "no-ttl" breaks "keys-freed";
+        NoTtl breaks keys_freed,
         /// A client that did not get the lock releases it only on the servers that confirmed the key.
-        ReleaseToConfirmedOnly = "release-to-confirmed-only" breaks "keys-freed";
+        ReleaseToConfirmedOnly breaks keys_freed,
         /// The client counts its validity from when it had the majority.
-        FromMajority = "from-majority" breaks "mutual-exclusion";
+        FromMajority breaks mutual_exclusion,
         /// The client considers its lock extended regardless of the replies and of its clock.
-        ExtendUnchecked = "extend-unchecked" breaks "mutual-exclusion";
+        ExtendUnchecked breaks mutual_exclusion,
         /// With `extend_or_set`, a missing key is set without a time to live.
-        RestoreWithoutTtl = "restore-without-ttl" breaks "keys-freed";
+        RestoreWithoutTtl breaks keys_freed,
+    }
+
+    require params.extensions == 0 || (params.keys_end && !deviations.has(Deviation::NoTtl)),
+        "a key without a time to live cannot be extended: that would give it one";
+    require params.guard < params.ttl,
+        "`guard` is {}, but must be less than `ttl`, which is {}", params.guard, params.ttl;
+
+    role client: [Member; params.clients] =
+        Member::Client(Client { id, masters: master.to_vec(), resource, sizes: params.clone(), deviations });
+    role master: [Member; params.masters] =
+        Member::Master(RedisServer { durable: params.durable, volatile: None, ttl: params.ttl as u8 });
+    role resource: Member = Member::Resource(Resource { fencing: false });
+    // Servers are interchangeable, and so are clients.
+    symmetric client, master;
+    history Ledger;
+    properties properties::all();
+
+    labels {
+        message {
+            Msg::Request(request) => "{request}",
+            Msg::Answer(answer) => "{answer}",
+            Msg::Write(write) => "{write}",
+            Msg::Written(written) => "{written}",
+        }
+        timer {
+            Timer::Start => "wants the lock",
+            Timer::Work => "is ready to write",
+            Timer::Send => "sends its write",
+            Timer::NoReply => "its command times out",
+            Timer::Expire(expire) => "{expire}",
+        }
+        note {
+            (State::Master(before), State::Master(after)) => Some(after.changes_since(before)),
+            (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
+            ledger::observe(step, facts);
+        }
+
+        /// A client counts the ticks of its clock since it began to ask.
+        fn tick_clock(&self, _: Id, state: &mut State) {
+            if let State::Client(client) = state {
+                client.tick();
+            }
+        }
+
+        /// A reply is stale once its client has sent a later request.
+        fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
+            match (node.state, node.storage, message.msg) {
+                (Some(State::Client(client)), _, Msg::Answer(answer)) => client.ignores_replies_to(answer.call),
+                (None, Some(Storage::Client(rounds)), Msg::Answer(answer)) => answer.call.round <= *rounds,
+                _ => false,
+            }
+        }
+
+        fn assumptions() -> Vec<Assumption<Self>> {
+            properties::assumptions()
+        }
     }
 }
 
@@ -253,127 +321,10 @@ impl Actor for Member {
     }
 }
 
-/// The algorithm.
-#[derive(Debug)]
-pub struct Redlock {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
-impl Redlock {
-    fn client(&self, ix: usize) -> Client {
-        let Sizes { clients, masters, .. } = self.sizes;
-        Client {
-            id: Id::from(ix),
-            masters: (clients..clients + masters).map(Id::from).collect(),
-            resource: Id::from(clients + masters),
-            sizes: self.sizes.clone(),
-            deviations: self.deviations,
-        }
-    }
-}
-
-impl Protocol for Redlock {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "redlock",
-        title: "Redlock, a lock on the majority of several Redis servers",
-        source: "redis.io, Distributed Locks with Redis, The Redlock Algorithm, \
-                 https://redis.io/docs/latest/develop/clients/patterns/distributed-locks/; Kleppmann 2016, How to do \
-                 distributed locking, https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html; \
-                 Sanfilippo 2016, Is Redlock safe?",
-        modelled: "Commands and replies one by one; servers that crash and come back empty, at once or delayed, or \
-                   with what they had; expiry at any moment, in time where that is assumed, or by the clock in timed \
-                   mode; pauses between the clock check and the write; extensions of a lock that is held",
-        left_out: "The random pause before the next try: it makes split votes improbable, and here they are possible. An \
-                   extension that is tried again: a lock that is not extended at the first try is released",
-    };
-
-    const REDUCTIONS: Reductions = Reductions::SYMMETRY.and(Reductions::STALE_MESSAGES);
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = Ledger;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        let keys_end = sizes.keys_end && !deviations.has(Deviation::NoTtl);
-        if sizes.extensions > 0 && !keys_end {
-            return Err("a key without a time to live cannot be extended: that would give it one".to_owned());
-        }
-        if sizes.guard >= sizes.ttl {
-            return Err(format!("`guard` is {}, but must be less than `ttl`, which is {}", sizes.guard, sizes.ttl));
-        }
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        let server = RedisServer { durable: self.sizes.durable, volatile: None, ttl: self.sizes.ttl as u8 };
-        Roster::new()
-            .role("client", (0..self.sizes.clients).map(|ix| Member::Client(self.client(ix))))
-            .role("master", (0..self.sizes.masters).map(|_| Member::Master(server)))
-            .role("resource", [Member::Resource(Resource { fencing: false })])
-    }
-
-    fn history(&self) -> Ledger {
-        Ledger::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<Fact>) {
-        ledger::observe(step, facts);
-    }
-
-    /// A client counts the ticks of its clock since it began to ask.
-    fn tick_clock(&self, _: Id, state: &mut State) {
-        if let State::Client(client) = state {
-            client.tick();
-        }
-    }
-
-    /// Servers are interchangeable, and so are clients.
-    fn symmetry(&self) -> Option<Symmetry<Self>> {
-        Some(Symmetry::of_roles(&self.roster(), &["client", "master"]))
-    }
-
-    /// A reply is stale once its client has sent a later request.
-    fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
-        match (node.state, node.storage, message.msg) {
-            (Some(State::Client(client)), _, Msg::Answer(answer)) => client.ignores_replies_to(answer.call),
-            (None, Some(Storage::Client(rounds)), Msg::Answer(answer)) => answer.call.round <= *rounds,
-            _ => false,
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    fn assumptions() -> Vec<Assumption<Self>> {
-        properties::assumptions()
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Request(request) => "{request}",
-            Msg::Answer(answer) => "{answer}",
-            Msg::Write(write) => "{write}",
-            Msg::Written(written) => "{written}",
-        }
-        timer {
-            Timer::Start => "wants the lock",
-            Timer::Work => "is ready to write",
-            Timer::Send => "sends its write",
-            Timer::NoReply => "its command times out",
-            Timer::Expire(expire) => "{expire}",
-        }
-        note {
-            (State::Master(before), State::Master(after)) => Some(after.changes_since(before)),
-            (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use quorate::model::{Deviations, Protocol};
+
     use quorate::model::Params;
 
     use super::*;

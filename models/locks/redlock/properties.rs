@@ -70,7 +70,7 @@ enum Vote {
 }
 
 fn vote(it: &Redlock, node: &Node<'_, Member>) -> Vote {
-    let masters = it.sizes.clients..it.sizes.clients + it.sizes.masters;
+    let masters = it.params.clients..it.params.clients + it.params.masters;
     if !masters.contains(&usize::from(node.id)) {
         return Vote::None;
     }
@@ -83,8 +83,8 @@ fn split_vote() -> Property<Redlock> {
     Property::sometimes("split-vote", about).by_nodes(vote, |it, votes: &[Vote]| {
         let of = |vote| votes.iter().filter(|other| **other == vote).count();
         let all = of(Vote::Open) == 0;
-        let most = (0..it.sizes.clients).map(|ix| of(Vote::For(Id::from(ix)))).max()?;
-        (all && most <= it.sizes.masters / 2).then(|| Evidence::new(format!("no client has more than {most} servers")))
+        let most = (0..it.params.clients).map(|ix| of(Vote::For(Id::from(ix)))).max()?;
+        (all && most <= it.params.masters / 2).then(|| Evidence::new(format!("no client has more than {most} servers")))
     })
 }
 

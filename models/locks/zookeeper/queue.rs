@@ -15,8 +15,8 @@
 //! [`lease`](crate::locks::lease)); socket errors, which only suspend a connection sooner; waiting for Curator's
 //! `LOST`, which equals a longer `silence`; the loss of a message on an open connection, which TCP prevents.
 
-use quorate::model::{Assumption, Deviations, Facts, Node, Property, Protocol, ProtocolInfo, Roster, Step, World};
-use quorate::{Id, Out, deviations, params};
+use quorate::model::{Assumption, Deviations, Facts, Node, Property, Step, World};
+use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -28,58 +28,120 @@ use crate::locks::properties::{
 };
 use crate::stores::zookeeper::{Call, Command, Ensemble, FromEnsemble, NewPath, Path, Reply};
 
-params! {
-    /// The parameters.
-    pub struct Sizes {
+quorate::protocol! {
+    /// Lock in ZooKeeper by a queue of ephemeral nodes.
+    pub protocol ZookeeperQueue;
+    source "Hunt, Konar, Junqueira and Reed 2010, ZooKeeper, 2.4; ZooKeeper recipes, Locks, \
+            https://zookeeper.apache.org/doc/current/recipes.html; Burrows 2006, 2.4";
+    modelled "Commands, replies, events, writes and acknowledgements one by one; reconnecting; crashes of clients and \
+              resource; sessions that end at any moment, or in time where that is assumed; unbounded rounds; in timed \
+              mode, the session timeout, pings and suspended connections";
+    left_out "Read locks and revocation. The ensemble's replication, which makes its writes linearizable";
+
+    params Sizes {
         /// Number of clients.
-        pub clients: usize = 2, in 1..=5;
+        clients = 2 in 1..=5,
         /// How often each client requests the lock; 0 means forever.
-        pub rounds: usize = 1, in 0..=3;
+        rounds = 1 in 0..=3,
         /// How often each client reconnects after a timeout; with 0 it waits indefinitely.
-        pub resends: usize = 0, in 0..=2;
+        resends = 0 in 0..=2,
         /// Whether sessions can expire. If not, a crashed client blocks the lock forever.
-        pub sessions_end: bool = true;
+        sessions_end = true,
         /// The session timeout in ticks, in timed mode. With 0 a session may expire at any moment.
-        pub session_timeout: usize = 0, in 0..=20;
+        session_timeout = 0 in 0..=20,
         /// After how many ticks without an answer from the ensemble a client's library reports that the connection is
         /// suspended; with 0 it never does, and does not ping.
-        pub silence: usize = 0, in 0..=20;
+        silence = 0 in 0..=20,
         /// Whether an election renews all sessions, in timed mode. An election is a pause of the ensemble. This adds
         /// states, and has no effect without such pauses.
-        pub elections: bool = true;
+        elections = true,
     }
-}
 
-deviations! {
     /// Mistakes in the lock.
-    pub enum Deviation {
+    deviations {
         /// A client that is not first watches the first node, not the one before its own.
-        WatchLowest = "watch-lowest" breaks "no-herd";
+        WatchLowest breaks no_herd,
         /// A client that is notified that the node before its own is gone takes the lock without checking which node is
         /// first.
-        AssumeOnWatch = "assume-on-watch" breaks "mutual-exclusion";
+        AssumeOnWatch breaks mutual_exclusion,
         /// A client that is not first watches the last node, not the one before its own.
-        WatchLast = "watch-last" breaks "lockout-free";
+        WatchLast breaks lockout_free,
         /// A client that times out while waiting gives up its place and queues again.
-        LosePatience = "lose-patience" breaks "lockout-free";
+        LosePatience breaks lockout_free,
         /// Nodes are in the order of their whole names, in which the mark comes before the number.
-        SortByName = "sort-by-name" breaks "mutual-exclusion";
+        SortByName breaks mutual_exclusion,
         /// A client that sets a watch waits for it, even if the node was gone before.
-        NoRecheck = "no-recheck" breaks "no-waiter";
+        NoRecheck breaks no_waiter,
         /// A client that gets no reply to `create` creates another node: there is no mark in the name to find the first
         /// by.
-        NoMark = "no-mark" breaks "no-waiter";
+        NoMark breaks no_waiter,
         /// A client that gets no reply to `create` opens another session, and takes the node of the former one for its
         /// own.
-        FormerSession = "former-session" breaks "mutual-exclusion";
+        FormerSession breaks mutual_exclusion,
         /// A client whose connection is reported as suspended keeps the lock until its session is reported as over.
-        KeepLockWhenSuspended = "keep-lock-when-suspended" breaks "mutual-exclusion";
+        KeepLockWhenSuspended breaks mutual_exclusion,
         /// The node stays when its session ends.
-        NotEphemeral = "not-ephemeral" breaks "nodes-freed";
+        NotEphemeral breaks nodes_freed,
         /// The resource accepts every write.
-        NoFencing = "no-fencing" breaks "no-stale-write";
+        NoFencing breaks no_stale_write,
         /// A client forgets its node when the delete fails, and keeps its session.
-        ForgetRelease = "forget-release" breaks "nodes-freed";
+        ForgetRelease breaks nodes_freed,
+    }
+
+    require params.resends == 0 || params.rounds > 0, "`resends` needs `rounds` of at least 1";
+    require params.silence == 0 || params.rounds > 0,
+        "`silence` needs `rounds` of at least 1, because each round opens a session";
+
+    role client: [Member<Client>; params.clients] =
+        Member::Client(Client { id, ensemble, resource, sizes: params.clone(), deviations });
+    role ensemble: Member<Client> = Member::Ensemble {
+        rules: Ensemble { ends_sessions: params.sessions_end, timeout: params.session_timeout as u8 },
+        numbering: numbering(params.rounds, params.clients),
+        has_heartbeat: protocol.notices_elections(),
+    };
+    role resource: Member<Client> = Member::Resource { fencing: !deviations.has(Deviation::NoFencing) };
+    history Ledger;
+    properties all_properties();
+
+    labels {
+        message {
+            message => "{message}",
+        }
+        timer {
+            timer => "{timer}",
+        }
+        note {
+            (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
+            (State::Client(before), State::Client(after))
+                if before.phase != after.phase && after.phase == Phase::Holding =>
+                Some("holds the lock".to_owned()),
+            (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member<Client>>, facts: &mut Facts<Fact>) {
+            // Numbers that wrap around have no order.
+            let counted = self.params.rounds > 0;
+            let number = |client: &ClientState| client.node.filter(|_| counted).map_or(0, number);
+            ledger::observe(step, number, facts);
+        }
+
+        /// The ensemble counts ticks in which its leader does not run.
+        fn tick_clock(&self, _: Id, state: &mut StateOf<Self>) {
+            if let State::Ensemble(tree) = state
+                && self.notices_elections()
+            {
+                tree.tick();
+            }
+        }
+
+        fn assumptions() -> Vec<Assumption<Self>> {
+            let calls = |world: &World<'_, Self>| {
+                world.in_flight.iter().filter_map(|envelope| properties::call_of(&envelope.msg)).collect()
+            };
+            vec![properties::timely_sessions(), properties::patient_clients(calls)]
+        }
     }
 }
 
@@ -475,13 +537,6 @@ fn asks(node: &Node<'_, Member<Client>>) -> bool {
     }
 }
 
-/// The queue lock.
-#[derive(Debug)]
-pub struct ZookeeperQueue {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
 impl Lock for ZookeeperQueue {
     fn stance(state: &StateOf<Self>) -> Option<Stance> {
         properties::stance::<Client>(state)
@@ -489,7 +544,7 @@ impl Lock for ZookeeperQueue {
 
     fn has_released(&self, state: &StateOf<Self>) -> bool {
         let State::Client(client) = state else { return false };
-        client.phase == Phase::Done || self.sizes.rounds == 0 && matches!(client.phase, Phase::Deleting { .. })
+        client.phase == Phase::Done || self.params.rounds == 0 && matches!(client.phase, Phase::Deleting { .. })
     }
 }
 
@@ -500,109 +555,23 @@ impl ZookeeperClients for ZookeeperQueue {
 impl ZookeeperQueue {
     /// Whether sessions end by the clock, and an election gives them their whole timeout again.
     fn notices_elections(&self) -> bool {
-        self.sizes.elections && self.sizes.sessions_end && self.sizes.session_timeout > 0
+        self.params.elections && self.params.sessions_end && self.params.session_timeout > 0
     }
 }
 
-impl Protocol for ZookeeperQueue {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "zookeeper-queue",
-        title: "Lock in ZooKeeper by a queue of ephemeral nodes",
-        source: "Hunt, Konar, Junqueira and Reed 2010, ZooKeeper, 2.4; ZooKeeper recipes, Locks, \
-                 https://zookeeper.apache.org/doc/current/recipes.html; Burrows 2006, 2.4",
-        modelled: "Commands, replies, events, writes and acknowledgements one by one; reconnecting; crashes of clients \
-                   and resource; sessions that end at any moment, or in time where that is assumed; unbounded rounds; \
-                   in timed mode, the session timeout, pings and suspended connections",
-        left_out: "Read locks and revocation. The ensemble's replication, which makes its writes linearizable",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member<Client>;
-    type History = Ledger;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if sizes.resends > 0 && sizes.rounds == 0 {
-            return Err("`resends` needs `rounds` of at least 1".to_owned());
-        }
-        if sizes.silence > 0 && sizes.rounds == 0 {
-            return Err("`silence` needs `rounds` of at least 1, because each round opens a session".to_owned());
-        }
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member<Client>> {
-        let (ensemble, resource) = (Id::from(self.sizes.clients), Id::from(self.sizes.clients + 1));
-        let timeout = self.sizes.session_timeout as u8;
-        let rules = Ensemble { ends_sessions: self.sizes.sessions_end, timeout };
-        let numbering = numbering(self.sizes.rounds, self.sizes.clients);
-        let client = |ix: usize| {
-            let (sizes, deviations) = (self.sizes.clone(), self.deviations);
-            Member::Client(Client { id: Id::from(ix), ensemble, resource, sizes, deviations })
-        };
-        Roster::new()
-            .role("client", (0..self.sizes.clients).map(client))
-            .role("ensemble", [Member::Ensemble { rules, numbering, has_heartbeat: self.notices_elections() }])
-            .role("resource", [Member::Resource { fencing: !self.deviations.has(Deviation::NoFencing) }])
-    }
-
-    fn history(&self) -> Ledger {
-        Ledger::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Member<Client>>, facts: &mut Facts<Fact>) {
-        // Numbers that wrap around have no order.
-        let counted = self.sizes.rounds > 0;
-        let number = |client: &ClientState| client.node.filter(|_| counted).map_or(0, number);
-        ledger::observe(step, number, facts);
-    }
-
-    /// The ensemble counts ticks in which its leader does not run.
-    fn tick_clock(&self, _: Id, state: &mut StateOf<Self>) {
-        if let State::Ensemble(tree) = state
-            && self.notices_elections()
-        {
-            tree.tick();
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        let mut properties = vec![
-            mutual_exclusion(),
-            properties::in_order(),
-            properties::no_herd(),
-            properties::no_stale_write(),
-            properties::nodes_freed(),
-            no_waiter(),
-            lockout_free(asks),
-            deadlock_free(asks, believes::<Self>),
-            contention(),
-            refusal(),
-        ];
-        properties.extend([handover(), all_done(), properties::expiry()]);
-        properties
-    }
-
-    fn assumptions() -> Vec<Assumption<Self>> {
-        let calls = |world: &World<'_, Self>| {
-            world.in_flight.iter().filter_map(|envelope| properties::call_of(&envelope.msg)).collect()
-        };
-        vec![properties::timely_sessions(), properties::patient_clients(calls)]
-    }
-
-    quorate::labels! {
-        message {
-            message => "{message}",
-        }
-        timer {
-            timer => "{timer}",
-        }
-        note {
-            (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
-            (State::Client(before), State::Client(after))
-                if before.phase != after.phase && after.phase == Phase::Holding =>
-                Some("holds the lock".to_owned()),
-            (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
-        }
-    }
+fn all_properties() -> Vec<Property<ZookeeperQueue>> {
+    let mut properties = vec![
+        mutual_exclusion(),
+        properties::in_order(),
+        properties::no_herd(),
+        properties::no_stale_write(),
+        properties::nodes_freed(),
+        no_waiter(),
+        lockout_free(asks),
+        deadlock_free(asks, believes::<ZookeeperQueue>),
+        contention(),
+        refusal(),
+    ];
+    properties.extend([handover(), all_done(), properties::expiry()]);
+    properties
 }

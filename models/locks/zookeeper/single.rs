@@ -25,9 +25,9 @@
 //! at once; see [`queue`](super::queue). Commands that are executed twice over one connection, which TCP prevents:
 //! where that happens (`duplicates = 1`) a second `delete` removes another client's node.
 
-use quorate::model::{Assumption, Deviations, Facts, Node, Property, Protocol, ProtocolInfo, Roster, Step, World};
+use quorate::model::{Assumption, Deviations, Facts, Node, Property, Step, World};
 use quorate::system::Evidence;
-use quorate::{Id, Out, deviations, params};
+use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -42,36 +42,83 @@ use crate::stores::zookeeper::{Call, Command, Ensemble, FromEnsemble, Mark, NewP
 /// The name of the node.
 const LOCK: &str = "lock";
 
-params! {
-    /// The parameters.
-    pub struct Sizes {
+quorate::protocol! {
+    /// Lock in ZooKeeper by one ephemeral node.
+    pub protocol ZookeeperLock;
+    source "Hunt, Konar, Junqueira and Reed 2010, ZooKeeper, 2.4; ZooKeeper programmer's guide, \
+            https://zookeeper.apache.org/doc/current/zookeeperProgrammers.html; Burrows 2006, 2.4";
+    modelled "Commands, replies, writes and acknowledgements one by one; pauses between tries; reconnecting; crashes \
+              of clients and resource; sessions that end at any moment, or in time where that is assumed; unbounded \
+              rounds";
+    left_out "The watch in place of the pause, which wakes all waiting clients: zookeeper-queue wakes only one. The \
+              ensemble's replication. The length of the session timeout";
+
+    params Sizes {
         /// Number of clients.
-        pub clients: usize = 2, in 1..=6;
+        clients = 2 in 1..=6,
         /// How often a client tries to get the lock before it gives up; with 0 it never does, and tries are not
         /// counted.
-        pub tries: usize = 2, in 0..=10;
+        tries = 2 in 0..=10,
         /// How often each client requests the lock; 0 means forever.
-        pub rounds: usize = 1, in 0..=3;
+        rounds = 1 in 0..=3,
         /// How often each client reconnects after a timeout; with 0 it waits indefinitely.
-        pub resends: usize = 0, in 0..=2;
+        resends = 0 in 0..=2,
         /// Whether sessions can expire. If not, a crashed client blocks the lock forever.
-        pub sessions_end: bool = true;
+        sessions_end = true,
     }
-}
 
-deviations! {
     /// Mistakes in the lock.
-    pub enum Deviation {
+    deviations {
         /// The node stays when its session ends.
-        NotEphemeral = "not-ephemeral" breaks "nodes-freed";
+        NotEphemeral breaks nodes_freed,
         /// The node is deleted without checking its owner, even in a retry or in a new session.
-        PlainDelete = "plain-delete" breaks "no-wrong-delete";
+        PlainDelete breaks no_wrong_delete,
         /// A client whose `create` fails because the node exists behaves as if it had the lock.
-        IgnoreRefusal = "ignore-refusal" breaks "mutual-exclusion";
+        IgnoreRefusal breaks mutual_exclusion,
         /// A client whose `create` fails because the node exists does not check whether the node is its own.
-        ForeignOnly = "foreign-only" breaks "no-self-block";
+        ForeignOnly breaks no_self_block,
         /// The resource accepts every write.
-        NoFencing = "no-fencing" breaks "no-stale-write";
+        NoFencing breaks no_stale_write,
+    }
+
+    require params.resends == 0 || (params.rounds > 0 && params.tries > 0),
+        "`resends` needs `rounds` and `tries` of at least 1";
+
+    role client: [Member<Client>; params.clients] =
+        Member::Client(Client { id, ensemble, resource, sizes: params.clone(), deviations });
+    role ensemble: Member<Client> = Member::Ensemble {
+        rules: Ensemble { ends_sessions: params.sessions_end, timeout: 0 },
+        numbering: numbering(params.rounds, params.clients),
+        has_heartbeat: false,
+    };
+    role resource: Member<Client> = Member::Resource { fencing: !deviations.has(Deviation::NoFencing) };
+    history Ledger;
+    properties all_properties();
+
+    labels {
+        message {
+            message => "{message}",
+        }
+        timer {
+            timer => "{timer}",
+        }
+        note {
+            (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
+            (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
+        }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Member<Client>>, facts: &mut Facts<Fact>) {
+            ledger::observe(step, |_: &ClientState| 0, facts);
+        }
+
+        fn assumptions() -> Vec<Assumption<Self>> {
+            let calls = |world: &World<'_, Self>| {
+                world.in_flight.iter().filter_map(|envelope| properties::call_of(&envelope.msg)).collect()
+            };
+            vec![properties::timely_sessions(), properties::patient_clients(calls)]
+        }
     }
 }
 
@@ -335,13 +382,6 @@ impl LockClient for Client {
     }
 }
 
-/// The lock by one ephemeral node.
-#[derive(Debug)]
-pub struct ZookeeperLock {
-    sizes: Sizes,
-    deviations: Deviations<Deviation>,
-}
-
 impl Lock for ZookeeperLock {
     fn stance(state: &StateOf<Self>) -> Option<Stance> {
         properties::stance::<Client>(state)
@@ -349,7 +389,7 @@ impl Lock for ZookeeperLock {
 
     fn has_released(&self, state: &StateOf<Self>) -> bool {
         let State::Client(client) = state else { return false };
-        client.phase == Phase::Done || self.sizes.rounds == 0 && matches!(client.phase, Phase::Deleting { .. })
+        client.phase == Phase::Done || self.params.rounds == 0 && matches!(client.phase, Phase::Deleting { .. })
     }
 }
 
@@ -392,86 +432,18 @@ fn no_self_block() -> Property<ZookeeperLock> {
     )
 }
 
-impl Protocol for ZookeeperLock {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "zookeeper-lock",
-        title: "Lock in ZooKeeper by one ephemeral node",
-        source: "Hunt, Konar, Junqueira and Reed 2010, ZooKeeper, 2.4; ZooKeeper programmer's guide, \
-                 https://zookeeper.apache.org/doc/current/zookeeperProgrammers.html; Burrows 2006, 2.4",
-        modelled: "Commands, replies, writes and acknowledgements one by one; pauses between tries; reconnecting; \
-                   crashes of clients and resource; sessions that end at any moment, or in time where that is assumed; \
-                   unbounded rounds",
-        left_out: "The watch in place of the pause, which wakes all waiting clients: zookeeper-queue wakes only one. \
-                   The ensemble's replication. The length of the session timeout",
-    };
-
-    type Params = Sizes;
-    type Deviation = Deviation;
-    type Actor = Member<Client>;
-    type History = Ledger;
-
-    fn new(sizes: Sizes, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if sizes.resends > 0 && (sizes.rounds == 0 || sizes.tries == 0) {
-            return Err("`resends` needs `rounds` and `tries` of at least 1".to_owned());
-        }
-        Ok(Self { sizes, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member<Client>> {
-        let (ensemble, resource) = (Id::from(self.sizes.clients), Id::from(self.sizes.clients + 1));
-        let rules = Ensemble { ends_sessions: self.sizes.sessions_end, timeout: 0 };
-        let numbering = numbering(self.sizes.rounds, self.sizes.clients);
-        let client = |ix: usize| {
-            let (sizes, deviations) = (self.sizes.clone(), self.deviations);
-            Member::Client(Client { id: Id::from(ix), ensemble, resource, sizes, deviations })
-        };
-        Roster::new()
-            .role("client", (0..self.sizes.clients).map(client))
-            .role("ensemble", [Member::Ensemble { rules, numbering, has_heartbeat: false }])
-            .role("resource", [Member::Resource { fencing: !self.deviations.has(Deviation::NoFencing) }])
-    }
-
-    fn history(&self) -> Ledger {
-        Ledger::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Member<Client>>, facts: &mut Facts<Fact>) {
-        ledger::observe(step, |_: &ClientState| 0, facts);
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        let mut properties = vec![
-            mutual_exclusion(),
-            properties::no_wrong_delete(),
-            no_self_block(),
-            properties::no_stale_write(),
-            properties::nodes_freed(),
-            lockout_free(asks),
-            deadlock_free(asks, believes::<Self>),
-            contention(),
-            refusal(),
-        ];
-        properties.extend([handover(), all_done(), properties::expiry()]);
-        properties
-    }
-
-    fn assumptions() -> Vec<Assumption<Self>> {
-        let calls = |world: &World<'_, Self>| {
-            world.in_flight.iter().filter_map(|envelope| properties::call_of(&envelope.msg)).collect()
-        };
-        vec![properties::timely_sessions(), properties::patient_clients(calls)]
-    }
-
-    quorate::labels! {
-        message {
-            message => "{message}",
-        }
-        timer {
-            timer => "{timer}",
-        }
-        note {
-            (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
-            (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
-        }
-    }
+fn all_properties() -> Vec<Property<ZookeeperLock>> {
+    let mut properties = vec![
+        mutual_exclusion(),
+        properties::no_wrong_delete(),
+        no_self_block(),
+        properties::no_stale_write(),
+        properties::nodes_freed(),
+        lockout_free(asks),
+        deadlock_free(asks, believes::<ZookeeperLock>),
+        contention(),
+        refusal(),
+    ];
+    properties.extend([handover(), all_done(), properties::expiry()]);
+    properties
 }

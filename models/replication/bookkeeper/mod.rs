@@ -28,121 +28,58 @@
 mod member;
 mod properties;
 
-use quorate::model::{Deviations, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Roster, Symmetry};
+use quorate::model::Node;
 use quorate::{Envelope, Id};
 
 pub use member::{Bookie, Commands, Entry, Ledger, Member, Msg, Reader, Recovery, State, Stored, Writer};
 
-quorate::params! {
+quorate::protocol! {
+    /// BookKeeper's ledger recovery.
+    pub protocol Bookkeeper;
+    source "Apache BookKeeper, The BookKeeper protocol, with the fencing recovery reads of release 4.14";
+    modelled "a writer with an ack quorum and pipelined entries; a reader that fences the bookies, reads forward, \
+              writes back and closes the ledger; restarts from disk";
+    left_out "striping and ensemble changes; the metadata store and competing readers; error replies, retries and \
+              liveness";
+
     /// The size of the ensemble and of the ledger.
     #[non_exhaustive]
-    pub struct Params {
+    params {
         /// Number of bookies: the size of the ensemble and of the write quorum.
-        pub bookies: usize = 3, in 1..=5;
+        bookies = 3 in 1..=5,
         /// Number of bookies that must store an entry before it is confirmed.
-        pub ack_quorum: usize = 2, in 1..=5;
+        ack_quorum = 2 in 1..=5,
         /// Number of entries that the writer adds.
-        pub entries: usize = 1, in 1..=3;
+        entries = 1 in 1..=3,
         /// Number of entries that may be unconfirmed at once.
-        pub window: usize = 1, in 1..=3;
-    }
-}
-
-impl Params {
-    fn bookie_ids(&self) -> Vec<Id> {
-        Id::vec_from(0..self.bookies)
+        window = 1 in 1..=3,
     }
 
-    /// The smallest number of bookies that includes a member of every ack quorum.
-    fn coverage(&self) -> usize {
-        self.bookies - self.ack_quorum + 1
-    }
-}
-
-quorate::deviations! {
     /// Mistakes of a bookie or the reader.
     #[non_exhaustive]
-    pub enum Deviation {
+    deviations {
         /// A recovery read does not fence the bookie.
-        ReadWithoutFence = "read-without-fence" breaks "confirmed-kept";
+        ReadWithoutFence breaks confirmed_kept,
         /// A bookie does not save that it is fenced.
-        ForgetFence = "forget-fence" breaks "confirmed-kept";
+        ForgetFence breaks confirmed_kept,
         /// The reader closes the ledger as soon as one bookie lacks the next entry.
-        CloseOnOneMiss = "close-on-one-miss" breaks "confirmed-kept";
+        CloseOnOneMiss breaks confirmed_kept,
         /// The reader does not write back the entries that it finds.
-        NoWriteBack = "no-write-back" breaks "closed-replicated";
-    }
-}
-
-/// One ledger with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct Bookkeeper {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for Bookkeeper {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "bookkeeper",
-        title: "BookKeeper's ledger recovery",
-        source: "Apache BookKeeper, The BookKeeper protocol, with the fencing recovery reads of release 4.14",
-        modelled: "a writer with an ack quorum and pipelined entries; a reader that fences the bookies, reads forward, \
-                   writes back and closes the ledger; restarts from disk",
-        left_out: "striping and ensemble changes; the metadata store and competing readers; error replies, retries \
-                   and liveness",
-    };
-
-    const REDUCTIONS: Reductions = Reductions::SYMMETRY.and(Reductions::STALE_MESSAGES);
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if params.ack_quorum > params.bookies {
-            return Err(format!(
-                "`ack_quorum` is {}, but there are only {} bookies",
-                params.ack_quorum, params.bookies
-            ));
-        }
-        Ok(Self { params, deviations })
+        NoWriteBack breaks closed_replicated,
     }
 
-    fn roster(&self) -> Roster<Member> {
-        let deviations = self.deviations;
-        Roster::new()
-            .role("bookie", vec![Member::Bookie(Bookie { deviations }); self.params.bookies])
-            .role("writer", [Member::Writer(Writer { params: self.params.clone() })])
-            .role("reader", [Member::Reader(Reader { params: self.params.clone(), deviations })])
-    }
+    require params.ack_quorum <= params.bookies,
+        "`ack_quorum` is {}, but there are only {} bookies", params.ack_quorum, params.bookies;
 
-    /// A request may be lost with its connection, so a later one may arrive without it.
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Unordered
-    }
+    role bookie: [Member; params.bookies] = Member::Bookie(Bookie { deviations });
+    role writer: Member = Member::Writer(Writer { params: params.clone() });
+    role reader: Member = Member::Reader(Reader { params: params.clone(), deviations });
+    symmetric bookie;
+    // A request may be lost with its connection, so a later one may arrive without it.
+    network Unordered;
+    properties properties::all();
 
-    fn history(&self) {}
-
-    fn symmetry(&self) -> Option<Symmetry<Self>> {
-        Some(Symmetry::of_roles(&self.roster(), &["bookie"]))
-    }
-
-    /// Fences, confirmations and the end of the ledger are permanent.
-    fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
-        match (node.storage, message.msg) {
-            (Some(Stored::Bookie(ledger)), Msg::Add { .. }) => ledger.is_fenced,
-            (Some(Stored::Confirmed(confirmed)), Msg::Added(entry)) => entry <= *confirmed,
-            (Some(Stored::Closed(_)), _) => true,
-            _ => false,
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Add { entry, confirmed } => "add entry {entry}, last confirmed {confirmed}",
             Msg::WriteBack(entry) => "recovery add of entry {entry}",
@@ -157,5 +94,28 @@ impl Protocol for Bookkeeper {
             (State::Reader(_), State::Reader(Recovery::Closed(last))) =>
                 Some(format!("closes the ledger at entry {last}")),
         }
+    }
+
+    impl {
+        /// Fences, confirmations and the end of the ledger are permanent.
+        fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
+            match (node.storage, message.msg) {
+                (Some(Stored::Bookie(ledger)), Msg::Add { .. }) => ledger.is_fenced,
+                (Some(Stored::Confirmed(confirmed)), Msg::Added(entry)) => entry <= *confirmed,
+                (Some(Stored::Closed(_)), _) => true,
+                _ => false,
+            }
+        }
+    }
+}
+
+impl Params {
+    fn bookie_ids(&self) -> Vec<Id> {
+        Id::vec_from(0..self.bookies)
+    }
+
+    /// The smallest number of bookies that includes a member of every ack quorum.
+    fn coverage(&self) -> usize {
+        self.bookies - self.ack_quorum + 1
     }
 }

@@ -30,9 +30,7 @@ mod properties;
 mod replica;
 
 use quorate::Id;
-use quorate::model::{
-    CallFact, Deviations, Facts, NetworkKind, Operations, Property, Protocol, ProtocolInfo, Roster, Step,
-};
+use quorate::model::{CallFact, Facts, Operations, Step};
 
 use super::register::{Operation, Value};
 pub use message::{Copy, Msg, Timer, Version};
@@ -50,94 +48,51 @@ quorate::choice_param! {
     }
 }
 
-quorate::params! {
+quorate::protocol! {
+    /// CAP: a consistent or an available register under partition.
+    pub protocol CapRegister;
+    source "Gilbert and Lynch, Brewer's Conjecture and the Feasibility of Consistent, Available, Partition-Tolerant \
+            Web Services (2002), sections 3 and 4, https://doi.org/10.1145/564585.564601";
+    modelled "a register at one home replica, which refuses or waits; a replicated register, which answers locally and \
+              converges; both with and without bounds on time";
+    left_out "crashes, which look like a partition to the others; majorities, which are another protocol";
+
     /// The size of the cluster, and its policy during a partition.
-    pub struct Params {
+    params {
         /// Number of replicas; the first is the home.
-        pub replicas: usize = 2, in 2..=4;
+        replicas = 2 in 2..=4,
         /// How many users write, those of the first replicas; the others read.
-        pub writers: usize = 1, in 0..=4;
+        writers = 1 in 0..=4,
         /// Number of requests of each user.
-        pub requests: usize = 1, in 1..=3;
+        requests = 1 in 1..=3,
         /// What a replica does with a request.
-        pub policy: Policy = Policy::Consistent;
+        policy = Policy::Consistent,
         /// The timeout of a request, in ticks.
-        pub patience: usize = 3, in 1..=9;
+        patience = 3 in 1..=9,
     }
-}
 
-quorate::deviations! {
     /// Mistakes of a replica.
-    pub enum Deviation {
+    deviations {
         /// A replica answers from its own copy when its request to the home times out.
-        AnswerAnyway = "answer-anyway" breaks "linearizable";
+        AnswerAnyway breaks linearizable,
         /// The home executes a duplicate request again.
-        ServeAgain = "serve-again" breaks "linearizable";
+        ServeAgain breaks linearizable,
         /// A write is passed on once and not again.
-        SendOnce = "send-once" breaks "converges";
+        SendOnce breaks converges,
         /// Versions of different replicas with the same count are equal.
-        NoTieBreak = "no-tie-break" breaks "converges";
-    }
-}
-
-/// The register with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct CapRegister {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl CapRegister {
-    fn replica(&self, id: Id) -> Replica {
-        Replica { id, params: self.params.clone(), deviations: self.deviations }
-    }
-}
-
-impl Protocol for CapRegister {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "cap-register",
-        title: "CAP: a consistent or an available register under partition",
-        source: "Gilbert and Lynch, Brewer's Conjecture and the Feasibility of Consistent, Available, \
-                 Partition-Tolerant Web Services (2002), sections 3 and 4, https://doi.org/10.1145/564585.564601",
-        modelled: "a register at one home replica, which refuses or waits; a replicated register, which answers \
-                   locally and converges; both with and without bounds on time",
-        left_out: "crashes, which look like a partition to the others; majorities, which are another protocol",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Replica;
-    type History = Operations<Operation, Value>;
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if params.writers > params.replicas {
-            return Err(format!("`writers` is {}, but there are only {} users", params.writers, params.replicas));
-        }
-        Ok(Self { params, deviations })
+        NoTieBreak breaks converges,
     }
 
-    fn roster(&self) -> Roster<Replica> {
-        Roster::new().role("replica", Id::vec_from(0..self.params.replicas).into_iter().map(|id| self.replica(id)))
-    }
+    require params.writers <= params.replicas,
+        "`writers` is {}, but there are only {} users", params.writers, params.replicas;
 
-    /// A message may come late, more than once, or never: a replica that repeats it sends the same message.
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
+    role replica: [Replica; params.replicas] = protocol.replica(id);
+    // A message may come late, more than once, or never: a replica that repeats it sends the same message.
+    network Duplicating;
+    history Operations<Operation, Value>;
+    properties properties::all();
 
-    fn history(&self) -> Self::History {
-        Operations::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Replica>, facts: &mut Facts<CallFact<Operation, Value>>) {
-        properties::observe(&self.replica(step.node), step, facts);
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Forward { number, operation } => "request {number}: {operation}",
             Msg::Served { number, value } => "reply to {number}: {value}",
@@ -150,5 +105,17 @@ impl Protocol for CapRegister {
             Timer::InVain => "the home has not answered",
             Timer::Repeat => "resends",
         }
+    }
+
+    impl {
+        fn observe(&self, step: &Step<'_, Replica>, facts: &mut Facts<CallFact<Operation, Value>>) {
+            properties::observe(&self.replica(step.node), step, facts);
+        }
+    }
+}
+
+impl CapRegister {
+    fn replica(&self, id: Id) -> Replica {
+        Replica { id, params: self.params.clone(), deviations: self.deviations }
     }
 }

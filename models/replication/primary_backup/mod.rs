@@ -53,10 +53,7 @@ mod stored;
 mod writes;
 
 use quorate::Id;
-use quorate::model::{
-    Assumption, CallFact, Cause, Deviations, Facts, NetworkKind, Operations, Property, Protocol, ProtocolInfo, Roster,
-    Step,
-};
+use quorate::model::{Assumption, CallFact, Cause, Facts, Operations, Step};
 
 pub use client::Client;
 pub use member::{Member, State};
@@ -95,149 +92,80 @@ quorate::choice_param! {
     }
 }
 
-quorate::params! {
+quorate::protocol! {
+    /// Primary and backups.
+    pub protocol PrimaryBackup;
+    source "Alsberg and Day 1976; Budhiraja, Marzullo, Schneider and Toueg, The Primary-Backup Approach (1993); Terry \
+            et al., Session Guarantees (1994), https://doi.org/10.1109/PDIS.1994.331722";
+    modelled "writes that wait for no backup, one or all, or for a while; reads through the log, at the primary, at \
+              any server, at a fixed server, or at any that has the client's seen writes; failover by a monitor that \
+              may be wrong; promotion of the most advanced server; fencing by epochs";
+    left_out "crashes of the monitor (real systems replicate it by consensus); partial logs (they only save bytes); \
+              membership changes";
+
     /// The size of the cluster, and the bounds of the search.
-    pub struct Params {
+    params {
         /// Number of servers; the first is the primary at the start.
-        pub servers: usize = 3, in 1..=5;
+        servers = 3 in 1..=5,
         /// What a write waits for.
-        pub mode: Mode = Mode::SemiSynchronous;
+        mode = Mode::SemiSynchronous,
         /// Whether a primary that has waited for a backup for long enough answers without one, until a backup has
         /// caught up. MySQL does so by default, after 10 seconds.
-        pub falls_back: bool = false;
+        falls_back = false,
         /// Which server answers a read.
-        pub reading: Reading = Reading::Log;
+        reading = Reading::Log,
         /// How often the monitor suspects the primary.
-        pub failovers: usize = 1, in 0..=3;
+        failovers = 1 in 0..=3,
         /// Number of clients that write, and then read.
-        pub clients: usize = 1, in 0..=3;
+        clients = 1 in 0..=3,
         /// Number of writes of each.
-        pub writes: usize = 1, in 0..=3;
+        writes = 1 in 0..=3,
         /// Number of reads of each, after that.
-        pub reads: usize = 1, in 0..=3;
+        reads = 1 in 0..=3,
         /// Number of clients that only read, twice.
-        pub readers: usize = 0, in 0..=2;
+        readers = 0 in 0..=2,
         /// The initial state.
-        pub start: Start = Start::Empty;
+        start = Start::Empty,
     }
-}
 
-quorate::deviations! {
     /// Mistakes of a server or the monitor.
-    pub enum Deviation {
+    deviations {
         /// The first server that answers the monitor is promoted.
-        PromoteAny = "promote-any" breaks "no-lost-write";
+        PromoteAny breaks no_lost_write,
         /// The server with the longest log is promoted, regardless of its epoch.
-        PromoteLongest = "promote-longest" breaks "no-lost-write";
+        PromoteLongest breaks no_lost_write,
         /// The monitor promotes the most advanced server again after each reply.
-        PromoteAgain = "promote-again" breaks "one-primary-per-epoch";
+        PromoteAgain breaks one_primary_per_epoch,
         /// A server takes the log of a primary of any epoch.
-        NoFencing = "no-fencing" breaks "no-lost-write";
+        NoFencing breaks no_lost_write,
         /// A backup acknowledges a log without saving it.
-        AckUnsaved = "ack-unsaved" breaks "no-lost-write";
+        AckUnsaved breaks no_lost_write,
         /// A backup keeps its log unless its primary's is longer.
-        KeepOwnLog = "keep-own-log" breaks "converges";
+        KeepOwnLog breaks converges,
         /// A duplicate request is written again.
-        WriteAgain = "write-again" breaks "linearizable";
+        WriteAgain breaks linearizable,
         /// Clients and the monitor send each message once.
-        SendOnce = "send-once" breaks "answered";
+        SendOnce breaks answered,
         /// A server compares only the number of writes that the client has seen, not the writes themselves.
-        CountSeen = "count-seen" breaks "read-your-writes";
-    }
-}
-
-/// Primary and backups with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct PrimaryBackup {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl PrimaryBackup {
-    fn server_ids(&self) -> Vec<Id> {
-        Id::vec_from(0..self.params.servers)
+        CountSeen breaks read_your_writes,
     }
 
-    fn server(&self, id: Id) -> Server {
-        let peers = self.server_ids().into_iter().filter(|peer| *peer != id).collect();
-        Server { id, peers, params: self.params.clone(), deviations: self.deviations }
-    }
+    require params.clients + params.readers > 0, "there must be at least one client";
+    require params.mode != Mode::Asynchronous || !params.falls_back,
+        "an asynchronous primary waits for no backup, and cannot fall back";
+    require params.start != Start::Overtaken || (params.servers == 3 && params.clients > 0),
+        "this start needs 3 servers and a client that writes";
 
-    fn monitor(&self) -> Monitor {
-        Monitor { servers: self.server_ids(), params: self.params.clone(), deviations: self.deviations }
-    }
+    role server: [Member; params.servers] = Member::Server(protocol.server(id));
+    role monitor: Member = Member::Monitor(protocol.monitor());
+    role client: [Member; params.clients] = protocol.client(params.writes, params.reads);
+    role reader: [Member; params.readers] = protocol.client(0, 2);
+    // A message may come late, more than once, or never.
+    network Duplicating;
+    history Operations<Request, Writes>;
+    properties properties::all();
 
-    fn client(&self, writes: usize, reads: usize) -> Member {
-        let says_seen = self.params.reading == Reading::AtLeast;
-        let repeats = !self.deviations.has(Deviation::SendOnce);
-        Member::Client(Client { servers: self.server_ids(), writes, reads, says_seen, repeats })
-    }
-}
-
-impl Protocol for PrimaryBackup {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "primary-backup",
-        title: "Primary and backups",
-        source: "Alsberg and Day 1976; Budhiraja, Marzullo, Schneider and Toueg, The Primary-Backup Approach (1993); \
-                 Terry et al., Session Guarantees (1994), https://doi.org/10.1109/PDIS.1994.331722",
-        modelled: "writes that wait for no backup, one or all, or for a while; reads through the log, at the primary, \
-                   at any server, at a fixed server, or at any that has the client's seen writes; failover by a \
-                   monitor that may be wrong; promotion of the most advanced server; fencing by epochs",
-        left_out: "crashes of the monitor (real systems replicate it by consensus); partial logs (they only save \
-                   bytes); membership changes",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = Operations<Request, Writes>;
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if params.clients + params.readers == 0 {
-            return Err("there must be at least one client".to_owned());
-        }
-        if params.falls_back && params.mode == Mode::Asynchronous {
-            return Err("an asynchronous primary waits for no backup, and cannot fall back".to_owned());
-        }
-        if params.start == Start::Overtaken && (params.servers != 3 || params.clients == 0) {
-            return Err("this start needs 3 servers and a client that writes".to_owned());
-        }
-        Ok(Self { params, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        Roster::new()
-            .role("server", self.server_ids().into_iter().map(|id| Member::Server(self.server(id))))
-            .role("monitor", [Member::Monitor(self.monitor())])
-            .role("client", (0..self.params.clients).map(|_| self.client(self.params.writes, self.params.reads)))
-            .role("reader", (0..self.params.readers).map(|_| self.client(0, 2)))
-    }
-
-    /// A message may come late, more than once, or never.
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Duplicating
-    }
-
-    fn history(&self) -> Self::History {
-        Operations::default()
-    }
-
-    fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<CallFact<Request, Writes>>) {
-        let roster = self.roster();
-        if let Some(Member::Client(client)) = roster.members().get(usize::from(step.node)).map(|member| &member.actor) {
-            properties::observe(client, step, facts);
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    fn assumptions() -> Vec<Assumption<Self>> {
-        properties::assumptions()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Request { number, reads: true, .. } => "request {number}: read",
             Msg::Request { number, reads: false, .. } => "request {number}: write",
@@ -255,10 +183,47 @@ impl Protocol for PrimaryBackup {
         }
     }
 
-    fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {
-        let (Cause::Start, Some(State::Server(me))) = (&step.cause, step.after) else { return None };
-        (me.durable.epoch > 1 || !me.durable.log.is_empty()).then(|| {
-            format!("epoch {}, log of {} from epoch {}", me.durable.epoch, me.durable.log.len(), me.durable.log_epoch)
-        })
+    impl {
+        fn observe(&self, step: &Step<'_, Member>, facts: &mut Facts<CallFact<Request, Writes>>) {
+            let roster = self.roster();
+            if let Some(Member::Client(client)) =
+                roster.members().get(usize::from(step.node)).map(|member| &member.actor)
+            {
+                properties::observe(client, step, facts);
+            }
+        }
+
+        fn assumptions() -> Vec<Assumption<Self>> {
+            properties::assumptions()
+        }
+
+        fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {
+            let (Cause::Start, Some(State::Server(me))) = (&step.cause, step.after) else { return None };
+            (me.durable.epoch > 1 || !me.durable.log.is_empty()).then(|| {
+                format!(
+                    "epoch {}, log of {} from epoch {}",
+                    me.durable.epoch,
+                    me.durable.log.len(),
+                    me.durable.log_epoch
+                )
+            })
+        }
+    }
+}
+
+impl PrimaryBackup {
+    fn server(&self, id: Id) -> Server {
+        let peers = self.server.iter().copied().filter(|peer| *peer != id).collect();
+        Server { id, peers, params: self.params.clone(), deviations: self.deviations }
+    }
+
+    fn monitor(&self) -> Monitor {
+        Monitor { servers: self.server.to_vec(), params: self.params.clone(), deviations: self.deviations }
+    }
+
+    fn client(&self, writes: usize, reads: usize) -> Member {
+        let says_seen = self.params.reading == Reading::AtLeast;
+        let repeats = !self.deviations.has(Deviation::SendOnce);
+        Member::Client(Client { servers: self.server.to_vec(), writes, reads, says_seen, repeats })
     }
 }

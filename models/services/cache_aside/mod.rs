@@ -35,9 +35,6 @@ mod properties;
 mod reader;
 mod writer;
 
-use quorate::Id;
-use quorate::model::{Deviations, Property, Protocol, ProtocolInfo, Roster};
-
 pub use cache::{Cache, CacheState};
 pub use member::{Member, State};
 pub use message::{Call, Commands, Msg, Saved, Timer};
@@ -70,90 +67,57 @@ quorate::choice_param! {
     }
 }
 
-quorate::params! {
+quorate::protocol! {
+    /// Cache-aside: a cache in front of a database.
+    pub protocol CacheAside;
+    source "Nishtala et al., Scaling Memcache at Facebook (NSDI 2013), sections 2, 3.2.1 and 4.1, \
+            https://www.usenix.org/conference/nsdi13/technical-sessions/presentation/nishtala";
+    modelled "readers that fill the cache after a miss, writers that delete before, after or twice, or set; fills with \
+              and without tokens or versions; expiry; lost messages, writers that crash";
+    left_out "other keys; tokens for one reader at a time, which spare the database; lagging database replicas";
+
     /// The readers and writers, and their strategies.
-    pub struct Params {
+    params {
         /// Number of readers.
-        pub readers: usize = 2, in 1..=3;
+        readers = 2 in 1..=3,
         /// How often each reads.
-        pub reads: usize = 1, in 1..=3;
+        reads = 1 in 1..=3,
         /// Number of writers, each of which writes once.
-        pub writers: usize = 1, in 1..=2;
+        writers = 1 in 1..=2,
         /// Which fills the cache accepts.
-        pub fill: Fill = Fill::Lease;
+        fill = Fill::Lease,
         /// What a writer does to the cache.
-        pub write: Invalidation = Invalidation::DeleteAfter;
+        write = Invalidation::DeleteAfter,
         /// Whether the cache's state for a key expires.
-        pub expires: bool = false;
+        expires = false,
         /// How many ticks the second delete waits; 0 for any moment.
-        pub wait: usize = 0, in 0..=10;
+        wait = 0 in 0..=10,
         /// How often a writer sends an unacknowledged request to the cache, at most.
-        pub tries: usize = 1, in 1..=3;
+        tries = 1 in 1..=3,
     }
-}
 
-quorate::deviations! {
     /// Mistakes of the cache or a writer.
-    pub enum Deviation {
+    deviations {
         /// The cache issues tokens, but accepts a fill without one.
-        IgnoreToken = "ignore-token" breaks "fresh-after-write";
+        IgnoreToken breaks fresh_after_write,
         /// A delete voids no tokens.
-        KeepTokens = "keep-tokens" breaks "fresh-after-write";
+        KeepTokens breaks fresh_after_write,
         /// The cache does not remember the version of a delete.
-        ForgetVersion = "forget-version" breaks "fresh-after-write";
+        ForgetVersion breaks fresh_after_write,
         /// A writer returns before the cache has answered.
-        GoOnFirst = "go-on-first" breaks "fresh-after-write";
+        GoOnFirst breaks fresh_after_write,
         /// A writer does not retry its request to the cache.
-        SayOnce = "say-once" breaks "stale-passes";
-    }
-}
-
-/// A cache beside a database, with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct CacheAside {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for CacheAside {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "cache-aside",
-        title: "Cache-aside: a cache in front of a database",
-        source: "Nishtala et al., Scaling Memcache at Facebook (NSDI 2013), sections 2, 3.2.1 and 4.1, \
-                 https://www.usenix.org/conference/nsdi13/technical-sessions/presentation/nishtala",
-        modelled: "readers that fill the cache after a miss, writers that delete before, after or twice, or set; fills \
-                   with and without tokens or versions; expiry; lost messages, writers that crash",
-        left_out: "other keys; tokens for one reader at a time, which spare the database; lagging database replicas",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { params, deviations })
+        SayOnce breaks stale_passes,
     }
 
-    fn roster(&self) -> Roster<Member> {
-        let (params, deviations) = (&self.params, self.deviations);
-        let (cache, database) = (Id::from(0), Id::from(1));
-        let reader = Reader { cache, database, reads: params.reads };
-        let writer = Writer { cache, database, params: params.clone(), deviations };
-        Roster::new()
-            .role("cache", [Member::Cache(Cache { fill: params.fill, expires: params.expires, deviations })])
-            .role("database", [Member::Database])
-            .role("reader", vec![Member::Reader(reader); params.readers])
-            .role("writer", vec![Member::Writer(writer); params.writers])
-    }
+    role cache: Member = Member::Cache(Cache { fill: params.fill, expires: params.expires, deviations });
+    role database: Member = Member::Database;
+    role reader: [Member; params.readers] = Member::Reader(Reader { cache, database, reads: params.reads });
+    role writer: [Member; params.writers] =
+        Member::Writer(Writer { cache, database, params: params.clone(), deviations });
+    properties properties::all();
 
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Get(_) => "get",
             Msg::Hit { version, .. } => "hit: version {version}",

@@ -26,113 +26,53 @@
 mod code;
 mod member;
 
-use quorate::model::{Deviations, NetworkKind, Node, Property, Protocol, ProtocolInfo, Roster};
+use quorate::model::{Node, Property};
 use quorate::system::Evidence;
 
 pub use code::{Code, Frame};
 pub use member::{Member, Msg, State};
 
-quorate::params! {
+quorate::protocol! {
+    /// A checksum, and what it misses.
+    pub protocol Checksum;
+    source "Koopman and Chakravarty 2004; Saltzer, Reed and Clark, End-To-End Arguments (1984), \
+            https://doi.org/10.1145/357401.357402; Bartlett, Scantlebury and Wilkinson 1969";
+    modelled "parity, exclusive or, sum and CRC over small frames; frames that change in transit or are forged; an \
+              alternating bit; resend requests";
+    left_out "lost frames; damage to acknowledgements; crashes, for which links reset both sides; longer frames, in \
+              which a code misses the same errors";
+
     /// What is sent, how it is checked, and how it may be damaged.
-    pub struct Params {
+    params {
         /// How many frames are sent.
-        pub frames: usize = 1, in 1..=3;
+        frames = 1 in 1..=3,
         /// How a frame is checked.
-        pub code: Code = Code::Crc3;
+        code = Code::Crc3,
         /// In how many bits a frame that is damaged differs at most.
-        pub flips: usize = 1, in 1..=7;
+        flips = 1 in 1..=7,
         /// Whether a damaged frame has a valid check, as if it were forged.
-        pub forged: bool = false;
+        forged = false,
     }
-}
 
-quorate::deviations! {
     /// Mistakes of the receiver or the sender.
-    pub enum Deviation {
+    deviations {
         /// The receiver takes every frame.
-        NoCheck = "no-check" breaks "integrity";
+        NoCheck breaks integrity,
         /// The check does not cover the sequence number.
-        SequenceUnchecked = "sequence-unchecked" breaks "delivered";
+        SequenceUnchecked breaks delivered,
         /// The receiver does not look at the sequence number.
-        NoSequence = "no-sequence" breaks "integrity";
+        NoSequence breaks integrity,
         /// The receiver silently drops an invalid frame.
-        DropSilently = "drop-silently" breaks "delivered";
-    }
-}
-
-/// A link with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct Checksum {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for Checksum {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "checksum",
-        title: "A checksum, and what it misses",
-        source: "Koopman and Chakravarty 2004; Saltzer, Reed and Clark, End-To-End Arguments (1984), \
-                 https://doi.org/10.1145/357401.357402; Bartlett, Scantlebury and Wilkinson 1969",
-        modelled: "parity, exclusive or, sum and CRC over small frames; frames that change in transit or are forged; \
-                   an alternating bit; resend requests",
-        left_out: "lost frames; damage to acknowledgements; crashes, for which links reset both sides; longer frames, \
-                   in which a code misses the same errors",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { params, deviations })
+        DropSilently breaks delivered,
     }
 
-    fn roster(&self) -> Roster<Member> {
-        let member = |is_sender| Member { is_sender, params: self.params.clone(), deviations: self.deviations };
-        Roster::new().role("sender", [member(true)]).role("receiver", [member(false)])
-    }
+    role sender: Member = Member { is_sender: true, params: params.clone(), deviations };
+    role receiver: Member = Member { is_sender: false, params: params.clone(), deviations };
+    // A link: what is sent first arrives first.
+    network Fifo;
+    properties all_properties();
 
-    /// A link: what is sent first arrives first.
-    fn network(&self) -> NetworkKind {
-        NetworkKind::Fifo
-    }
-
-    fn history(&self) {}
-
-    /// A frame may be any other that differs in few enough bits, or any whose check is right.
-    fn corrupt(&self, message: &Msg) -> Vec<Msg> {
-        let Msg::Frame(sent) = *message else { return Vec::new() };
-        let code = self.params.code;
-        let may_be = |frame: &Frame| match self.params.forged {
-            true => frame.matches(code),
-            false => (1..=self.params.flips).contains(&frame.distance(sent)),
-        };
-        Frame::all(code).filter(|frame| *frame != sent).filter(may_be).map(Msg::Frame).collect()
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::always("integrity", "The receiver delivers the sent payloads, in order and once")
-                .by_nodes(payloads, damage),
-            Property::eventually_always("delivered", "All frames are delivered").by_nodes(
-                payloads,
-                |it: &Self, all| {
-                    let count = all[1].len();
-                    (count < it.params.frames).then(|| Evidence::new(format!("{count} frames are delivered")))
-                },
-            ),
-            Property::sometimes("rejected", "A frame fails its check").by_nodes(
-                |_, node: &Node<'_, Member>| matches!(node.state, Some(State::Receiver { has_rejected: true, .. })),
-                |_, rejected| rejected[1].then(|| Evidence::new("a frame did not match its check")),
-            ),
-            Property::sometimes("done", "All frames are delivered").by_nodes(payloads, |it: &Self, all| {
-                (all[1].len() == it.params.frames).then(|| Evidence::new("all frames are delivered"))
-            }),
-        ]
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Frame(frame) => ("data {:#b}, check {:#b}", frame.data, frame.check),
             Msg::Received(number) => "ACK {number}",
@@ -142,6 +82,40 @@ impl Protocol for Checksum {
             data => "sends the data {data:#b}",
         }
     }
+
+    impl {
+        /// A frame may be any other that differs in few enough bits, or any whose check is right.
+        fn corrupt(&self, message: &Msg) -> Vec<Msg> {
+            let Msg::Frame(sent) = *message else { return Vec::new() };
+            let code = self.params.code;
+            let may_be = |frame: &Frame| match self.params.forged {
+                true => frame.matches(code),
+                false => (1..=self.params.flips).contains(&frame.distance(sent)),
+            };
+            Frame::all(code).filter(|frame| *frame != sent).filter(may_be).map(Msg::Frame).collect()
+        }
+    }
+}
+
+fn all_properties() -> Vec<Property<Checksum>> {
+    vec![
+        Property::always("integrity", "The receiver delivers the sent payloads, in order and once")
+            .by_nodes(payloads, damage),
+        Property::eventually_always("delivered", "All frames are delivered").by_nodes(
+            payloads,
+            |it: &Checksum, all| {
+                let count = all[1].len();
+                (count < it.params.frames).then(|| Evidence::new(format!("{count} frames are delivered")))
+            },
+        ),
+        Property::sometimes("rejected", "A frame fails its check").by_nodes(
+            |_, node: &Node<'_, Member>| matches!(node.state, Some(State::Receiver { has_rejected: true, .. })),
+            |_, rejected| rejected[1].then(|| Evidence::new("a frame did not match its check")),
+        ),
+        Property::sometimes("done", "All frames are delivered").by_nodes(payloads, |it: &Checksum, all| {
+            (all[1].len() == it.params.frames).then(|| Evidence::new("all frames are delivered"))
+        }),
+    ]
 }
 
 /// The payloads that were sent, or delivered.

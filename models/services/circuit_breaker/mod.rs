@@ -24,86 +24,51 @@ mod message;
 mod properties;
 mod service;
 
-use quorate::Id;
-use quorate::model::{Deviations, Property, Protocol, ProtocolInfo, Roster};
-
 pub use breaker::{Breaker, Call, Caller, CallerState};
 pub use member::{Member, State};
 pub use message::{Commands, Health, Msg, Timer};
 pub use service::{Service, ServiceState};
 
-quorate::params! {
+quorate::protocol! {
+    /// A circuit breaker.
+    pub protocol CircuitBreaker;
+    source "Nygard, Release It! (2007), section 5.2, second edition at \
+            https://pragprog.com/titles/mnee2/release-it-second-edition/";
+    modelled "concurrent calls, outages and recovery of the service, consecutive failures that open the breaker, a \
+              probe that closes it, late replies";
+    left_out "unanswered calls, which a timeout turns into failures; failure rates over a window";
+
     /// The number of concurrent calls, and the threshold of the breaker.
-    pub struct Params {
+    params {
         /// Number of calls that may be in progress at a time.
-        pub calls: usize = 2, in 1..=4;
+        calls = 2 in 1..=4,
         /// How many consecutive failures open the breaker.
-        pub threshold: usize = 2, in 1..=4;
+        threshold = 2 in 1..=4,
         /// Number of outages of the service.
-        pub outages: usize = 1, in 0..=3;
+        outages = 1 in 0..=3,
     }
-}
 
-quorate::deviations! {
     /// Mistakes of the breaker.
-    pub enum Deviation {
+    deviations {
         /// Failures do not open it.
-        NeverOpens = "never-opens" breaks "opens";
+        NeverOpens breaks opens,
         /// It lets calls through while it is open.
-        CallWhileOpen = "call-while-open" breaks "no-call-while-open";
+        CallWhileOpen breaks no_call_while_open,
         /// It allows a second probe while the first is in progress.
-        TwoProbes = "two-probes" breaks "one-probe";
+        TwoProbes breaks one_probe,
         /// The success of a call from before the opening closes it.
-        LateCloses = "late-closes" breaks "only-a-probe-closes";
+        LateCloses breaks only_a_probe_closes,
         /// Once open, it never allows a probe.
-        NeverHalfOpen = "never-half-open" breaks "recovers";
+        NeverHalfOpen breaks recovers,
         /// It stays half-open after the probe has failed.
-        ForgetProbe = "forget-probe" breaks "recovers";
-    }
-}
-
-/// A circuit breaker with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct CircuitBreaker {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for CircuitBreaker {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "circuit-breaker",
-        title: "A circuit breaker",
-        source: "Nygard, Release It! (2007), section 5.2, second edition at \
-                 https://pragprog.com/titles/mnee2/release-it-second-edition/",
-        modelled: "concurrent calls, outages and recovery of the service, consecutive failures that open the breaker, \
-                   a probe that closes it, late replies",
-        left_out: "unanswered calls, which a timeout turns into failures; failure rates over a window",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { params, deviations })
+        ForgetProbe breaks recovers,
     }
 
-    fn roster(&self) -> Roster<Member> {
-        let service = Id::from(1);
-        let caller = Caller { service, params: self.params.clone(), deviations: self.deviations };
-        Roster::new()
-            .role("caller", [Member::Caller(caller)])
-            .role("service", [Member::Service(Service { outages: self.params.outages })])
-    }
+    role caller: Member = Member::Caller(Caller { service, params: params.clone(), deviations });
+    role service: Member = Member::Service(Service { outages: params.outages });
+    properties properties::all();
 
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Call(number) => "call {number}",
             Msg::Answer { number, is_well: true } => "call {number} succeeded",

@@ -33,8 +33,7 @@ mod message;
 mod properties;
 mod server;
 
-use quorate::Id;
-use quorate::model::{Assumption, Deviations, Property, Protocol, ProtocolInfo, Roster};
+use quorate::model::Assumption;
 
 pub use client::{Client, ClientState};
 pub use database::Database;
@@ -52,92 +51,55 @@ quorate::choice_param! {
     }
 }
 
-quorate::params! {
+quorate::protocol! {
+    /// Requests that take effect once.
+    pub protocol ClientRequest;
+    source "Birrell and Nelson, Implementing Remote Procedure Calls (1984), https://doi.org/10.1145/2080.357392; Lee \
+            et al., Implementing Linearizability at Large Scale and Low Latency (2015)";
+    modelled "request ids, retries through a balancer, completion records, crashes, losses, duplicates";
+    left_out "operations other than add and put; client leases, which bound the records; the content of replies";
+
     /// The size of the cluster, and the number of tries.
-    pub struct Params {
+    params {
         /// Number of clients.
-        pub clients: usize = 1, in 1..=3;
+        clients = 1 in 1..=3,
         /// Number of servers among which the balancer chooses.
-        pub servers: usize = 1, in 1..=3;
+        servers = 1 in 1..=3,
         /// Number of requests of each client, one after the other.
-        pub requests: usize = 1, in 1..=3;
+        requests = 1 in 1..=3,
         /// How often a request is sent at most.
-        pub tries: usize = 2, in 1..=4;
+        tries = 2 in 1..=4,
         /// What a request does.
-        pub effect: Effect = Effect::Add;
+        effect = Effect::Add,
     }
-}
 
-quorate::deviations! {
     /// Mistakes of a client, a server or the database.
-    pub enum Deviation {
+    deviations {
         /// The database does not check request ids.
-        NoRecords = "no-records" breaks "at-most-once";
+        NoRecords breaks at_most_once,
         /// A retry has a new id.
-        NewName = "new-name" breaks "at-most-once";
+        NewName breaks at_most_once,
         /// Each server has records of its own.
-        LocalRecords = "local-records" breaks "at-most-once";
+        LocalRecords breaks at_most_once,
         /// Effects survive a crash of the database, but records do not.
-        VolatileRecords = "volatile-records" breaks "at-most-once";
+        VolatileRecords breaks at_most_once,
         /// A request that is older than the last of its client is carried out: its record is gone.
-        TakeOlder = "take-older" breaks "in-order";
+        TakeOlder breaks in_order,
         /// A server answers before the database has executed the request.
-        AnswerFirst = "answer-first" breaks "answer-means-effect";
+        AnswerFirst breaks answer_means_effect,
         /// A client never retries.
-        AskOnce = "ask-once" breaks "answered";
+        AskOnce breaks answered,
         /// A request is recorded before its effect is written, and a retry is acknowledged from that record.
-        RecordFirst = "record-first" breaks "answer-means-effect";
-    }
-}
-
-/// Requests with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct ClientRequest {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for ClientRequest {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "client-request",
-        title: "Requests that take effect once",
-        source: "Birrell and Nelson, Implementing Remote Procedure Calls (1984), https://doi.org/10.1145/2080.357392; \
-                 Lee et al., Implementing Linearizability at Large Scale and Low Latency (2015)",
-        modelled: "request ids, retries through a balancer, completion records, crashes, losses, duplicates",
-        left_out: "operations other than add and put; client leases, which bound the records; the content of replies",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { params, deviations })
+        RecordFirst breaks answer_means_effect,
     }
 
-    fn roster(&self) -> Roster<Member> {
-        let (params, deviations) = (&self.params, self.deviations);
-        let servers = Id::vec_from((0..params.servers).map(|ix| params.clients + ix));
-        let database = Id::from(params.clients + params.servers);
-        let client = Client { servers, params: params.clone(), deviations };
-        Roster::new()
-            .role("client", vec![Member::Client(client); params.clients])
-            .role("server", vec![Member::Server(Server { database, deviations }); params.servers])
-            .role("database", [Member::Database(Database { effect: params.effect, deviations })])
-    }
+    role client: [Member; params.clients] =
+        Member::Client(Client { servers: server.to_vec(), params: params.clone(), deviations });
+    role server: [Member; params.servers] = Member::Server(Server { database, deviations });
+    role database: Member = Member::Database(Database { effect: params.effect, deviations });
+    properties properties::all();
 
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    fn assumptions() -> Vec<Assumption<Self>> {
-        properties::assumptions()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Request(id) => ("request {}, attempt {}", id.number, id.attempt),
             Msg::Reply { number } | Msg::Executed { number, .. } => "request {number} is done",
@@ -149,6 +111,12 @@ impl Protocol for ClientRequest {
         }
         choice {
             server => "sends its request to {server:?}",
+        }
+    }
+
+    impl {
+        fn assumptions() -> Vec<Assumption<Self>> {
+            properties::assumptions()
         }
     }
 }

@@ -33,7 +33,6 @@ mod member;
 mod properties;
 
 use quorate::Id;
-use quorate::model::{Deviations, Property, Protocol, ProtocolInfo, Roster};
 
 pub use estimate::{Estimate, Timestamps};
 pub use member::{ClientState, Member, Msg, State, Timer};
@@ -48,93 +47,51 @@ quorate::choice_param! {
     }
 }
 
-quorate::params! {
-    /// The parameters.
-    pub struct Params {
+quorate::protocol! {
+    /// Clock synchronisation (Cristian, NTP).
+    pub protocol ClockSync;
+    source "Cristian, Probabilistic Clock Synchronization (1989); RFC 5905, section 8, \
+            https://www.rfc-editor.org/rfc/rfc5905";
+    modelled "the four timestamps of an exchange in timed mode, offset and delay, Cristian's and NTP's formula, polls \
+              that are lost or late, a clock that is slowed and not set back";
+    left_out "several servers and the choice among them; the estimate of the drift; readings beyond any exchange";
+
+    params {
         /// How many ticks the server's clock is ahead of the client's, plus 4.
-        pub ahead_plus_4: usize = 4, in 0..=8;
+        ahead_plus_4 = 4 in 0..=8,
         /// How many ticks the server takes at most to answer.
-        pub hold: usize = 2, in 0..=4;
+        hold = 2 in 0..=4,
         /// How the offset is computed.
-        pub formula: Formula = Formula::Ntp;
+        formula = Formula::Ntp,
         /// How often the client asks at most.
-        pub polls: usize = 1, in 1..=3;
+        polls = 1 in 1..=3,
         /// After how many ticks it asks again.
-        pub patience: usize = 9, in 1..=20;
+        patience = 9 in 1..=20,
         /// Whether the client's clock survives a crash. Otherwise it restarts at 0, and timestamps repeat.
-        pub persistent_clock: bool = false;
+        persistent_clock = false,
     }
-}
 
-quorate::deviations! {
     /// Mistakes of the client.
-    pub enum Deviation {
+    deviations {
         /// The client uses the difference between the server's timestamp and its own as the offset.
-        OneWay = "one-way" breaks "within-bound";
+        OneWay breaks within_bound,
         /// The return trip is counted with the wrong sign.
-        WrongSign = "wrong-sign" breaks "within-bound";
+        WrongSign breaks within_bound,
         /// The server's processing time is added to the delay instead of subtracted.
-        HoldAdded = "hold-added" breaks "delay";
+        HoldAdded breaks delay,
         /// A formula from published tutorials, with its undefined parameters set to 0.
-        ArticleFormula = "article-formula" breaks "translation-invariant";
+        ArticleFormula breaks translation_invariant,
         /// A reply to an earlier request is accepted for the latest one.
-        TakeLate = "take-late" breaks "within-bound";
+        TakeLate breaks within_bound,
         /// A clock that is ahead is set back.
-        StepBack = "step-back" breaks "monotone";
-    }
-}
-
-/// A client and a server with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct ClockSync {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl ClockSync {
-    /// How many ticks the server's clock is ahead of the client's.
-    fn ahead(&self) -> i32 {
-        self.params.ahead_plus_4 as i32 - 4
-    }
-}
-
-impl Protocol for ClockSync {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "clock-sync",
-        title: "Clock synchronisation (Cristian, NTP)",
-        source: "Cristian, Probabilistic Clock Synchronization (1989); RFC 5905, section 8, \
-                 https://www.rfc-editor.org/rfc/rfc5905",
-        modelled: "the four timestamps of an exchange in timed mode, offset and delay, Cristian's and NTP's formula, polls \
-                   that are lost or late, a clock that is slowed and not set back",
-        left_out: "several servers and the choice among them; the estimate of the drift; readings beyond any exchange",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { params, deviations })
+        StepBack breaks monotone,
     }
 
-    fn roster(&self) -> Roster<Member> {
-        let client = Member::Client { params: self.params.clone(), deviations: self.deviations };
-        let server = Member::Server { ahead: self.ahead(), hold: self.params.hold };
-        Roster::new().role("client", [client]).role("server", [server])
-    }
+    role client: Member = Member::Client { params: params.clone(), deviations };
+    role server: Member = Member::Server { ahead: protocol.ahead(), hold: params.hold };
+    properties properties::all();
 
-    fn history(&self) {}
-
-    fn tick_clock(&self, _: Id, state: &mut State) {
-        state.tick();
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Request { asked } => "request, t1 = {asked}",
             Msg::Answer { asked, received, answered } => "reply, t1 = {asked}, t2 = {received}, t3 = {answered}",
@@ -143,5 +100,18 @@ impl Protocol for ClockSync {
             Timer::AskAgain => "asks again",
             Timer::Answer(asked) => "answers the request with t1 = {asked}",
         }
+    }
+
+    impl {
+        fn tick_clock(&self, _: Id, state: &mut State) {
+            state.tick();
+        }
+    }
+}
+
+impl ClockSync {
+    /// How many ticks the server's clock is ahead of the client's.
+    fn ahead(&self) -> i32 {
+        self.params.ahead_plus_4 as i32 - 4
     }
 }

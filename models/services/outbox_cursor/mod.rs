@@ -22,9 +22,6 @@ mod message;
 mod properties;
 mod reader;
 
-use quorate::Id;
-use quorate::model::{Deviations, Property, Protocol, ProtocolInfo, Roster};
-
 pub use database::Database;
 pub use member::{Member, State};
 pub use message::{Msg, Progress, Row, Status, Stored, Table, Timer};
@@ -45,45 +42,63 @@ quorate::choice_param! {
     }
 }
 
-quorate::params! {
-    /// The parameters.
-    #[non_exhaustive]
-    pub struct Params {
-        /// Number of concurrent transactions. Each inserts one event.
-        pub transactions: usize = 2, in 1..=5;
-        /// How the reader avoids skipping a row that commits late.
-        pub repair: Repair = Repair::OldestOpen;
-        /// Whether a transaction can roll back after its insert.
-        pub rollbacks: bool = true;
-        /// The most ticks from an insert to its commit, in timed mode; 0 for no limit.
-        pub commit_within: usize = 0, in 0..=20;
-        /// How many ticks the repair `gap-timeout` waits. The reader polls in every tick.
-        pub gap_timeout: usize = 3, in 1..=20;
-    }
-}
+quorate::protocol! {
+    /// Outbox that is read by position.
+    pub protocol OutboxCursor;
+    source "patchlevel/event-sourcing#615; Eventuous/eventuous#222";
+    modelled "transactions that get their ids, insert and commit in different orders, rollbacks, a reader with a \
+              durable cursor, four repairs for late commits, crashes";
+    left_out "batches and several events in one transaction; further readers, which are independent; retries of a \
+              query";
 
-quorate::deviations! {
+    #[non_exhaustive]
+    params {
+        /// Number of concurrent transactions. Each inserts one event.
+        transactions = 2 in 1..=5,
+        /// How the reader avoids skipping a row that commits late.
+        repair = Repair::OldestOpen,
+        /// Whether a transaction can roll back after its insert.
+        rollbacks = true,
+        /// The most ticks from an insert to its commit, in timed mode; 0 for no limit.
+        commit_within = 0 in 0..=20,
+        /// How many ticks the repair `gap-timeout` waits. The reader polls in every tick.
+        gap_timeout = 3 in 1..=20,
+    }
+
     /// Mistakes of the reader or its query.
     #[non_exhaustive]
-    pub enum Deviation {
+    deviations {
         /// No repair is used: the reader takes the next visible position.
-        NoRepair = "no-repair" breaks "no-skipped-event";
+        NoRepair breaks no_skipped_event,
         /// The query stops at the oldest open transaction, but the cursor is still a position.
-        OrderByPosition = "order-by-position" breaks "no-skipped-event";
+        OrderByPosition breaks no_skipped_event,
         /// The cursor is a transaction id, but the query does not stop at the oldest open transaction.
-        ReadPastOpen = "read-past-open" breaks "no-skipped-event";
+        ReadPastOpen breaks no_skipped_event,
         /// Every poll that finds a gap restarts the gap's timeout.
-        GapTimerRestarts = "gap-timer-restarts" breaks "no-lost-event";
+        GapTimerRestarts breaks no_lost_event,
         /// The cursor is not saved with the effects of the events.
-        VolatileCursor = "volatile-cursor" breaks "at-most-once";
+        VolatileCursor breaks at_most_once,
     }
-}
 
-/// An outbox and its reader with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct OutboxCursor {
-    params: Params,
-    deviations: Deviations<Deviation>,
+    role database: Member = Member::Database(Database { outbox: protocol.clone() });
+    role reader: Member = Member::Reader(Reader { database, outbox: protocol.clone() });
+    properties properties::all();
+
+    labels {
+        message {
+            Msg::Select { after } => "SELECT the first row after {after}",
+            Msg::Selected { row: None, .. } => "no row",
+            Msg::Selected { row: Some(row), .. } => ("row {} of transaction {}", row.position, row.transaction),
+        }
+        timer {
+            Timer::Begin => "BEGIN",
+            Timer::Insert(id) => "transaction {id}: INSERT",
+            Timer::Commit(id) => "transaction {id}: COMMIT",
+            Timer::Rollback(id) => "transaction {id}: ROLLBACK",
+            Timer::Poll => "polls the table",
+            Timer::GapTimeout => "stops waiting for a missing row",
+        }
+    }
 }
 
 impl OutboxCursor {
@@ -99,54 +114,5 @@ impl OutboxCursor {
     fn sort_key(&self, row: Row) -> usize {
         let by_transaction = self.uses(Repair::OldestOpen) && !self.breaks(Deviation::OrderByPosition);
         if by_transaction { row.transaction } else { row.position }
-    }
-}
-
-impl Protocol for OutboxCursor {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "outbox-cursor",
-        title: "Outbox that is read by position",
-        source: "patchlevel/event-sourcing#615; Eventuous/eventuous#222",
-        modelled: "transactions that get their ids, insert and commit in different orders, rollbacks, a reader with a \
-                   durable cursor, four repairs for late commits, crashes",
-        left_out: "batches and several events in one transaction; further readers, which are independent; retries of \
-                   a query",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { params, deviations })
-    }
-
-    fn roster(&self) -> Roster<Member> {
-        Roster::new()
-            .role("database", [Member::Database(Database { outbox: self.clone() })])
-            .role("reader", [Member::Reader(Reader { database: Id::from(0), outbox: self.clone() })])
-    }
-
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
-        message {
-            Msg::Select { after } => "SELECT the first row after {after}",
-            Msg::Selected { row: None, .. } => "no row",
-            Msg::Selected { row: Some(row), .. } => ("row {} of transaction {}", row.position, row.transaction),
-        }
-        timer {
-            Timer::Begin => "BEGIN",
-            Timer::Insert(id) => "transaction {id}: INSERT",
-            Timer::Commit(id) => "transaction {id}: COMMIT",
-            Timer::Rollback(id) => "transaction {id}: ROLLBACK",
-            Timer::Poll => "polls the table",
-            Timer::GapTimeout => "stops waiting for a missing row",
-        }
     }
 }

@@ -30,7 +30,6 @@ mod server;
 mod store;
 
 use quorate::Id;
-use quorate::model::{Deviations, Property, Protocol, ProtocolInfo, Roster};
 
 pub use member::{Member, State};
 pub use message::{Commands, Msg, Timer};
@@ -49,86 +48,47 @@ quorate::choice_param! {
     }
 }
 
-quorate::params! {
+quorate::protocol! {
+    /// A rate limiter.
+    pub protocol RateLimiter;
+    source "documentation of Redis, INCR, patterns, https://redis.io/docs/latest/commands/incr/; Turner, New \
+            Directions in Communications (1986)";
+    modelled "an expiring counter, a sliding log and a token bucket in a store; servers that query it at any moment \
+              and crash; timed mode";
+    left_out "limits for each client or resource; the latency of replies; crashes of the store";
+
     /// The limit, and the number of servers.
-    pub struct Params {
+    params {
         /// Number of requests admitted in a window.
-        pub limit: usize = 2, in 1..=3;
+        limit = 2 in 1..=3,
         /// The length of a window, in ticks.
-        pub window: usize = 4, in 1..=12;
+        window = 4 in 1..=12,
         /// Number of servers that ask.
-        pub servers: usize = 1, in 1..=3;
+        servers = 1 in 1..=3,
         /// How the store counts admitted requests.
-        pub algorithm: Algorithm = Algorithm::SlidingLog;
+        algorithm = Algorithm::SlidingLog,
     }
-}
 
-quorate::deviations! {
     /// Mistakes of a server or the store.
-    pub enum Deviation {
+    deviations {
         /// A server checks the limit and counts the request in two separate commands.
-        LookThenCount = "look-then-count" breaks "at-most-limit";
+        LookThenCount breaks at_most_limit,
         /// The log goes back for less than a window.
-        ShortLog = "short-log" breaks "at-most-limit";
+        ShortLog breaks at_most_limit,
         /// The bucket is refilled completely whenever one token is due.
-        FillUp = "fill-up" breaks "at-most-twice";
+        FillUp breaks at_most_twice,
         /// A server sets the expiry of the counter in a separate command.
-        ExpireApart = "expire-apart" breaks "opens-again";
-    }
-}
-
-/// A rate limiter with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct RateLimiter {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl Protocol for RateLimiter {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "rate-limiter",
-        title: "A rate limiter",
-        source: "documentation of Redis, INCR, patterns, https://redis.io/docs/latest/commands/incr/; Turner, New \
-                 Directions in Communications (1986)",
-        modelled: "an expiring counter, a sliding log and a token bucket in a store; servers that query it at any \
-                   moment and crash; timed mode",
-        left_out: "limits for each client or resource; the latency of replies; crashes of the store",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        if params.algorithm == Algorithm::TokenBucket && !params.window.is_multiple_of(params.limit) {
-            return Err(format!("{} tokens cannot be spread evenly over {} ticks", params.limit, params.window));
-        }
-        Ok(Self { params, deviations })
+        ExpireApart breaks opens_again,
     }
 
-    fn roster(&self) -> Roster<Member> {
-        let deviations = self.deviations;
-        let store = Id::from(self.params.servers);
-        Roster::new()
-            .role("server", vec![Member::Server(Server { store, deviations }); self.params.servers])
-            .role("store", [Member::Store(Store { params: self.params.clone(), deviations })])
-    }
+    require params.algorithm != Algorithm::TokenBucket || params.window.is_multiple_of(params.limit),
+        "{} tokens cannot be spread evenly over {} ticks", params.limit, params.window;
 
-    fn history(&self) {}
+    role server: [Member; params.servers] = Member::Server(Server { store, deviations });
+    role store: Member = Member::Store(Store { params: params.clone(), deviations });
+    properties properties::all();
 
-    /// The store tracks the age of admitted requests.
-    fn tick_clock(&self, _: Id, state: &mut State) {
-        if let State::Store(me) = state {
-            me.grow_older(self.params.window);
-        }
-    }
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Take => "EVAL: INCR if there is room",
             Msg::Look => "GET counter",
@@ -143,6 +103,15 @@ impl Protocol for RateLimiter {
             Timer::Request => "a request arrives",
             Timer::Window => "the counter expires",
             Timer::Token => "the bucket gains a token",
+        }
+    }
+
+    impl {
+        /// The store tracks the age of admitted requests.
+        fn tick_clock(&self, _: Id, state: &mut State) {
+            if let State::Store(me) = state {
+                me.grow_older(self.params.window);
+            }
         }
     }
 }

@@ -37,9 +37,6 @@ mod reader;
 mod saved;
 mod service;
 
-use quorate::Id;
-use quorate::model::{Deviations, Property, Protocol, ProtocolInfo, Roster};
-
 pub use member::{Member, State};
 pub use message::{Answer, Msg, Timer};
 pub use orchestrator::{Orchestrator, OrchestratorState};
@@ -57,102 +54,65 @@ quorate::choice_param! {
     }
 }
 
-quorate::params! {
+quorate::protocol! {
+    /// A saga and its compensations.
+    pub protocol Saga;
+    source "Garcia-Molina and Salem, Sagas (SIGMOD 1987), sections 1, 4 and 5, https://doi.org/10.1145/38713.38742; \
+            Helland, Life beyond Distributed Transactions (2007), \
+            https://www.cidrdb.org/cidr2007/papers/cidr07p15.pdf; Frank and Zahle, Semantic ACID Properties in \
+            Multidatabases (1998)";
+    modelled "steps at services of their own, refusals, compensations in reverse order, a log, backward and forward \
+              recovery, steps that are given up and come late, readers in between and a lock against them";
+    left_out "the content of steps; compensations that fail permanently; parallel steps; several sagas, which interact \
+              as a reader and a saga do";
+
     /// The length of the saga, and its recovery.
-    pub struct Params {
+    params {
         /// Number of steps, each at a service of its own.
-        pub steps: usize = 2, in 1..=4;
+        steps = 2 in 1..=4,
         /// What an orchestrator does after a restart.
-        pub recovery: Recovery = Recovery::Backward;
+        recovery = Recovery::Backward,
         /// Whether it may give up a step that is not answered.
-        pub gives_up: bool = true;
+        gives_up = true,
         /// How often it sends the same request at most, between crashes.
-        pub tries: usize = 1, in 1..=4;
+        tries = 1 in 1..=4,
         /// Number of readers at the first service.
-        pub readers: usize = 0, in 0..=2;
+        readers = 0 in 0..=2,
         /// Whether readers wait until a saga has ended.
-        pub locks: bool = false;
+        locks = false,
     }
-}
 
-quorate::deviations! {
     /// Mistakes of the orchestrator or a service.
-    pub enum Deviation {
+    deviations {
         /// The start of a step is logged only when the next step begins.
-        LogLate = "log-late" breaks "ends-whole";
+        LogLate breaks ends_whole,
         /// Only steps that were answered are compensated.
-        TrustAnswers = "trust-answers" breaks "ends-whole";
+        TrustAnswers breaks ends_whole,
         /// The decision to compensate is not logged.
-        ForgetAbort = "forget-abort" breaks "ends-whole";
+        ForgetAbort breaks ends_whole,
         /// A service executes a step after it was asked to compensate it.
-        TakeLate = "take-late" breaks "ends-whole";
+        TakeLate breaks ends_whole,
         /// Steps are compensated in forward order.
-        FirstFirst = "first-first" breaks "reverse-order";
+        FirstFirst breaks reverse_order,
         /// A service does a step each time that it is asked.
-        DoAgain = "do-again" breaks "once";
+        DoAgain breaks once,
         /// A service compensates a step each time that it is asked.
-        UndoAgain = "undo-again" breaks "once";
+        UndoAgain breaks once,
         /// A service compensates a step that it has not executed.
-        UndoNothing = "undo-nothing" breaks "nothing-undone-before";
+        UndoNothing breaks nothing_undone_before,
         /// The lock is released when the step is answered, before the saga ends.
-        ReleaseEarly = "release-early" breaks "isolation";
+        ReleaseEarly breaks isolation,
         /// The orchestrator never retries.
-        AskOnce = "ask-once" breaks "ends";
-    }
-}
-
-/// A saga with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct Saga {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl Saga {
-    /// The orchestrator's id.
-    const ORCHESTRATOR: usize = 0;
-}
-
-impl Protocol for Saga {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "saga",
-        title: "A saga and its compensations",
-        source: "Garcia-Molina and Salem, Sagas (SIGMOD 1987), sections 1, 4 and 5, \
-                 https://doi.org/10.1145/38713.38742; Helland, Life beyond Distributed Transactions (2007), \
-                 https://www.cidrdb.org/cidr2007/papers/cidr07p15.pdf; Frank and Zahle, Semantic ACID Properties in \
-                 Multidatabases (1998)",
-        modelled: "steps at services of their own, refusals, compensations in reverse order, a log, backward and forward recovery, \
-                   steps that are given up and come late, readers in between and a lock against them",
-        left_out: "the content of steps; compensations that fail permanently; parallel steps; several sagas, which \
-                   interact as a reader and a saga do",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { params, deviations })
+        AskOnce breaks ends,
     }
 
-    /// The id of the orchestrator is 0, and that of a service the number of its step.
-    fn roster(&self) -> Roster<Member> {
-        let (params, deviations) = (&self.params, self.deviations);
-        let service = Service { locks: params.locks, deviations };
-        Roster::new()
-            .role("orchestrator", [Member::Orchestrator(Orchestrator { params: params.clone(), deviations })])
-            .role("service", vec![Member::Service(service); params.steps])
-            .role("reader", vec![Member::Reader(Reader { at: Id::from(1) }); params.readers])
-    }
+    // The id of the orchestrator is 0, and that of a service the number of its step.
+    role orchestrator: Member = Member::Orchestrator(Orchestrator { params: params.clone(), deviations });
+    role service: [Member; params.steps] = Member::Service(Service { locks: params.locks, deviations });
+    role reader: [Member; params.readers] = Member::Reader(Reader { at: service[0] });
+    properties properties::all();
 
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Do => "execute the step",
             Msg::Undo => "compensate the step",
@@ -173,4 +133,9 @@ impl Protocol for Saga {
             false => "cannot execute the step",
         }
     }
+}
+
+impl Saga {
+    /// The orchestrator's id.
+    const ORCHESTRATOR: usize = 0;
 }

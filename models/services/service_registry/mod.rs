@@ -29,97 +29,56 @@ mod message;
 mod properties;
 mod registry;
 
-use quorate::Id;
-use quorate::model::{Deviations, Property, Protocol, ProtocolInfo, Roster};
-
 pub use client::{Client, ClientState};
 pub use member::{Member, State};
 pub use message::{Commands, Msg, Timer};
 pub use registry::{Instance, Registry};
 
-quorate::params! {
+quorate::protocol! {
+    /// Service registry with leases.
+    pub protocol ServiceRegistry;
+    source "Gray and Cheriton, Leases (1989), https://doi.org/10.1145/74850.74870; Chandra and Toueg, Unreliable \
+            Failure Detectors (1996)";
+    modelled "heartbeats that register, entries that expire, in memory or on disk; a client that asks for the list, \
+              calls, and gives up; time in ticks";
+    left_out "a replicated registry, which needs consensus; deregistration; reuse of addresses";
+
     /// The size of the cluster, and its durations in ticks.
-    pub struct Params {
+    params {
         /// Number of instances.
-        pub instances: usize = 2, in 1..=3;
+        instances = 2 in 1..=3,
         /// Interval between heartbeats.
-        pub beat: usize = 2, in 1..=5;
+        beat = 2 in 1..=5,
         /// Time from a heartbeat until the entry expires.
-        pub lease: usize = 4, in 1..=10;
+        lease = 4 in 1..=10,
         /// Interval between the client's lookups.
-        pub refresh: usize = 3, in 1..=5;
+        refresh = 3 in 1..=5,
         /// Timeout of a call.
-        pub patience: usize = 3, in 1..=5;
+        patience = 3 in 1..=5,
         /// Whether the registry has its entries on disk.
-        pub durable: bool = false;
+        durable = false,
     }
-}
 
-quorate::deviations! {
     /// Mistakes of a member.
-    pub enum Deviation {
+    deviations {
         /// Entries never expire.
-        NoLease = "no-lease" breaks "dead-removed";
+        NoLease breaks dead_removed,
         /// A heartbeat does not renew the entry.
-        NotRenewed = "not-renewed" breaks "accurate";
+        NotRenewed breaks accurate,
         /// A heartbeat of an instance that is not listed does not register it.
-        RegisterOnce = "register-once" breaks "live-listed";
+        RegisterOnce breaks live_listed,
         /// Entries that the registry recovers from disk never expire.
-        LeasesForgotten = "leases-forgotten" breaks "dead-removed";
+        LeasesForgotten breaks dead_removed,
         /// The client's calls have no timeout.
-        NeverGiveUp = "never-give-up" breaks "answered";
-    }
-}
-
-/// A registry with these parameters and deviations.
-#[derive(Clone, Debug)]
-pub struct ServiceRegistry {
-    params: Params,
-    deviations: Deviations<Deviation>,
-}
-
-impl ServiceRegistry {
-    fn registry(&self) -> Id {
-        Id::from(self.params.instances)
-    }
-}
-
-impl Protocol for ServiceRegistry {
-    const CARD: ProtocolInfo = ProtocolInfo {
-        name: "service-registry",
-        title: "Service registry with leases",
-        source: "Gray and Cheriton, Leases (1989), https://doi.org/10.1145/74850.74870; Chandra and Toueg, Unreliable \
-                 Failure Detectors (1996)",
-        modelled: "heartbeats that register, entries that expire, in memory or on disk; a client that asks for the \
-                   list, calls, and gives up; time in ticks",
-        left_out: "a replicated registry, which needs consensus; deregistration; reuse of addresses",
-    };
-
-    type Params = Params;
-    type Deviation = Deviation;
-    type Actor = Member;
-    type History = ();
-
-    fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
-        Ok(Self { params, deviations })
+        NeverGiveUp breaks answered,
     }
 
-    fn roster(&self) -> Roster<Member> {
-        let (registry, params, deviations) = (self.registry(), self.params.clone(), self.deviations);
-        let instance = Member::Instance(Instance { registry, beat: params.beat });
-        Roster::new()
-            .role("instance", vec![instance; params.instances])
-            .role("registry", [Member::Registry(Registry { params: params.clone(), deviations })])
-            .role("client", [Member::Client(Client { registry, params, deviations })])
-    }
+    role instance: [Member; params.instances] = Member::Instance(Instance { registry, beat: params.beat });
+    role registry: Member = Member::Registry(Registry { params: params.clone(), deviations });
+    role client: Member = Member::Client(Client { registry, params: params.clone(), deviations });
+    properties properties::all();
 
-    fn history(&self) {}
-
-    fn properties() -> Vec<Property<Self>> {
-        properties::all()
-    }
-
-    quorate::labels! {
+    labels {
         message {
             Msg::Register => "register",
             Msg::Heartbeat => "heartbeat",
