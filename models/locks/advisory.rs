@@ -99,7 +99,7 @@ quorate::protocol! {
 
     /// An application that starts.
     role client: [Client; params.clients] { step: Step, holds: bool }
-    /// PostgreSQL with its pool. `grantee` is for properties: the last client that got the lock.
+    /// PostgreSQL with its pool. `grantee` is for properties: the last client that got the lock, until it is free.
     role server: Server {
         saved sql: Database = Database::default().with_row(SCHEMA, Row::new(1).with("version", 0)),
         assigned: BTreeMap<Id, u8>,
@@ -115,7 +115,7 @@ quorate::protocol! {
         let (one, other) = (holders.next()?.id(), holders.next()?.id());
         Some(Evidence::new(format!("{one:?} and {other:?} both hold the lock")))
     }
-    /// The server accepts a migration only from the last client that got the lock.
+    /// The server accepts a migration only while the lock is taken, and from the last client that got it.
     always no_stale_write(history) -> Option<Evidence> {
         let stale = history.iter().find(|write| !write.has_lock)?;
         Some(Evidence::new(format!("{:?} migrates without the lock", stale.client)))
@@ -229,6 +229,7 @@ impl Role for Server {
 impl Server {
     /// Sends the replies, takes idle sessions back into the pool, and offers them to the clients that wait.
     fn answer(&mut self, replies: Vec<(Session, Reply)>, cx: &mut Cx<'_>) {
+        self.grantee = self.grantee.filter(|_| self.sql.holder(KEY).is_some());
         for (session, reply) in replies {
             let borrower = self.assigned.iter().find(|(_, number)| **number == session.number());
             let client = borrower.map_or(session.client(), |(client, _)| *client);
