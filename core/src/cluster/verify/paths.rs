@@ -19,6 +19,8 @@ const RANDOM_EDGES_MAX: usize = 12;
 /// How often a cycle is repeated before another edge, and how often if a timer starts it and nothing follows.
 const REPEAT_COUNT: usize = 64;
 const TIMER_REPEAT_COUNT: usize = 1_024;
+/// The same for a timer whose cycle draws a number. Each draw rebuilds the node, so the cost is quadratic.
+const DRAW_REPEAT_COUNT: usize = 128;
 /// The longest cycle that is repeated. A step that draws random numbers has an edge for each draw.
 const CYCLE_EDGES_MAX: usize = 4;
 
@@ -142,13 +144,19 @@ impl Graph {
     ///
     /// The counter may show only in another step, such as a request after a lease has expired. Trying each step after
     /// each repetition would take far longer than the search, so one of the two must be a timer.
-    pub(super) fn repeating_paths(&self, is_timer: impl Fn(usize) -> bool) -> impl Iterator<Item = Vec<usize>> {
+    pub(super) fn repeating_paths(
+        &self,
+        is_timer: impl Fn(usize) -> bool,
+        is_draw: impl Fn(usize) -> bool,
+    ) -> impl Iterator<Item = Vec<usize>> {
         (0..self.edge_count()).filter_map(|edge| self.short_cycle(edge)).flat_map(move |cycle| {
             let (first, last) = (cycle[0], cycle[cycle.len() - 1]);
             let next = self.after(last).iter().filter(|next| **next != first && (is_timer(first) || is_timer(**next)));
             let mut paths: Vec<_> = next.map(|next| [cycle.repeat(REPEAT_COUNT), vec![*next]].concat()).collect();
             if is_timer(first) || paths.is_empty() {
-                paths.push(cycle.repeat(if is_timer(first) { TIMER_REPEAT_COUNT } else { REPEAT_COUNT }));
+                let draws = cycle.iter().any(|edge| is_draw(*edge));
+                let timer_count = if draws { DRAW_REPEAT_COUNT } else { TIMER_REPEAT_COUNT };
+                paths.push(cycle.repeat(if is_timer(first) { timer_count } else { REPEAT_COUNT }));
             }
             paths
         })

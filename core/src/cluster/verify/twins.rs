@@ -83,7 +83,8 @@ pub(crate) fn confirm_twins(graphs: &NodeGraphs, go_on: GoOn<'_>) -> Result<Opti
     let edge = |step| Edge { step, expected: OnceLock::new(), recording: OnceLock::new() };
     let edges: Vec<Edge> = steps.into_keys().map(edge).collect();
     let is_timer = |edge: usize| matches!(edges[edge].step, LiveStep::Handle { input: Input::Timer(_), .. });
-    let paths = graph.covering_paths().chain(graph.random_paths()).chain(graph.repeating_paths(is_timer));
+    let is_draw = |edge: usize| matches!(edges[edge].step, LiveStep::Handle { input: Input::Option { .. }, .. });
+    let paths = graph.covering_paths().chain(graph.random_paths()).chain(graph.repeating_paths(is_timer, is_draw));
     let mut paths = paths.peekable();
     while paths.peek().is_some() && go_on() {
         let batch: Vec<Vec<usize>> = paths.by_ref().take(BATCH_PATHS).collect();
