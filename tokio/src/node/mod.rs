@@ -8,13 +8,14 @@ mod shared;
 mod variants;
 
 use std::collections::BTreeSet;
+use std::hash::BuildHasher;
 use std::panic::resume_unwind;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use quorate::Id;
 use quorate::machine::{IoOf, Machine};
 use quorate::system::Value;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use serde::{Serialize, Serializer};
 
 pub(crate) use self::cx::Setup;
@@ -29,6 +30,8 @@ use crate::program::{Program, ReplyOf, RequestOf};
 const STEPS_BEFORE_CHECKPOINT: usize = 3;
 /// Up to this number of steps, each twin is tested for timers. That takes a replay, and twins run thousands of steps.
 const PROBED_STEPS_MAX: usize = 16;
+/// Up to this number of steps, a twin is tested for branches that the first node with its state did not have.
+const COMPARED_STEPS_MAX: usize = 32;
 
 pub(crate) type SeenOf<P> = Seen<RequestOf<P>, ReplyOf<P>, <P as Program>::Disk, <P as Program>::Shown>;
 
@@ -78,8 +81,15 @@ impl<Q: Serialize, R: Serialize, D, S: Serialize> Serialize for Seen<Q, R, D, S>
     }
 }
 
+/// A step whose variants have been tried.
+struct Known<P: Program> {
+    branches: Arc<[Branch<P>]>,
+    /// The [origins](Node::origin) of the nodes that have shown these branches.
+    origins: FxHashSet<u64>,
+}
+
 /// By the state before a step (`None` for a boot) and its input.
-type Branches<P> = FxHashMap<Option<SeenOf<P>>, FxHashMap<InputOf<P>, Arc<[Branch<P>]>>>;
+type Branches<P> = FxHashMap<Option<SeenOf<P>>, FxHashMap<InputOf<P>, Known<P>>>;
 
 /// The machine of one node.
 pub(crate) struct Host<P: Program> {
@@ -101,6 +111,8 @@ pub(crate) struct Node<P: Program> {
     seen: Option<SeenOf<P>>,
     /// The index of the step with the last checkpoint.
     checkpoint_step: Option<usize>,
+    /// A hash of the state and the input that led to the last checkpoint. It distinguishes twins.
+    origin: u64,
 }
 
 impl<P: Program> Node<P> {
@@ -134,6 +146,9 @@ impl<P: Program> Node<P> {
     }
 
     fn record(&mut self, step: Step<P>, branch_ix: Option<u32>, sleeps: bool) {
+        if step.outcome.forgets {
+            self.origin = FxBuildHasher.hash_one((&self.seen, &step.input, branch_ix));
+        }
         let mut inputs = self.seen.take().map(|seen| seen.inputs).unwrap_or_default();
         if step.outcome.forgets {
             inputs.clear();
@@ -171,20 +186,38 @@ impl<P: Program> Host<P> {
     pub(crate) fn cause(&self, before: &SeenOf<P>, branch_ix: u32, shown: &P::Shown) -> Option<String> {
         let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
         let steps = known.get(&Some(before.clone())).into_iter().flat_map(|steps| steps.values());
+        let steps = steps.map(|known| &known.branches);
         let branches = steps.filter(|all| all.len() > 1).filter_map(|all| all.get(branch_ix as usize));
         let fits = |branch: &&Branch<P>| branch.stepped.as_ref().is_ok_and(|outcome| outcome.view.shown == *shown);
         let mut causes: BTreeSet<&String> = branches.filter(fits).map(|branch| &branch.cause).collect();
         causes.pop_first().filter(|_| causes.is_empty()).cloned()
     }
 
+    /// The branches of a step, if some node in this state has taken it. A twin that has other branches gets its own,
+    /// and the comparison of twins reports that.
     fn known(&self, node: &Node<P>, input: &InputOf<P>) -> Option<Arc<[Branch<P>]>> {
-        let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
-        if known.is_empty() { None } else { known.get(&node.seen)?.get(input).cloned() }
+        let (branches, is_compared) = {
+            let all = self.known.read().unwrap_or_else(PoisonError::into_inner);
+            let known = if all.is_empty() { None } else { all.get(&node.seen)?.get(input) }?;
+            (Arc::clone(&known.branches), known.origins.contains(&node.origin))
+        };
+        if is_compared || node.steps.len() > COMPARED_STEPS_MAX {
+            return Some(branches);
+        }
+        Some(self.remember(node, input, self.branches(node, input, None)))
     }
 
-    fn remember(&self, node: &Node<P>, input: &InputOf<P>, branches: Vec<Branch<P>>) -> Arc<[Branch<P>]> {
-        let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
-        Arc::clone(known.entry(node.seen.clone()).or_default().entry(input.clone()).or_insert_with(|| branches.into()))
+    fn remember(&self, node: &Node<P>, input: &InputOf<P>, own: Vec<Branch<P>>) -> Arc<[Branch<P>]> {
+        let own: Arc<[Branch<P>]> = own.into();
+        let mut all = self.known.write().unwrap_or_else(PoisonError::into_inner);
+        let first = || Known { branches: Arc::clone(&own), origins: FxHashSet::default() };
+        let known = all.entry(node.seen.clone()).or_default().entry(input.clone()).or_insert_with(first);
+        if own.len() != known.branches.len() || !own.iter().zip(&*known.branches).all(|(one, other)| one.is_like(other))
+        {
+            return own;
+        }
+        known.origins.insert(node.origin);
+        Arc::clone(&known.branches)
     }
 
     fn branches(&self, node: &Node<P>, input: &InputOf<P>, expected: Option<&Stepped<P>>) -> Vec<Branch<P>> {
@@ -272,7 +305,7 @@ impl<P: Program> Machine for Host<P> {
     fn boot(&self, _: Id, saved: Option<&Self::Disk>, io: &mut IoOf<Self>) -> Node<P> {
         let boot = Input::Boot { saved: saved.cloned().unwrap_or_default(), is_restart: io.is_restart() };
         let process = Process::new(&self.setup, &boot);
-        let mut node = Node { process, steps: Vec::new(), seen: None, checkpoint_step: None };
+        let mut node = Node { process, steps: Vec::new(), seen: None, checkpoint_step: None, origin: 0 };
         self.give(&mut node, boot, io);
         node
     }

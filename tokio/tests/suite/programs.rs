@@ -163,6 +163,28 @@ cases! { cx, first;
         cx.checkpoint(&());
         select! { () = sleep(HALF_A_MINUTE), if first == 1 => BAD, () = cx.event("done") => 0 }
     }, "" => fails(VIOLATED);
+    a_checkpoint_that_hides_a_second_result_is_refused: {
+        cx.checkpoint(&());
+        cx.event("done").await;
+        bad_if(cx.choose(2) == 1 && first == 1)
+    }, "" => fails("incomplete");
+    an_interval_that_skips_its_backlog_is_finite: {
+        let mut interval = tokio::time::interval(HALF_A_MINUTE);
+        interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        loop {
+            interval.tick().await;
+            cx.checkpoint(&());
+            cx.call(0, 0).await;
+        }
+    }, "" => passes();
+    the_backlog_of_an_interval_is_hidden_state: {
+        let mut interval = tokio::time::interval(HALF_A_MINUTE);
+        loop {
+            interval.tick().await;
+            cx.checkpoint(&());
+            cx.call(0, 0).await;
+        }
+    }, "" => fails("incomplete");
     a_checkpoint_does_not_hide_a_choice: {
         let number = cx.choose(2);
         cx.checkpoint(&());
@@ -173,7 +195,8 @@ cases! { cx, first;
         1 => BAD,
         _ => (cx.checkpoint(&()), cx.call(0, 0).await, cx.call(0, 0).await, first).3,
     }, "" => fails(VIOLATED), "--keep-going" => fails(VIOLATED);
-    a_blocking_task_is_refused: tokio::task::spawn_blocking(|| BAD).await.unwrap_or_default(), "" => fails("`spawn_blocking`");
+    a_blocking_task_is_refused: tokio::task::spawn_blocking(|| BAD).await.unwrap_or_default(), "" => fails("`spawn_blocking`"),
+        "--property never-bad" => fails("`spawn_blocking`");
     a_task_that_never_waits_is_refused: loop { tokio::task::yield_now().await }, "" => fails("a task never waits");
     a_loop_without_a_checkpoint_is_refused: loop { sleep(HALF_A_MINUTE).await }, "" => fails("without a checkpoint");
     a_loop_with_a_checkpoint_is_finite: loop {
@@ -206,4 +229,53 @@ cases! { cx, first;
         "--duplicates 1" => fails("do not support duplicates"),
         "--network duplicating" => fails("do not support duplicates"),
         "--lost-saves 1 --crashes 1" => fails("do not support `lost_saves`");
+}
+
+/// A client whose call a spawned task of the server answers after a sleep.
+struct Waiting;
+
+impl Program for Waiting {
+    const NAME: &str = "waiting";
+    type Params = Params;
+    type Deviation = NoDeviation;
+    type Service = Rpc<(), ()>;
+    type Disk = ();
+    type Shown = bool;
+
+    fn roles(_: &Params) -> Vec<(&'static str, usize)> {
+        vec![("server", 1), ("client", 1)]
+    }
+
+    async fn run(cx: Cx<Self>) {
+        if cx.role() == "client" {
+            cx.call(0, ()).await;
+            return cx.show(true);
+        }
+        loop {
+            let ((), responder) = cx.accept().await;
+            tokio::spawn(async {
+                sleep(HALF_A_MINUTE).await;
+                responder.send(());
+            });
+        }
+    }
+
+    fn properties() -> Vec<Property<Self>> {
+        let waits = |all: &Nodes<Self>| (!all.shown()[1]).then(|| "the client waits".into());
+        vec![
+            Property::no_deadlock("not-stuck", "It is not stuck.", waits),
+            Property::eventually("ends", "It ends.", waits),
+        ]
+    }
+}
+
+#[test]
+fn a_call_is_answered_unless_a_fault_loses_it() {
+    Report::of(entry::<Waiting>(), "").passes();
+    for fault in ["--loss 1", "--crashes {total=1,of=[\"server\"]}"] {
+        for property in ["not-stuck", "ends"] {
+            Report::of(entry::<Waiting>(), &format!("{fault} --property {property}"))
+                .says(&format!("{property} is violated"));
+        }
+    }
 }
