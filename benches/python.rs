@@ -16,7 +16,7 @@ use quorate::cluster::{Entry, entry};
 use serde_json::Value as Json;
 
 const ROUNDS: usize = 3;
-const PAXOS: &str = "-p ballots=4";
+const PAXOS: &str = "-p ballots=3";
 /// The counter runs this often, because the kernel counts CPU time in hundredths of a second.
 const REPEATS: usize = 10;
 

@@ -31,6 +31,9 @@ CALL_TICKS, LOAD_TICKS = 8, 60
 LINES_MAX = 50_000
 """An endless loop is reported at this line of its execution, which is the same in every run."""
 
+_to_json = json.JSONEncoder(check_circular=False, separators=(",", ":")).encode
+_from_json = json.JSONDecoder().raw_decode
+
 
 def _step(request: Json) -> Json:
     op, me = request["op"], context.nodes[request["node"]]
@@ -172,7 +175,7 @@ class _Server:
         self.discard = _Discard()
 
     def write(self, answer: Json) -> None:
-        self.answers.write(json.dumps(answer).encode() + b"\n")
+        self.answers.write(_to_json(answer).encode() + b"\n")
         self.answers.flush()
 
     def tick(self, *_: object) -> None:
@@ -300,5 +303,5 @@ def serve(path: str, requests: BinaryIO, answers: BinaryIO) -> None:
     signal.signal(signal.SIGPROF, server.tick)
     signal.setitimer(signal.ITIMER_PROF, TICK_SECONDS, TICK_SECONDS)
     for line in requests:
-        server.write(server.answer(json.loads(line)))
+        server.write(server.answer(_from_json(line.decode())[0]))
     signal.setitimer(signal.ITIMER_PROF, 0)

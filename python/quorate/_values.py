@@ -9,6 +9,9 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, ClassVar, NoReturn
 
+_SCALARS = frozenset([type(None), bool, int, str])
+"""Most fields are these. They are copied without a call."""
+
 classes: dict[str, Any] = {}
 """The model's enums, dataclasses and named tuples, by name."""
 
@@ -85,18 +88,18 @@ def _unsupported(value: Any) -> NoReturn:
 def decode(value: Any) -> Any:
     kind = type(value)
     if kind is list:
-        return [decode(item) for item in value]
+        return list(map(decode, value))
     if kind is not dict:
         return value
     ((tag, items),) = value.items()
     if tag == "#node":
         return context.nodes[items]
     if tag == "#tuple":
-        return tuple([decode(item) for item in items])
+        return tuple(map(decode, items))
     if tag == "#set":
-        return Set([decode(item) for item in items])
+        return Set(map(decode, items))
     if tag == "#frozenset":
-        return FrozenSet([decode(item) for item in items])
+        return FrozenSet(map(decode, items))
     if tag == "#map":
         if len(items) < 2:
             return {decode(key): decode(item) for key, item in items}
@@ -153,7 +156,10 @@ class Record:
 def restore(kind: Any, state: dict[str, Any]) -> Any:
     """An instance of a `Record`. Fields that `state` lacks have their first values."""
     record = object.__new__(kind)
-    record.__dict__.update({name: decode(state.get(name, first)) for name, first in kind._first.items()})
+    fields = record.__dict__
+    for name, first in kind._first.items():
+        value = state.get(name, first)
+        fields[name] = value if type(value) in _SCALARS else decode(value)
     return record
 
 
@@ -168,7 +174,8 @@ def encode_named(values: dict[str, Any], seen: set[int] | None = None) -> dict[s
     encoded = {}
     try:
         for name, value in values.items():
-            encoded[name] = encode(value, seen)
+            is_plain = value is None or type(value) is int and 0 <= value < 1 << 29
+            encoded[name] = value if is_plain else encode(value, seen)
     except BaseException as error:
         if error is context.mistake:
             error.args = (f"`{name}`: {error}",)
