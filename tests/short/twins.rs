@@ -65,7 +65,7 @@ pub mod two_phase {
         fn on_start(&mut self, cx: &mut Cx) {
             match self.status {
                 Status::Working => cx.choose([Status::Prepared, Status::Aborted]),
-                _ => cx.send(cx.coordinator, Msg::Vote(self.status.clone())),
+                _ => cx.send(cx.coordinator, Msg::Vote(self.status)),
             }
         }
 
@@ -73,7 +73,7 @@ pub mod two_phase {
             if self.status == Status::Working {
                 self.status = vote;
             }
-            cx.send(cx.coordinator, Msg::Vote(self.status.clone()));
+            cx.send(cx.coordinator, Msg::Vote(self.status));
         }
 
         fn on_msg(&mut self, msg: Msg, _: &mut Cx) {
@@ -86,7 +86,7 @@ pub mod two_phase {
     impl Coordinator {
         fn finish(&mut self, decision: Status, cx: &mut Cx) {
             cx.cancel_timer(Timer::Finish);
-            cx.broadcast(cx.participant, Msg::Decide(self.decision.get_or_insert(decision).clone()));
+            cx.broadcast(cx.participant, Msg::Decide(*self.decision.get_or_insert(decision)));
         }
     }
 
