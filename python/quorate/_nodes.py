@@ -48,7 +48,7 @@ def label(text: str) -> Callable[[Function], Function]:
 
 
 def corrupts(handler: Callable[..., Any]) -> Callable[[Function], Function]:
-    """Marks a function that gets the arguments of this handler's message, and returns what `--corrupt` may change.
+    """Marks a function that gets the arguments of this handler's message, and returns what corruption may change.
 
     The result is a list of dicts, each with new values for some of the arguments.
     """

@@ -22,6 +22,8 @@ class Case(unittest.TestCase):
         self.addCleanup(folder.cleanup)
         self.folder = Path(folder.name)
         self.env = {**os.environ, "QUORATE_PYTHON": sys.executable, "COLUMNS": "1000", "NO_COLOR": "1"}
+        # On a busy machine, an endless loop must reach its limit on CPU time first.
+        self.env["QUORATE_MODEL_TIMEOUT"] = "80s"
 
     def write(self, name, text):
         path = self.folder / name
