@@ -148,8 +148,8 @@ fn budget(fault: Fault, environment: &Environment) -> Option<String> {
             unless_default(&CrashOption { crashes: crashes.clone(), within_steps: environment.within_steps() })
         }
         FaultSetting::Partitions(partitions) => {
-            let FaultOptions { one_way, links, longest_partition: longest, .. } = environment.fault_options();
-            unless_default(&PartitionOption { partitions: partitions.clone(), one_way, links, longest })
+            let FaultOptions { one_way, links, cut, longest_partition: longest, .. } = environment.fault_options();
+            unless_default(&PartitionOption { partitions: partitions.clone(), one_way, links, cut, longest })
         }
     })
 }
@@ -169,6 +169,7 @@ struct PartitionOption {
     partitions: Partitions,
     one_way: bool,
     links: Option<u32>,
+    cut: Vec<String>,
     longest: Option<u32>,
 }
 

@@ -114,7 +114,8 @@ impl fmt::Display for Warning {
 
 /// Whether the property may claim just that: a history that records only mistakes never changes in a correct protocol.
 pub(super) fn may_be_the_claim(reason: Vacuity, kind: PropertyKind) -> bool {
-    matches!(reason, Vacuity::HistoryUnchanged | Vacuity::NoStep) || kind == PropertyKind::NoDeadlock
+    matches!(reason, Vacuity::HistoryUnchanged | Vacuity::NoStep)
+        || kind == PropertyKind::NoDeadlock && reason != Vacuity::Inapplicable
 }
 
 /// The warnings about the properties that hold in a search of `system`.

@@ -40,7 +40,7 @@ const TIME_KEYS: &[&str] = &["mode", "tick_ms", "delay", "skew", "drift_one_in",
 
 const CHOICES: &Words<Choosing> = &[("any-time", Choosing::AnyTime), ("at-once", Choosing::AtOnce)];
 const DELAY_KEYS: &[&str] = &["at_least", "at_most"];
-const PARTITION_KEYS: &[&str] = &["total", "of", "sides", "heal", "in_flight", "one_way", "links", "longest"];
+const PARTITION_KEYS: &[&str] = &["total", "of", "sides", "heal", "in_flight", "one_way", "links", "cut", "longest"];
 
 /// Reads the environment of a check. `network` is the protocol's default. `roles` is `None` if the instance is invalid,
 /// and role names are then not validated.
@@ -80,6 +80,7 @@ pub(super) fn read(
     environment.with_crashes_within(points.unwrap_or_default()).with_fault_options(|options| {
         options.one_way = of_partitions("one_way").and_then(|node| reader.flag(node)).unwrap_or_default();
         options.links = of_partitions("links").and_then(|node| ticks(reader, node, 1, u16::MAX.into()));
+        options.cut = of_partitions("cut").map(|node| cut(reader, node)).unwrap_or_default();
         options.longest_partition = of_partitions("longest").and_then(|node| ticks(reader, node, 1, u16::MAX.into()));
     })
 }
@@ -123,6 +124,14 @@ fn partitions(reader: &mut Reader, node: &Node, roles: Option<&[&'static str]>) 
         heal,
         in_flight: in_flight.unwrap_or_default(),
     }
+}
+
+/// Reads the entries of a named cut. The cluster resolves their names.
+fn cut(reader: &mut Reader, node: &Node) -> Vec<String> {
+    if matches!(&node.form, Form::List(nodes) if nodes.is_empty()) {
+        reader.wrong(&node.span, "`cut` is empty", "links such as \"server0 <-> server1\"");
+    }
+    reader.list(node).iter().filter_map(|entry| reader.text(entry).map(str::to_owned)).collect()
 }
 
 /// Reads the time mode: a keyword or a table.

@@ -107,6 +107,7 @@ pub(crate) struct WorldView {
     pub(crate) history: u32,
     /// A message that is in flight twice is here twice.
     pub(crate) in_flight: Vec<u32>,
+    pub(crate) topology: crate::model::Topology,
 }
 
 /// The part of a state that a condition [reads](Reads).

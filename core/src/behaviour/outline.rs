@@ -32,6 +32,8 @@ pub(crate) struct Outline {
     pub(crate) properties: Vec<PropertyCard>,
     /// The index of each property's `leads_to` trigger, if it has one.
     pub(crate) triggers: Vec<Option<usize>>,
+    /// The names of the properties that do not [apply](crate::model::Protocol::applies) to the instance.
+    pub(crate) inapplicable: Vec<String>,
     /// The names of the assumptions that are made.
     pub(crate) assumptions: Vec<&'static str>,
     /// The conditions of the properties; then the triggers; then those of the assumptions.
@@ -73,6 +75,7 @@ pub(crate) enum Declaration<'a> {
     Protocol { name: &'static str, reductions: Reductions },
     Member { role: &'static str, name: &'a str },
     Property { card: &'a PropertyCard, condition: ConditionInfo, trigger: Option<ConditionInfo> },
+    Inapplicable(&'a str),
     Assumption { name: &'static str, condition: ConditionInfo },
     Observable { card: &'a ObservableCard, counts_steps: bool },
     StoragePart(&'static str),
@@ -100,6 +103,7 @@ impl Outline {
                 Declaration::Property { card, condition, trigger } => {
                     properties.push((properties.len(), card, condition, trigger));
                 }
+                Declaration::Inapplicable(name) => outline.inapplicable.push(name.to_owned()),
                 Declaration::Assumption { name, condition } => assumptions.push((name, condition)),
                 Declaration::Observable { card, counts_steps } => {
                     outline.observables.push((card.clone(), counts_steps));

@@ -267,6 +267,9 @@ impl<P: Protocol> Behaviour for Typed<P> {
         }
         for Property { card, condition, asked } in &self.1.properties {
             add(Declaration::Property { card, condition: info(condition), trigger: asked.as_ref().map(info) });
+            if !self.0.applies(&card.name) {
+                add(Declaration::Inapplicable(&card.name));
+            }
         }
         for assumption in &self.1.assumptions {
             add(Declaration::Assumption { name: assumption.name, condition: info(&assumption.broken) });
@@ -443,7 +446,9 @@ impl<P: Protocol> Behaviour for Typed<P> {
         match (self.condition(condition), view) {
             (Condition::History(find), View::History(history)) => find(&self.0, self.history(history)),
             (Condition::Nodes(nodes), View::Readings(readings)) => nodes.judge(&self.0, readings),
-            (Condition::World(find), View::World(world)) => find(&self.0, &self.world(world)),
+            (Condition::World(find), View::World(world)) => {
+                world.topology.clone().during(|| find(&self.0, &self.world(world)))
+            }
             _ => unreachable!("{OTHER_VIEW}"),
         }
     }

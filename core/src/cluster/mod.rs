@@ -105,8 +105,9 @@
 //!
 //! [`FaultOptions`](crate::model::FaultOptions) selects other shapes. With `one_way`, messages from one of two sides
 //! to the other are cut. With `links`, any one to n links are cut that have an end in a targeted role: both directions
-//! of each, or with `one_way` one direction. A node always reaches itself. A partition that has lasted
-//! `longest_partition` ticks must heal before time passes, and a tick must pass before the next one starts.
+//! of each, or with `one_way` one direction. With `cut`, exactly the links that it names are cut. A node always
+//! reaches itself. A partition that has lasted `longest_partition` ticks must heal before time passes, and a tick must
+//! pass before the next one starts.
 //!
 //! # Connections
 //!

@@ -47,7 +47,7 @@ pub use disk::{Disk, SaveCompletion, SaveOutcome, StoragePart, WriteAhead};
 pub use disk::{SAVE_KEY, SYNC_PREFIX};
 pub use environment::{
     Budget, Choosing, Clocks, Crashes, Delay, Environment, FaultOptions, InFlightAcrossSides, InFlightAtCrash, Losses,
-    NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, WithinSteps,
+    NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, Topology, WithinSteps,
 };
 #[doc(hidden)]
 pub use environment::{FAULTS, Fault, FaultSetting};

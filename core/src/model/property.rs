@@ -10,7 +10,7 @@ use std::marker::PhantomData;
 
 use stateright::actor::Id;
 
-use super::{Condition, Node, Property, Protocol, StepCondition, World};
+use super::{Condition, Node, Property, Protocol, StepCondition, Topology, World};
 use crate::system::{Evidence, Fairness, PropertyCard, PropertyKind};
 
 impl<'a, P: Protocol> World<'a, P> {
@@ -132,6 +132,14 @@ impl<P: Protocol> PropertyBuilder<P> {
         condition: impl Fn(&P, &World<'_, P>) -> Option<Evidence> + Send + Sync + 'static,
     ) -> Property<P> {
         self.by(Condition::by_world(condition))
+    }
+
+    /// Like [`by_world`](Self::by_world), and the condition also reads which links are cut.
+    pub fn by_topology(
+        self,
+        condition: impl Fn(&P, &World<'_, P>, &Topology) -> Option<Evidence> + Send + Sync + 'static,
+    ) -> Property<P> {
+        self.by_world(move |protocol, world| condition(protocol, world, &Topology::current()))
     }
 
     fn by(self, condition: Condition<P>) -> Property<P> {

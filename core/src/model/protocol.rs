@@ -172,6 +172,13 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// The properties, in the order of reports. They are the same for every instance.
     fn properties() -> Vec<Property<Self>>;
 
+    /// Whether the property with this name can fail in this instance. If its condition needs parameters that the
+    /// instance does not have, return `false`: reports then say "not tested" in the place of "holds". The condition is
+    /// evaluated all the same.
+    fn applies(&self, property: &str) -> bool {
+        true
+    }
+
     /// Assumptions that a check can make by name: runs that violate them are ignored. They are the same for every
     /// instance.
     fn assumptions() -> Vec<Assumption<Self>> {

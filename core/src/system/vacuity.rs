@@ -21,6 +21,8 @@ pub enum Vacuity {
     NeverTriggered,
     /// It is an `eventually` property whose goal holds at the start.
     GoalAtStart,
+    /// The protocol says that it does not [apply](crate::model::Protocol::applies) to the instance.
+    Inapplicable,
 }
 
 impl fmt::Display for Vacuity {
@@ -32,6 +34,7 @@ impl fmt::Display for Vacuity {
             Self::NothingPending => "nothing is ever pending",
             Self::NeverTriggered => "its trigger never holds while something is pending",
             Self::GoalAtStart => "its goal holds at the start",
+            Self::Inapplicable => "it does not apply with these parameters",
         })
     }
 }

@@ -3,12 +3,12 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
 use quorate::cluster::Cluster;
-use quorate::engine::{Silent, explore};
+use quorate::engine::{Silent, Verdict, explore};
 use quorate::model::{
     Budget, Disk, Environment, FaultOptions, Property, Protocol, Reductions, Roster, StoragePart, Symmetry, Time,
     Timing,
 };
-use quorate::system::{Explain, Successors, TransitionSystem};
+use quorate::system::{Evidence, Explain, Successors, TransitionSystem};
 use quorate::{Actor, Id, Out};
 
 use super::actors::table::{drawn, writing};
@@ -128,6 +128,69 @@ fn a_bounded_partition_heals_in_time_and_is_not_renewed_at_once() {
     assert_eq!(enabled(&cluster, &[cuts[0], "heal", "tick"]), cuts);
 }
 
+fn cutting(entries: &[&str]) -> Environment {
+    partitioned(|options| options.cut = entries.iter().map(|entry| (*entry).to_owned()).collect())
+}
+
+#[test]
+fn a_named_cut_is_the_only_partition() {
+    let cluster =
+        Cluster::new(Writers { count: 4, writes: &[] }, &cutting(&["n0<->n1", " n3 -> * ", "n1 -> n0"])).unwrap();
+    let cut = "partition n0 and n1 cannot reach each other; n3 cannot reach n0, n1, n2";
+    assert_eq!(enabled(&cluster, &[]), [cut]);
+    assert_eq!(enabled(&cluster, &[cut]), ["heal"]);
+}
+
+#[test]
+fn symmetry_is_refused_if_a_named_cut_breaks_it() {
+    let reduced = |entry| Cluster::reduced(Writers { count: 3, writes: &[] }, &cutting(&[entry]), Reductions::SYMMETRY);
+    assert!(reduced("n2 <-> *").err().unwrap().contains("remove the reduction `symmetry`"));
+    assert_eq!(explore(&reduced("* <-> *").unwrap(), &everything(1), &Silent).statistics.distinct, 2);
+}
+
+/// Three idle nodes, with properties about their links.
+#[derive(Clone)]
+struct Linked;
+
+impl Protocol for Linked {
+    crate::plain_protocol!("linked");
+    type Actor = Writers;
+    type History = ();
+
+    fn roster(&self) -> Roster<Writers> {
+        Roster::new().role("n", vec![Writers { count: 3, writes: &[] }; 3])
+    }
+
+    fn history(&self) {}
+
+    fn properties() -> Vec<Property<Self>> {
+        let [n0, n1] = [0, 1].map(Id::from);
+        vec![
+            Property::always("reaches", "n0 reaches n1")
+                .by_topology(move |_, _, links| (!links.reaches(n0, n1)).then(|| Evidence::new("cut"))),
+            Property::always("connected", "n0 and n1 stay connected")
+                .by_topology(move |_, _, links| (!links.connects(n0, n1)).then(|| Evidence::new("cut"))),
+        ]
+    }
+}
+
+#[test]
+fn a_property_reads_the_links_of_its_state() {
+    use Verdict::{Holds, Violated};
+    for (environment, expected) in [
+        (Environment::default(), [Holds, Holds]),
+        (cutting(&["n2 <-> *"]), [Holds, Holds]),
+        (cutting(&["n1 -> n0"]), [Holds, Violated]),
+        (cutting(&["n0 -> n1"]), [Violated, Violated]),
+        (partitioned(|_| {}), [Violated, Violated]),
+    ] {
+        let cluster = Cluster::new(Linked, &environment).unwrap();
+        let found = explore(&cluster, &everything(1), &Silent);
+        assert_eq!([0, 1].map(|ix| found.verdict(ix, cluster.properties()[ix].kind)), expected, "{environment:?}");
+        agree(|| Linked, &environment, Bounds::states(300)).unwrap();
+    }
+}
+
 #[test]
 fn a_power_failure_takes_each_part_back_as_far_as_its_sync() {
     let writes = &[Write::Save(0, 1), Write::Sync("log"), Write::Save(0, 2), Write::Save(7, 2)];
@@ -156,6 +219,12 @@ fn contradictory_and_oversized_settings_are_refused() {
         (partitioned(|options| options.links = Some(9)), "more than 4096 ways"),
         (partitioned(|options| options.longest_partition = Some(1)), "needs timed mode"),
         (changed(partitioned(|options| options.one_way = true), |it| it.partitions.sides = 3), "has 2 sides"),
+        (cutting(&["n0 - n1"]), "`n0 - n1` in `partitions.cut`: expected `A <-> B`"),
+        (cutting(&["n0 -> n11"]), "no node `n11`; did you mean `n1`?"),
+        (cutting(&["n0 ->"]), "no node ``; the nodes are n0, n1"),
+        (cutting(&["n0 -> n1 -> n2"]), "no node `n1 -> n2`"),
+        (cutting(&["n0 <-> n0"]), "always reaches itself"),
+        (changed(cutting(&["n0 -> n1"]), |it| it.partitions.sides = 3), "names the links itself"),
         (changed(losing_power(), |it| it.crashes.total = Budget::NEVER), "need crashes"),
         (changed(losing_power(), |it| it.lost_saves.total = Budget::Unlimited), "cannot be combined"),
         (changed(losing_power(), |it| it.assume[0].push('}')), "there is no assumption"),
@@ -172,6 +241,36 @@ proptest! {
     fn faulty_links_match_the_reference(drawn in drawn(), environment in faulty_links(), turns in vec(0..999_usize, 12)) {
         agree(|| drawn.clone(), &environment, Bounds::states(300)).map_err(TestCaseError::fail)?;
         walk_together(|| drawn.clone(), &environment, &turns).map_err(TestCaseError::fail)?;
+    }
+
+    #[test]
+    fn named_cuts_match_the_reference(
+        drawn in drawn(),
+        environment in faulty_links(),
+        entries in vec((0..32_usize, any::<bool>(), 0..32_usize), 1..3),
+    ) {
+        let roster = drawn.roster();
+        // The bits of a number select the nodes of a side. None of them means `*`.
+        let side = |bits: usize| {
+            let chosen = roster.members().iter().enumerate().filter(|(ix, _)| bits >> ix & 1 == 1);
+            let names: Vec<&str> = chosen.map(|(_, member)| member.name.as_str()).collect();
+            if names.is_empty() { "*".to_owned() } else { names.join(", ") }
+        };
+        let is_link = |from: &str, to: &str| roster.members().len() > 1 && (from != to || from == "*" || from.contains(','));
+        let cut: Vec<String> = (entries.iter().map(|&(from, is_mutual, to)| (side(from), is_mutual, side(to))))
+            .filter(|(from, _, to)| is_link(from, to))
+            .map(|(from, is_mutual, to)| format!("{from} {} {to}", if is_mutual { "<->" } else { "->" }))
+            .collect();
+        let mut environment = environment.with_fault_options(|it| (it.one_way, it.links, it.cut) = (false, None, cut));
+        environment.partitions.of_roles.clear();
+        agree(|| drawn.clone(), &environment, Bounds::states(300)).map_err(TestCaseError::fail)?;
+    }
+
+    #[test]
+    fn any_text_is_a_cut_or_an_error(entry in "(n[0-3]|<|->|<->|-|\\*|,| |é){0,6}") {
+        if let Err(error) = Cluster::new(Writers { count: 3, writes: &[] }, &cutting(&[&entry])) {
+            prop_assert!(error.starts_with(&format!("`{entry}` in `partitions.cut`: ")), "{error}");
+        }
     }
 
     #[test]

@@ -79,6 +79,8 @@ pub(crate) struct Conditions {
     pub(super) assumed: Vec<&'static str>,
     /// The cards of the properties, then the built-in one.
     pub(super) cards: Vec<PropertyCard>,
+    /// The properties that the protocol excludes for this instance.
+    pub(super) inapplicable: PropertySet,
     pub(super) of_history: PropertySet,
     of_world: PropertySet,
     /// The distinct lists of what the conditions of the search read of a node.
@@ -101,6 +103,9 @@ impl Conditions {
             triggers: outline.triggers.clone(),
             assumed: outline.assumptions.clone(),
             cards: outline.properties.clone(),
+            inapplicable: PropertySet::of(outline.properties.len(), |ix| {
+                outline.inapplicable.contains(&outline.properties[ix].name)
+            }),
             of_history: PropertySet::EMPTY,
             of_world: PropertySet::EMPTY,
             classes: Interner::default(),

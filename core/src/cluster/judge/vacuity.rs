@@ -24,6 +24,7 @@ pub(crate) fn vacuity(judge: &Judge, property_ix: usize) -> Option<Vacuity> {
     let is_constant = || is_constant(judge, condition, start);
     match conditions.cards[property_ix].kind {
         PropertyKind::Sometimes => None,
+        _ if conditions.inapplicable.contains(property_ix) => Some(Vacuity::Inapplicable),
         PropertyKind::Always if condition.info.reads != Reads::History => None,
         PropertyKind::Always if has_no_answer(judge, condition) => Some(Vacuity::NoCallReturns),
         PropertyKind::Always => is_constant().then_some(Vacuity::HistoryUnchanged),

@@ -322,8 +322,13 @@ impl Targets {
 
 fn check_partitions(environment: &Environment, options: &FaultOptions) -> Result<(), String> {
     let partitions = &environment.partitions;
+    let has_shape =
+        options.links.is_some() || options.one_way || partitions.sides > 2 || !partitions.of_roles.is_empty();
     let mistake = match (options.links, options.longest_partition) {
         _ if !partitions.total.allows_any() => return Ok(()),
+        _ if !options.cut.is_empty() && has_shape => {
+            "`partitions.cut` names the links itself: remove `links`, `one_way`, `sides` and `of`"
+        }
         (Some(0), _) => "`partitions.links` must be at least 1",
         (_, Some(0)) => "`partitions.longest` must be at least 1",
         (Some(_), _) if partitions.sides > 2 => "a partition with `links` has no sides: remove `sides`",

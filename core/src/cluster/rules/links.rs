@@ -1,6 +1,9 @@
 //! Enumerates the partitions that cut some links only.
 
+use super::group::Group;
+use crate::behaviour::MemberInfo;
 use crate::model::FaultOptions;
+use crate::nearest::nearest;
 use crate::sort::Arrange;
 
 /// Maximum number of cuts in a cluster. Each is a step of every state without a partition.
@@ -40,13 +43,57 @@ pub(super) fn of_sides(splits: &[Box<[u8]>]) -> Result<Vec<Cut>, String> {
     Ok(sorted(splits.iter().flat_map(|sides| [leaving(sides, 0), leaving(sides, 1)]).collect()))
 }
 
+/// The cut that the entries of [`FaultOptions::cut`] name.
+///
+/// # Errors
+/// If an entry is malformed, or the cut distinguishes nodes that `group` exchanges.
+pub(super) fn named(entries: &[String], members: &[MemberInfo], group: Option<&Group>) -> Result<Cut, String> {
+    let mut cut = Cut::new();
+    for entry in entries {
+        cut.extend(of_entry(entry, members).map_err(|mistake| format!("`{entry}` in `partitions.cut`: {mistake}"))?);
+    }
+    cut.arrange();
+    cut.dedup();
+    if group.is_some_and(|group| group.exchanges().iter().any(|exchange| image(&cut, group.sources(*exchange)) != cut))
+    {
+        return Err("`partitions.cut` treats interchangeable nodes differently: remove the reduction `symmetry`".into());
+    }
+    Ok(cut)
+}
+
+fn of_entry(entry: &str, members: &[MemberInfo]) -> Result<Cut, String> {
+    let (is_mutual, sides) =
+        entry.split_once("<->").map_or((false, entry.split_once("->")), |sides| (true, Some(sides)));
+    let (senders, receivers) = sides.ok_or("expected `A <-> B` for both directions, or `A -> B` for one")?;
+    let (senders, receivers) = (nodes(senders, members)?, nodes(receivers, members)?);
+    let is_named = |from, to| senders.contains(&from) && receivers.contains(&to);
+    let cut: Cut =
+        pairs(members.len()).filter(|&(from, to)| is_named(from, to) || is_mutual && is_named(to, from)).collect();
+    if cut.is_empty() { Err("a node always reaches itself".to_owned()) } else { Ok(cut) }
+}
+
+/// The nodes of one side of an arrow: names with commas between them, or `*`.
+fn nodes(side: &str, members: &[MemberInfo]) -> Result<Vec<usize>, String> {
+    if side.trim() == "*" {
+        return Ok((0..members.len()).collect());
+    }
+    let names = || members.iter().map(|member| member.name.as_str());
+    let node = |name: &str| {
+        names().position(|known| known == name).ok_or_else(|| match nearest(name, names()) {
+            Some(near) => format!("there is no node `{name}`; did you mean `{near}`?"),
+            None => format!("there is no node `{name}`; the nodes are {}", names().collect::<Vec<_>>().join(", ")),
+        })
+    };
+    side.split(',').map(str::trim).map(node).collect()
+}
+
 /// The cut in which each node has the links of its preimage in `sources`.
 pub(crate) fn image(cut: &Cut, sources: &[u8]) -> Cut {
     pairs(sources.len()).filter(|(from, to)| cut.contains(&(sources[*from].into(), sources[*to].into()))).collect()
 }
 
 /// All ordered pairs of different nodes, sorted.
-fn pairs(node_count: usize) -> impl Iterator<Item = (usize, usize)> {
+pub(super) fn pairs(node_count: usize) -> impl Iterator<Item = (usize, usize)> {
     (0..node_count).flat_map(move |from| (0..node_count).map(move |to| (from, to))).filter(|(from, to)| from != to)
 }
 

@@ -20,7 +20,8 @@ pub(crate) use self::inbox::{Flights, Inbox, InboxRules, left_of, message_of, wi
 use self::split::Splits;
 pub(crate) use self::split::WHOLE;
 use crate::behaviour::Outline;
-use crate::model::{Choosing, Environment, NetworkKind, NoOpDelivery, Reductions, Timing, WithinSteps};
+use crate::model::{Choosing, Environment, NetworkKind, NoOpDelivery, Reductions, Timing, Topology, WithinSteps};
+use crate::system::Word;
 
 /// By node: messages by their numbers in the behaviour.
 pub(crate) type Messages = Vec<HashSet<u32, FxBuildHasher>>;
@@ -62,7 +63,11 @@ impl Rules {
             false => None,
         };
         let inbox = InboxRules::new(environment, tracked.is_some())?;
-        let splits = Splits::shaped(&targets.cut_off, &environment.partitions, &environment.fault_options())?;
+        let options = environment.fault_options();
+        let splits = match options.cut.is_empty() || !environment.partitions.total.allows_any() {
+            true => Splits::shaped(&targets.cut_off, &environment.partitions, &options)?,
+            false => Splits::only(links::named(&options.cut, &outline.members, group.as_ref())?),
+        };
         let (environment, drops_stale) = (environment.clone(), reductions.stale_messages);
         Ok(Self { environment, inbox, targets, splits, layout, group, drops_stale, tracked })
     }
@@ -89,6 +94,16 @@ impl Rules {
 
     pub(crate) fn node_count(&self) -> usize {
         self.layout.history()
+    }
+
+    /// The links that are cut in a state.
+    pub(crate) fn topology(&self, state: &[Word]) -> Topology {
+        let split = self.layout.split_of(state);
+        if split == WHOLE {
+            return Topology::default();
+        }
+        let cut = links::pairs(self.node_count()).filter(|(from, to)| !self.splits.connects(split, *from, *to));
+        Topology::without(cut.map(|(from, to)| (from.into(), to.into())))
     }
 
     /// The permutations of members, under the symmetry reduction.

@@ -49,6 +49,11 @@ impl Splits {
         Ok(Self { sides: Vec::new(), cuts })
     }
 
+    /// One partition, which cuts these links.
+    pub(super) fn only(cut: Cut) -> Self {
+        Self { sides: Vec::new(), cuts: vec![cut] }
+    }
+
     /// The links that a one-way or partial partition cuts.
     pub(crate) fn cut(&self, split: Word) -> Option<&Cut> {
         self.cuts.get((split as usize).checked_sub(1)?)

@@ -174,6 +174,7 @@ impl Words {
             nodes: Vec::with_capacity(self.rules().node_count()),
             history: self.history_of(state),
             in_flight: Vec::with_capacity(32),
+            topology: self.rules().topology(state),
         };
         for (node, &word) in state[..self.nodes.len()].iter().enumerate() {
             world.nodes.push(self.state(node, word).view());

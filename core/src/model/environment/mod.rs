@@ -2,11 +2,13 @@
 
 mod faults;
 mod options;
+mod topology;
 
 use serde::{Deserialize, Serialize};
 
 pub use self::faults::{FAULTS, Fault, FaultSetting};
 pub use self::options::FaultOptions;
+pub use self::topology::Topology;
 
 /// The environment of a protocol: the network, the faults with their budgets, and the model of time.
 ///

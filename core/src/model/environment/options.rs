@@ -32,6 +32,10 @@ pub struct FaultOptions {
     /// If set, a partition cuts up to this many links between pairs of nodes, and has no sides. At least 1.
     #[serde(skip_serializing_if = "is_default")]
     pub links: Option<u32>,
+    /// If not empty, a partition cuts exactly these links. An entry is `A <-> B` for both directions, or `A -> B` for
+    /// one. Each side has names of nodes with commas between them, or `*` for all.
+    #[serde(skip_serializing_if = "is_default")]
+    pub cut: Vec<String>,
     /// In timed mode, the longest partition in ticks of true time. At least 1; `None` means without bound.
     #[serde(skip_serializing_if = "is_default")]
     pub longest_partition: Option<u32>,

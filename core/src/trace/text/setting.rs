@@ -116,6 +116,9 @@ fn partition_details(partitions: &Partitions, options: &FaultOptions) -> String 
     if let Some(links) = options.links.and_then(|most| budget(Budget::AtMost(most), ["link", "links"])) {
         text += &format!(", cutting {links}");
     }
+    if !options.cut.is_empty() {
+        text += &format!(", cutting {}", options.cut.join(" and "));
+    }
     if options.one_way {
         text += ", one way";
     }
@@ -126,7 +129,7 @@ fn partition_details(partitions: &Partitions, options: &FaultOptions) -> String 
         text += ", permanent";
     }
     if partitions.in_flight == InFlightAcrossSides::Lost {
-        let has_sides = options.links.is_none() && !options.one_way;
+        let has_sides = options.links.is_none() && !options.one_way && options.cut.is_empty();
         text += if has_sides { ", messages between sides are lost" } else { ", messages on cut links are lost" };
     }
     text

@@ -26,12 +26,16 @@ impl<P: Protocol> Reference<P> {
             }
             Condition::World(condition) => {
                 let in_flight = world.network.all();
+                let ids = || (0..nodes.len()).map(quorate::Id::from);
+                let links = ids().flat_map(|from| ids().map(move |to| (from, to)));
+                let topology =
+                    quorate::model::Topology::without(links.filter(|(from, to)| !world.connects(*from, *to)));
                 let world = World {
                     nodes,
                     history: &world.history,
                     in_flight: in_flight.iter().map(|(envelope, _)| envelope).collect(),
                 };
-                condition(&self.protocol, &world)
+                topology.during(|| condition(&self.protocol, &world))
             }
             Condition::Step(_) => panic!("the condition is not about states"),
         };

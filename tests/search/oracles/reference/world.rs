@@ -211,6 +211,18 @@ impl<P: Protocol> Reference<P> {
         }
         let (count, sides) = (world.nodes.len(), usize::from(partitions.sides));
         let links = || (0..count * count).map(|code| (code / count, code % count)).filter(|(from, to)| from != to);
+        if !self.options.cut.is_empty() {
+            let has = |side: &str, ix: usize| {
+                side == "*" || side.split(", ").any(|name| Some(name) == self.roster.name(ix.into()))
+            };
+            let cuts = |entry: &String, from, to| match (entry.split_once(" <-> "), entry.split_once(" -> ")) {
+                (Some((one, other)), _) => has(one, from) && has(other, to) || has(one, to) && has(other, from),
+                (None, Some((senders, receivers))) => has(senders, from) && has(receivers, to),
+                (None, None) => panic!("`{entry}` has no arrow"),
+            };
+            let cut = links().filter(|(from, to)| self.options.cut.iter().any(|entry| cuts(entry, *from, *to)));
+            return moves.push(Move::Cut(cut.collect()));
+        }
         if let Some(most) = self.options.links {
             let is_target = |ix: usize| self.is_of_roles(ix.into(), &partitions.of_roles);
             let links: Vec<_> = links().filter(|(from, to)| is_target(*from) || is_target(*to)).collect();
