@@ -3,7 +3,7 @@
 use quorate::model::Ids;
 use quorate::{Id, Out};
 
-use super::Deviation;
+use super::guarded::Deviation;
 use super::progress::Progress;
 use super::state::{Msg, Role, Server, ServerState};
 

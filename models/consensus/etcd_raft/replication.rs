@@ -2,7 +2,7 @@
 
 use quorate::{Id, Out};
 
-use super::Deviation;
+use super::guarded::Deviation;
 use super::log::{Change, Entry};
 use super::progress::{Flow, Progress};
 use super::state::{Durable, Msg, Role, Server, ServerState};
@@ -61,6 +61,9 @@ impl Server {
         hint: usize,
         out: &mut Out<Self>,
     ) {
+        if self.deviations.has(Deviation::RejectionIgnored) {
+            return;
+        }
         if me.role.progress(src).is_some_and(|progress| progress.reject(index, hint)) {
             self.send_append(me, src, IfEmpty::Send, out);
         }

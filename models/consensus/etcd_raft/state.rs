@@ -6,9 +6,10 @@ use quorate::Id;
 use quorate::model::{Deviations, Ids};
 use serde::Serialize;
 
+use super::guarded::Deviation;
 use super::log::{Change, Entry, Log};
 use super::progress::Progress;
-use super::{Deviation, Guards, Params};
+use super::{Guards, Params};
 
 /// A server.
 #[derive(Clone, Debug)]

@@ -5,7 +5,9 @@
 
 use std::borrow::Cow;
 
-use quorate::model::{Deviations, Facts, Ids, LogInvariant, Property, Protocol, ProtocolInfo, Roster, Step};
+use quorate::model::{
+    Deviation as _, Deviations, Facts, Ids, LogInvariant, Property, Protocol, ProtocolInfo, Roster, Step,
+};
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::Command;
@@ -46,6 +48,9 @@ impl Protocol for EtcdRaft {
 
     fn new(params: Params, deviations: Deviations<Deviation>) -> Result<Self, String> {
         let guards = Guards { pre_vote: false, pre_votes: 0, check_quorum: false };
+        let both = Deviation::ALL.iter().zip(super::guarded::Deviation::ALL);
+        let deviations =
+            both.filter(|(own, _)| deviations.has(**own)).fold(Deviations::none(), |set, (_, same)| set.with(*same));
         GuardedEtcdRaft::with_guards(params, &guards, deviations).map(Self)
     }
 
