@@ -6,6 +6,7 @@
 //! | `multi_paxos` | a log of instances of Paxos with one leader |
 //! | `paxos` | single-decree Paxos |
 //! | `raft` | Raft |
+//! | `raft_timers` | the heartbeats and timeouts of Raft |
 //! | `etcd_election` | the elections of etcd, as its servers log them |
 //! | `etcd_raft` | Raft, as etcd's library implements it |
 //! | `tally` | what clients see of a replicated log |
@@ -18,6 +19,7 @@ pub mod logless_reconfig;
 pub mod multi_paxos;
 pub mod paxos;
 pub mod raft;
+pub mod raft_timers;
 pub mod tally;
 pub mod viewstamped;
 pub mod zab;
@@ -28,6 +30,7 @@ pub use logless_reconfig::LoglessReconfig;
 pub use multi_paxos::MultiPaxos;
 pub use paxos::Paxos;
 pub use raft::Raft;
+pub use raft_timers::RaftTimers;
 pub use viewstamped::Viewstamped;
 pub use zab::Zab;
 

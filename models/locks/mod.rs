@@ -8,6 +8,7 @@
 //! | `ownership` | an observer of all locks on a key: which client owns the key, and which removed a key that it did not own |
 //! | `aba` | the ABA problem: compare-and-swap on a value that changed and changed back |
 //! | `optimistic` | no lock at all: a write succeeds only if there was no other since the read |
+//! | `table_commit` | the same for a table on an object store, where the outcome of a write can be unknown |
 //! | `redis_lock` | a lock on one Redis with owner's token, time to live and fencing |
 //! | `redlock` | a lock on the majority of several Redis servers |
 //! | `failover` | a lock on a Redis primary with replicas, one of which takes over |
@@ -37,6 +38,7 @@ pub(crate) mod properties;
 pub mod redis_lock;
 pub mod redlock;
 pub mod row_lock;
+mod table_commit;
 pub mod version_column;
 pub mod zookeeper;
 
@@ -52,6 +54,7 @@ pub use optimistic::Optimistic;
 pub use redis_lock::RedisLock;
 pub use redlock::Redlock;
 pub use row_lock::RowLock;
+pub(crate) use table_commit::TableCommit;
 pub use version_column::VersionColumn;
 pub use zookeeper::{ZookeeperLock, ZookeeperQueue};
 

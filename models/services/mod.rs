@@ -8,6 +8,7 @@
 //! | `client_request` | requests with ids, retries, and an effect that happens once |
 //! | `clock_sync` | clock synchronisation |
 //! | `half_message` | messages that are delivered once their transaction is committed |
+//! | `idempotency_key` | a payment that is repeated, and a bank outside the transaction |
 //! | `outbox` | publishing exactly the committed events |
 //! | `outbox_cursor` | reading events by position when they commit out of order |
 //! | `rate_limiter` | a limit on the requests in a window of time |
@@ -20,6 +21,7 @@ pub mod circuit_breaker;
 pub mod client_request;
 pub mod clock_sync;
 pub mod half_message;
+mod idempotency_key;
 pub mod outbox;
 pub mod outbox_cursor;
 pub mod rate_limiter;
@@ -32,6 +34,7 @@ pub use circuit_breaker::CircuitBreaker;
 pub use client_request::ClientRequest;
 pub use clock_sync::ClockSync;
 pub use half_message::HalfMessage;
+pub(crate) use idempotency_key::IdempotencyKey;
 pub use outbox::Outbox;
 pub use outbox_cursor::OutboxCursor;
 pub use rate_limiter::RateLimiter;

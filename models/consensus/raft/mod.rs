@@ -299,6 +299,10 @@ impl Protocol for Raft {
         properties::all().into_iter().chain(extension_properties::all()).collect()
     }
 
+    fn applies(&self, property: &str) -> bool {
+        property != "undisturbed" || properties::watches_first_leader(&self.params)
+    }
+
     quorate::labels! {
         message {
             Msg::RequestVote { term, by_transfer: true, .. } => "RequestVote term {term}, by transfer",

@@ -9,7 +9,7 @@ use super::ghost::{Breach, Fact, Ghost};
 use super::log::{Entry, Log, Term};
 use super::server::Server;
 use super::state::{Read, Role, ServerState};
-use super::{Membership, Raft, Start};
+use super::{Membership, Params, Raft, Start};
 use crate::consensus::tally::Tally;
 
 /// The properties that apply without extensions too.
@@ -189,15 +189,20 @@ fn two_at_one_index(_: &Raft, ghost: &Ghost) -> Option<Evidence> {
     Some(Evidence::new(format!("{one} and {other} are both committed at index {index}")))
 }
 
+/// Whether `undisturbed` applies: the history shows who hears the first leader of a fixed configuration, and no other.
+pub(super) fn watches_first_leader(params: &Params) -> bool {
+    params.pre_vote
+        && matches!(params.start, Start::Leader | Start::Committed)
+        && params.membership == Membership::Fixed
+}
+
 fn disturbed(raft: &Raft, ghost: &Ghost) -> Option<Evidence> {
     let params = &raft.params;
-    let led_from_start = params.pre_vote
-        && matches!(params.start, Start::Leader | Start::Committed)
-        && params.membership == Membership::Fixed;
     // In these cases the leader itself may begin the next term.
     let has_resigned = params.transfer || params.sticky && ghost.silent.contains(&Id::from(0));
     let silent = ghost.silent.iter().copied().fold(Members::default(), Members::with);
-    let is_disturbed = led_from_start && !has_resigned && ghost.stood > 1 && !params.first().has_majority(silent);
+    let is_disturbed =
+        watches_first_leader(params) && !has_resigned && ghost.stood > 1 && !params.first().has_majority(silent);
     is_disturbed.then(|| {
         let (term, silent) = (ghost.stood, &ghost.silent);
         Evidence::new(format!("term {term} has begun, and only {silent:?} may have ceased to hear of the leader"))

@@ -67,6 +67,17 @@ fn the_fix_of_redisson_3004_wakes_the_waiter_without_keeping_its_place() {
 }
 
 #[test]
+fn the_raft_outages_are_loops_in_which_a_follower_refuses_a_connected_majority() {
+    for (name, majority, refusal) in [
+        ("openraft-2080", "server1 and server2 and server3 are connected", "server2 -> server1: PreVote"),
+        ("hashicorp-raft-606", "server0 and server1 are connected", "server0 -> server1: PreVote"),
+    ] {
+        let parts = [majority, refusal, "refuses: it hears server0", "repeat forever", "majority-led holds"];
+        assert_in_order(&report(name, None), &parts);
+    }
+}
+
+#[test]
 fn incidents_that_their_projects_have_fixed_name_the_merged_change() {
     let list = Empty::new("merged-changes").run(&["incidents", "--output", "json"]).1;
     let list: serde_json::Value = serde_json::from_str(&list).unwrap();

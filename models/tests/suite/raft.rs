@@ -200,3 +200,16 @@ fn the_erased_entries_are_the_effect_and_the_cause_of_a_rollback() {
     let trace = quorate::trace::Trace::parse(&trace, "report").unwrap();
     assert_eq!(quorate::trace::Labels::of(&trace, &[]).note(5), "removes 2 entries from log");
 }
+
+#[test]
+fn undisturbed_is_tested_only_with_pre_votes_and_a_leader_at_the_start() {
+    let verdict = |params: &[&str]| {
+        let mut args = vec!["check", "raft", "--property", "undisturbed", "-p", "candidates=2", "-p", "requests=0"];
+        args.extend(params.iter().flat_map(|param| ["-p", param]));
+        let (code, out, _) = crate::binary::Empty::new("undisturbed").run(&args);
+        (code, out.contains("not tested: it does not apply with these parameters"))
+    };
+    assert_eq!(verdict(&["pre_vote=true", "start=leader"]), (Some(0), false));
+    assert_eq!(verdict(&["pre_vote=true", "terms=1"]), (Some(3), true));
+    assert_eq!(verdict(&["start=leader"]), (Some(3), true));
+}
