@@ -107,7 +107,7 @@ fn declarations(family: &str) -> impl Iterator<Item = (&'static str, &'static st
     let text = family_dir(family).and_then(|(_, dir)| dir.get_file("mod.rs")?.contents_utf8()).unwrap_or_default();
     text.lines().filter(|line| !line.starts_with("//")).filter_map(|line| {
         let line = line.strip_suffix(';')?;
-        let (_, path) = line.split_once("mod ").or_else(|| line.split_once("pub use "))?;
+        let (_, path) = line.split_once("mod ").or_else(|| line.split_once(" use "))?;
         Some((path.split("::").next()?, line))
     })
 }
