@@ -57,7 +57,7 @@ quorate::protocol! {
     }
 
     type Key = u8;
-    /// Matches a reply to the request of a server. It changes when the server gives up a request.
+    /// Matches a reply to the request of a server. It changes when the server restarts or gives up a request.
     type Call = u8;
     enum Verdict { Paid, Declined }
     enum Row { Locked, Expired, Finished(Verdict) }
@@ -65,8 +65,7 @@ quorate::protocol! {
         Pay(Key),
         Answer(Verdict),
         TryAgain,
-        /// The connection to a server that has crashed ends.
-        Reset,
+        Closed,
         Select(Call, Key),
         Absent(Call),
         Claim(Call, Key),
@@ -90,6 +89,7 @@ quorate::protocol! {
         saved verdicts: BTreeMap<Key, Verdict>,
         saved has_recognised: bool,
     }
+    connect client, server => Msg::Closed;
 
     /// The card is charged at most once.
     always charged_once(bank) -> Option<Evidence> {
@@ -116,7 +116,7 @@ quorate::protocol! {
             Msg::Answer(Verdict::Paid) => "200 paid",
             Msg::Answer(Verdict::Declined) => "402 declined",
             Msg::TryAgain => "409 try again",
-            Msg::Reset => "connection reset",
+            Msg::Closed => "connection closed",
             Msg::Select(_, key) => "look for key {key}",
             Msg::Absent(_) => "no such key",
             Msg::Claim(_, key) => "claim key {key}",
@@ -172,10 +172,7 @@ impl Role for Client {
 }
 
 impl Role for Server {
-    fn on_start(&mut self, cx: &mut Cx) {
-        if self.call > 0 {
-            cx.send(cx.client, Msg::Reset);
-        }
+    fn on_start(&mut self, _: &mut Cx) {
         self.call += 1;
     }
 
