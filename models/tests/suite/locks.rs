@@ -190,10 +190,12 @@ fn table_of_optimistic_schemes(page: &str) -> String {
         let cells = ANOMALIES.map(|(anomaly, _)| {
             let tags = [format!("scheme/{scheme}"), format!("anomaly/{anomaly}")];
             let own: Vec<_> = checks.iter().filter(|(_, check)| tags.iter().all(|tag| has_tag(check, tag))).collect();
-            for (_, check) in &own {
+            for (entry, check) in &own {
                 let faults = FAULTS.map(|fault| (fault.key, fault.total(&check.instance.environment)));
                 let allowed: Vec<_> = faults.into_iter().filter(|(_, total)| total.allows_any()).collect();
-                let expected = (anomaly == "double-write").then_some(("loss", Budget::AtMost(1)));
+                let times_out = param(*entry, check, "timeouts").is_some_and(|count| count != "0");
+                assert!(anomaly == "double-write" || !times_out, "{}", check.name);
+                let expected = (anomaly == "double-write" && !times_out).then_some(("loss", Budget::AtMost(1)));
                 assert_eq!(allowed, expected.as_slice(), "{}", check.name);
             }
             anomaly_cell(&own)
