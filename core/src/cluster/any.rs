@@ -9,6 +9,7 @@ use super::nodes::NodeGraphs;
 use super::rules::{Messages, Rules};
 use super::stepping::Stepper;
 use super::steps::Steps;
+use super::verify::Twins;
 use super::words::Words;
 use crate::behaviour::Behaviour;
 use crate::model::{Environment, Reductions};
@@ -20,6 +21,7 @@ use crate::system::Observation;
 pub struct AnyCluster {
     pub(super) steps: Steps,
     pub(super) measures: Measures,
+    pub(super) twins: Twins,
     /// What the comparison of twins has shown, once it has passed.
     pub(super) observation: OnceLock<Observation>,
     pub(super) levels: Levels,
@@ -46,7 +48,8 @@ impl AnyCluster {
         let rules = Rules::new(behaviour.outline(), environment, reductions, tracked)?;
         let measures = Measures::new(&behaviour.outline().observables, rules.node_count());
         let judge = Judge::new(Words::new(NodeGraphs::new(behaviour, rules)))?;
-        Ok(Self { steps: Steps::new(judge), measures, observation: OnceLock::new(), levels: Levels::default() })
+        let (steps, twins) = (Steps::new(judge), Twins::default());
+        Ok(Self { steps, measures, twins, observation: OnceLock::new(), levels: Levels::default() })
     }
 
     pub(crate) fn behaviour(&self) -> &dyn Behaviour {

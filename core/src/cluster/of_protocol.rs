@@ -61,6 +61,7 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet;
         fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet;
         fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet;
+        fn is_exempt(&self, state: &[Word], property_ix: usize) -> bool;
         fn panics(&self, state: &[Word], property_ix: usize) -> bool;
         fn fair_instances(&self, state: &[Word], out: &mut FairInstances);
         fn is_idle(&self, before: &[Word], after: &[Word]) -> bool;
@@ -72,6 +73,7 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn represent(&self, state: &mut [Word]);
         fn take_stock(&self, distinct: u64);
         fn confirm(&self, go_on: &(dyn Fn() -> bool + Sync)) -> Result<bool, String>;
+        fn confirm_so_far(&self, go_on: &(dyn Fn() -> bool + Sync)) -> bool;
         fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String>;
         fn has_sound_paths(&self, go_on: &(dyn Fn() -> bool + Sync)) -> bool;
         fn observation(&self) -> Option<Observation>;

@@ -8,7 +8,7 @@ use super::forward::forward;
 use super::judge::vacuity;
 use super::missed::Missed;
 use super::unlinked::Unlinked;
-use super::verify::{audit, confirm_on_live_nodes, confirm_reductions, confirm_twins};
+use super::verify::{audit, confirm_reductions};
 use crate::system::{
     Action, Batch, Census, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, NodeSystem,
     ObservableCard, Observation, Oversight, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity,
@@ -27,6 +27,7 @@ impl TransitionSystem for AnyCluster {
         fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet;
         fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet;
         fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet;
+        fn is_exempt(&self, state: &[Word], property_ix: usize) -> bool;
         fn preserves(&self, property_ix: usize) -> bool;
     }
     forward! { |cluster| cluster.steps.words();
@@ -85,12 +86,17 @@ impl TransitionSystem for AnyCluster {
     }
 
     fn confirm(&self, go_on: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
-        let observation = confirm_twins(self.steps.graphs(), go_on)?.map(|it| self.observation.get_or_init(|| it));
+        let observation =
+            self.twins.compare_all(self.steps.graphs(), go_on)?.map(|it| self.observation.get_or_init(|| it));
         Ok((observation.is_none() || go_on()) && confirm_reductions(self.steps.judge(), go_on)?)
     }
 
+    fn confirm_so_far(&self, go_on: &(dyn Fn() -> bool + Sync)) -> bool {
+        self.twins.compare_new(self.steps.graphs(), go_on).is_ok()
+    }
+
     fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String> {
-        confirm_on_live_nodes(&self.steps, states, steps)
+        self.twins.confirm_path(&self.steps, states, steps)
     }
 
     fn has_sound_paths(&self, go_on: &(dyn Fn() -> bool + Sync)) -> bool {

@@ -9,9 +9,10 @@ use stateright::actor::{Actor, Id, Out, model_timeout};
 use super::inputs::{Given, Input, Inputs};
 use super::io::{Effect, Io, normalise};
 use super::live::{self, Run};
+use super::random::Draw;
 use super::recording::{Recording, record};
 use super::{Machine, Observed};
-use crate::running::is_restart;
+use crate::running::{caught, is_restart, quietly};
 
 /// The key of the choice that supplies the next random number.
 const NEXT_RANDOM: &str = "random";
@@ -67,11 +68,13 @@ impl<M: Machine> RealNode<M> {
                 let step = RecordedStep { actor, me, earlier, given: Arc::clone(&given), seen: seen.clone(), effects };
                 io.missing_draw().is_none().then(|| Box::new(step) as _)
             });
-            if let (Some(options), MissingDraw::Wait) = (io.missing_draw(), missing_draw) {
+            if let (Some(draw), MissingDraw::Wait) = (io.missing_draw(), missing_draw) {
                 // The node has used a number that was not chosen, so it is discarded with its effects.
                 *node = None;
                 let booting = || Observed { me, seen, timers: BTreeSet::new(), open: None, inputs: Inputs::none() };
-                return Cow::Owned(wait(before.map_or_else(booting, Observed::clone), inputs.pop(), options, out));
+                let given = inputs.pop();
+                let options = self.options(me, inputs, &given, draw);
+                return Cow::Owned(wait(before.map_or_else(booting, Observed::clone), given, options, out));
             }
             for effect in io.effects.drain(..) {
                 match effect {
@@ -86,6 +89,37 @@ impl<M: Machine> RealNode<M> {
                 }
             }
         })
+    }
+
+    /// The results of the next draw of `given` that the search tries: all but those that the node rejects.
+    ///
+    /// A result is rejected if the step then takes one more draw, and ends as it would without that result, whatever the
+    /// next one is. Trying it would repeat the same choice, up to the limit on draws.
+    fn options(&self, me: Id, earlier: &Inputs<M>, given: &Given<M>, draw: Draw) -> Vec<u32> {
+        let all = 0..draw.options;
+        if !draw.may_be_rejected {
+            return all.collect();
+        }
+        let outcome = |more: &[u32]| {
+            let given = Arc::new(Given { input: given.input.clone(), draws: [&given.draws, more].concat() });
+            let mut run = Run { machine: self.0.clone(), me, node: None, io: Io::new(), inputs: earlier.clone() };
+            let attempt = || {
+                run.rebuild();
+                let seen = self.advance(me, &mut run, &given);
+                let further_draws = run.io.random().used_count().checked_sub(given.draws.len())?;
+                normalise(&mut run.io.effects);
+                Some((seen, std::mem::take(&mut run.io.effects), further_draws))
+            };
+            quietly(|| caught(attempt)).ok().flatten()
+        };
+        let alone: Vec<_> = all.clone().map(|result| outcome(&[result])).collect();
+        let is_rejected = |result: u32| {
+            alone[result as usize].as_ref().is_some_and(|(.., further_draws)| *further_draws > 0)
+                && all.clone().zip(&alone).all(|(next, alone)| alone.is_some() && outcome(&[result, next]) == *alone)
+        };
+        let accepted: Vec<u32> = all.clone().filter(|result| !is_rejected(*result)).collect();
+        // A choice without options would silently end the run.
+        if accepted.is_empty() { all.collect() } else { accepted }
     }
 
     fn handle(&self, me: Id, state: &mut Cow<'_, Observed<M>>, input: Input<M>, out: &mut Out<Self>) {
@@ -104,7 +138,7 @@ impl<M: Machine> RealNode<M> {
                     out.remove_random(NEXT_RANDOM);
                     ended
                 } else {
-                    Cow::Owned(wait(ended.into_owned(), given, 1, out))
+                    Cow::Owned(wait(ended.into_owned(), given, vec![0], out))
                 }
             }
         };
@@ -141,9 +175,14 @@ impl<M: Machine> Recording for RecordedStep<M> {
     }
 }
 
-/// Makes `given` wait for a choice among `options` numbers.
-fn wait<M: Machine>(mut state: Observed<M>, given: Given<M>, options: u32, out: &mut Out<RealNode<M>>) -> Observed<M> {
-    out.choose_random(NEXT_RANDOM, (0..options).collect());
+/// Makes `given` wait for a choice among `options`.
+fn wait<M: Machine>(
+    mut state: Observed<M>,
+    given: Given<M>,
+    options: Vec<u32>,
+    out: &mut Out<RealNode<M>>,
+) -> Observed<M> {
+    out.choose_random(NEXT_RANDOM, options);
     if let Input::Timer(fired) = &given.input {
         state.timers.remove(fired);
     }

@@ -4,7 +4,7 @@ use std::sync::OnceLock;
 
 use stateright::actor::Id;
 
-use super::random::Random;
+use super::random::{Draw, Random};
 use crate::sort::Arrange;
 
 /// Records what a node sends and saves during one step, in order.
@@ -48,8 +48,8 @@ impl<Msg, Disk> Io<Msg, Disk> {
         }
     }
 
-    /// The number of options of the first draw in this step that was not chosen yet.
-    pub(super) fn missing_draw(&self) -> Option<u32> {
+    /// The first draw in this step that was not chosen yet.
+    pub(super) fn missing_draw(&self) -> Option<Draw> {
         self.random.get()?.missing()
     }
 

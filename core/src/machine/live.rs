@@ -5,7 +5,6 @@
 
 use std::any::Any;
 use std::cell::RefCell;
-use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use stateright::actor::Id;
@@ -53,11 +52,16 @@ pub(super) fn give<M: Machine>(machine: &M, me: Id, node: &mut Option<M::Node>, 
 trait AnyRun: Any {
     fn inputs(&self) -> Vec<Value>;
     fn fingerprint(&mut self) -> Option<String>;
+    fn is_dumped(&self) -> bool;
 }
 
 impl<M: Machine> AnyRun for Run<M> {
     fn inputs(&self) -> Vec<Value> {
         self.inputs.values()
+    }
+
+    fn is_dumped(&self) -> bool {
+        M::IS_DUMPED
     }
 
     fn fingerprint(&mut self) -> Option<String> {
@@ -93,11 +97,14 @@ pub(crate) fn live_inputs(node: usize) -> Option<Vec<Value>> {
     NODES.with_borrow(|nodes| Some(nodes.as_ref()?.get(node)?.as_ref()?.inputs()))
 }
 
-/// The hash of a kept node's [fingerprint](Machine::fingerprint), if it has one.
-pub(crate) fn live_fingerprint(node: usize) -> Option<u64> {
-    let text = NODES.with_borrow_mut(|nodes| nodes.as_mut()?.get_mut(node)?.as_mut()?.fingerprint())?;
-    // SipHash, because a collision would hide a node.
-    Some(BuildHasherDefault::<DefaultHasher>::default().hash_one(text))
+/// The [fingerprint](Machine::fingerprint) of a kept node, if it has one.
+pub(crate) fn live_fingerprint(node: usize) -> Option<String> {
+    NODES.with_borrow_mut(|nodes| nodes.as_mut()?.get_mut(node)?.as_mut()?.fingerprint())
+}
+
+/// Whether a kept node [is observed by a dump](Machine::IS_DUMPED); `None` if no such node is kept.
+pub(crate) fn live_is_dumped(node: usize) -> Option<bool> {
+    NODES.with_borrow(|nodes| Some(nodes.as_ref()?.get(node)?.as_ref()?.is_dumped()))
 }
 
 /// Removes a kept node and returns it.

@@ -11,7 +11,7 @@
 //! is cheap, because the cluster caches the result for each state and input.
 //!
 //! Nodes with the same observation and different inputs are *twins*. The search continues with only one of them, which
-//! is correct only if twins behave the same. This is tested after every search: if two twins differ, no
+//! is correct only if twins behave the same. This is tested during and after every search: if two twins differ, no
 //! property holds, and the report shows both runs. The test is not a proof: it can miss hidden state that has an effect
 //! only several steps later. A [fingerprint](Machine::fingerprint) closes that gap. A counterexample of a safety
 //! property does not depend on twins, because it is confirmed on nodes that run its steps.
@@ -29,9 +29,14 @@
 //! | `actor` | the actor that drives a node |
 //! | `live`, `recording` | nodes that are kept between handler calls; steps that are repeated on them |
 //! | `state`, `inputs`, `value` | the observation of a node; the inputs that lead to it; renaming for symmetry |
-//! | `io`, `random`, `packet` | sends and saves; random numbers; encoded messages |
+//! | `io`, `random`, `generator` | sends and saves; random numbers; the same for `rand` |
+//! | `dump`, `debug_text` | a whole node as its observation; the structure of `Debug` texts |
+//! | `wrapped`, `packet` | messages and disks of foreign types; encoded messages |
 
 mod actor;
+mod debug_text;
+mod dump;
+mod generator;
 mod inputs;
 mod io;
 mod live;
@@ -41,18 +46,23 @@ mod random;
 mod recording;
 mod state;
 mod value;
+mod wrapped;
 
 use std::collections::BTreeSet;
 
 use stateright::actor::Id;
 
 pub use self::actor::RealNode;
+pub(crate) use self::debug_text::debug_value;
+pub use self::dump::{Dump, Observe, SerdeDump};
+pub use self::generator::Generator;
 pub use self::io::Io;
-pub(crate) use self::live::{alive, live_fingerprint, live_inputs};
+pub(crate) use self::live::{alive, live_fingerprint, live_inputs, live_is_dumped};
 pub use self::packet::Packet;
 pub use self::random::Random;
 pub(crate) use self::recording::{Recording, recorded};
 pub use self::state::Observed;
+pub use self::wrapped::Wrapped;
 use crate::model::Datum;
 
 /// The network, disk and random numbers of a machine.
@@ -64,14 +74,18 @@ pub type IoOf<M> = Io<<M as Machine>::Msg, <M as Machine>::Disk>;
 pub trait Machine: Clone + Send + Sync + 'static {
     /// The node itself. It needs neither `Clone` nor `Eq`.
     type Node: 'static;
-    /// A message between nodes. [`Packet`] wraps messages that do not implement `Ord`.
+    /// A message between nodes. [`Wrapped`] takes any message that has `Debug` or `Serialize`.
     type Msg: Datum + Ord;
     /// A local event, such as a timeout or a client request.
     type Timer: Datum + Ord;
     /// What survives a crash.
     type Disk: Datum;
-    /// The observation: everything that affects the node's behaviour.
+    /// The observation: everything that affects the node's behaviour. It can be the whole node: see [`Dump`].
     type Seen: Datum;
+
+    /// Whether the observation contains a [`Dump`] of the node. Little can then be missing, and each step is slow, so
+    /// twins are compared only on a sample of their paths.
+    const IS_DUMPED: bool = false;
 
     /// Starts the node `me`, also after a crash: `disk` is what it saved last, if anything.
     /// [`Io::is_restart`] distinguishes the first start from a restart with an empty disk.

@@ -80,11 +80,22 @@ impl<P: Protocol> Property<P> {
     /// For a `leads_to` property: a state contains a request if this condition returns evidence. The request is
     /// answered in a state in which the property's own condition returns `None`.
     ///
+    /// For an `always_possible` property: the goal must be reachable only from the states in which this condition
+    /// returns evidence. Use it to exempt the states in which a bound of the model is used up.
+    ///
     /// # Panics
-    /// If the property is of another kind, or `asked` is about steps.
+    /// If the property is of another kind, if `asked` is about steps, or if it is `by_world` for `always_possible`.
     #[must_use]
     pub fn when(mut self, asked: Condition<P>) -> Self {
-        assert_eq!(self.card.kind, PropertyKind::LeadsTo, "`when` is for `leads_to` properties");
+        let is_possibility = self.card.kind == PropertyKind::AlwaysPossible;
+        assert!(
+            is_possibility || self.card.kind == PropertyKind::LeadsTo,
+            "`when` is for `leads_to` and `always_possible`"
+        );
+        assert!(
+            !is_possibility || !matches!(asked, Condition::World(_)),
+            "`when` of `always_possible` cannot read messages"
+        );
         assert!(!matches!(asked, Condition::Step(_)), "a request is a condition over states, not over steps");
         self.asked = Some(asked);
         self

@@ -243,7 +243,7 @@ pub struct Property<P: Protocol> {
     /// The condition.
     pub condition: Condition<P>,
     /// For a `leads_to` property: the states that contain a request. `None` means every state in which something is
-    /// missing.
+    /// missing. For an `always_possible` property: the states from which the goal must be reachable.
     pub asked: Option<Condition<P>>,
 }
 

@@ -71,7 +71,10 @@ impl<'a> Endless<'a> {
             let fairness = self.fairness.over(cards[ix].fairness);
             let ending = match cards[ix].kind {
                 _ if missing.contains(ix) && system.panics(state, ix) => Some(Ending::Found),
-                PropertyKind::AlwaysPossible => (missing.contains(ix) && !successors.goes_on()).then_some(Ending::Trap),
+                PropertyKind::AlwaysPossible => {
+                    (missing.contains(ix) && !successors.goes_on() && !system.is_exempt(state, ix))
+                        .then_some(Ending::Trap)
+                }
                 _ if self.missed_at[ix].is_none() => None,
                 _ if missing.contains(ix) && may_stop(successors, fairness) => Some(Ending::Stop { fairness }),
                 _ => self.fair_loop(ix, &earlier, steps, fairness).map(|from| Ending::Loop { from, fairness }),

@@ -50,6 +50,7 @@ pub use snapshot::{InFlight, NodeSnapshot, Snapshot};
 pub use successors::{Successor, Successors};
 pub use vacuity::Vacuity;
 pub(crate) use value::present;
+pub(crate) use value::{Difference, difference};
 pub use value::{Payload, Value};
 
 pub use crate::store::{Interner, PairInterner, memo, table};
@@ -125,6 +126,11 @@ pub trait TransitionSystem: Send + Sync {
         self.findings(state, open)
     }
 
+    /// Whether the goal of a [`PropertyKind::AlwaysPossible`] property need not be reachable from `state`.
+    fn is_exempt(&self, state: &[Word], property_ix: usize) -> bool {
+        false
+    }
+
     /// Whether a property's code panics in `state`. [`findings`](Self::findings) reports a panic as a finding.
     fn panics(&self, state: &[Word], property_ix: usize) -> bool {
         false
@@ -186,6 +192,12 @@ pub trait TransitionSystem: Send + Sync {
     /// If a reduction was unsound. The search result is then invalid.
     fn confirm(&self, go_on: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
         Ok(true)
+    }
+
+    /// A part of [`confirm`](Self::confirm), between two levels of a search. If it returns `false`, `confirm` will fail.
+    #[doc(hidden)]
+    fn confirm_so_far(&self, go_on: &(dyn Fn() -> bool + Sync)) -> bool {
+        true
     }
 
     /// Replays a path without merging any states, before it is reported. `states` is one longer than `steps`.

@@ -93,6 +93,9 @@ pub(super) fn trapped(system: &dyn Explain, path: &Path, property_ix: usize) -> 
         return Ok(());
     }
     let start = path.states.last().expect("a path has at least one state").clone();
+    if system.is_exempt(&start, property_ix) {
+        return Err("the property does not apply to the last state".to_owned());
+    }
     let (mut seen, mut open) = (FxHashSet::from_iter([start.clone()]), vec![start]);
     let mut successors = Successors::default();
     while let Some(state) = open.pop() {

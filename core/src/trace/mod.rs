@@ -12,7 +12,6 @@
 //! | `format` | the file format |
 //! | `record` | from a path through a system to a trace |
 //! | `endless` | validation of liveness counterexamples |
-//! | `difference` | a structural diff of values |
 //! | `written` | values as they are read back from a file |
 //! | `read` | the parser for trace files |
 //! | `replay`, `lenient` | exact replay; replay with similar steps |
@@ -27,7 +26,6 @@ mod analysis;
 mod causes;
 mod code;
 mod confirm;
-mod difference;
 mod endless;
 mod format;
 mod labels;

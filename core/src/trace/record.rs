@@ -1,11 +1,10 @@
 //! From a path through a system to a trace.
 
-use super::difference::difference;
 use super::written::Written;
 use super::{Change, FORMAT, Outcome, Part, Step, Trace, VERSION, endless};
 use crate::cluster::Instance;
 use crate::engine::Path;
-use crate::system::{Action, Explain, InFlight, NodeSnapshot, Snapshot, Value};
+use crate::system::{Action, Explain, InFlight, NodeSnapshot, Snapshot, Value, difference};
 
 impl Trace {
     /// Records `path`, which leads to a finding of the property.

@@ -10,12 +10,13 @@ use std::fmt;
 
 use serde_json::Value as Json;
 
-use super::difference::{Difference, difference};
 use super::format::json;
 use super::written::Written;
 use super::{Ending, Trace, endless};
 use crate::engine::{self, Path};
-use crate::system::{Action, Evidence, Explain, PropertyKind, Snapshot, Successors, Value, Word, is_deadlock};
+use crate::system::{
+    Action, Difference, Evidence, Explain, PropertyKind, Snapshot, Successors, Value, Word, difference, is_deadlock,
+};
 
 type State = Box<[Word]>;
 

@@ -13,7 +13,7 @@ use raft::eraftpb::Message;
 use serde::Serialize;
 
 use crate::server::{Mistake, Server, World, decode, encode};
-use crate::store::{Disk, pairs};
+use crate::store::{Disk, pairs, text};
 
 impl World for Io<Packet, Disk> {
     fn send(&mut self, message: &Message) {
@@ -26,10 +26,10 @@ impl World for Io<Packet, Disk> {
 }
 
 fn show(bytes: &[u8]) -> Value {
-    let msg = decode(bytes);
-    let shown = Value::variant(format!("{:?}", msg.msg_type)).with("term", &msg.term).with_some("index", &msg.index);
-    let shown = shown.with_some("log_term", &msg.log_term).with_some("entries", &pairs(&msg.entries));
-    shown.with_some("commit", &msg.commit).with_some("reject", &msg.reject).with_some("hint", &msg.reject_hint)
+    let Message { msg_type, term, index, log_term, entries, commit, reject, reject_hint, context, .. } = &decode(bytes);
+    let shown = Value::variant(format!("{msg_type:?}")).with("term", term).with_some("index", index);
+    let shown = shown.with_some("log_term", log_term).with_some("entries", &pairs(entries)).with_some("commit", commit);
+    shown.with_some("reject", reject).with_some("hint", reject_hint).with_some("read", &text(context))
 }
 
 /// What a server knows besides its term and its log. Pre-vote is off, so there is one kind of candidate.

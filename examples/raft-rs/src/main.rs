@@ -1,6 +1,7 @@
 //! Checks a server that uses raft-rs.
 
 mod check;
+mod extended;
 mod logged;
 pub mod server;
 pub mod store;
@@ -8,7 +9,7 @@ mod symmetry;
 
 use std::process::ExitCode;
 
-use quorate::machine::log::ReplicatedLog;
+use quorate::machine::log::{LogCluster, ReplicatedLog};
 
 fn main() -> ExitCode {
     if std::env::args_os().nth(1).is_some_and(|command| command == "log") {
@@ -17,5 +18,6 @@ fn main() -> ExitCode {
     quorate::cli::main(&[
         quorate::cluster::entry::<quorate_models::consensus::Raft>(),
         quorate::cluster::entry::<ReplicatedLog<server::Server>>(),
+        quorate::cluster::entry::<LogCluster<extended::Extended>>(),
     ])
 }

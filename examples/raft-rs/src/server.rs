@@ -5,7 +5,7 @@
 use protobuf::Message as _;
 use quorate::model::Deviations;
 use raft::eraftpb::{Entry, Message};
-use raft::{Config, RawNode};
+use raft::{Config, RawNode, ReadState};
 
 use crate::store::{Disk, Store, pair};
 
@@ -37,6 +37,8 @@ pub trait World {
 pub struct Server {
     /// The node of raft-rs.
     pub raft: RawNode<Store>,
+    /// The reads that a majority has confirmed. Each may be answered once its index is applied.
+    pub reads: Vec<ReadState>,
     mistakes: Deviations<Mistake>,
 }
 
@@ -60,7 +62,7 @@ impl Server {
         };
         let raft = RawNode::new(&config, Store { servers, disk }, &slog::Logger::root(slog::Discard, slog::o!()))
             .expect("a valid configuration");
-        let mut server = Self { raft, mistakes };
+        let mut server = Self { raft, reads: Vec::new(), mistakes };
         server.on_ready(world);
         server
     }
@@ -85,11 +87,24 @@ impl Server {
         self.on_ready(world);
     }
 
+    /// Asks the leader for the index that a linearizable read must wait for.
+    pub fn read(&mut self, context: String, world: &mut impl World) {
+        self.raft.read_index(context.into_bytes());
+        self.on_ready(world);
+    }
+
+    /// Notes that the connection to a server has failed.
+    pub fn report_unreachable(&mut self, id: u64, world: &mut impl World) {
+        self.raft.report_unreachable(id);
+        self.on_ready(world);
+    }
+
     /// The loop that every user of raft-rs writes.
     fn on_ready(&mut self, world: &mut impl World) {
         let mistakes = self.mistakes;
         while self.raft.has_ready() {
             let mut ready = self.raft.ready();
+            self.reads.extend(ready.take_read_states());
             ready.take_messages().iter().for_each(|message| world.send(message));
             if mistakes.has(Mistake::MessagesFirst) {
                 ready.take_persisted_messages().iter().for_each(|message| world.send(message));

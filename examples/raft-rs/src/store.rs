@@ -52,7 +52,12 @@ pub fn pairs(entries: &[Entry]) -> Vec<(u64, String)> {
 
 /// Term and data of an entry.
 pub fn pair(entry: &Entry) -> (u64, String) {
-    (entry.term, String::from_utf8_lossy(&entry.data).into_owned())
+    (entry.term, text(&entry.data))
+}
+
+/// The bytes of a request or of a read's context, which are text.
+pub fn text(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).into_owned()
 }
 
 /// The storage of a server. It never compacts its log.

@@ -44,10 +44,10 @@ quorate::deviations! {
     }
 }
 
-const CATALOGUE: &[&dyn Entry] = &[entry::<Backup>()];
+const CATALOGUE: &[&dyn Entry] = &[entry::<Backup<false>>(), entry::<Backup<true>>()];
 
 #[derive(Clone)]
-struct Backup(Params, Deviations<Hidden>);
+struct Backup<const IS_DUMPED: bool>(Params, Deviations<Hidden>);
 
 #[derive(Debug, Default)]
 struct Server {
@@ -59,7 +59,8 @@ struct Server {
     in_order: usize,
 }
 
-impl Machine for Backup {
+impl<const IS_DUMPED: bool> Machine for Backup<IS_DUMPED> {
+    const IS_DUMPED: bool = IS_DUMPED;
     type Node = Server;
     type Msg = usize;
     type Timer = ();
@@ -109,8 +110,8 @@ impl Machine for Backup {
     }
 }
 
-impl Protocol for Backup {
-    const CARD: ProtocolInfo = ProtocolInfo::new("backup", "A primary and a backup");
+impl<const IS_DUMPED: bool> Protocol for Backup<IS_DUMPED> {
+    const CARD: ProtocolInfo = ProtocolInfo::new(if IS_DUMPED { "dumped" } else { "backup" }, "A primary and a backup");
     type Params = Params;
     type Deviation = Hidden;
     type Actor = RealNode<Self>;
@@ -144,12 +145,17 @@ impl Protocol for Backup {
 /// Runs `check backup`, and asserts the exit code and parts of the output.
 #[track_caller]
 fn assert_check(options: &str, exit: Exit, parts: &[&str]) -> String {
+    assert_run(&format!("check backup --threads 1 {options}"), exit, parts)
+}
+
+#[track_caller]
+fn assert_run(command: &str, exit: Exit, parts: &[&str]) -> String {
     let folder = tempfile::tempdir().unwrap();
     let session = Session { folder: folder.path().to_owned(), ..Session::new(CATALOGUE) };
     let (mut out, mut err) = (Vec::new(), Vec::new());
-    let actual = session.run(format!("check backup --threads 1 {options}").split(' '), &mut out, &mut err);
+    let actual = session.run(command.split(' '), &mut out, &mut err);
     let text = String::from_utf8([out, err].concat()).unwrap().split_whitespace().collect::<Vec<_>>().join(" ");
-    assert!(actual == exit && parts.iter().all(|part| text.contains(part)), "{options}: {actual:?}\n{text}");
+    assert!(actual == exit && parts.iter().all(|part| text.contains(part)), "{command}: {actual:?}\n{text}");
     text
 }
 
@@ -169,8 +175,8 @@ fn a_verdict_says_that_it_rests_on_the_observation() {
 #[test]
 fn repeated_steps_reveal_a_hidden_counter() {
     for (options, repeated) in [
-        ("--deviation ticks", "(13 times)"),
-        ("--deviation ticks -p patience=1000", "(1000 times)"),
+        ("--deviation ticks", "(12 times) then both timeout"),
+        ("--deviation ticks -p patience=1000", "(999 times) then both timeout"),
         ("--deviation ticks --deviation draws -p patience=40", ""),
         ("--deviation lease -p patience=64", "(64 times)"),
         ("--deviation copies -p patience=60 --network duplicating", "times)"),
@@ -223,4 +229,41 @@ fn no_depth_is_called_clear_when_twins_differ() {
     let options = format!("{SAFE} --deviation ticks -p patience=2 -p updates=5 --max-depth 3");
     let text = assert_check(&options, Exit::Differs, &[INCOMPLETE]);
     assert!(!text.contains("in the first"), "{text}");
+}
+
+#[test]
+fn the_report_has_two_minimised_runs_and_only_their_difference() {
+    let report = "which then differ both boot receive { from: node0, message: 0 } \
+                  run 1 nothing run 2 timeout { timer: () } (3 times) \
+                  then both receive { from: node0, message: 1 } result observes: (false, 3) in run 1, (true, 3) in run 2 \
+                  before it fingerprint ticks: 0 in run 1, 3 in run 2 Add the state";
+    let options = format!("{SAFE} --deviation lease -p patience=3 -p updates=4 -p fingerprint=true --network fifo");
+    assert_check(&options, Exit::Differs, &[report]);
+}
+
+#[test]
+fn the_report_says_whether_the_cluster_has_its_runs() {
+    const IMPOSSIBLE: &str = "no run of the cluster with all of them was found";
+    // The search repeats a delivery in the same state, but the network has too few copies of the update.
+    for (network, is_possible) in [("--network duplicating", true), ("--duplicates 2", false)] {
+        let options = format!("{SAFE} --deviation copies -p patience=3 -p updates=1 {network}");
+        let text = assert_check(&options, Exit::Differs, &[INCOMPLETE]);
+        assert_eq!(text.contains(IMPOSSIBLE), !is_possible, "{text}");
+    }
+}
+
+#[test]
+fn a_search_ends_soon_after_twins_differ() {
+    // The whole search has 65,536 states.
+    let options = format!("{SAFE} --deviation lease -p patience=1 -p updates=16 --output json");
+    let text = assert_check(&options, Exit::Differs, &[INCOMPLETE]);
+    let states: u64 = text.split(r#""distinct": "#).nth(1).unwrap().split(',').next().unwrap().parse().unwrap();
+    assert!(states < 1_000, "{text}");
+}
+
+#[test]
+fn the_sample_of_paths_for_a_dump_reveals_a_hidden_counter() {
+    // The repetitions in 128 states have several times the steps of a sample.
+    let command = format!("check dumped --threads 1 {SAFE} -p updates=7 --deviation ticks");
+    assert_run(&command, Exit::Differs, &[INCOMPLETE]);
 }

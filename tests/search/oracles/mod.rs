@@ -4,6 +4,9 @@
 //! |---|---|
 //! | `fair_runs` | liveness on small random systems, against trying every set of states |
 //! | `hidden_state` | real nodes whose observation omits a counter or a flag |
+//! | `dumps` | nodes and messages as `Debug` texts, against the values that they are made from |
+//! | `generator` | the generator of real nodes, against the outcomes of three versions of `rand` |
+//! | `log_laws` | the laws of a replicated log, on a model that breaks one at a time |
 //! | `naive` | a breadth-first search that is obviously right |
 //! | `real_nodes` | nodes of real crates, against the actors that they imitate |
 //! | `reference` | a naive reimplementation of the cluster |
@@ -43,13 +46,16 @@ mod connections;
 mod declarations;
 mod drawn_reductions;
 mod drawn_runs;
+mod dumps;
 mod environments;
 mod fair_runs;
 mod forgetting;
+mod generator;
 mod hidden_state;
 mod interrupted;
 mod linearizability;
 mod links_and_disks;
+mod log_laws;
 mod missed;
 mod naive;
 mod real_nodes;

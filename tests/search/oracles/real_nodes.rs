@@ -348,18 +348,18 @@ fn a_real_node_has_the_states_and_verdicts_of_the_actor() {
 #[test]
 fn hidden_state_is_reported_with_both_runs() {
     let cases = [
-        (Quirk::Answers, "It sends 77 to node"),
-        (Quirk::Reorders, ", saves "),
-        (Quirk::PanicsLate, "It panics: too late"),
-        (Quirk::Delayed, "It saves 10"),
-        (Quirk::Skips, ", 2)"),
+        (Quirk::Answers, "run 2 sends 77 to node"),
+        (Quirk::Reorders, "run 2 saves "),
+        (Quirk::PanicsLate, "run 2 panics: too late"),
+        (Quirk::Delayed, "saves: "),
+        (Quirk::Skips, ", 2) in run 2"),
     ];
     for (quirk, difference) in cases {
         for reductions in [Reductions::NONE, Reductions::SYMMETRY] {
             let found = search(pair::<Real>(Some(quirk)), &calm(NetworkKind::Unordered), reductions);
             assert_eq!(found.verdict(0, PropertyKind::Always), Verdict::Undecided(StopReason::Refused), "{quirk:?}");
             let refused = found.refused.unwrap();
-            for part in ["is incomplete", "Run 1: boot", "Run 2: boot", difference] {
+            for part in ["is incomplete", "both       boot", difference] {
                 assert!(refused.contains(part), "{refused}");
             }
         }

@@ -30,6 +30,16 @@ impl Judge {
         open.filter(|ix| self.conditions.triggers.get(ix).is_some_and(|trigger| finds(ix, trigger)))
     }
 
+    /// See [`TransitionSystem::is_exempt`](crate::system::TransitionSystem::is_exempt).
+    pub(crate) fn is_exempt(&self, state: &[Word], property_ix: usize) -> bool {
+        self.conditions
+            .triggers
+            .get(property_ix)
+            .copied()
+            .flatten()
+            .is_some_and(|trigger| !self.finds_in(state, trigger))
+    }
+
     /// Whether a condition finds something in a state.
     #[inline(never)]
     pub(super) fn finds_in(&self, state: &[Word], condition_ix: usize) -> bool {

@@ -94,6 +94,7 @@ impl TransitionSystem for Cautious<'_> {
         fn initial(&self) -> Vec<Box<[Word]>>;
         fn properties(&self) -> &[PropertyCard];
         fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet;
+        fn is_exempt(&self, state: &[Word], property_ix: usize) -> bool;
         fn panics(&self, state: &[Word], property_ix: usize) -> bool;
         fn is_idle(&self, before: &[Word], after: &[Word]) -> bool;
         fn preserves(&self, property_ix: usize) -> bool;

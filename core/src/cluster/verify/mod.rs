@@ -2,9 +2,7 @@
 
 mod audit;
 mod naming;
-mod paths;
 mod reductions;
-mod solo;
 mod stale;
 mod symmetry;
 mod twins;
@@ -13,14 +11,14 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 pub(crate) use self::audit::audit;
 pub(crate) use self::reductions::confirm_reductions;
-pub(crate) use self::twins::{confirm_on_live_nodes, confirm_twins};
+pub(crate) use self::twins::Twins;
 use crate::parallel;
 
 /// Whether the caller still waits for the answer.
 pub(super) type GoOn<'a> = &'a (dyn Fn() -> bool + Sync);
 
-/// The first message that `look` returns. Searches in parallel while `go_on` returns `true`.
-pub(super) fn first(count: usize, go_on: GoOn<'_>, look: &(dyn Fn(usize) -> Option<String> + Sync)) -> Option<String> {
+/// The first finding that `look` returns. Searches in parallel while `go_on` returns `true`.
+pub(super) fn first<T: Send>(count: usize, go_on: GoOn<'_>, look: &(dyn Fn(usize) -> Option<T> + Sync)) -> Option<T> {
     const BATCH: usize = 64;
     let least = AtomicUsize::new(count);
     let found = parallel::map((0..count).step_by(BATCH), |start| {

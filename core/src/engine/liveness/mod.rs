@@ -11,7 +11,7 @@
 //! | `eventually` | a fair run that never reaches the goal | a lasso or a stop |
 //! | `leads-to` | a fair run on which the trigger holds and the goal never follows | a lasso or a stop |
 //! | `eventually-always` | a fair run that misses the goal infinitely often | a lasso or a stop |
-//! | `always-possible` | a state that cannot reach the goal without faults, under any fairness | a path to this trap |
+//! | `always-possible` | a state that is not exempt and cannot reach the goal without faults, under any fairness | a path to this trap |
 //!
 //! # Algorithm
 //!
@@ -151,7 +151,8 @@ fn violation(
             return Ok(None);
         }
         PropertyKind::AlwaysPossible => {
-            let trapped = trap::trapped(graph, &marks, watch)?;
+            let mut trapped = trap::trapped(graph, &marks, watch)?;
+            trapped.retain(|state| marks.is_asked(*state));
             let is_wanted = !trapped.is_empty() && trapped.iter().copied().all(end);
             return Ok(is_wanted.then(|| stem::way_to(graph, &marks, &trapped, Ending::Trap)));
         }

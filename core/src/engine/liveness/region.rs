@@ -37,10 +37,14 @@ impl Marks {
     /// Evaluates a property in every state.
     pub(super) fn new(graph: &Graph<'_>, property_ix: usize, watch: &Watch<'_>) -> Result<Self, StopReason> {
         let open = PropertySet::EMPTY.with(property_ix);
-        let has_trigger = graph.system.properties()[property_ix].kind == PropertyKind::LeadsTo;
+        let is_asked = |words: &[Word]| match graph.system.properties()[property_ix].kind {
+            PropertyKind::LeadsTo => !graph.system.asks(words, open).is_empty(),
+            PropertyKind::AlwaysPossible => !graph.system.is_exempt(words, property_ix),
+            _ => false,
+        };
         Self::of(graph, watch, |words| {
             let missing = !graph.system.findings(words, open).is_empty();
-            let asked = missing && has_trigger && !graph.system.asks(words, open).is_empty();
+            let asked = missing && is_asked(words);
             let panics = missing && graph.system.panics(words, property_ix);
             let flag = |is_set: bool, bit: u8| if is_set { bit } else { 0 };
             flag(missing, MISSING) | flag(asked, ASKED) | flag(panics, PANICS)

@@ -28,6 +28,7 @@ impl<'a> Search<'a> {
         let ended = self.run();
         self.statistics.elapsed_us = self.elapsed_us();
         match ended {
+            Ended::Cut(StopReason::Refused) => return self.finish(ended),
             Ended::Cut(_) => self.keep(),
             // Write a checkpoint first, because liveness checking can take long.
             Ended::Complete if !self.that_show_in(ShowsIn::Graph).is_empty() => self.keep(),

@@ -33,7 +33,7 @@ use super::halt::Halt;
 use super::key::Share;
 use super::level::Level;
 use super::packing::{Packing, raise};
-use super::progress::Progress;
+use super::progress::{Phase, Progress};
 use super::retrace::Target;
 use super::space::{Room, Space};
 use crate::memory::Meter;
@@ -42,6 +42,8 @@ use crate::system::{Explain, PropertySet, ShowsIn, Word};
 
 /// With this many states a search compacts its packing. Later, that would cost more than it saves.
 const COMPACTED_STATES: u64 = 1 << 12;
+/// A search of real nodes first compares twins with this many states, and again whenever they have doubled.
+const TWINS_STATES: u64 = 1 << 8;
 /// With this many states a search calls its workers.
 const LARGE_STATES: u64 = 1 << 15;
 
@@ -209,6 +211,8 @@ struct Search<'a> {
     ended: Option<Ended>,
     /// When it looks for deadlocks and fair runs among the states that it has.
     looks: Option<Looks>,
+    /// With this many states it compares twins next.
+    twins_due: u64,
     /// By property: the violation that such a look has found.
     early: Vec<Option<Finding>>,
     others: Option<Others<'a>>,
@@ -244,6 +248,7 @@ impl<'a> Search<'a> {
             is_replaying: false,
             ended: None,
             looks: None,
+            twins_due: TWINS_STATES,
             early: vec![None; cards.len()],
             others: None,
             elsewhere: Elsewhere::default(),
@@ -314,7 +319,7 @@ impl<'a> Search<'a> {
     fn advance(&mut self) -> Option<Ended> {
         let depth = self.space.levels.len() - 1;
         self.judge(depth);
-        if let Err(reason) = self.look_if_due() {
+        if let Err(reason) = self.compare_twins_if_due().and_then(|()| self.look_if_due()) {
             return Some(Ended::Cut(reason));
         }
         if let Some(others) = self.others.filter(|_| !self.found_enough()) {
@@ -344,6 +349,19 @@ impl<'a> Search<'a> {
             self.system.take_stock(self.statistics.distinct);
         }
         self.found_enough().then_some(Ended::Stopped)
+    }
+
+    /// Ends the search if an observation is incomplete, because it could then prove nothing.
+    fn compare_twins_if_due(&mut self) -> Result<(), StopReason> {
+        if self.statistics.distinct < self.twins_due || self.system.observation().is_none() || self.found_enough() {
+            return Ok(());
+        }
+        self.twins_due = self.statistics.distinct.saturating_mul(2);
+        let poll = self.space.room.poll;
+        self.progress.phase(Phase::Twins);
+        let agree = self.system.confirm_so_far(&|| poll().is_ok());
+        self.progress.phase(Phase::Search);
+        if agree { Ok(()) } else { Err(StopReason::Refused) }
     }
 
     fn note_failure(&self, failure: &str) {

@@ -1,24 +1,35 @@
 //! Checks replicated logs, such as implementations of Raft and Multi-Paxos.
 //!
-//! Implement [`Replica`] for the node and its loop. [`ReplicatedLog`] is then a protocol with parameters and
-//! properties.
+//! Implement [`Member`] for the node and its loop. [`LogCluster`] is then a protocol with parameters and properties.
+//! [`Replica`] and [`ReplicatedLog`] have only elections and requests, and support symmetry. The [`laws`] also work
+//! without either.
 //!
 //! | file | contains |
 //! |---|---|
-//! | `protocol` | the parameters, members and properties |
-//! | `server` | a replica as a machine, with timeouts and client requests |
-//! | `past` | the history of leaders and committed entries |
+//! | `laws`, `status` | the properties of any replicated log, and what they read of a server |
+//! | `past`, `reads` | the histories of leaders and committed entries, and of reads |
+//! | `cluster` | members, their inputs, and their protocol |
+//! | `protocol`, `server` | the same for replicas |
 
+mod cluster;
+pub mod laws;
 mod past;
 mod protocol;
+mod reads;
 mod server;
+mod status;
+
+use std::fmt;
 
 use serde::Serialize;
 use stateright::actor::Id;
 
+pub use self::cluster::{Bounds, Driver, Feature, Input, LogCluster, Member, NoEvent, Record, Records, Trigger, View};
 pub use self::past::{Fact, Past};
 pub use self::protocol::{Params, ReplicatedLog};
+pub use self::reads::{ReadFact, Reads};
 pub use self::server::{Server, Timer};
+pub use self::status::Status;
 use super::Io;
 use crate::model::{Datum, Deviation, Deviations, ProtocolInfo, Rename, Renaming, Symmetry};
 
@@ -66,6 +77,8 @@ pub struct Setup<D: Deviation> {
     pub me: Id,
     /// The number of servers.
     pub servers: usize,
+    /// The number of voters in the first configuration. They have the lowest ids.
+    pub voters: usize,
     /// The enabled mistakes.
     pub deviations: Deviations<D>,
 }
@@ -125,5 +138,14 @@ impl PartialEq for Entry {
 impl From<(u64, String)> for Entry {
     fn from((term, data): (u64, String)) -> Self {
         Self { term, data }
+    }
+}
+
+impl fmt::Display for Entry {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.data.as_str() {
+            "" => write!(f, "an empty entry of term {}", self.term),
+            data => write!(f, "{data:?} of term {}", self.term),
+        }
     }
 }

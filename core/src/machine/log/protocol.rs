@@ -3,14 +3,12 @@
 use std::fmt;
 use std::marker::PhantomData;
 
-use stateright::actor::Id;
-
-use super::{Entry, Fact, Past, Replica, Seen, Server};
-use crate::machine::RealNode;
+use super::laws::{self, Logs};
+use super::{Fact, Past, Replica, Server, Status};
+use crate::machine::{Observed, RealNode};
 use crate::model::{
-    Deviations, Facts, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Rename, Roster, Step, Symmetry,
+    Deviations, Facts, NetworkKind, Property, Protocol, ProtocolInfo, Reductions, Rename, Roster, Step, Symmetry,
 };
-use crate::system::Evidence;
 
 crate::params! {
     /// The size of the cluster and the bounds of a run.
@@ -76,93 +74,16 @@ impl<R: Replica> Protocol for ReplicatedLog<R> {
     }
 
     fn observe(&self, step: &Step<'_, Self::Actor>, facts: &mut Facts<Fact>) {
-        let Some(after) = step.after else { return };
-        let (led_in, known) = match step.before {
-            Some(before) => (before.leads.then_some(before.term), committed(before)),
-            None => (None, &[][..]),
-        };
-        if after.leads && led_in != Some(after.term) {
-            facts.push(Fact::Leads { term: after.term, leader: step.node, log: after.log.clone() });
-        }
-        // Compare the entries, because a faulty node can replace one that it has committed.
-        let new = committed(after).iter().enumerate().filter(|(index, entry)| known.get(*index) != Some(entry));
-        let term = step.before.map(|_| after.term);
-        facts.extend(new.map(|(index, entry)| Fact::Committed { index, entry: entry.clone(), term }));
+        facts.extend(laws::facts::<Self>(step));
     }
 
     fn properties() -> Vec<Property<Self>> {
-        vec![
-            Property::always("election-safety", "No term has two leaders")
-                .by_history(|_, past: &Past| past.two_leaders()),
-            Property::always(
-                "log-matching",
-                "Two logs that have an entry of the same index and term are the same up to that entry",
-            )
-            .by_nodes(log_of, |_, logs| differing_logs(logs)),
-            Property::always("leader-completeness", "A leader has every entry that was committed in an earlier term")
-                .by_history(|_, past: &Past| past.incomplete_leader()),
-            Property::always("state-machine-safety", "No two entries are committed at the same index")
-                .by_history(|_, past: &Past| past.two_entries()),
-            Property::always(
-                "applied-in-order",
-                "A state machine applies only committed entries, each once and in order",
-            )
-            .by_nodes(misapplied, |_, found| first_finding(found)),
-            Property::always("commit-in-log", "The commit index is never beyond the end of the log")
-                .by_nodes(commit_beyond_log, |_, found| first_finding(found)),
-            Property::sometimes("committed", "A request is committed").by_history(|_, past: &Past| past.committed()),
-            Property::sometimes("next-leader", "Two terms have leaders")
-                .by_history(|_, past: &Past| past.next_leader()),
-        ]
+        laws::properties()
     }
 }
 
-fn committed<Rest>(seen: &Seen<Rest>) -> &[Entry] {
-    seen.log.get(..seen.committed).unwrap_or(&seen.log)
-}
-
-/// The first finding, with the name of its node. The list is indexed by node.
-fn first_finding(found: &[Option<String>]) -> Option<Evidence> {
-    let mut found = found.iter().enumerate();
-    found.find_map(|(node, found)| Some(Evidence::new(format!("{:?} {}", Id::from(node), found.as_ref()?))))
-}
-
-fn commit_beyond_log<R: Replica>(_: &ReplicatedLog<R>, node: &Node<'_, RealNode<Server<R>>>) -> Option<String> {
-    let (index, length) = node.state.map(|state| (state.committed, state.log.len()))?;
-    (index > length).then(|| format!("has commit index {index} and a log of length {length}"))
-}
-
-fn log_of<R: Replica>(_: &ReplicatedLog<R>, node: &Node<'_, RealNode<Server<R>>>) -> Vec<Entry> {
-    node.state.map(|state| state.log.clone()).unwrap_or_default()
-}
-
-fn differing_logs(logs: &[Vec<Entry>]) -> Option<Evidence> {
-    let pairs = logs.iter().enumerate().flat_map(|(node, one)| logs[node + 1..].iter().map(move |other| (one, other)));
-    pairs.into_iter().find_map(|(one, other)| {
-        let last = one.iter().zip(other).rposition(|(one, other)| one.term == other.term)?;
-        let at = one[..=last].iter().zip(other).position(|(one, other)| one != other)?;
-        let (term, last) = (one[last].term, last + 1);
-        let (one, other, at) = (&one[at], &other[at], at + 1);
-        Some(Evidence::new(format!(
-            "two logs have an entry of term {term} at index {last}, and {one} and {other} at index {at}"
-        )))
-    })
-}
-
-/// Finds applied requests that are not a prefix of the committed ones.
-fn misapplied<R: Replica>(_: &ReplicatedLog<R>, node: &Node<'_, RealNode<Server<R>>>) -> Option<String> {
-    let state = node.state?;
-    let committed: Vec<&str> = committed(state).iter().map(|entry| entry.data.as_str()).collect();
-    let mut due = committed.iter().filter(|data| !data.is_empty());
-    let is_due = state.applied.iter().all(|data| due.next() == Some(&data.as_str()));
-    (!is_due).then(|| format!("has applied {:?}, but has committed {committed:?}", state.applied))
-}
-
-impl fmt::Display for Entry {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.data.as_str() {
-            "" => write!(f, "an empty entry of term {}", self.term),
-            data => write!(f, "{data:?} of term {}", self.term),
-        }
+impl<R: Replica> Logs for ReplicatedLog<R> {
+    fn status(seen: &Observed<Server<R>>) -> Status {
+        Status::new(seen.term, seen.leads, seen.log.clone(), seen.committed, seen.applied.clone())
     }
 }

@@ -7,6 +7,7 @@ use std::marker::PhantomData;
 use serde::Serialize;
 use stateright::actor::Id;
 
+use super::status::requests_of;
 use super::{Event, IoOf, Replica, Seen, Setup};
 use crate::machine::Machine;
 use crate::model::{Deviations, Gather};
@@ -45,11 +46,6 @@ pub enum Timer {
 
 crate::rename! { no ids in Timer }
 
-/// The number of requests in the node's log that are from its current term.
-fn own_requests<Rest>(seen: &Seen<Rest>) -> usize {
-    seen.log.iter().filter(|entry| entry.term == seen.term && !entry.data.is_empty()).count()
-}
-
 impl<R: Replica> Machine for Server<R> {
     type Node = R;
     type Msg = R::Msg;
@@ -58,7 +54,7 @@ impl<R: Replica> Machine for Server<R> {
     type Seen = Seen<R::Rest>;
 
     fn boot(&self, me: Id, disk: Option<&R::Disk>, io: &mut IoOf<R>) -> R {
-        R::boot(Setup { me, servers: self.servers, deviations: self.deviations }, disk, io)
+        R::boot(Setup { me, servers: self.servers, voters: self.servers, deviations: self.deviations }, disk, io)
     }
 
     fn receive(&self, node: &mut R, from: Id, message: &R::Msg, io: &mut IoOf<R>) {
@@ -70,7 +66,7 @@ impl<R: Replica> Machine for Server<R> {
             Timer::Election => node.handle(Event::ElectionTimeout, io),
             Timer::Request => {
                 let seen = node.see();
-                node.handle(Event::Request(format!("{}.{}", seen.term, own_requests(&seen) + 1)), io);
+                node.handle(Event::Request(format!("{}.{}", seen.term, requests_of(seen.term, &seen.log) + 1)), io);
             }
         }
     }
@@ -85,7 +81,7 @@ impl<R: Replica> Machine for Server<R> {
 
     fn timers(&self, seen: &Seen<R::Rest>) -> BTreeSet<Timer> {
         let election = (!seen.leads && seen.term < self.terms).then_some(Timer::Election);
-        let request = (seen.leads && own_requests(seen) < self.requests).then_some(Timer::Request);
+        let request = (seen.leads && requests_of(seen.term, &seen.log) < self.requests).then_some(Timer::Request);
         election.into_iter().chain(request).gather()
     }
 }

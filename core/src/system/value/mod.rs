@@ -7,12 +7,15 @@
 //! |---|---|
 //! | `serializer` | from serde's data model to a value |
 //! | `display` | human-readable formatting |
+//! | `difference` | a structural diff |
 //! | `json` | conversion to and from JSON |
 
+mod difference;
 mod display;
 mod json;
 mod serializer;
 
+pub(crate) use difference::{Difference, difference};
 pub(crate) use json::present;
 use serde::Serialize;
 
@@ -101,6 +104,11 @@ impl Value {
     #[inline]
     pub fn of<T: Serialize + ?Sized>(value: &T) -> Self {
         serializer::value_or_error(&value)
+    }
+
+    /// Like [`of`](Self::of), for a value that is compared and not only shown.
+    pub(crate) fn try_of<T: Serialize + ?Sized>(value: &T) -> Result<Self, String> {
+        serializer::value_of(&value).map_err(|error| error.to_string())
     }
 
     /// Whether it is a scalar, without nested values.

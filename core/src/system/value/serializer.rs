@@ -60,7 +60,7 @@ impl<'a> Plain<'a> {
     }
 }
 
-fn value_of(value: &dyn Erased) -> Result<Value, SerializeError> {
+pub(super) fn value_of(value: &dyn Erased) -> Result<Value, SerializeError> {
     let mut plain = Value::Unit;
     value.write(&mut plain)?;
     Ok(plain)

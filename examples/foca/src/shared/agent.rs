@@ -3,11 +3,12 @@
 use std::num::NonZeroU8;
 use std::time::Duration;
 
+use quorate::machine::Generator;
 use quorate::model::Deviations;
 use serde::{Deserialize, Serialize};
 
+use super::add_member;
 use super::api::{self, Config, NoCustomBroadcast, Notification, PostcardCodec, Timer};
-use super::{Generator, add_member};
 use crate::{Mistake, Params};
 
 pub(crate) type Foca = api::Foca<Name, PostcardCodec, Generator, NoCustomBroadcast>;

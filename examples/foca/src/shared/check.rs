@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 
 use quorate::Id;
-use quorate::machine::{IoOf, Machine, Packet};
+use quorate::machine::{Generator, IoOf, Machine, Packet};
 use quorate::model::Deviations;
 use serde::Serialize;
 
 use super::agent::{Agent, Name, World};
 use super::api::{self, Message};
-use super::generator;
 use super::wire::{Peer, Status, decode, show};
 use crate::{Mistake, Params};
 
@@ -152,7 +151,7 @@ impl Machine for Member {
 
     fn boot(&self, me: Id, disk: Option<&u8>, io: &mut IoOf<Self>) -> Self::Node {
         // Only a prober with several peers has a target to choose.
-        let generator = generator((self.is_prober && self.params.members > 2).then(|| io.random()));
+        let generator = Generator::new(io.random(), if self.is_prober { self.params.members as u32 - 1 } else { 1 });
         let mut world = Recorder { io, sent: Vec::new() };
         let agent = Agent::start(me.into(), disk.copied(), &self.params, generator, self.mistakes, &mut world);
         let mut seen = Seen::default();

@@ -7,4 +7,4 @@ mod wire;
 
 pub(crate) use self::agent::{Foca, Name, Runtime};
 pub(crate) use self::protocol::Swim;
-use super::{Generator, INFO, MEMBERS_MAX, add_member, api, generator};
+use super::{INFO, add_member, api};

@@ -8,10 +8,10 @@ use quorate::model::{self, Cause, Deviations, Facts, Node, Property, Protocol, P
 use quorate::system::Evidence;
 use serde::Serialize;
 
+use super::INFO;
 use super::api::Message;
 use super::check::Member;
 use super::wire::{Peer, Status, decode};
-use super::{INFO, MEMBERS_MAX};
 use crate::{Mistake, Params};
 
 pub(crate) struct Swim {
@@ -56,9 +56,6 @@ impl Protocol for Swim {
     type History = History;
 
     fn new(params: Params, mistakes: Deviations<Mistake>) -> Result<Self, String> {
-        if params.members > MEMBERS_MAX {
-            return Err(format!("`members` must be at most {MEMBERS_MAX} for this version of foca"));
-        }
         if params.probers > params.members {
             return Err("`probers` must be at most `members`".to_owned());
         }

@@ -6,26 +6,26 @@
 
 use std::fmt;
 
-use crate::system::{Payload, Value};
+use super::{Payload, Value};
 
 /// One difference between two values.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Difference {
+pub(crate) struct Difference {
     /// Where it is.
-    pub(super) path: Path,
+    pub(crate) path: Path,
     /// The old value. `None` if it was added.
-    pub(super) before: Option<Value>,
+    pub(crate) before: Option<Value>,
     /// The new value. `None` if it was removed.
-    pub(super) after: Option<Value>,
+    pub(crate) after: Option<Value>,
 }
 
 /// A path from the root of a value to one of its parts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Path(pub(super) Vec<Segment>);
+pub(crate) struct Path(pub(super) Vec<Segment>);
 
 /// One step into a value.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Segment {
+pub(crate) enum Segment {
     /// A field.
     Field(String),
     /// A map entry.
@@ -49,7 +49,7 @@ impl fmt::Display for Path {
 }
 
 /// The differences from `before` to `after`, in the order of their places; none if the two are equal.
-pub(super) fn difference(before: &Value, after: &Value) -> Vec<Difference> {
+pub(crate) fn difference(before: &Value, after: &Value) -> Vec<Difference> {
     let mut comparison = Comparison::default();
     comparison.values(before, after);
     comparison.found

@@ -1,4 +1,4 @@
-//! Paths through the state graph of a node, on which [twins](super::twins) are compared.
+//! Paths through the state graph of a node, on which [twins](super) are compared.
 
 use std::collections::VecDeque;
 
@@ -27,7 +27,7 @@ const CYCLE_EDGES_MAX: usize = 4;
 type Closed = HashMap<u32, usize, FxBuildHasher>;
 
 /// A directed graph. A path is a list of indexes of edges.
-pub(crate) struct Graph {
+pub(super) struct Graph {
     /// Indexed by edge.
     targets: Vec<Option<u32>>,
     /// Indexed by edge.
@@ -38,7 +38,7 @@ pub(crate) struct Graph {
 
 impl Graph {
     /// Takes the source and target state of each edge. A boot has no source, and a panic has no target.
-    pub(crate) fn new(edges: impl Iterator<Item = (Option<u32>, Option<u32>)>) -> Self {
+    pub(super) fn new(edges: impl Iterator<Item = (Option<u32>, Option<u32>)>) -> Self {
         let mut graph = Self { targets: Vec::new(), sources: Vec::new(), outgoing: HashMap::default() };
         for (edge, (source, target)) in edges.enumerate() {
             graph.targets.push(target);
@@ -68,27 +68,32 @@ impl Graph {
     }
 
     /// The edges that can follow `edge`.
-    pub(crate) fn after(&self, edge: usize) -> &[usize] {
+    pub(super) fn after(&self, edge: usize) -> &[usize] {
         self.targets[edge].and_then(|state| self.outgoing.get(&state)).map_or(&[], Vec::as_slice)
     }
 
-    /// Paths that contain every pair of consecutive edges.
+    /// Paths that contain every pair of consecutive edges, unless both `are_covered`, which is indexed by edge.
     ///
     /// Each path is extended while it can be, because starting a path means rebuilding a node.
-    pub(super) fn covering_paths(&self) -> impl Iterator<Item = Vec<usize>> {
-        let mut uncovered: Vec<_> = (0..self.targets.len()).map(|edge| self.after(edge).iter()).collect();
+    pub(super) fn covering_paths(&self, are_covered: &[bool]) -> impl Iterator<Item = Vec<usize>> {
+        let new_after =
+            |edge: usize| self.after(edge).iter().filter(move |next| !are_covered[edge] || !are_covered[**next]);
+        // Indexed by edge: how many of the edges after it are left, and these.
+        let mut uncovered: Vec<_> =
+            (0..self.targets.len()).map(|edge| (new_after(edge).count(), new_after(edge))).collect();
         let (mut starts, mut closed) = (self.post_order(), Closed::default());
         std::iter::from_fn(move || {
-            while uncovered[*starts.last()?].len() == 0 {
+            while uncovered[*starts.last()?].0 == 0 {
                 starts.pop();
             }
             let mut path = vec![*starts.last()?];
             while let Some(&last) = path.last().filter(|_| path.len() < COVERING_EDGES_MAX) {
-                if let Some(&next) = uncovered[last].next() {
+                if let Some(&next) = uncovered[last].1.next() {
+                    uncovered[last].0 -= 1;
                     path.push(next);
                     continue;
                 }
-                let is_open = |edge: usize| uncovered[edge].len() > 0;
+                let is_open = |edge: usize| uncovered[edge].0 > 0;
                 let Some(detour) =
                     (1..=DETOUR_EDGES_MAX).find_map(|length| self.detour(last, length, &is_open, &mut closed))
                 else {
@@ -202,9 +207,13 @@ mod tests {
         for edge_count in 0..80 {
             let mut state = || (random.next_u32() % (2 + edge_count % 30)).checked_sub(1);
             let edges: Vec<_> = (0..edge_count).map(|_| (state(), state())).collect();
-            let mut covered = Vec::new();
-            for path in Graph::new(edges.iter().copied()).covering_paths() {
-                covered.extend(path.windows(2).map(|pair| (pair[0], pair[1])));
+            // As in a search: first some of the edges, and then all.
+            let (mut covered, early) = (Vec::new(), edges.len() * (edges.len() % 3) / 3);
+            for (known, old) in [(early, 0), (edges.len(), early)] {
+                let are_covered: Vec<bool> = (0..known).map(|edge| edge < old).collect();
+                for path in Graph::new(edges[..known].iter().copied()).covering_paths(&are_covered) {
+                    covered.extend(path.windows(2).map(|pair| (pair[0], pair[1])));
+                }
             }
             covered.sort_unstable();
             covered.dedup();

@@ -9,7 +9,7 @@ use std::collections::VecDeque;
 use hashbrown::HashSet;
 use rustc_hash::FxBuildHasher;
 
-use super::GoOn;
+use super::super::GoOn;
 use super::paths::Graph;
 use crate::parallel;
 use crate::system::Observation;
@@ -20,7 +20,7 @@ pub(super) const STEPS_MAX: usize = 1 << 21;
 const BATCH_PATHS: usize = 1 << 8;
 
 /// Runs a path on a live node. Returns its fingerprint, if it has one, or how it differs from the representative.
-type Run<'a> = &'a (dyn Fn(&[usize]) -> Result<Option<u64>, String> + Sync);
+type Run<'a, E> = &'a (dyn Fn(&[usize]) -> Result<Option<u64>, E> + Sync);
 
 /// The last edge of a path, and the index of the path before it.
 type Link = (usize, Option<usize>);
@@ -29,7 +29,12 @@ type Link = (usize, Option<usize>);
 ///
 /// # Errors
 /// The first error of `run`.
-pub(super) fn explore(graph: &Graph, steps_max: usize, go_on: GoOn<'_>, run: Run<'_>) -> Result<Observation, String> {
+pub(super) fn explore<E: Send>(
+    graph: &Graph,
+    steps_max: usize,
+    go_on: GoOn<'_>,
+    run: Run<'_, E>,
+) -> Result<Observation, E> {
     let mut waiting: VecDeque<Link> = graph.boots().iter().map(|edge| (*edge, None)).collect();
     let (mut kept, mut seen) = (Vec::<Link>::new(), HashSet::with_hasher(FxBuildHasher));
     let (mut is_taken, mut step_count) = (vec![false; graph.edge_count()], 0);
