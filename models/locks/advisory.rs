@@ -26,7 +26,7 @@ const SCHEMA: &str = "schema";
 
 quorate::protocol! {
     /// Advisory locks of PostgreSQL, direct and behind a pool.
-    pub protocol AdvisoryLock;
+    pub(crate) protocol AdvisoryLock;
     source "PostgreSQL, Advisory Locks, https://www.postgresql.org/docs/15/explicit-locking.html#ADVISORY-LOCKS; \
             PgBouncer, Features, https://www.pgbouncer.org/features.html";
     modelled "Clients that migrate a schema under the lock of a session or of a transaction. Connections that close, a \

@@ -22,7 +22,7 @@ const JOBS: &str = "jobs";
 
 quorate::protocol! {
     /// A job queue in a SQL table.
-    pub protocol JobQueue;
+    pub(crate) protocol JobQueue;
     source "PostgreSQL, The Locking Clause, https://www.postgresql.org/docs/15/sql-select.html#SQL-FOR-UPDATE-SHARE; \
             PgQueuer, https://github.com/janbjorge/pgqueuer";
     modelled "Workers that poll a table, claim a job by a row lock or a conditional update, and take over the jobs of \

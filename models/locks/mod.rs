@@ -23,39 +23,39 @@
 //! | `job_queue` | workers that claim the rows of a table |
 
 pub mod aba;
-pub mod advisory;
+mod advisory;
 pub mod answers;
 pub mod election;
 pub mod etcd;
 pub mod failover;
 pub mod fair;
 pub mod fencing;
-pub mod job_queue;
+mod job_queue;
 pub mod lease;
 pub mod optimistic;
 pub(crate) mod ownership;
 pub(crate) mod properties;
 pub mod redis_lock;
 pub mod redlock;
-pub mod row_lock;
+mod row_lock;
 mod table_commit;
-pub mod version_column;
+mod version_column;
 pub mod zookeeper;
 
 pub use aba::Aba;
-pub use advisory::AdvisoryLock;
+pub(crate) use advisory::AdvisoryLock;
 pub use election::LeaseElection;
 pub use etcd::EtcdLock;
 pub use failover::{ExpiringFailover, RedisFailover};
 pub use fair::FairLock;
-pub use job_queue::JobQueue;
+pub(crate) use job_queue::JobQueue;
 pub use lease::LeaseLock;
 pub use optimistic::Optimistic;
 pub use redis_lock::RedisLock;
 pub use redlock::Redlock;
-pub use row_lock::RowLock;
+pub(crate) use row_lock::RowLock;
 pub(crate) use table_commit::TableCommit;
-pub use version_column::VersionColumn;
+pub(crate) use version_column::VersionColumn;
 pub use zookeeper::{ZookeeperLock, ZookeeperQueue};
 
 #[cfg(feature = "gallery")]

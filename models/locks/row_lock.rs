@@ -23,7 +23,7 @@ const DATA: &str = "data";
 
 quorate::protocol! {
     /// A lock in a table row.
-    pub protocol RowLock;
+    pub(crate) protocol RowLock;
     source "ShedLock, https://github.com/lukas-krecan/ShedLock; Kleppmann, How to do distributed locking, \
             https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html";
     modelled "Clients that take a row with a deadline by a conditional update, write with a fencing token, and release \

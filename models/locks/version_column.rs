@@ -23,7 +23,7 @@ const SEATS: &str = "seats";
 
 quorate::protocol! {
     /// Optimistic locking with a version column.
-    pub protocol VersionColumn;
+    pub(crate) protocol VersionColumn;
     source "Fowler, Optimistic Offline Lock, https://martinfowler.com/eaaCatalog/optimisticOfflineLock.html; \
             PostgreSQL, Transaction Isolation, https://www.postgresql.org/docs/15/transaction-iso.html";
     modelled "Clients that read rows, decide and write in one transaction on PostgreSQL, and retry after a conflict. \
