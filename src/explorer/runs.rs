@@ -198,7 +198,14 @@ impl<'c> Runs<'c> {
             return Err(HttpError::bad(format!("the run has more than {STEPS_MAX} steps")));
         }
         let system = self.system(&code.instance)?;
-        let (path, astray) = code.follow_far(&*system);
+        let meter = Meter::since(Resident::now(), Some(self.memory_bytes));
+        let (path, astray) = code.follow_while(&*system, &|| !meter.is_exhausted());
+        if astray.is_none() && path.steps.len() < code.step_count() {
+            // The tables of the system hold the memory.
+            self.systems.lock().unwrap_or_else(PoisonError::into_inner).clear();
+            let (step, limit) = (path.steps.len() + 1, bytes(self.memory_bytes));
+            return Err(HttpError::new(507, format!("step {step} of this run needs more than {limit}; raise --memory")));
+        }
         if path.states.is_empty() {
             return Err(HttpError::bad("the system has no initial state"));
         }

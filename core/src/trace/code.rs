@@ -127,9 +127,14 @@ impl Code {
 
     /// Replays as many steps as possible. Also returns the first step that is not enabled, if any.
     pub fn follow_far(&self, system: &dyn Explain) -> (Path, Option<Astray>) {
+        self.follow_while(system, &|| true)
+    }
+
+    /// Like [`follow_far`](Self::follow_far), but the path ends early once `go_on` returns `false`.
+    pub fn follow_while(&self, system: &dyn Explain, go_on: &dyn Fn() -> bool) -> (Path, Option<Astray>) {
         let start = system.initial().into_iter().next();
         let mut path = Path { states: start.into_iter().collect(), steps: Vec::new(), ending: Ending::Found };
-        for (ix, (mark, turn)) in self.steps.iter().enumerate() {
+        for (ix, (mark, turn)) in self.steps.iter().enumerate().take_while(|_| go_on()) {
             let Some(here) = path.states.last().cloned() else {
                 return (path, Some(Astray { step: ix + 1, enabled: Vec::new() }));
             };
