@@ -4,7 +4,7 @@
 //! compiles much faster:
 //!
 //! ```toml
-//! quorate-models = { version = "0.1", default-features = false, features = ["consensus"] }
+//! quorate-models = { path = "../quorate/models", default-features = false, features = ["consensus"] }
 //! ```
 //!
 //! `gallery` enables the families whose messages and properties it shares, and `conform` enables `locks`. [`stores`] is

@@ -33,7 +33,7 @@ jobs:
       - uses: actions/download-artifact@v4
         with: { name: input, path: input }
       - run: chmod +x input/my-protocols
-      - uses: quorate/quorate@v0.1.0
+      - uses: ./.github/actions/quorate
         with:
           command: input/my-protocols
           partition: ${{ matrix.share }}/${{ strategy.job-total }}
@@ -53,7 +53,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/download-artifact@v4
       - run: chmod +x input/my-protocols
-      - uses: quorate/quorate@v0.1.0
+      - uses: ./.github/actions/quorate
         with:
           command: input/my-protocols
           merge: share-*/quorate.json

@@ -15,8 +15,8 @@ jobs:
         run: cargo build
       - name: Check
         id: check
-        # The repository of quorate, and a version.
-        uses: quorate/quorate@v0.1.0
+        # A copy of quorate's action.yml.
+        uses: ./.github/actions/quorate
         with:
           command: target/debug/counter
           size: small
