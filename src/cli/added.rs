@@ -5,7 +5,7 @@ use std::path::Path;
 
 use clap::{ArgMatches, CommandFactory};
 
-use super::args::Cli;
+use super::args::{Cli, with_groups};
 use super::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::program::subcommands;
@@ -14,10 +14,11 @@ use crate::subcommand::{Invocation, Subcommand};
 /// The whole command line. An added subcommand replaces a built-in one of the same name, so that a new built-in command
 /// does not break a program.
 pub(crate) fn command_line() -> clap::Command {
-    subcommands().iter().map(|added| (added.describe)()).fold(Cli::command(), |all, added| {
+    let all = subcommands().iter().map(|added| (added.describe)()).fold(Cli::command(), |all, added| {
         let name = added.get_name().to_owned();
         if all.find_subcommand(&name).is_some() { all.mut_subcommand(name, |_| added) } else { all.subcommand(added) }
-    })
+    });
+    with_groups(all)
 }
 
 /// The added subcommand that was called, with its arguments.

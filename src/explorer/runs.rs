@@ -204,7 +204,10 @@ impl<'c> Runs<'c> {
             // The tables of the system hold the memory.
             self.systems.lock().unwrap_or_else(PoisonError::into_inner).clear();
             let (step, limit) = (path.steps.len() + 1, bytes(self.memory_bytes));
-            return Err(HttpError::new(507, format!("step {step} of this run needs more than {limit}; raise --memory")));
+            return Err(HttpError::new(
+                507,
+                format!("step {step} of this run needs more than {limit}; raise --memory"),
+            ));
         }
         if path.states.is_empty() {
             return Err(HttpError::bad("the system has no initial state"));

@@ -1,6 +1,7 @@
 //! The command line, as clap parses it.
 
 mod check;
+mod groups;
 pub(crate) mod logs;
 mod model;
 mod share;
@@ -9,6 +10,7 @@ mod trace;
 mod values;
 
 pub(crate) use self::check::{AuditArgs, CheckArgs, HardwareArgs, UndecidedArg, VariantsArgs, WorkerArgs};
+pub(crate) use self::groups::with_groups;
 pub(crate) use self::model::{InstanceArgs, WithInstance};
 pub(crate) use self::share::{MergeArgs, ReportCommand};
 pub(crate) use self::simulate::SimulateArgs;

@@ -37,6 +37,16 @@ fn completions_cover_every_subcommand() {
 }
 
 #[test]
+fn help_groups_every_command_by_task() {
+    let help = Project::new("help").run(&["--help"]).out;
+    let at = |text: &str| help.find(text).unwrap_or_else(|| panic!("no `{text}` in:\n{help}"));
+    assert!(
+        ["Check:\n  check ", "\n  new ", "Read a failure:\n  explore ", "\n  man ", "Options:"].map(at).is_sorted()
+    );
+    assert!(!help.contains("Other:"), "a command has no group:\n{help}");
+}
+
+#[test]
 fn each_subcommand_has_its_page() {
     let project = Project::new("man");
     assert!(project.run(&["man"]).out.contains(".TH quorate 1"));
