@@ -8,12 +8,12 @@ fn plain(text: &str) -> String {
     text.trim().to_lowercase().replace(['_', ' '], "-")
 }
 
-/// Finds `name` in `known`: the exact match, or else the only name that differs just in case or in `_` or a space for
-/// `-`.
+/// Finds `name` in `known`: the exact match, or else the only name that differs just in case, `-`, `_` and spaces.
 pub fn named<'k>(name: &str, known: impl IntoIterator<Item = &'k str> + Clone) -> Option<&'k str> {
     known.clone().into_iter().find(|candidate| *candidate == name).or_else(|| {
-        let name = plain(name);
-        let mut alike = known.into_iter().filter(|candidate| plain(candidate) == name);
+        let joined = |text: &str| plain(text).replace('-', "");
+        let name = joined(name);
+        let mut alike = known.into_iter().filter(|candidate| joined(candidate) == name);
         alike.next().filter(|_| alike.next().is_none())
     })
 }
@@ -54,6 +54,7 @@ mod tests {
         assert_eq!(named("Raft", known), Some("raft"));
         assert_eq!(named("two_phase_commit", known), Some("two-phase-commit"));
         assert_eq!(named("Two Phase Commit", known), Some("two-phase-commit"));
+        assert_eq!(named("TwoPhaseCommit", known), Some("two-phase-commit"));
         assert_eq!(named("a_b", known), Some("a_b"));
         assert_eq!(named("A_B", known), None, "it may be either");
         assert_eq!(named("raf", known), None);

@@ -4,12 +4,9 @@ use std::borrow::Borrow;
 use std::ops::{Deref, RangeInclusive};
 use std::time::Duration;
 
-use stateright::actor::{Id, Out, model_timeout};
+use stateright::actor::{Command, Id, Out, model_timeout};
 
 use crate::model::{CallFact, Commands, Datum};
-
-/// The key of a node's choice, unless it names one.
-const CHOICE_KEY: &str = "next";
 
 /// The roles of a protocol. [`protocol!`](crate::protocol) implements it.
 #[doc(hidden)]
@@ -153,12 +150,20 @@ impl<'a, P: Roles> Context<'a, P> {
 
     /// Opens a choice. In a later step `on_choice` gets one of the options, and the search tries each. It replaces the
     /// node's open choice, so no options close it.
+    ///
+    /// # Panics
+    /// If this handler has called it before: the first options would be lost.
+    #[track_caller]
     pub fn choose(&mut self, options: impl IntoIterator<Item = P::Choice>) {
-        self.choose_for(CHOICE_KEY, options);
+        self.choose_for("", options);
     }
 
     /// Like [`choose`](Self::choose). A node can have one open choice for each key.
+    #[track_caller]
     pub fn choose_for(&mut self, key: &str, options: impl IntoIterator<Item = P::Choice>) {
+        let is_again =
+            self.effects.iter().any(|effect| matches!(effect, Command::ChooseRandom(other, _) if other == key));
+        assert!(!is_again, "a second `choose` would replace the first: pass all options at once, or use `choose_for`");
         self.effects.choose_random(key, options.into_iter().collect());
     }
 

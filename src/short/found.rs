@@ -52,7 +52,10 @@ impl Found {
         for (client, call) in calls.calls() {
             let answer =
                 call.answer.as_ref().map_or("is open".to_owned(), |answer| format!("-> {}", Value::of(answer)));
-            let after = call.after.iter().map(|(other, count)| format!(" (after {count} of {other:?})"));
+            let after = call
+                .after
+                .iter()
+                .map(|(other, count)| format!(" (invoked after call {count} of {other:?} has returned)"));
             self.0.push(format!("{client:?}: {} {answer}{}", Value::of(&call.operation), after.collect::<String>()));
         }
     }

@@ -60,10 +60,11 @@
 //! | `always name(server, client) { … }` | a property |
 //! | `assume name(server) { … }` | an [assumption](crate::model::Assumption) that a check can name |
 //! | `labels { … }` | the table of [`labels!`](crate::labels) |
-//! | `properties more();` | further [`Property`](crate::model::Property)s, in the long form |
+//! | `properties more();` | an expression for further [`Property`](crate::model::Property)s in the long form: a `Vec<Property<Name>>` |
 //! | `impl { … }` | any other item of [`Protocol`](crate::model::Protocol). It replaces a generated one |
 //!
-//! The macro also defines `Role`, `Cx`, `State` and `Saved`, so a module has one protocol. Expressions can use `params`,
+//! The macro also defines `Role`, `Cx`, `State` and `Saved`, so a module has one protocol. It imports the
+//! [`prelude`]. An enum without fields is `Copy`; give other data `#[derive(Copy)]` if you want that. Expressions can use `params`,
 //! `deviations`, and the roles and `let`s before them. A role stands for its id, or for the slice of its ids.
 //!
 //! # Roles
@@ -110,6 +111,15 @@ pub use context::Context;
 pub use member::Member;
 pub use seen::{Change, Seen};
 pub use setup::{NoChoice, NoTimer};
+
+/// The names that [`protocol!`](crate::protocol) imports, unless its roles are actors.
+pub mod prelude {
+    pub use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+    pub use crate::Id;
+    pub use crate::model::{Ids, Sequential};
+    pub use crate::system::{Evidence, Fairness, Level};
+}
 
 /// What the generated code uses.
 #[doc(hidden)]

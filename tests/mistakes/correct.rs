@@ -1,7 +1,5 @@
 //! A correct protocol. `check.sh` makes each of the common mistakes in it.
 
-use std::collections::BTreeSet;
-
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, quorate::serde::Serialize)]
 #[serde(crate = "quorate::serde")]
 struct Term(u8);
@@ -12,7 +10,7 @@ quorate::protocol! {
     deviations { CountTwice breaks bounded }
     enum Msg { Vote(Term) }
     enum Timer { Wake }
-    role leader: Leader { term: Term = Term(1), votes: BTreeSet<quorate::Id>, weight: u8 }
+    role leader: Leader { term: Term = Term(1), votes: BTreeSet<Id>, weight: u8 }
     role voter: [Voter; params.voters] { voted: bool }
     always bounded(leader, params) { leader.votes.len() <= params.voters }
 }

@@ -1,9 +1,5 @@
 //! Kafka's replication with leader epochs (KIP-101, KIP-279). `acked` is only for properties.
 
-use std::collections::BTreeMap;
-
-use quorate::{Id, model::Ids};
-
 quorate::protocol! {
     pub protocol Kafka;
     params { brokers = 2 in 2..=3, elections = 1 in 1..=200, records = 1 in 1..=3 }

@@ -13,12 +13,13 @@ mod relay {
         /// This paragraph is no part of the title.
         pub protocol Relay;
         params { nodes = 3 in 1..=70, first = 0 in 0..=9, trap = Trap::Nothing }
-        enum Trap { Nothing, ReplyAtStart, TimerWithoutHandler, SaveAtTick }
+        enum Trap { Nothing, ReplyAtStart, TimerWithoutHandler, SaveAtTick, ChooseTwice }
         require params.first < params.nodes, "there is no node {}", params.first;
         let last: usize = params.nodes - 1;
 
         enum Msg { Token(usize) }
         enum Timer { Unhandled }
+        type Choice = u8;
         history BTreeSet<usize> = BTreeSet::from([last + 100]);
         role node: [Node; params.nodes] { has_token: bool = index == params.first, saved hops: usize, ticks: u8 }
 
@@ -44,6 +45,7 @@ mod relay {
             match cx.params.trap {
                 Trap::ReplyAtStart => cx.reply(Msg::Token(0)),
                 Trap::TimerWithoutHandler => cx.set_timer(Timer::Unhandled),
+                Trap::ChooseTwice => (0..2).for_each(|option| cx.choose([option])),
                 _ if std::mem::take(&mut self.has_token) => cx.broadcast(cx.peers().first(), Msg::Token(1)),
                 _ => {}
             }
@@ -103,6 +105,7 @@ fn a_node_reads_its_clock_in_timed_mode_only() {
 fn a_misused_handler_is_a_violation_with_advice() {
     assert_prints("-p trap=reply-at-start", "only `on_msg` has a sender");
     assert_prints("-p trap=timer-without-handler --property handlers-behave", "has no `on_timer`");
+    assert_prints("-p trap=choose-twice", "a second `choose` would replace the first");
     let timed = r#"-p trap=save-at-tick --property handlers-behave --timing {mode="timed",delay=1}"#;
     assert_prints(timed, "`on_tick` changes a saved field");
 }

@@ -141,7 +141,7 @@ impl fmt::Display for StopReason {
             Self::Memory => "the limit on memory was reached",
             Self::Interrupted => "the run was interrupted",
             Self::Stopped => "the run stopped at a violation",
-            Self::Reduced => "the search omits runs that matter to it",
+            Self::Reduced => "this search or its reductions omit runs that matter to it",
             Self::Refused => "the search proves nothing",
         })
     }

@@ -3,15 +3,16 @@
 quorate::protocol! {
     /// A lease, which its holder gives up before the server takes it back.
     pub protocol Lease;
-    params { margin_ms = 1 in 0..=2 }
+    params { margin_ms = 1 in 0..=2, watched = 0 in 0..=1 }
 
     enum Msg { Acquire, Granted }
     enum Timer { Expires }
 
-    role server: Server { is_taken: bool, waiting: Vec<quorate::Id> }
+    role server: Server { is_taken: bool, waiting: Vec<Id> }
     role client: [Client; 2] { holds: bool, has_held: bool }
 
     always one_holder(client) { client.iter().filter(|c| c.holds).count() <= 1 }
+    leads_to served(client, params) { !client[params.watched].has_held } => { client[params.watched].holds }
     eventually all_served(client) { client.iter().all(|c| c.has_held) }
     eventually_always released(client) { client.iter().all(|c| !c.holds) }
 }

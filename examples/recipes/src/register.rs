@@ -1,7 +1,5 @@
 //! Calls, and whether they are linearizable.
 
-use quorate::model::Sequential;
-
 quorate::protocol! {
     /// A register with a primary and a backup. A client writes, and then reads the backup.
     pub protocol Register;

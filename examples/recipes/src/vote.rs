@@ -1,11 +1,5 @@
 //! Choices, saved fields, a history, symmetry, an assumption and labels.
 
-use std::collections::BTreeSet;
-
-use quorate::Id;
-use quorate::model::Ids;
-use quorate::system::Evidence;
-
 quorate::protocol! {
     /// Each node votes once, and a majority elects a leader.
     pub protocol Vote;

@@ -35,7 +35,9 @@ pub(super) fn lists(declaration: &Declaration) -> (TokenStream, TokenStream) {
     }
     let properties = match &declaration.more_properties {
         Some(more) if properties.is_empty() => more.to_token_stream(),
-        Some(more) => quote!([#(#properties),*].into_iter().chain(#more).collect()),
+        Some(more) => {
+            quote!([#(#properties),*].into_iter().chain(::core::convert::identity::<::std::vec::Vec<_>>(#more)).collect())
+        }
         None => quote!(::std::vec![#(#properties),*]),
     };
     (properties, quote!(::std::vec![#(#assumptions),*]))

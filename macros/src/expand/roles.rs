@@ -41,6 +41,9 @@ pub(super) fn all(declaration: &Declaration) -> TokenStream {
     });
     let (states, behaviour) = (states(declaration), behaviour(declaration, &timer, &choice));
     quote! {
+        #[allow(unused_imports)]
+        use ::quorate::short::prelude::*;
+
         #states
         #behaviour
 

@@ -27,7 +27,9 @@ pub fn list(catalogue: &[&dyn Entry]) -> String {
         let card = entry.card();
         let (properties, deviations) = (entry.properties().len(), entry.deviations().len());
         let name = paint(NAME, format!("{:name_width$}", card.name));
-        let counts = paint(FAINT, format!("{properties:>2} properties, {deviations:>2} deviations"));
+        let of_properties = if properties == 1 { "property,  " } else { "properties," };
+        let of_deviations = if deviations == 1 { "deviation" } else { "deviations" };
+        let counts = paint(FAINT, format!("{properties:>2} {of_properties} {deviations:>2} {of_deviations}"));
         format!("{name}  {:title_width$}  {counts}\n", card.title)
     };
     catalogue.iter().map(line).collect()

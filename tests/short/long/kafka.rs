@@ -70,7 +70,7 @@ impl Kafka {
             let without: Ids = isr.iter().filter(|broker| *broker != leader).collect();
             let options =
                 without.iter().flat_map(|leader| [Choice::Elect(leader, isr), Choice::Elect(leader, without)]);
-            out.choose_random("next", options.collect());
+            out.choose_random("", options.collect());
         }
         State::Controller { epoch, leader, isr }
     }
@@ -81,7 +81,7 @@ impl Kafka {
             (mode, Msg::LeaderAndIsr { epoch, leader, isr }) if epoch > now || epoch == now && *mode == Mode::Idle => {
                 disk.epoch = epoch;
                 *mode = if leader == id {
-                    out.choose_random("next", vec![Choice::Produce]);
+                    out.choose_random("", vec![Choice::Produce]);
                     Mode::Leader { ends: isr.iter().filter(|broker| *broker != id).map(|broker| (broker, 0)).collect() }
                 } else if self.1.has(Deviation::TruncateToHw) {
                     disk.truncate(disk.hw);
@@ -164,7 +164,7 @@ impl Actor for Kafka {
                 if disk.log.iter().filter(|epoch| **epoch == disk.epoch).count() < self.0.records {
                     disk.log.push(disk.epoch);
                     disk.advance(ends);
-                    out.choose_random("next", vec![Choice::Produce]);
+                    out.choose_random("", vec![Choice::Produce]);
                 }
                 finish(mode, disk, &before, out);
             }
