@@ -273,7 +273,7 @@ impl Action {
             Self::Corrupt { from, to, message, arrives } => format!("{from} -> {to}: {message} as {arrives}"),
             Self::Timeout { node, timer } => format!("{node}: {timer}"),
             // The label of a choice replaces its key too.
-            Self::Choose { node, key, choice: Value::Name(label) } if key.is_empty() => format!("{node}: {label}"),
+            Self::Choose { node, key, choice } if key.is_empty() => format!("{node}: {choice}"),
             Self::Choose { node, key, choice } => format!("{node}: {key} = {choice}"),
             Self::TearSave { node, storage } => format!("{node}: {storage}"),
             Self::LoseSaves { node, saves } => format!("{node}: {saves} saves"),
