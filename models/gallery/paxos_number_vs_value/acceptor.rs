@@ -4,8 +4,7 @@ use quorate::model::Role;
 use quorate::{Id, Out};
 use serde::Serialize;
 
-use super::Commands;
-use super::message::{Exception, Method, Msg, Object};
+use super::message::{Commands, Exception, Method, Msg, Object};
 
 /// `Acceptor`.
 #[derive(Clone, Copy, Debug)]

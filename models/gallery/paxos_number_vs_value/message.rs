@@ -62,3 +62,9 @@ pub enum Msg {
     /// It returns `(proposer_id, object)`: a number from `promise`, a value from `accept`; or it raises.
     Return(usize, Result<Object, Exception>),
 }
+
+/// The response takes too long: the call returns None.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+pub struct Timer;
+
+pub(super) type Commands = quorate::model::Commands<Msg, Timer>;

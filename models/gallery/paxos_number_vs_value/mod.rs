@@ -67,7 +67,7 @@ use serde::Serialize;
 
 use acceptor::{Acceptor, AcceptorState};
 pub use message::{Exception, Method, Msg, Object};
-use proposer::{Frame, Proposer, ProposerState, Timer};
+use proposer::{Frame, Proposer, ProposerState};
 
 use super::decisions::Decisions;
 
@@ -141,8 +141,6 @@ quorate::protocol! {
         }
     }
 }
-
-type Commands = quorate::model::Commands<Msg, Timer>;
 
 quorate::roles! {
     /// A member of the cluster.

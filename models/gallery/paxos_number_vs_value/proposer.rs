@@ -5,8 +5,7 @@ use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::Commands;
-use super::message::{Exception, Method, Msg, Object};
+use super::message::{Commands, Exception, Method, Msg, Object, Timer};
 
 /// `Proposer`, and the calls that it receives.
 #[derive(Clone, Debug)]
@@ -45,10 +44,6 @@ pub enum Frame {
     /// `propose` has raised.
     Raised(Exception),
 }
-
-/// The response takes too long: the call returns None.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
-pub struct Timer;
 
 impl Role for Proposer {
     type Commands = Commands;

@@ -279,11 +279,16 @@ fn rust_in_the_manual_is_from_the_example() {
 
 #[test]
 fn python_in_the_manual_is_from_the_examples() {
-    let sources: Vec<String> = python_examples().map(|file| read(&file)).collect();
+    let dense = |text: &str| text.lines().filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n");
+    let sources: Vec<String> = python_examples().map(|file| dense(&read(&file))).collect();
     for page in pages() {
         let text = read(&page);
         for code in blocks(&text, "python").into_iter().map(|block| &text[block]) {
-            assert!(sources.iter().any(|source| source.contains(code)), "{}: in no example:\n{code}", page.display());
+            assert!(
+                sources.iter().any(|source| source.contains(&dense(code))),
+                "{}: in no example:\n{code}",
+                page.display()
+            );
         }
     }
 }

@@ -22,7 +22,8 @@ pub(crate) fn census(words: &Words, levels: &Levels, complete: Option<u64>) -> O
     let earlier = if complete.is_some() { last.clone() } else { earlier };
     let graphs = words.graphs();
     let (fields, messages) = (fields(graphs, &last, &earlier), messages(graphs, &last, &earlier));
-    let mut growing: Vec<Variety> = fields.iter().chain(&messages).filter(|it| it.is_growing).cloned().collect();
+    let mut growing: Vec<Variety> =
+        fields.iter().chain(&messages).filter(|it| it.is_growing && it.values > 1).cloned().collect();
     growing.arrange_by_key(|it| (it.largest.is_none(), Reverse((it.values, it.largest))));
     growing.truncate(LISTED_MAX);
     let [only_facts, only_saves] = idle_deliveries(graphs, &last).map(largest);

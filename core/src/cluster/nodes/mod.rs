@@ -6,7 +6,6 @@
 
 mod calls;
 mod checksums;
-mod connections;
 mod declared;
 mod disk;
 mod effects;
