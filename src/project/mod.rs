@@ -19,6 +19,7 @@ mod workspace;
 pub use error::Error;
 pub use options::ModelOptions;
 pub use properties::SelectedProperties;
+pub(crate) use properties::unknown_target;
 pub use scaffold::{NewCrate, Origin};
 pub(crate) use select::Purpose;
 pub use select::{Selected, Selection};

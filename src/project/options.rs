@@ -70,9 +70,7 @@ impl ModelOptions {
     pub(crate) fn check(&self, workspace: Workspace<'_>, protocol: &str) -> Result<Check, Error> {
         let head = format!("protocol = {}\n[[check]]\nname = {}\n", Value::from(protocol), Value::from(self.title()));
         let source = Source { name: "the command line".to_owned(), text: head + &self.keys()?, from_options: true };
-        let check = spec::read(source, workspace.catalogue)?.checks.swap_remove(0);
-        let mistake = workspace.entry(&check.instance.protocol).and_then(super::properties::unknown_target);
-        mistake.map_or(Ok(check), |sentence| Err(Error::Usage(sentence)))
+        Ok(spec::read(source, workspace.catalogue)?.checks.swap_remove(0))
     }
 
     /// The options as keys of a check in a spec, a line each.

@@ -10,7 +10,7 @@ use crate::spec::{Check, named, suggestion};
 use crate::system::{Explain, ObservableCard, PropertyCard};
 
 /// Says so if a deviation is declared to break a property that its protocol does not have.
-pub(super) fn unknown_target(entry: &dyn Entry) -> Option<String> {
+pub(crate) fn unknown_target(entry: &dyn Entry) -> Option<String> {
     let cards = entry.properties();
     let known = || cards.iter().map(|card| card.name.as_str()).chain([HANDLERS_BEHAVE]);
     let mut targets = entry.deviations().iter().filter_map(|card| Some((card.name, card.breaks?)));

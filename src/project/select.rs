@@ -128,6 +128,9 @@ impl Selection {
         let mut inputs = find::project_file(workspace, root.as_ref());
         let (mut model, mut properties, mut incident) = (None, self.properties.clone(), None);
         let mut checks = if let Some(protocol) = self.protocol(workspace)? {
+            if let Some(sentence) = workspace.entry(protocol).and_then(unknown_target) {
+                return Err(Error::Usage(sentence));
+            }
             let complete = || recipes::complete(workspace, protocol, (&self.model, &self.properties), note);
             let recipe = (self.purpose != Purpose::Walks).then(complete).flatten();
             let options;

@@ -5,6 +5,7 @@ use crate::cli::terminal::progress::shown;
 use crate::cli::{Error, Session, Streams};
 use crate::engine::Limits;
 use crate::exit::Exit;
+use crate::project::unknown_target;
 use crate::report::variants::{json, text};
 use crate::run::variants::{Variants, compare};
 use crate::run::{Listener, Update};
@@ -12,6 +13,9 @@ use crate::run::{Listener, Update};
 pub(super) fn variants(session: &Session<'_>, args: &VariantsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let (workspace, model) = (session.workspace(), args.instance.options());
     let entry = workspace.protocol(&args.protocol)?;
+    if let Some(sentence) = unknown_target(entry) {
+        return Err(Error::Usage(sentence));
+    }
     let limits =
         Limits { states: Some(args.max_states), depth: args.max_depth, time: args.time, memory_bytes: args.memory };
     let runner = session.runner().threads(args.threads).total_time(args.time_in_all);
