@@ -10,6 +10,8 @@
 //! `gallery` enables the families whose messages and properties it shares, and `conform` enables `locks`. [`stores`] is
 //! the crate `quorate-stores`, which you can also use alone.
 
+#![cfg_attr(test, allow(unused_imports, reason = "only the catalogue uses some protocols, and it is empty in tests"))]
+
 use quorate::cluster::Entry;
 #[allow(unused_imports, reason = "the catalogue is empty in tests, and without features")]
 use quorate::cluster::entry;

@@ -294,7 +294,7 @@ impl Role for Broker {
                 }
                 self.settle(cx);
                 let (record, watermark) = (self.log.get(offset).copied(), self.watermark);
-                cx.reply(Msg::Records { epoch, offset, record, watermark });
+                return cx.reply(Msg::Records { epoch, offset, record, watermark });
             }
             (_, Msg::OffsetForEpoch { epoch, .. } | Msg::Fetch { epoch, .. }) if epoch > now => {
                 cx.reply(Msg::NotLeader { epoch });

@@ -3,7 +3,7 @@
 use quorate::model::Ids;
 use quorate::{Id, Out};
 
-use super::guarded::Deviation;
+use super::deviation::Deviation;
 use super::progress::Progress;
 use super::state::{Msg, Role, Server, ServerState};
 

@@ -35,6 +35,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `guarded`, `unguarded` | the protocol; the same without the guards, with fewer messages and timers |
+//! | `deviation` | the mistakes that a check can switch on |
 //! | `properties`, `effects` | the properties, and the history that they read; what the guards have done |
 //! | `server` | which event runs which rule; timers |
 //! | `election`, `replication`, `contact` | the rules |
@@ -43,6 +44,7 @@
 //! | `log` | the log |
 
 mod contact;
+mod deviation;
 mod effects;
 mod election;
 pub mod guarded;

@@ -2,7 +2,7 @@
 
 use quorate::{Id, Out};
 
-use super::guarded::Deviation;
+use super::deviation::Deviation;
 use super::log::{Change, Entry};
 use super::progress::{Flow, Progress};
 use super::state::{Durable, Msg, Role, Server, ServerState};

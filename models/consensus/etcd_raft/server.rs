@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use quorate::{Actor, Id, Out};
 use stateright::actor::model_timeout;
 
-use super::guarded::Deviation;
+use super::deviation::Deviation;
 use super::log::{Change, Entry};
 use super::replication::acknowledgement;
 use super::state::{Contact, Durable, Msg, Role, Server, ServerState, Timer};

@@ -6,7 +6,7 @@ use quorate::Id;
 use quorate::model::{Deviations, Ids};
 use serde::Serialize;
 
-use super::guarded::Deviation;
+use super::deviation::Deviation;
 use super::log::{Change, Entry, Log};
 use super::progress::Progress;
 use super::{Guards, Params};
