@@ -108,7 +108,7 @@ pub fn compare(
             let (paired, run) = search.retrace(&difference);
             let messages = difference.step.iter().flat_map(|(_, step)| &step.sent);
             sent.extend(messages.map(|message| implementation.describe_message(*message)));
-            (steps, mismatch, code) = (paired, Some(difference.mismatch), Some(implementation.code(&run)));
+            (steps, mismatch, code) = (paired, Some(difference.mismatch), implementation.code(&run, &|| true));
             Verdict::exhausted(model)
         }
     };

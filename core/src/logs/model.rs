@@ -336,7 +336,7 @@ impl Model {
     }
 
     /// The code of the run through these states, of which adjacent ones differ.
-    pub(super) fn code(&self, states: &[Box<[Word]>]) -> String {
+    pub(super) fn code(&self, states: &[Box<[Word]>], go_on: &dyn Fn() -> bool) -> Option<String> {
         let mut successors = Successors::default();
         let step = |pair: &[Box<[Word]>]| {
             self.cluster.successors(&pair[0], &mut successors);
@@ -345,11 +345,11 @@ impl Model {
                 successor.apply(&mut after);
                 after == pair[1]
             });
-            place.expect("a selected step that changes the state is one of the cluster's steps")
+            go_on().then(|| place.expect("a selected step that changes the state is one of the cluster's steps"))
         };
-        let path =
-            Path { steps: states.windows(2).map(step).collect(), states: states.to_vec(), ending: Ending::Found };
-        Code::of(&self.cluster, &path, &self.instance, "").text()
+        let steps = states.windows(2).map(step).collect::<Option<_>>()?;
+        let path = Path { steps, states: states.to_vec(), ending: Ending::Found };
+        Some(Code::of(&self.cluster, &path, &self.instance, "").text())
     }
 }
 

@@ -42,10 +42,14 @@ pub(super) fn check(
     }
     let name = entry.card().name;
     let quote = |place: &Place| place.text(&mut *files[place.file()?.0].again().ok()?);
+    let code = || {
+        let advice = "a limit was reached while the run was rebuilt; raise --memory or --time, or shorten the log";
+        bounded.search(|bounds| outcome.code_within(&model, bounds)).ok_or_else(|| Error::Undecided(advice.to_owned()))
+    };
     match shared.output {
         Output::Text => write!(streams.out, "{}", report::logs::checked_files(&outcome, &log, name, &quote))?,
         Output::Json => writeln!(streams.out, "{:#}", report::logs::checked_json(&outcome, &log))?,
-        Output::Code => writeln!(streams.out, "{}", outcome.code(&model))?,
+        Output::Code => writeln!(streams.out, "{}", code()?)?,
     }
     let note = match outcome.verdict {
         _ if !advice.is_empty() => Some(format!("the model explains this line with `{}`", advice.join("`, or with `"))),
@@ -60,7 +64,10 @@ pub(super) fn check(
     }
     let rejected = outcome.mismatch.as_ref().filter(|_| outcome.verdict.exit() == Exit::Differs);
     let failure = rejected.map(|mismatch| format!("No next step explains line {} of the log", mismatch.line));
-    let code = shared.explore.then(|| outcome.code(&model));
+    let code = match shared.explore.then(code).transpose() {
+        Err(_) if session.is_interrupted() => None,
+        code => code?,
+    };
     // The explorer needs their memory.
     drop((model, log));
     finish(session, &outcome.verdict, code, failure, bounded, streams)

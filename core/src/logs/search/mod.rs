@@ -126,20 +126,28 @@ impl Outcome {
     ///
     /// The run of a log with thousands of lines is not kept. It is searched for again, with memory for all its states.
     pub fn code(&self, model: &Model) -> String {
+        self.code_within(model, &Bounds::NONE).expect("nothing ends the search")
+    }
+
+    /// Like [`code`](Self::code). `None` if a limit is reached first.
+    pub fn code_within(&self, model: &Model, bounds: &Bounds<'_>) -> Option<String> {
         let (log, goal) = match &self.run {
-            Witness::Kept(run) => return run.code(model),
+            Witness::Kept(run) => return run.code(model, bounds.go_on),
             Witness::Forgotten(log, goal) => (log, *goal),
         };
         let mut run = Run::default();
         for attempt in ATTEMPTS {
-            let mut search = Search::new(model, log, goal, usize::MAX, &Bounds::NONE, attempt.keeping_all_points());
-            let is_found = search.run() == Break(Verdict::Accepted);
+            let mut search = Search::new(model, log, goal, usize::MAX, bounds, attempt.keeping_all_points());
+            let is_found = match search.run() {
+                Break(Verdict::Undecided(_)) if bounds.memory_bytes.is_some() || !(bounds.go_on)() => return None,
+                ended => ended == Break(Verdict::Accepted),
+            };
             run = search.run_to(search.ends()[0]);
             if is_found {
                 break;
             }
         }
-        run.code(model)
+        run.code(model, bounds.go_on)
     }
 }
 

@@ -17,8 +17,7 @@ fn campaigns(count: usize) -> String {
     "node=server0 timer=Campaign\n".repeat(count)
 }
 
-/// Checks a log within a limit on the search's own tables. `--memory` would also count the other tests of this process.
-fn within(megabytes: u64, network: NetworkKind, log: &str) -> Outcome {
+fn model_on(network: NetworkKind) -> Model {
     let (protocol, params) = ("etcd-election".to_owned(), [("bounded".to_owned(), ParamValue::Flag(false))].into());
     let instance = Instance {
         protocol,
@@ -27,7 +26,12 @@ fn within(megabytes: u64, network: NetworkKind, log: &str) -> Outcome {
         environment: Environment { network, ..Environment::default() },
     };
     let mapping = read_mapping(Source::file("map", COMPLETE)).unwrap();
-    let model = Model::new(find_entry(CATALOGUE, &instance.protocol).unwrap(), &instance, mapping).unwrap();
+    Model::new(find_entry(CATALOGUE, &instance.protocol).unwrap(), &instance, mapping).unwrap()
+}
+
+/// Checks a log within a limit on the search's own tables. `--memory` would also count the other tests of this process.
+fn within(megabytes: u64, network: NetworkKind, log: &str) -> Outcome {
+    let model = model_on(network);
     let bounds = Bounds { memory_bytes: Some(megabytes << 20), ..Bounds::NONE };
     logs::check(&model, &Log::parse(&model, log).unwrap(), 1_000_000, &bounds)
 }
@@ -38,6 +42,14 @@ fn lost_messages_do_not_pile_up() {
     // On a FIFO network they must stay.
     let kept = within(100, NetworkKind::Fifo, &campaigns(4_000));
     assert_eq!(kept.verdict, Verdict::Undecided("the limit on memory was reached".to_owned()));
+}
+
+#[test]
+fn rebuilding_the_run_of_a_log_ends_at_a_limit() {
+    let model = model_on(NetworkKind::Unordered);
+    let outcome = logs::check(&model, &Log::parse(&model, &campaigns(50)).unwrap(), 1_000_000, &Bounds::NONE);
+    assert_eq!(outcome.code_within(&model, &Bounds { go_on: &|| false, ..Bounds::NONE }), None);
+    assert!(outcome.code_within(&model, &Bounds::NONE).is_some_and(|code| code.len() > 200));
 }
 
 #[test]
