@@ -27,6 +27,12 @@ fn cpu_seconds() -> f64 {
     fields.split_whitespace().skip(11).take(4).filter_map(|ticks| ticks.parse::<f64>().ok()).sum::<f64>() / 100.0
 }
 
+/// `python3` may be a script of a version manager, which takes as long as the whole check of the counter.
+fn interpreter() -> String {
+    let output = std::process::Command::new("python3").args(["-c", "import sys; print(sys.executable)"]).output();
+    String::from_utf8_lossy(&output.expect("python3 runs").stdout).trim().to_owned()
+}
+
 /// The CPU seconds and the number of states of a full search on one thread.
 fn check(catalogue: &[&dyn Entry], words: &str) -> (f64, u64) {
     // A folder outside of the repository, whose specs are no part of this.
@@ -35,7 +41,9 @@ fn check(catalogue: &[&dyn Entry], words: &str) -> (f64, u64) {
         let source = format!("{}/../python/examples/{file}", env!("CARGO_MANIFEST_DIR"));
         std::fs::copy(source, folder.path().join(file)).expect("the example exists");
     }
-    let (session, start) = (Session { folder: folder.path().to_owned(), ..Session::new(catalogue) }, cpu_seconds());
+    let variables = [("QUORATE_PYTHON".to_owned(), interpreter())].into();
+    let session = Session { folder: folder.path().to_owned(), variables, ..Session::new(catalogue) };
+    let start = cpu_seconds();
     session.run(format!("check {words} --search full --threads 1 --output json").split(' '), &mut out, &mut Vec::new());
     let seconds = cpu_seconds() - start;
     let report: Json = serde_json::from_slice(&out).unwrap_or_else(|_| panic!("`{words}` is refused"));

@@ -133,10 +133,10 @@ pub mod paxos {
         }
         symmetric acceptor;
         always agreement(proposer) {
-            proposer.iter().all(|p| proposer.iter().all(|q| p.decided.zip(q.decided).is_none_or(|(p, q)| p == q)))
+            proposer.iter().all(|p| proposer.iter().all(|q| p.decided.is_none() || q.decided.is_none() || p.decided == q.decided))
         }
         always one_value_per_ballot(acceptor) {
-            acceptor.iter().all(|a| acceptor.iter().all(|b| a.vote.zip(b.vote).is_none_or(|(a, b)| a.0 != b.0 || a == b)))
+            acceptor.iter().all(|a| acceptor.iter().all(|b| a.vote.zip(b.vote).is_none_or(|(a, b)| a.0 != b.0 || a.1 == b.1)))
         }
         sometimes all_decide(proposer) { proposer.iter().all(|p| p.decided.is_some()) }
     }
