@@ -91,7 +91,8 @@
 //! body, and return what a [long property](crate::model::Property) returns.
 //!
 //! A body that uses only fields and the standard library is evaluated once for each value of those fields. One that
-//! calls your own functions or methods reads whole nodes. `in_flight`, or `history` together with a role, is evaluated
+//! calls your own functions or methods, or compares two plain variables, reads whole nodes.
+//! `in_flight`, or `history` together with a role, is evaluated
 //! in every state, and the reduced search cannot decide it.
 //!
 //! # Actors that exist already
