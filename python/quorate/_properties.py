@@ -290,7 +290,7 @@ always = _Decorator("always")
 sometimes = _Decorator("sometimes")
 """It returns True, or a sentence, in some reachable state."""
 always_step = _Decorator("always-step")
-"""It holds for every step that changes what it reads. `before(node)` is the node before the step."""
+"""It holds in each step that changes what it reads. `before(node)` is the node before the step."""
 no_deadlock = _Decorator("no-deadlock")
 """It holds in every state in which only a fault can change something."""
 eventually = _Decorator("eventually")

@@ -1,4 +1,4 @@
-"""A model is a protocol for every command, and runs only if the user has named it."""
+"""All commands accept a model, and it runs only if the user has named it."""
 
 import contextlib
 import json

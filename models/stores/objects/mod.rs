@@ -34,7 +34,7 @@
 //! write again, the first copy can make the second fail with 412. The network of a check loses and delays requests and
 //! replies. For an error from the store itself, choose one of [`Bucket::faults`] and pass it to [`Bucket::fail`].
 //!
-//! The model allows a 409 for every conditional write, because a request is one step and overlaps nothing.
+//! The model allows a 409 on any conditional write, because a request is one step and overlaps nothing.
 //!
 //! Not modelled: versioned buckets, multipart uploads, copies, ranges, conditional reads, times of modification, and
 //! lists of several pages. The model has not been compared with a running S3.
