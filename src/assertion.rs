@@ -13,7 +13,7 @@ use crate::run::{Checked, Job, Runner};
 ///
 /// The path is relative to the crate's `Cargo.toml`. With the feature `cli`, options of `quorate check` may follow the
 /// catalogue.
-#[cfg(not(feature = "cli"))]
+#[cfg(not(feature = "commands"))]
 #[macro_export]
 macro_rules! assert_spec {
     ($file:expr, $catalogue:expr $(,)?) => {
@@ -29,7 +29,7 @@ macro_rules! assert_spec {
 /// # Panics
 /// If a selected check is not as expected, or there is none.
 #[track_caller]
-#[cfg_attr(feature = "cli", allow(unreachable_pub, reason = "it is compiled only for its tests"))]
+#[cfg_attr(feature = "commands", allow(unreachable_pub, reason = "it is compiled only for its tests"))]
 pub fn assert_spec(folder: &str, file: &str, catalogue: &[&dyn Entry]) {
     // The harness would hide the output of `eprintln!` in a test that passes.
     let mut print = |line: &str| drop(writeln!(std::io::stderr(), "{file}: {line}"));

@@ -15,7 +15,17 @@
 //! `examples/counter` in the repository is a complete crate, and `docs/first-protocol.md` explains it. [`assert_spec!`] checks a spec in
 //! `cargo test`. A `stateright::Model` that is not made of actors can be checked through [`foreign`].
 //!
-//! The features `cli` and `explorer` are on by default. A crate that only checks its protocols in tests compiles faster without them.
+//! # Features
+//!
+//! | feature | adds |
+//! |---|---|
+//! | `cli` (default) | all of the others, and workers, compressed logs, `new`, `docs`, `man` and `completions` |
+//! | `commands` | [`cli`] with the commands that check a crate's own protocols and show their runs. `quorate new` chooses it |
+//! | `explorer` | [`explorer`] |
+//! | `python` | [`external`] and [`dynamic`] |
+//! | `histories` | [`logs::history`] |
+//!
+//! A crate that only checks its protocols in tests needs none of them.
 //!
 //! # Modules
 //!
@@ -67,9 +77,9 @@
 //! counts are comparable with stateright's. Deadlocks and liveness are decided as if such a message were gone: if that can matter,
 //! by a second search. `no_op = "consume"` removes it in the first search, and is the oracle for the second.
 
-#[cfg(any(test, not(feature = "cli")))]
+#[cfg(any(test, not(feature = "commands")))]
 mod assertion;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 pub mod cli;
 mod deprecated;
 #[cfg(feature = "explorer")]
@@ -78,26 +88,29 @@ pub mod explorer;
 pub mod external;
 #[cfg(feature = "cli")]
 mod network;
-#[cfg_attr(not(feature = "cli"), allow(dead_code, unreachable_pub, reason = "the command line uses the rest"))]
+#[cfg_attr(not(feature = "commands"), allow(dead_code, unreachable_pub, reason = "the command line uses the rest"))]
 mod program;
-#[cfg_attr(not(feature = "cli"), allow(dead_code, unused_imports, reason = "the command line uses the rest"))]
+#[cfg_attr(not(feature = "commands"), allow(dead_code, unused_imports, reason = "the command line uses the rest"))]
 pub mod project;
 pub mod report;
-#[cfg_attr(not(feature = "cli"), allow(dead_code, unused_imports, reason = "the command line uses the rest"))]
+#[cfg_attr(not(feature = "commands"), allow(dead_code, unused_imports, reason = "the command line uses the rest"))]
 pub mod run;
 pub mod short;
 pub mod spec;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 mod subcommand;
 mod text;
 
-#[cfg(not(feature = "cli"))]
+#[cfg(not(feature = "commands"))]
 #[doc(hidden)]
 pub use assertion::assert_spec;
 #[allow(deprecated)]
 pub use deprecated::walk;
+#[cfg(feature = "python")]
 #[doc(inline)]
-pub use quorate_core::{auto, cluster, dynamic, engine, exit, foreign, logs, machine, model, simulate, system, trace};
+pub use quorate_core::dynamic;
+#[doc(inline)]
+pub use quorate_core::{auto, cluster, engine, exit, foreign, logs, machine, model, simulate, system, trace};
 #[doc(inline)]
 pub use quorate_core::{choice_param, deviations, labels, params, rename, roles};
 use quorate_core::{memory, parallel, running, sort, wrap};

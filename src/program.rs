@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 
 use crate::cluster::{Entry, find_entry};
 use crate::sort::Arrange;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 use crate::subcommand::Subcommand;
 use crate::text::shell::shell_word;
 
@@ -18,7 +18,7 @@ static PROGRAM: OnceLock<Program> = OnceLock::new();
 pub struct Program {
     catalogue_path: Option<&'static str>,
     specs: Vec<(&'static str, &'static str)>,
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "commands")]
     subcommands: Vec<Subcommand>,
 }
 
@@ -39,7 +39,7 @@ impl Program {
     }
 
     /// Adds a subcommand. It also appears in the help, the completions and the man pages.
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "commands")]
     #[must_use]
     pub fn subcommand(mut self, subcommand: Subcommand) -> Self {
         self.subcommands.push(subcommand);
@@ -78,7 +78,7 @@ pub(crate) fn catalogue_path() -> &'static str {
 }
 
 /// The subcommands that the program has added.
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 pub(crate) fn subcommands() -> &'static [Subcommand] {
     PROGRAM.get().map_or(&[], |program| &program.subcommands)
 }

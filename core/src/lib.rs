@@ -9,6 +9,7 @@ pub mod auto;
 mod behaviour;
 pub mod cluster;
 mod deprecated;
+#[cfg(feature = "dynamic")]
 pub mod dynamic;
 pub mod engine;
 pub mod exit;

@@ -10,18 +10,23 @@
 //! | `commands/`, `added` | a file for each subcommand, which calls the library and prints; those of the program |
 //! | `terminal/` | the streams, the progress line and signals |
 //! | `output/` | reports and their destinations; artifacts |
-//! | `saved`, `stream` | traces, reports and codes as input; logs and histories as input |
-//! | `models`, `watch` | the models in files that a command names; checking them again when they change |
+//! | `saved`, `stream`, `unpacking` | traces, reports and codes as input; logs and histories as input |
+//! | `models`, `loading`, `watch` | the models in files that a command names; running them; checking them again when they change |
 //! | `bounded` | the limits of the commands that read them |
-//! | `hardware`, `walkers` | the disk and the workers of a search; random walks in child processes |
+//! | `hardware`, `workers`, `walkers` | the disk and the workers of a search; random walks in child processes |
 //! | `assert` | a spec as a test |
+//! | `absent` | errors in the place of what needs the feature `cli` |
 
+#[cfg(not(feature = "cli"))]
+mod absent;
 mod added;
 mod args;
 mod assert;
 mod bounded;
 mod commands;
 mod hardware;
+#[cfg(feature = "cli")]
+mod loading;
 mod models;
 mod output;
 mod saved;
@@ -29,8 +34,12 @@ mod stream;
 mod terminal;
 #[cfg(test)]
 mod tests;
+#[cfg(feature = "cli")]
+mod unpacking;
 mod walkers;
 mod watch;
+#[cfg(feature = "cli")]
+mod workers;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
@@ -43,6 +52,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use anstream::AutoStream;
 use clap::FromArgMatches;
 
+#[cfg(not(feature = "cli"))]
+use self::absent::{loading, unpacking, workers};
 use self::args::Cli;
 pub use self::assert::assert_spec;
 use self::terminal::plain::Plain;

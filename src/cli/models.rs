@@ -1,30 +1,20 @@
-//! Adds the models in files to the catalogue of a command.
+//! The models in files that a command names.
 
 use std::path::{Component, Path, PathBuf};
-use std::time::{Duration, Instant};
 
+use super::Session;
 use super::args::{Cli, Command, TraceCommand};
 use super::saved::is_run;
-use super::{Error, Session, Streams};
-use crate::cluster::{DynamicEntry, Entry};
-use crate::exit::Exit;
-use crate::external::{Loader, Model};
-use crate::project::profile::{MODEL_TIMEOUT, PYTHON};
 use crate::project::{Workspace, find, models};
-use crate::report::numbers::count;
-use crate::spec;
-
-/// With fewer calls, a run is short even if they take all of its time.
-const MANY_CALLS: u64 = 20_000;
 
 /// A file to load.
-struct Wanted {
+pub(super) struct Wanted {
     /// As the user would write it here.
-    path: PathBuf,
+    pub(super) path: PathBuf,
     /// Its spellings on the command line and in specs.
-    spellings: Vec<String>,
+    pub(super) spellings: Vec<String>,
     /// Whether the command cannot do without it.
-    is_needed: bool,
+    pub(super) is_needed: bool,
 }
 
 /// The models and specs that a command names.
@@ -60,9 +50,9 @@ fn targets(command: Option<&Command>) -> Targets<'_> {
         Command::Trace(TraceCommand::Check(args)) => of([&args.own.protocol]),
         Command::Trace(TraceCommand::Template(args)) => of([&args.own.protocol]),
         Command::Trace(TraceCommand::Compare(args)) => of([&args.own.implementation, &args.own.model]),
-        Command::Trace(_) | Command::Replay(_) | Command::Report(_) | Command::List(_) | Command::Docs(_) => {
-            any_of_project
-        }
+        Command::Trace(_) | Command::Replay(_) | Command::Report(_) | Command::List(_) => any_of_project,
+        #[cfg(feature = "cli")]
+        Command::Extra(super::args::extras::Extra::Docs(_)) => any_of_project,
         _ => Targets { words: Vec::new(), project: None },
     }
 }
@@ -133,71 +123,9 @@ impl Named {
         self.models.iter().map(|model| &model.path).chain(&self.specs)
     }
 
-    /// Runs a command with these models in its catalogue. `files` receives the paths of their sources.
-    pub(super) fn run(
-        &self,
-        session: &Session<'_>,
-        streams: &mut Streams<'_>,
-        files: &mut dyn FnMut(Vec<PathBuf>),
-        command: impl FnOnce(&Session<'_>, &mut Streams<'_>) -> Result<Exit, Error>,
-    ) -> Result<Exit, Error> {
-        if self.models.is_empty() {
-            return command(session, streams);
-        }
-        let (loader, started) = (loader(session)?, Instant::now());
-        let mut loaded: Vec<(Model, DynamicEntry)> = Vec::new();
-        for Wanted { path, spellings, is_needed } in &self.models {
-            let file = path.display().to_string();
-            let load = || {
-                // Traces have only the name of the file.
-                if let Some((_, other)) =
-                    loaded.iter().find(|(_, it)| path.file_name() == Some(it.card().name.as_ref()))
-                {
-                    return Err(format!("{} has the same name; rename one of them", other.file().unwrap_or_default()));
-                }
-                let model = loader.load(&session.folder.join(path))?;
-                let entry = model.entry()?.in_file(&file, spellings);
-                Ok((model, entry))
-            };
-            match load() {
-                Ok(model) => loaded.push(model),
-                Err(error) if *is_needed => return Err(Error::Usage(format!("{file}: {error}"))),
-                Err(error) => streams.note(&format!("{file} is not loaded: {error}")),
-            }
-        }
-        files(loaded.iter().flat_map(|(model, _)| model.files()).collect());
-        let entries = loaded.iter().map(|(_, entry)| entry as &dyn Entry);
-        let catalogue: Vec<&dyn Entry> = entries.chain(session.catalogue.iter().copied()).collect();
-        let exit = command(&session.with(&catalogue, &session.interrupted), streams);
-        for (model, entry) in &loaded {
-            slow_note(entry.card().name, model.calls(), started.elapsed()).inspect(|note| streams.note(note));
-        }
-        exit
+    pub(super) fn models(&self) -> &[Wanted] {
+        &self.models
     }
-}
-
-fn loader(session: &Session<'_>) -> Result<Loader, Error> {
-    let mut loader = Loader::default();
-    if let Some(python) = session.variable(PYTHON) {
-        loader = loader.python(python);
-    }
-    if let Some(timeout) = session.variable(MODEL_TIMEOUT) {
-        let invalid = |expected| Error::Usage(format!("{MODEL_TIMEOUT}: expected {expected}"));
-        loader = loader.timeout(spec::duration(timeout).map_err(invalid)?);
-    }
-    Ok(loader)
-}
-
-/// A note for a run that has spent most of its time in the model.
-fn slow_note(name: &str, (calls, waited): (u64, Duration), elapsed: Duration) -> Option<String> {
-    (calls >= MANY_CALLS && waited > elapsed * 3 / 4).then(|| {
-        format!(
-            "most of the time went into {} calls of {name}: one for each distinct state and event of a node, and for \
-             each combination of the fields that a property reads\n  \
-             divide the state among more nodes, let properties read fewer fields, or write the model in Rust",
-            count(calls)
-        )
-    })
 }
 
 /// The arguments that give another process of this program the same models.

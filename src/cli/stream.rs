@@ -4,10 +4,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, Read, Seek, Write};
 use std::path::Path;
 
-use flate2::bufread::MultiGzDecoder;
-use ruzstd::decoding::{FrameDecoder, StreamingDecoder};
-
-use super::{Error, Session};
+use super::{Error, Session, unpacking};
 use crate::project::text::{Text, is_utf_16};
 
 /// Formats that are recognised but not read, by their first bytes, with a command that unpacks them.
@@ -56,8 +53,8 @@ fn text(bytes: impl Read + 'static) -> io::Result<Box<dyn BufRead>> {
         return Err(io::Error::other(format!("only gzip and zstd are unpacked; pipe `{command}` into `-`")));
     }
     let (head, mut bytes) = peek(match head[..] {
-        [0x1F, 0x8B, ..] => Box::new(MultiGzDecoder::new(bytes)),
-        [0x28, 0xB5, 0x2F, 0xFD, ..] => Box::new(Frames(Some(frame(bytes)?))),
+        [0x1F, 0x8B, ..] => unpacking::gzip(bytes)?,
+        [0x28, 0xB5, 0x2F, 0xFD, ..] => unpacking::zstd(bytes)?,
         _ => bytes,
     })?;
     if !is_utf_16(&head) {
@@ -84,27 +81,5 @@ impl Read for Copying {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let count = self.pipe.read(buffer)?;
         self.copy.write_all(&buffer[..count]).map(|()| count)
-    }
-}
-
-type Frame = StreamingDecoder<Box<dyn BufRead>, FrameDecoder>;
-
-fn frame(bytes: Box<dyn BufRead>) -> io::Result<Frame> {
-    StreamingDecoder::new(bytes).map_err(io::Error::other)
-}
-
-/// All frames of a zstd file. The decoder ends after one, which would silently cut a log.
-struct Frames(Option<Frame>);
-
-impl Read for Frames {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        while let Some(current) = &mut self.0 {
-            let count = current.read(buffer)?;
-            if count > 0 || buffer.is_empty() || current.get_mut().fill_buf()?.is_empty() {
-                return Ok(count);
-            }
-            self.0 = self.0.take().map(|ended| frame(ended.into_inner())).transpose()?;
-        }
-        Ok(0)
     }
 }

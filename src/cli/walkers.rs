@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use super::hardware::LocalWorker;
 use super::terminal::{Streams, signals};
 use super::{Error, Session, models};
 use crate::exit::Exit;
@@ -17,6 +16,16 @@ use crate::run::share::{Answer, WalkJob};
 use crate::run::take_walks;
 use crate::simulate::tally::Tally;
 use crate::simulate::{Progress, Stopped};
+
+/// A child process. Dropping it ends the process.
+pub(super) struct LocalWorker(pub(super) std::process::Child);
+
+impl Drop for LocalWorker {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 

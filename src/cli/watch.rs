@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime};
 
+use super::loading::with_models;
 use super::models::Named;
 use super::{Error, Session, Streams};
 use crate::exit::Exit;
@@ -72,7 +73,7 @@ pub(super) fn watch(
                 is_over.store(true, Ordering::Relaxed);
             });
             let round = session.with(session.catalogue, &is_over);
-            if let Err(error) = named.run(&round, streams, &mut |files| stamps.add(files), check) {
+            if let Err(error) = with_models(&round, named.models(), streams, &mut |files| stamps.add(files), check) {
                 streams.error(&error);
             }
             let waiting = paint(FAINT, "waiting for a change; Ctrl-C stops");

@@ -25,8 +25,9 @@ pub(crate) mod cause;
 mod comparison;
 mod formats;
 mod grid;
+#[cfg(feature = "histories")]
 pub mod history;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 pub(crate) mod incidents;
 pub mod logs;
 mod mistakes;
@@ -61,7 +62,7 @@ pub use terminal::failures::{failures, failures_in, unused_faults};
 pub use terminal::single::{single, single_in};
 pub use terminal::table::{Table, status, total};
 pub use warnings::warnings;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 pub(crate) use {
     formats::html::trace_page,
     formats::markdown::{Artifact, labelled_page, report_with_artifacts},

@@ -24,6 +24,7 @@ pub(super) fn describe(check: &Check, entry: &dyn Entry, properties: &[PropertyC
 }
 
 /// Builds the system that [`describe`] has described.
+#[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only the command `worker` calls it"))]
 pub(crate) fn build(catalogue: &[&dyn Entry], job: &str) -> Result<Box<dyn Explain>, String> {
     let Job { instance, reductions, properties, revision } =
         serde_json::from_str(job).map_err(|error| error.to_string())?;

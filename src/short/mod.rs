@@ -138,7 +138,7 @@ pub mod generated {
 /// ```ignore
 /// quorate::main!(Counter, lock::Lock);
 /// ```
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 #[macro_export]
 macro_rules! main {
     ($($protocol:ty),+ $(,)?) => {

@@ -11,6 +11,7 @@ use crate::parallel;
 use crate::reduced::{Bursts, Cache};
 use crate::running;
 use crate::simulate::{self, Strategy, Walks};
+use crate::sort::Arrange;
 use crate::system::PropertySet;
 
 /// The walks of one batch. A batch is the unit after which findings count, so it does not depend on the threads.
@@ -141,7 +142,7 @@ impl<'a> Walking<'a> {
             let steps: u64 = batch.iter().map(|(steps, ..)| steps).sum();
             let bytes = system.table_bytes() + batch.iter().map(|(.., bytes)| bytes).sum::<usize>();
             let mut paths: Vec<_> = batch.iter().flat_map(|(_, paths, _)| paths).collect();
-            paths.sort_unstable_by_key(|(length, number, ix, _)| (*length, *number, *ix));
+            paths.arrange_by_key(|(length, number, ix, _)| (*length, *number, *ix));
             for (_, _, ix, path) in paths {
                 let _ = part.own(self.found()).contains(*ix) || self.task.confirm(part, *ix, path, &mut self.found);
             }
@@ -169,7 +170,7 @@ impl<'a> Walking<'a> {
         };
         let own = part.own(open);
         let mut walked = Walks::new(&settings).judging(own, self.task.settings().fairness).take(part.system(), &Silent);
-        walked.meetings.sort_by_key(|meeting| meeting.path.steps.len());
+        walked.meetings.arrange_by_key(|meeting| meeting.path.steps.len());
         for meeting in walked.meetings.iter().filter(|meeting| own.contains(meeting.property_ix)) {
             let ix = meeting.property_ix;
             let _ = part.own(self.found()).contains(ix) || self.task.confirm(part, ix, &meeting.path, &mut self.found);

@@ -9,6 +9,7 @@
 //! protocols that are described at run time.
 
 mod data;
+#[cfg(feature = "dynamic")]
 pub(crate) mod dynamic;
 mod labeller;
 mod outline;

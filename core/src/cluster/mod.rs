@@ -203,6 +203,7 @@
 mod any;
 mod census;
 mod checkpoint;
+#[cfg(feature = "dynamic")]
 mod dynamic;
 mod entry;
 mod explain;
@@ -224,6 +225,7 @@ mod verify;
 mod words;
 
 pub use any::AnyCluster;
+#[cfg(feature = "dynamic")]
 pub use dynamic::DynamicEntry;
 pub(crate) use entry::ClusterBuilder;
 pub use entry::{AssumptionCard, Entry, Instance, Roles, entry};

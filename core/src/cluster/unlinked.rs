@@ -9,6 +9,7 @@ use super::steps::{Move, Step, Steps, read_moves};
 use super::words::Words;
 use crate::behaviour::{Kind, Reads};
 use crate::model::NetworkKind;
+use crate::sort::Arrange;
 use crate::store::memo::PairMemo;
 use crate::system::{ActionKind, Delivery, NodeStep, NodeSystem, Receipt, ShowsIn, Successors, Word};
 
@@ -84,8 +85,9 @@ impl<'a> Unlinked<'a> {
                 (receipts.len(), |(_, message): &Receipt| self.graphs.message(receiver, *message).message);
             receipts.extend(self.graphs.bundle(receiver, bundle).iter().map(|message| (receiver as u32, *message)));
             if !self.steps.rules().has_channels() {
-                receipts[start..]
-                    .sort_by(|one, other| self.graphs.behaviour().compare(Kind::Message, number(one), number(other)));
+                receipts[start..].arrange_by(|one, other| {
+                    self.graphs.behaviour().compare(Kind::Message, number(one), number(other))
+                });
             }
         }
         receipts.into()

@@ -37,6 +37,7 @@ mod advice;
 mod breach;
 mod compare;
 mod coverage;
+#[cfg(feature = "histories")]
 pub mod history;
 mod line;
 mod lines;

@@ -222,25 +222,6 @@ pub(crate) struct HardwareArgs {
     pub(crate) workers: Option<u8>,
 }
 
-#[derive(Args, Debug)]
-pub(crate) struct WorkerArgs {
-    /// Listen on this address; `0.0.0.0` accepts other machines
-    #[arg(long, value_name = "HOST[:PORT]", default_value = "127.0.0.1:7411")]
-    pub(crate) listen: String,
-    /// Number of threads [default: one for each core]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
-    pub(crate) threads: Option<u16>,
-    /// Memory limit: `512M`, `2G` [default: three quarters of the free memory]
-    #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]
-    pub(crate) memory: Option<u64>,
-    /// Keep states in this folder, so that a search continues past the memory limit
-    #[arg(long, value_name = "FOLDER")]
-    pub(crate) disk: Option<PathBuf>,
-    /// Give up if the run does not begin within this time
-    #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = expected(spec::duration))]
-    pub(crate) wait: Duration,
-}
-
 #[derive(Args, Debug, Default)]
 #[command(next_help_heading = "Report")]
 pub(crate) struct ReportArgs {

@@ -1,11 +1,11 @@
-//! The arguments of `trace check`, `trace template`, `trace compare` and `history check`.
+//! The arguments of `trace check`, `trace template` and `trace compare`.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
-use clap::{Args, Subcommand, ValueEnum};
+use clap::{Args, ValueEnum};
 
-use super::values::{FormatArg, expected};
+use super::values::expected;
 use crate::spec::{self};
 
 #[derive(Args, Debug)]
@@ -78,46 +78,6 @@ pub(crate) struct LimitArgs {
     /// Memory limit: `512M`, `2G` [default: three quarters of the free memory]
     #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]
     pub(crate) memory: Option<u64>,
-}
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum HistoryCommand {
-    /// Decide whether a history is linearizable, and name the first call that no order explains
-    ///
-    /// The exit code is 0 if it is linearizable, 1 if it is not, and 3 if a limit ends the search.
-    Check(HistoryArgs),
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct HistoryArgs {
-    /// The history: Jepsen's EDN or text, or JSON lines, perhaps compressed; `-` for standard input
-    pub(crate) file: PathBuf,
-    /// What the calls are made to
-    #[arg(long, value_name = "OBJECT")]
-    pub(crate) model: HistoryModel,
-    /// The value of every key before the first call
-    #[arg(long, value_name = "VALUE", default_value = "nil", allow_negative_numbers = true)]
-    pub(crate) initial: String,
-    #[command(flatten)]
-    pub(crate) limits: LimitArgs,
-    /// Output format
-    #[arg(long, value_name = "FORMAT", default_value = "text")]
-    pub(crate) output: FormatArg,
-    /// Open the first unexplained call in the explorer, with the calls before it
-    #[arg(long, conflicts_with = "output")]
-    pub(crate) explore: bool,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum HistoryModel {
-    /// read and write
-    Register,
-    /// read, write and cas
-    CasRegister,
-    /// get, put, append, cas and delete
-    Kv,
-    /// acquire and release
-    Lock,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -1,6 +1,8 @@
 //! The command line, as clap parses it.
 
 mod check;
+#[cfg(feature = "cli")]
+pub(crate) mod extras;
 mod groups;
 pub(crate) mod logs;
 mod model;
@@ -9,7 +11,7 @@ mod simulate;
 mod trace;
 mod values;
 
-pub(crate) use self::check::{AuditArgs, CheckArgs, HardwareArgs, UndecidedArg, VariantsArgs, WorkerArgs};
+pub(crate) use self::check::{AuditArgs, CheckArgs, HardwareArgs, UndecidedArg, VariantsArgs};
 pub(crate) use self::groups::with_groups;
 pub(crate) use self::model::{InstanceArgs, WithInstance};
 pub(crate) use self::share::{MergeArgs, ReportCommand};
@@ -73,9 +75,6 @@ pub(crate) enum Command {
     /// Show, compare, minimise or convert traces, or check a log against a protocol
     #[command(subcommand)]
     Trace(TraceCommand),
-    /// Decide whether a recorded history of calls is linearizable
-    #[command(subcommand)]
-    History(logs::HistoryCommand),
     /// Merge the reports of several runners
     #[command(subcommand)]
     Report(ReportCommand),
@@ -100,12 +99,6 @@ pub(crate) enum Command {
     /// Runs each check of a correct protocol again with every deviation, in the same instance, and shows for each property that
     /// holds which deviation breaks it. The exit code is 1 if nothing breaks a property: it may hold vacuously.
     Audit(AuditArgs),
-    /// Lend this machine to one run of `check --hosts`
-    ///
-    /// All machines need the same executable, and the same secret in QUORATE_SECRET. The worker ends with the run.
-    Worker(WorkerArgs),
-    /// Write a crate with a small protocol, a spec, a test and a workflow for CI
-    New(NewArgs),
     /// Write a commented spec for a protocol
     Init(InitArgs),
     /// Print the JSON Schema of specs, reports or traces
@@ -113,23 +106,9 @@ pub(crate) enum Command {
         /// Name of the schema [default: list all schemas]
         name: Option<String>,
     },
-    /// Print a completion script for a shell
-    Completions {
-        /// Name of the shell
-        shell: clap_complete::Shell,
-    },
-    /// Write man pages
-    Man {
-        /// Write a page for each command to this folder [default: print the page of `quorate`]
-        folder: Option<PathBuf>,
-    },
-    /// Write a website with a page for each protocol
-    ///
-    /// Each page has the source and the model of a protocol, its parameters, deviations and properties, the verdict of each
-    /// check, and the shortest counterexamples. These come from the small checks of the project's specs, which are run.
-    ///
-    /// The pages are plain HTML without scripts.
-    Docs(DocsArgs),
+    #[cfg(feature = "cli")]
+    #[command(flatten)]
+    Extra(extras::Extra),
 }
 
 #[derive(Args, Debug, Default)]
@@ -178,30 +157,9 @@ pub(crate) struct ShowArgs {
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct NewArgs {
-    /// The folder to write, and the name of the crate and of its protocol
-    pub(crate) name: PathBuf,
-    /// Write a model in Python and its spec instead, which need no compiler
-    #[arg(long, conflicts_with = "quorate")]
-    pub(crate) python: bool,
-    /// Where the crate gets quorate: a folder, or a git URL with an optional `#REVISION` [default: the source of this program]
-    #[arg(long, value_name = "FOLDER|URL")]
-    pub(crate) quorate: Option<String>,
-}
-
-#[derive(Args, Debug)]
 pub(crate) struct InitArgs {
     /// Name of the protocol; `quorate list` shows all
     pub(crate) protocol: String,
     /// The file to write; `-` for standard output [default: specs/PROTOCOL.toml]
     pub(crate) file: Option<PathBuf>,
-}
-
-#[derive(Args, Debug)]
-pub(crate) struct DocsArgs {
-    /// The folder to write to; `index.html` is the first page
-    pub(crate) folder: PathBuf,
-    /// Number of threads [default: one for each core]
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..))]
-    pub(crate) threads: Option<u16>,
 }

@@ -2,26 +2,23 @@
 
 mod audit;
 mod check;
-mod docs;
 mod explore;
-mod history;
+#[cfg(feature = "cli")]
+mod extras;
 mod incidents;
 mod init;
 mod list;
 mod logs;
-mod manual;
 mod merge;
-mod new;
 mod replay;
 mod schema;
 mod show;
 mod simulate;
 mod trace;
 mod variants;
-mod worker;
 
-use crate::cli::args::logs::HistoryCommand;
 use crate::cli::args::{CheckArgs, Cli, Command, ReportCommand};
+use crate::cli::loading::with_models;
 use crate::cli::models::Named;
 use crate::cli::watch::watch;
 use crate::cli::{Error, Session, Streams};
@@ -43,8 +40,9 @@ pub(super) fn run(
                 check::check(session, args, streams)
             })
         }
-        _ => Named::by(session, &cli)
-            .run(session, streams, &mut drop, |session, streams| dispatch(session, cli, command, streams)),
+        _ => with_models(session, Named::by(session, &cli).models(), streams, &mut drop, |session, streams| {
+            dispatch(session, cli, command, streams)
+        }),
     }
 }
 
@@ -53,7 +51,6 @@ fn dispatch(session: &Session<'_>, cli: Cli, command: String, streams: &mut Stre
         Command::Check(args) => check::check(session, &CheckArgs { command, ..*args }, streams),
         Command::Simulate(args) => simulate::simulate(session, &args, streams),
         Command::Trace(command) => trace::trace(session, &command, streams),
-        Command::History(HistoryCommand::Check(args)) => history::check(session, &args, streams),
         Command::Explore(args) => explore::explore(session, &args, streams),
         Command::Replay(args) => replay::replay(session, &args, streams),
         Command::Report(ReportCommand::Merge(args)) => merge::merge(session, &args, command, streams),
@@ -62,12 +59,9 @@ fn dispatch(session: &Session<'_>, cli: Cli, command: String, streams: &mut Stre
         Command::Show(args) => show::show(session, &args, streams),
         Command::Variants(args) => variants::variants(session, &args, streams),
         Command::Audit(args) => audit::audit(session, &args, streams),
-        Command::Worker(args) => worker::worker(session, &args, streams),
-        Command::New(args) => new::new(session, &args, streams),
         Command::Init(args) => init::init(session, &args, streams),
         Command::Schema { name } => schema::schema(name.as_deref(), streams),
-        Command::Completions { shell } => manual::completions(shell, streams),
-        Command::Man { folder } => manual::man(session, folder.as_deref(), streams),
-        Command::Docs(args) => docs::docs(session, &args, streams),
+        #[cfg(feature = "cli")]
+        Command::Extra(command) => extras::run(session, command, streams),
     }
 }

@@ -50,7 +50,7 @@ impl NewCrate {
         if RESERVED.split_whitespace().any(|reserved| reserved == name.replace('_', "-")) {
             return Err(Error::Usage(format!("`{name}` is reserved in Rust or by quorate: choose another name")));
         }
-        let dependencies = vec![origin.dependency("quorate")];
+        let dependencies = vec![origin.dependency("quorate", r#", default-features = false, features = ["commands"]"#)];
         let new = Self { folder: folder.to_owned(), name, origin, dependencies, files: BTreeMap::new() };
         Ok(new
             .file(".gitignore", "/target\n/quorate-out\n/.quorate\n")
@@ -63,6 +63,7 @@ impl NewCrate {
     }
 
     /// Adds a small protocol with a spec and a test.
+    #[cfg(feature = "cli")]
     #[must_use]
     pub(crate) fn with_first_protocol(self) -> Self {
         let named = |text: &str| text.replace("NAME", &self.name.replace('_', "-"));
@@ -88,7 +89,7 @@ impl NewCrate {
     /// Adds `quorate-stores`, from where quorate comes.
     #[must_use]
     pub fn with_stores(self) -> Self {
-        let line = self.origin.dependency("quorate-stores");
+        let line = self.origin.dependency("quorate-stores", "");
         self.dependency(line)
     }
 

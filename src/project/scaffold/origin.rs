@@ -59,30 +59,31 @@ impl Origin {
         }
     }
 
-    /// The line of `[dependencies]` for `quorate` or `quorate-stores`.
-    pub(super) fn dependency(&self, package: &str) -> String {
-        match &self.0 {
-            Source::Checkout(root) if package == "quorate" => by_path(package, root),
-            Source::Checkout(root) => by_path(package, &root.join("models/stores")),
-            Source::Package(quorate) => by_path(package, &beside(quorate, package)),
+    /// The line of `[dependencies]` for `quorate` or `quorate-stores`. `more` follows the source.
+    pub(super) fn dependency(&self, package: &str, more: &str) -> String {
+        let source = match &self.0 {
+            Source::Checkout(root) if package == "quorate" => by_path(root),
+            Source::Checkout(root) => by_path(&root.join("models/stores")),
+            Source::Package(quorate) => by_path(&beside(quorate, package)),
             Source::Git { url, revision } => {
                 let revision = revision.as_ref().map(|revision| format!(", rev = {}", Value::from(revision)));
-                format!("{package} = {{ git = {}{} }}", Value::from(url), revision.unwrap_or_default())
+                format!("git = {}{}", Value::from(url), revision.unwrap_or_default())
             }
-            Source::Registry => format!("{package} = \"={}\"", env!("CARGO_PKG_VERSION")),
-        }
+            Source::Registry => format!("version = \"={}\"", env!("CARGO_PKG_VERSION")),
+        };
+        format!("{package} = {{ {source}{more} }}")
     }
 
     /// What follows the dependencies: packages name one another by version, as if they were in a registry.
     pub(super) fn patches(&self) -> String {
-        let Source::Package(quorate) = &self.0 else { return String::new() };
-        let lines = PACKAGES.map(|package| by_path(package, &beside(quorate, package)));
+        let Source::Package(_) = &self.0 else { return String::new() };
+        let lines = PACKAGES.map(|package| self.dependency(package, ""));
         format!("\n\n[patch.crates-io]\n{}", lines.join("\n"))
     }
 }
 
-fn by_path(package: &str, path: &Path) -> String {
-    format!("{package} = {{ path = {} }}", Value::from(path.to_string_lossy().as_ref()))
+fn by_path(path: &Path) -> String {
+    format!("path = {}", Value::from(path.to_string_lossy().as_ref()))
 }
 
 /// `quorate-core-0.1.0` is beside `quorate-0.1.0`.
@@ -127,7 +128,7 @@ mod tests {
     use super::*;
 
     fn line(named: &str) -> String {
-        Origin::find(Some(named), Path::new(".")).unwrap().dependency("quorate")
+        Origin::find(Some(named), Path::new(".")).unwrap().dependency("quorate", "")
     }
 
     #[test]
@@ -156,7 +157,10 @@ mod tests {
     #[test]
     fn unpacked_packages_are_patched_in() {
         let origin = Origin(Source::Package("/in/quorate-0.1.0".into()));
-        assert_eq!(origin.dependency("quorate-stores"), r#"quorate-stores = { path = "/in/quorate-stores-0.1.0" }"#);
+        assert_eq!(
+            origin.dependency("quorate-stores", ""),
+            r#"quorate-stores = { path = "/in/quorate-stores-0.1.0" }"#
+        );
         assert!(origin.patches().contains(r#"quorate-core = { path = "/in/quorate-core-0.1.0" }"#));
     }
 }

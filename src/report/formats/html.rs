@@ -41,7 +41,7 @@ pub(in crate::report) fn report(run: &Run<'_>) -> String {
 }
 
 /// The offline page of one trace of a check; `None` if the trace does not replay.
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 pub(crate) fn trace_page(run: &Run<'_>, checked: &Checked, trace: &Trace) -> Option<String> {
     Some(Page::of(replayed(run, checked, trace)?).html())
 }

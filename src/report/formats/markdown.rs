@@ -17,7 +17,7 @@ use crate::text::visible::visible;
 use crate::trace::{Labels, Trace, story_labelled};
 
 /// The offline page of a failure among the artifacts of a CI job.
-#[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only the command line writes artifacts"))]
+#[cfg_attr(not(feature = "commands"), allow(dead_code, reason = "only the command line writes artifacts"))]
 pub(crate) struct Artifact<'a> {
     pub(crate) trace: &'a Trace,
     pub(crate) file: String,

@@ -5,6 +5,6 @@ mod code_file;
 pub(super) mod detail;
 pub(super) mod failures;
 pub(super) mod single;
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 pub(super) mod summary;
 pub(super) mod table;

@@ -38,7 +38,7 @@ impl Table {
     }
 
     /// The complete table of finished checks.
-    #[cfg(feature = "cli")]
+    #[cfg(feature = "commands")]
     pub(in crate::report) fn whole(width: usize, checks: &[&Checked]) -> String {
         let rows = checks.iter().map(|one| (&one.check, verdicts::found(one)));
         let mut table = Self::fit(width, &rows.collect::<Vec<_>>());

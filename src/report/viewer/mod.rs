@@ -27,7 +27,7 @@ pub use assets::{ASSETS, Asset, import_map, served, sha256_base64};
 pub use calls::Call;
 pub use diagram::{Arrow, Band, Diagram, Event, Flag, Span};
 pub use findings::{Found, OrderTold, PropertyTold};
-#[cfg(feature = "cli")]
+#[cfg(feature = "commands")]
 pub(crate) use html::PAGE_DATA_TAG;
 pub use html::{CheckLine, Export, Offline, OfflineRun, html};
 pub(crate) use html::{Explanation, Page, PageCheck, PageRun};

@@ -1,6 +1,6 @@
 //! `quorate docs`: a website with a page for each protocol.
 
-use crate::cli::args::DocsArgs;
+use crate::cli::args::extras::DocsArgs;
 use crate::cli::output::artifacts;
 use crate::cli::terminal::progress::shown;
 use crate::cli::{Session, Streams};

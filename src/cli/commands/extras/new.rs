@@ -1,6 +1,6 @@
 //! `quorate new`: writes a crate, or a Python file, with a small protocol.
 
-use crate::cli::args::NewArgs;
+use crate::cli::args::extras::NewArgs;
 use crate::cli::{Session, Streams};
 use crate::exit::Exit;
 use crate::project::scaffold::python::write_python;

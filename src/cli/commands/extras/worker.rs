@@ -2,8 +2,9 @@
 
 use std::net::TcpListener;
 
-use crate::cli::args::WorkerArgs;
-use crate::cli::hardware::{LISTENING, disk_folder};
+use crate::cli::args::extras::WorkerArgs;
+use crate::cli::hardware::disk_folder;
+use crate::cli::workers::LISTENING;
 use crate::cli::{Error, Session, Streams};
 use crate::engine::{Allowance, serve};
 use crate::exit::Exit;

@@ -2,7 +2,7 @@
 
 use super::explore;
 use super::logs::usage;
-use crate::cli::args::logs::{HistoryArgs, HistoryModel};
+use crate::cli::args::extras::{HistoryArgs, HistoryModel};
 use crate::cli::args::{ExploreArgs, FormatArg};
 use crate::cli::bounded::Bounded;
 use crate::cli::stream::Stream;

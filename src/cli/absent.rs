@@ -1,0 +1,71 @@
+//! Without the feature `cli`, these take the place of the modules of the same names. Each says what is missing.
+
+/// The error for something that this program cannot do.
+fn needs_cli(what: &str) -> String {
+    format!("this program was built without {what}: add \"cli\" to the features of quorate in its Cargo.toml")
+}
+
+pub(super) mod loading {
+    use std::path::PathBuf;
+
+    use crate::cli::models::Wanted;
+    use crate::cli::{Error, Session, Streams};
+    use crate::exit::Exit;
+
+    pub(in crate::cli) fn with_models(
+        session: &Session<'_>,
+        models: &[Wanted],
+        streams: &mut Streams<'_>,
+        _files: &mut dyn FnMut(Vec<PathBuf>),
+        command: impl FnOnce(&Session<'_>, &mut Streams<'_>) -> Result<Exit, Error>,
+    ) -> Result<Exit, Error> {
+        match models.iter().find(|model| model.is_needed) {
+            Some(model) => {
+                Err(Error::Usage(format!("{}: {}", model.path.display(), super::needs_cli("models in files"))))
+            }
+            None => command(session, streams),
+        }
+    }
+}
+
+pub(super) mod unpacking {
+    use std::io::{self, BufRead, Read};
+
+    pub(in crate::cli) use self::gzip as zstd;
+
+    pub(in crate::cli) fn gzip(_: Box<dyn BufRead>) -> io::Result<Box<dyn Read>> {
+        Err(io::Error::other(super::needs_cli("gzip and zstd")))
+    }
+}
+
+pub(super) mod workers {
+    use std::path::Path;
+
+    use crate::cli::{Error, Session, Streams};
+    use crate::engine::{Allowance, Link};
+
+    pub(in crate::cli) enum Workers {}
+
+    impl Workers {
+        pub(in crate::cli) fn of_hosts(_: &Session<'_>, _: &Path, _: &mut Streams<'_>) -> Result<Option<Self>, Error> {
+            Err(Error::Usage(super::needs_cli("workers")))
+        }
+
+        pub(in crate::cli) fn local(
+            _: &Session<'_>,
+            _: u8,
+            _: Allowance<'_>,
+            _: &mut Streams<'_>,
+        ) -> Result<Option<Self>, Error> {
+            Err(Error::Usage(super::needs_cli("workers")))
+        }
+
+        pub(in crate::cli) fn has_panicked(&self) -> bool {
+            match *self {}
+        }
+
+        pub(in crate::cli) fn link(&self) -> &dyn Link {
+            match *self {}
+        }
+    }
+}
