@@ -35,6 +35,10 @@ pub mod trace;
 #[doc(hidden)]
 pub mod wrap;
 
+/// The `opt-level` of this crate.
+#[doc(hidden)]
+pub const OPT_LEVEL: &str = env!("QUORATE_OPT_LEVEL");
+
 // The macros refer to these names.
 #[doc(hidden)]
 pub use stateright::actor::{Actor, Envelope, Id, Out};

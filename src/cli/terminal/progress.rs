@@ -15,6 +15,19 @@ const LINE_EVERY: Duration = Duration::from_secs(10);
 /// A run that is shorter than this needs no line.
 const SILENCE: Duration = Duration::from_millis(300);
 
+/// A run that takes this long is worth the time to optimise the engine.
+const WORTH_OPTIMISING: Duration = Duration::from_secs(10);
+
+/// What to do about an engine that was compiled at this level, if it is slow.
+fn speed_note(opt_level: &str) -> Option<String> {
+    (!["2", "3"].contains(&opt_level)).then(|| {
+        format!(
+            "searches are several times as fast if quorate-core has opt-level 2, and not {opt_level}\n  \
+             set it under `[profile.release.package]` in Cargo.toml, and run with `--release`"
+        )
+    })
+}
+
 /// Calls `run` with a listener that shows progress and notes, and passes the other updates to `print`.
 pub(crate) fn shown<'w, T>(
     session: &Session<'_>,
@@ -23,7 +36,12 @@ pub(crate) fn shown<'w, T>(
     mut print: impl FnMut(Update<'_>, &Board<'_>, &mut Streams<'w>),
 ) -> T {
     let mut line = Line { live_width: session.live_width, started: Instant::now(), last: None, on_screen: 0 };
+    let mut speed_note = speed_note(quorate_core::OPT_LEVEL);
     let result = run(&mut |update, board| {
+        if let Some(note) = speed_note.take_if(|_| line.started.elapsed() > WORTH_OPTIMISING) {
+            line.clear(streams.err);
+            streams.note(&note);
+        }
         if !matches!(update, Update::Tick) {
             line.clear(streams.err);
         }
@@ -216,5 +234,13 @@ mod tests {
             row[..written.len()].copy_from_slice(&written);
         }
         assert!(screen.contains("1,000,000 distinct") && row.iter().all(|letter| *letter == ' '), "{screen:?}");
+    }
+
+    #[test]
+    fn only_an_engine_without_full_optimisation_gets_a_note() {
+        assert_eq!(
+            ["0", "1", "s", "z", "2", "3"].map(|level| speed_note(level).is_some()),
+            [true, true, true, true, false, false]
+        );
     }
 }

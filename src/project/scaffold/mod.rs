@@ -33,6 +33,8 @@ pub struct NewCrate {
     origin: Origin,
     dependencies: Vec<String>,
     files: BTreeMap<String, String>,
+    /// The `opt-level` of `quorate-core`, as TOML.
+    engine_level: &'static str,
 }
 
 impl NewCrate {
@@ -51,7 +53,8 @@ impl NewCrate {
             return Err(Error::Usage(format!("`{name}` is reserved in Rust or by quorate: choose another name")));
         }
         let dependencies = vec![origin.dependency("quorate", r#", default-features = false, features = ["commands"]"#)];
-        let new = Self { folder: folder.to_owned(), name, origin, dependencies, files: BTreeMap::new() };
+        let new =
+            Self { folder: folder.to_owned(), name, origin, dependencies, files: BTreeMap::new(), engine_level: "2" };
         Ok(new
             .file(".gitignore", "/target\n/quorate-out\n/.quorate\n")
             .file(".github/workflows/check.yml", include_str!("templates/workflow.yml")))
@@ -62,14 +65,14 @@ impl NewCrate {
         &self.name
     }
 
-    /// Adds a small protocol with a spec and a test.
+    /// Adds a small protocol with a spec and a test. Its searches are tiny, so the engine is compiled quickly.
     #[cfg(feature = "cli")]
     #[must_use]
     pub(crate) fn with_first_protocol(self) -> Self {
         let named = |text: &str| text.replace("NAME", &self.name.replace('_', "-"));
         let (main, spec) = (named(include_str!("templates/main.rs.in")), named(include_str!("templates/spec.toml")));
         let file = named("specs/NAME.toml");
-        self.file("src/main.rs", main).file(file, spec)
+        Self { engine_level: "\"z\"", ..self }.file("src/main.rs", main).file(file, spec)
     }
 
     /// Adds a file. Its path is relative to the crate.
@@ -104,7 +107,9 @@ impl NewCrate {
             return Err(Error::Usage(format!("{shown} exists, and is not an empty folder: choose another name")));
         }
         let dependencies = self.dependencies.join("\n") + &self.origin.patches();
-        let manifest = include_str!("templates/manifest.toml").replace("NAME", &self.name);
+        let manifest = include_str!("templates/manifest.toml")
+            .replace("ENGINE_LEVEL", self.engine_level)
+            .replace("NAME", &self.name);
         self.files.insert("Cargo.toml".to_owned(), manifest.replace("DEPENDENCIES", &dependencies));
         for (file, text) in &self.files {
             let path = root.join(file);
