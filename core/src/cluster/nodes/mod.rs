@@ -6,6 +6,7 @@
 
 mod calls;
 mod checksums;
+mod connections;
 mod declared;
 mod disk;
 mod effects;
@@ -23,6 +24,7 @@ use hashbrown::HashMap;
 use rustc_hash::FxBuildHasher;
 
 pub(crate) use self::calls::{CallResult, NodeCall};
+use self::connections::Connections;
 pub(crate) use self::event::NodeEvent;
 use self::graph::NodeGraph;
 pub(crate) use self::graph::{Effect, Sent};
@@ -47,8 +49,7 @@ pub(crate) struct NodeGraphs {
     behaviour: Arc<dyn Behaviour>,
     /// By node.
     nodes: Vec<NodeGraph>,
-    /// By node: its peers, each with the notice that their connection has closed.
-    notices: Vec<Vec<(usize, u32)>>,
+    connections: Connections,
     lists: Lists,
     /// Histories and facts by their numbers in the behaviour.
     histories: Interner<u32>,
@@ -72,9 +73,10 @@ pub(crate) struct NodeGraphs {
 
 impl NodeGraphs {
     pub(crate) fn new(behaviour: Arc<dyn Behaviour>, rules: Rules) -> Self {
+        let nodes: Vec<NodeGraph> = (0..rules.node_count()).map(|_| NodeGraph::default()).collect();
         Self {
-            nodes: (0..rules.node_count()).map(|_| NodeGraph::default()).collect(),
-            notices: vec![Vec::new(); rules.node_count()],
+            connections: Connections::new(&*behaviour, &nodes),
+            nodes,
             lists: Lists::new(),
             histories: Interner::default(),
             facts: Interner::default(),
@@ -89,7 +91,10 @@ impl NodeGraphs {
             rules,
             behaviour,
         }
-        .with_notices()
+    }
+
+    pub(crate) fn connections(&self) -> &Connections {
+        &self.connections
     }
 
     pub(crate) fn rules(&self) -> &Rules {

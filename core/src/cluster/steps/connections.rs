@@ -15,7 +15,7 @@ impl Steps {
         let mut next = SmallVec::<[Word; 8]>::from_slice(&state[..self.rules().node_count()]);
         next[node] = step.word;
         for (receiver, bundle) in step.sends() {
-            if self.graphs().notice(node, receiver).is_some() {
+            if self.graphs().connections().notice(node, receiver).is_some() {
                 if !words.awaits_notice(node, state[node], receiver, step.place()) {
                     next[receiver] = words.put(receiver, next[receiver], bundle);
                 }
@@ -26,13 +26,13 @@ impl Steps {
         match step.kind {
             ActionKind::Drop => {
                 let sender = self.graphs().sender(node, words.message_at(node, state[node], step.number as usize));
-                if self.graphs().notice(node, sender).is_some() {
+                if self.graphs().connections().notice(node, sender).is_some() {
                     self.reset(&mut next, node, sender);
                 }
             }
             ActionKind::LoseSave if step.number >= FAILED_SAVE => {}
             ActionKind::Crash | ActionKind::LoseSave | ActionKind::TearSave => {
-                for peer in self.graphs().peers(node) {
+                for peer in self.graphs().connections().peers(node) {
                     next[node] = words.without_messages_of(node, next[node], peer);
                     next[peer] = words.with_notice(peer, next[peer], node);
                 }

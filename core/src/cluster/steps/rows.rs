@@ -116,7 +116,7 @@ impl Steps {
         if rules.targets().lossy[node] {
             let inbox = self.words().inbox(node, word);
             let heads = rules.inbox().heads(inbox, |message| graphs.sender(node, message));
-            let heads = heads.filter(|place| !graphs.is_notice(node, message_of(inbox[*place])));
+            let heads = heads.filter(|place| !graphs.connections().is_notice(node, message_of(inbox[*place])));
             let loss = |place: usize| Plan::new(ActionKind::Drop, place as u32, None, InboxAfter::Without(place));
             for place in self.in_order(node, inbox, heads.collect()) {
                 plans.push(loss(place));
@@ -193,7 +193,7 @@ impl Steps {
                 let if_ignored = graphs.is_consumed(node, message).then_some((taken, delivery));
                 plans.push(Plan { if_ignored, ..Plan::new(ActionKind::Deliver, number, event, taken) });
             }
-            if graphs.is_on_connection(node, message) {
+            if graphs.connections().peers(node).any(|peer| peer == graphs.sender(node, message)) {
                 continue;
             }
             if duplicating {

@@ -15,7 +15,8 @@ impl Words {
     /// The word of `node` with a notice after the messages from `peer`, unless that is the last of them. A node that is
     /// down had no connection: it gets no notice, and none of the messages that waited for it.
     pub(crate) fn with_notice(&self, node: usize, word: Word, peer: usize) -> Word {
-        let Some(notice) = self.graphs.notice(node, peer).filter(|_| !self.state(node, word).is_down()) else {
+        let Some(notice) = self.graphs.connections().notice(node, peer).filter(|_| !self.state(node, word).is_down())
+        else {
             return self.without_messages_of(node, word, peer);
         };
         let (mut flights, sender) = (Flights::from_slice(self.inbox(node, word)), |it| self.graphs.sender(node, it));
@@ -27,7 +28,8 @@ impl Words {
 
     /// Whether a notice from `peer` is on its way to `node`, apart from the message at the place `taken`.
     pub(crate) fn awaits_notice(&self, node: usize, word: Word, peer: usize, taken: Option<usize>) -> bool {
-        let (notice, mut flights) = (self.graphs.notice(node, peer), self.inbox(node, word).iter().enumerate());
+        let (notice, mut flights) =
+            (self.graphs.connections().notice(node, peer), self.inbox(node, word).iter().enumerate());
         flights.any(|(place, flight)| Some(message_of(*flight)) == notice && Some(place) != taken)
     }
 }

@@ -60,7 +60,7 @@ impl Words {
     /// Whether a message to `node` passes in a split network. The notice of a closed connection always does.
     pub(crate) fn passes(&self, node: usize, message: u32, split: Word) -> bool {
         self.rules().splits().connects(split, self.graphs.sender(node, message), node)
-            || self.graphs.is_notice(node, message)
+            || self.graphs.connections().is_notice(node, message)
     }
 
     /// The word of `node` without the messages from other sides.
