@@ -14,9 +14,11 @@ mod kafka;
 mod notes;
 mod parts;
 mod python;
+#[allow(dead_code, deprecated, reason = "the long form of the counter, as it was released")]
+#[path = "../released/counter.rs"]
+mod released_counter;
 mod twins;
 mod long {
-    pub mod counter;
     pub mod first_counter;
     pub mod kafka;
 }
@@ -63,8 +65,8 @@ fn assert_same(short: &dyn Entry, long: &dyn Entry, options: &[&str]) {
 fn the_counters_have_the_states_of_their_long_forms() {
     let options = ["", "-p clients=3", "--crashes 1", "--loss 1 --duplicates 1", "--network fifo"];
     assert_same(first_counter::CATALOGUE[0], entry::<long::first_counter::FirstCounter>(), &options[..2]);
-    assert_same(counter::CATALOGUE[0], entry::<long::counter::Counter>(), &options);
-    assert_same(counter::CATALOGUE[0], entry::<long::counter::Counter>(), &["--deviation blind-write"]);
+    assert_same(counter::CATALOGUE[0], entry::<released_counter::Counter>(), &options);
+    assert_same(counter::CATALOGUE[0], entry::<released_counter::Counter>(), &["--deviation blind-write"]);
 }
 
 #[test]
