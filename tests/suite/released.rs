@@ -1,6 +1,7 @@
 //! Programs and files from the first release (commit e25acfb) still work.
 //!
-//! `tests/released` has a protocol, a program, a spec, a trace and a checkpoint from that release. Never change them.
+//! `tests/released` has a protocol, a program, a spec, a trace and a checkpoint from that release, and the
+//! report of a share from version 0.1.0. Never change them.
 
 use std::path::{Path, PathBuf};
 
@@ -60,4 +61,11 @@ fn search_resumes_from_a_released_checkpoint() {
     assert_eq!(exit, Exit::Expected, "{text}");
     // The count matches a full run of the released program, and the search did not start over.
     assert!(text.contains(" 2,427 ") && !text.contains("again") && !text.contains("begins now"), "{text}");
+}
+
+#[test]
+fn a_share_of_checks_is_merged() {
+    let (exit, text) = run(&released(), &["report", "merge", "share.json"]);
+    assert_eq!(exit, Exit::Expected, "{text}");
+    assert!(text.contains("1 as expected"), "{text}");
 }

@@ -20,6 +20,10 @@ use crate::simulate::tally::Tally;
 use crate::spec::Check;
 use crate::text::visible::visible;
 
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+/// The versions whose shares of `check` this one can merge.
+const READABLE: [&str; 2] = ["0.1.0", VERSION];
+
 /// More runners than a CI system starts for one job.
 const SHARES_MAX: u16 = 1024;
 
@@ -116,7 +120,8 @@ impl Share {
         format!("{members},\n  \"share\": {member}\n}}\n")
     }
 
-    fn parse(text: &str) -> Result<Self, String> {
+    /// The share, and the version of quorate that has written it.
+    fn parse(text: &str) -> Result<(Self, String), String> {
         #[derive(Deserialize)]
         struct Report {
             quorate: String,
@@ -125,13 +130,19 @@ impl Share {
         let report: Report = serde_json::from_str(text).map_err(|error| format!("not a JSON report: {error}"))?;
         let share =
             report.share.ok_or("not the report of a share; write it with `--partition K/N --output json=FILE`")?;
-        let version = env!("CARGO_PKG_VERSION");
-        if report.quorate != version {
-            return Err(format!("written by quorate {}, but this is {version}; use one version", report.quorate));
+        let other_version = || format!("written by quorate {}, but this is {VERSION}; use one version", report.quorate);
+        if !READABLE.contains(&report.quorate.as_str()) {
+            return Err(other_version());
         }
         let data = share["data"].as_str().filter(|data| share["crc32"] == crc32fast::hash(data.as_bytes()));
         let data = data.ok_or("the share is damaged: its checksum differs")?;
-        serde_json::from_str(data).map_err(|error| format!("the share is from a different build of quorate: {error}"))
+        let share: Self = serde_json::from_str(data)
+            .map_err(|error| format!("the share is from a different build of quorate: {error}"))?;
+        match share.results {
+            // A walk is repeated from its seed, and another version takes other steps.
+            Results::Walks(_) if report.quorate != VERSION => Err(other_version()),
+            _ => Ok((share, report.quorate)),
+        }
     }
 }
 
@@ -141,9 +152,14 @@ impl Share {
 /// Unless the files have each share exactly once.
 pub(super) fn read_all(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Vec<Share>, Error> {
     let mut shares: BTreeMap<u16, (&Path, Share)> = BTreeMap::new();
+    let mut first_version = None;
     for file in files {
         let invalid = |problem: String| Error::Usage(visible(&format!("{}: {problem}", file.display())).into_owned());
-        let share = Share::parse(&workspace.read(file)?.text).map_err(invalid)?;
+        let (share, version) = Share::parse(&workspace.read(file)?.text).map_err(invalid)?;
+        let (other, expected) = first_version.get_or_insert_with(|| (file.display(), version.clone()));
+        if version != *expected {
+            return Err(invalid(format!("written by quorate {version}, but {other} by {expected}; use one version")));
+        }
         let partition = share.header.partition;
         if let Some((other, Share { header, .. })) = shares.values().next() {
             let other = other.display();
