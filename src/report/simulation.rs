@@ -36,7 +36,7 @@ pub(crate) fn walks_report(simulated: &Simulated, settings: &Settings, layout: L
     match &simulated.walked {
         Err(sentence) => format!("{title}\n{}: {sentence}\n", paint(BAD, "error")),
         Ok(walked) => {
-            let stories: String = walked.told.iter().map(|told| finding(told, walked, layout)).collect();
+            let stories: String = walked.told.iter().map(|found| finding(found, walked, layout)).collect();
             format!(
                 "{}\n\n{}{}\n{}{stories}",
                 title.trim_end(),
@@ -178,22 +178,22 @@ fn numbers(simulation: &Simulation, settings: &Settings) -> String {
     text + "  random walks do not show that a property holds; `quorate check` does\n"
 }
 
-fn finding(told: &WalkFinding, walked: &Walked, layout: Layout<'_>) -> String {
-    let name = &walked.properties[told.property_ix].name;
-    let times = if told.times > 1 { format!(", found {} times", count(told.times)) } else { String::new() };
-    let from = match (told.walk_steps, told.trace.steps.len()) {
+fn finding(found: &WalkFinding, walked: &Walked, layout: Layout<'_>) -> String {
+    let name = &walked.properties[found.property_ix].name;
+    let times = if found.times > 1 { format!(", found {} times", count(found.times)) } else { String::new() };
+    let from = match (found.walk_steps, found.trace.steps.len()) {
         (walk, small) if walk > small => format!(", minimised from {walk} to {}", counted(small as u64, "step")),
         _ => String::new(),
     };
     format!(
         "\n{} walk {}{from}{times}\n{}  {} {} replay {}{}\n",
         paint(STRONG, format!("{name}:")),
-        count(told.walk),
-        story_labelled(&told.trace, &Labels::of(&told.trace, layout.catalogue)),
+        count(found.walk),
+        story_labelled(&found.trace, &Labels::of(&found.trace, layout.catalogue)),
         paint(FAINT, "replay:"),
         program::name(),
-        layout.short_name(&told.code),
-        program::load_option(layout.catalogue, &told.trace.instance.protocol)
+        layout.short_name(&found.code),
+        program::load_option(layout.catalogue, &found.trace.instance.protocol)
     )
 }
 
@@ -327,17 +327,17 @@ fn walked_row(walked: &Walked) -> WalkedRow<'_> {
             })
             .collect(),
         estimates: walked.quantities.iter().map(String::as_str).zip(&simulation.estimates).collect(),
-        counterexamples: walked.told.iter().map(|told| told_row(told, walked)).collect(),
+        counterexamples: walked.told.iter().map(|found| finding_row(found, walked)).collect(),
     }
 }
 
-fn told_row<'a>(told: &'a WalkFinding, walked: &'a Walked) -> FindingRow<'a> {
+fn finding_row<'a>(found: &'a WalkFinding, walked: &'a Walked) -> FindingRow<'a> {
     FindingRow {
-        property: &walked.properties[told.property_ix].name,
-        walk: told.walk,
-        walk_steps: told.walk_steps,
-        times: told.times,
-        code: &told.code,
-        trace: &told.trace,
+        property: &walked.properties[found.property_ix].name,
+        walk: found.walk,
+        walk_steps: found.walk_steps,
+        times: found.times,
+        code: &found.code,
+        trace: &found.trace,
     }
 }

@@ -1,10 +1,10 @@
 //! `quorate history check`.
 
-use super::explore;
-use super::logs::usage;
 use crate::cli::args::extras::{HistoryArgs, HistoryModel};
 use crate::cli::args::{ExploreArgs, FormatArg};
 use crate::cli::bounded::Bounded;
+use crate::cli::commands::explore;
+use crate::cli::commands::logs::usage;
 use crate::cli::stream::Stream;
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
