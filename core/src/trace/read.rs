@@ -161,7 +161,7 @@ mod tests {
         {
           "format": "quorate-trace",
           "version": 1,
-          "quorate": "0.1.0",
+          "quorate": "0.2.0",
           "instance": {
             "protocol": "lease",
             "params": {
