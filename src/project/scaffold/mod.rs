@@ -25,7 +25,7 @@ const RESERVED: &str = "abstract alloc as async await become box break build con
 
 /// The files of a crate, before they are written.
 ///
-/// It begins with a manifest whose profile builds quickly, a workflow for CI and a `.gitignore`.
+/// It begins with a manifest and settings for a quick build, a workflow for CI and a `.gitignore`.
 #[derive(Debug)]
 pub struct NewCrate {
     folder: PathBuf,
@@ -56,6 +56,7 @@ impl NewCrate {
         let new =
             Self { folder: folder.to_owned(), name, origin, dependencies, files: BTreeMap::new(), engine_level: "2" };
         Ok(new
+            .file(".cargo/config.toml", include_str!("templates/config.toml"))
             .file(".gitignore", "/target\n/quorate-out\n/.quorate\n")
             .file(".github/workflows/check.yml", include_str!("templates/workflow.yml")))
     }
