@@ -154,7 +154,8 @@ fn of_server(server: Id, before: Option<&ServerState>, after: &ServerState, fact
         facts.push(Fact::Dropped);
     }
     if before.is_primary() && history.len() > before.durable.history.len() {
-        let delivered = before.durable.history[..before.delivered].to_vec();
+        // With a deviation, a server may have dropped what it has delivered.
+        let delivered = before.durable.history.iter().take(before.delivered).copied().collect();
         facts.push(Fact::Broadcast(after.durable.current, delivered));
     }
 }
