@@ -53,7 +53,7 @@ impl<A> Roster<A> {
     }
 
     /// Gives the members these names, in the order of their ids.
-    #[cfg(any(feature = "dynamic", feature = "histories"))]
+    #[cfg(feature = "histories")]
     pub(crate) fn named(mut self, names: &[String]) -> Self {
         self.members.iter_mut().zip(names).for_each(|(member, name)| member.name.clone_from(name));
         self
