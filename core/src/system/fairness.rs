@@ -224,7 +224,8 @@ pub struct FairInstance {
 #[derive(Clone, Debug, Default)]
 pub struct FairInstances {
     /// The instance of each transition, in the order of
-    /// [`TransitionSystem::successors`](super::TransitionSystem::successors).
+    /// [`TransitionSystem::successors`](super::TransitionSystem::successors). A step that is a fault or
+    /// optional takes its instance, but does not enable it.
     pub taken_by: Vec<FairInstance>,
     /// Instances that are enabled but have no transition, because they leave the explored state space.
     pub ruled_out: Vec<FairInstance>,

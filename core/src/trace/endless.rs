@@ -190,7 +190,8 @@ fn kept(system: &dyn Explain, path: &Path, from: usize, fairness: Fairness) -> R
         system.successors(here, &mut successors);
         system.fair_instances(here, &mut instances);
         let steps = instances.taken_by.iter().zip(successors.iter()).enumerate();
-        let steps = steps.filter(|(_, (_, step))| !step.optional).map(|(index, (instance, _))| (instance, Some(index)));
+        let steps =
+            steps.filter(|(_, (_, step))| step.is_onward()).map(|(index, (instance, _))| (instance, Some(index)));
         let mut seen = Vec::new();
         for (instance, index) in steps.chain(instances.ruled_out.iter().map(|instance| (instance, None))) {
             let what = || match index {

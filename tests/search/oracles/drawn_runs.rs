@@ -42,8 +42,9 @@ const TICK: &str = "tick";
 
 struct Step {
     to: usize,
-    /// `None` for faults.
+    /// `None` for faults, except for a further copy that a duplicating network has kept.
     unit: Option<Unit>,
+    is_fault: bool,
     is_ignored: bool,
 }
 
@@ -70,11 +71,10 @@ impl Graph {
             for action in actions {
                 let is_retransmitted = |message: &quorate::Envelope<_>| {
                     let sender = world.nodes[usize::from(message.src)].memory.as_ref();
-                    environment.keeps_delivered()
-                        && sender.is_some_and(|it| it.paused.is_none() && protocol.retransmits(&it.state, message))
+                    sender.is_some_and(|it| it.paused.is_none() && protocol.retransmits(&it.state, message))
                 };
                 let unit = match &action {
-                    Move::Duplicate(message) if !is_retransmitted(message) => None,
+                    Move::Duplicate(_) if !environment.keeps_delivered() => None,
                     Move::Deliver(it) | Move::Duplicate(it) => Some((FairClass::Deliveries, format!("{it:?}"))),
                     Move::Timeout(node, timer) => Some((FairClass::Timers, format!("{node:?} {timer:?}"))),
                     Move::Tick => Some((FairClass::Timers, TICK.to_owned())),
@@ -84,9 +84,10 @@ impl Graph {
                     }
                     _ => None,
                 };
+                let is_fault = unit.is_none() || matches!(&action, Move::Duplicate(it) if !is_retransmitted(it));
                 let is_ignored = reference.is_ignored(&world, &action);
                 let next = reference.next_state(&world, action).filter(|next| *next != world && is_allowed(next));
-                here.extend(next.map(|next| Step { to: worlds.insert_full(next).0, unit, is_ignored }));
+                here.extend(next.map(|next| Step { to: worlds.insert_full(next).0, unit, is_fault, is_ignored }));
             }
             steps.push(here);
             if worlds.len() > STATES_MAX {
@@ -162,7 +163,7 @@ struct Runs<'a> {
 impl Runs<'_> {
     /// The unit of a step that fairness can require.
     fn required<'s>(&self, step: &'s Step) -> Option<&'s Unit> {
-        step.unit.as_ref().filter(|_| !(self.skips_ignored && step.is_ignored))
+        step.unit.as_ref().filter(|_| !(step.is_fault || self.skips_ignored && step.is_ignored))
     }
 
     fn enabled(&self, state: usize) -> BTreeSet<&Unit> {

@@ -80,6 +80,15 @@ fn strong_fairness_lets_every_copy_arrive_at_the_wrong_moment() {
 }
 
 #[test]
+fn a_copy_that_arrives_while_its_sender_does_not_retransmit_satisfies_strong_fairness() {
+    let toggles = "0 start > 0 own timer; 0 m0 > 2; 0 timer > 1 timer; 1 timer > 0 timer";
+    let declared = |rows: &str| Drawn { retransmitted: vec![(0, 0)], ..written(rows, "0 start > 0") };
+    assert!(fails(&declared(&format!("{toggles}; 1 m0 > 0")), &calm(Duplicating), "gets-there-at-last"));
+    // A further copy that is ignored is no step.
+    assert!(!fails(&declared(toggles), &calm(Duplicating), "gets-there-at-last"));
+}
+
+#[test]
 fn a_corrupted_message_has_arrived() {
     let protocol = written("0 m0 > 2", SENDS_ONCE);
     assert!(!fails(&protocol, &calm(Duplicating), "ends-there"));

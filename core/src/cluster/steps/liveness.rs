@@ -16,7 +16,8 @@ impl Steps {
             let numbers = self.instance_numbers(node, state[node]);
             for (step, &number) in read_moves(self.moves(node, state[node])).zip(numbers) {
                 if self.apply(node, &step, state, &mut steps) {
-                    add(self.kind_of(node, &step, state), node, number);
+                    // A further copy is an arrival of its message, even where it is not required.
+                    add(if step.delivery == Delivery::Again { ActionKind::Deliver } else { step.kind }, node, number);
                 }
             }
         }
@@ -27,7 +28,7 @@ impl Steps {
         }
     }
 
-    /// The kind of a step for fairness. A further copy is a fault, unless the sender retransmits the message.
+    /// The kind of a step. A further copy is a fault, unless the sender retransmits the message.
     pub(super) fn kind_of(&self, node: usize, step: &Move<'_>, state: &[Word]) -> ActionKind {
         let message = || self.words().message_at(node, state[node], step.number as usize);
         let is_retransmitted = step.delivery == Delivery::Again && self.is_retransmitted(state, node, message());

@@ -37,10 +37,10 @@ pub(super) struct Component {
     pub(super) fairness: Fairness,
 }
 
-/// The distinct weakly or strongly fair instances of a state that have a step which is not optional.
+/// The distinct weakly or strongly fair instances of a state that have a step which is neither a fault nor optional.
 pub(crate) fn obligations(successors: &Successors, instances: &FairInstances, fairness: Fairness) -> Vec<FairInstance> {
     let steps = instances.taken_by.iter().zip(successors.iter());
-    let required = steps.filter(|(_, successor)| !successor.optional).map(|(instance, _)| instance);
+    let required = steps.filter(|(_, successor)| successor.is_onward()).map(|(instance, _)| instance);
     let all = required.chain(&instances.ruled_out).copied();
     let mut instances: Vec<FairInstance> =
         all.filter(|instance| fairness.of_kind(instance.kind) >= Level::Weak).collect();

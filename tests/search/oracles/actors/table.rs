@@ -200,8 +200,8 @@ fn talkative_table(peer: u8) -> impl Strategy<Value = Table> {
 /// A protocol of two nodes, from their rows: `STATE EVENT > STATE ACTS`, separated by `;`.
 ///
 /// The events are `start` (its state is 0, or what is stored plus 1), `m0`, `m1`, `c0`, `c1`, and the timers `timer` and
-/// `other`. The acts are `m0` and `m1` to the other node, the timers, `cancel`, `choose` and `save`. Message 0 may be
-/// corrupted into message 1.
+/// `other`. The acts are `m0` and `m1` to the other node, `own` for message 0 to itself, the timers, `cancel`,
+/// `choose` and `save`. Message 0 may be corrupted into message 1.
 pub fn written(a: &str, b: &str) -> Drawn {
     let table = |text: &str, peer: u8| {
         let rows = |count: u8| vec![Row { next: Next::Stay, acts: Vec::new() }; usize::from(count)];
@@ -217,6 +217,7 @@ pub fn written(a: &str, b: &str) -> Drawn {
                 "cancel" => Act::CancelTimer(0),
                 "choose" => Act::Open(0, vec![0, 1]),
                 "save" => Act::Save(0),
+                "own" => Act::Send(1 - peer, 0),
                 message => Act::Send(peer, number(message)),
             };
             let (rows, at) = match words[1] {
