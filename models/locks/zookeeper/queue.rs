@@ -386,6 +386,7 @@ impl Client {
         let line = if keeps_session { me.line.reconnected() } else { me.line.abandoned(out) };
         let me = ClientState { line, ..me };
         line.count_silence(out);
+        out.cancel_timer(Timer::Wake);
         match me.phase {
             Phase::Creating if self.breaks(Deviation::NoMark) => Some(self.create(me, out)),
             Phase::Creating | Phase::Seeking => Some(self.ask(me, Phase::Seeking, Command::Children, out)),
