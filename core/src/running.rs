@@ -102,6 +102,9 @@ pub fn caught<T>(run: impl FnOnce() -> T) -> Result<T, String> {
 }
 
 fn message(panic: &dyn std::any::Any) -> String {
+    if let Some(refusal) = panic.downcast_ref::<crate::refusal::Refusal>() {
+        return refusal.to_string();
+    }
     let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
     text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "with no message".to_owned())
 }

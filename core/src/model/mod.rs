@@ -71,6 +71,8 @@ pub use values::gather::Gather;
 pub use values::ids::Ids;
 pub use values::rename::{Rename, Renaming};
 
+pub use crate::refusal::Refusal;
+
 #[allow(deprecated)]
 pub use crate::deprecated::{
     Card,

@@ -1,0 +1,58 @@
+//! A limit of the tool that a model has hit.
+
+use std::fmt;
+use std::panic::Location;
+
+use serde::{Deserialize, Serialize};
+
+/// Why a model cannot be checked: its code does something that quorate cannot explore, such as opening a real socket.
+///
+/// That is no mistake of the protocol, so it is no violation. The check ends with "cannot be checked", the run that
+/// leads there, and exit code 2.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Refusal {
+    reason: String,
+    file: Option<String>,
+    line: Option<u32>,
+}
+
+impl Refusal {
+    /// `reason` says what cannot be explored, and what to do instead.
+    pub fn new(reason: impl Into<String>) -> Self {
+        Self { reason: reason.into(), file: None, line: None }
+    }
+
+    /// Sets the place in the model's code. Lines count from 1.
+    #[must_use]
+    pub fn at(self, file: impl Into<String>, line: u32) -> Self {
+        Self { file: Some(file.into()), line: Some(line), ..self }
+    }
+
+    /// Sets the place to one in Rust code.
+    #[must_use]
+    pub fn at_location(self, location: &Location<'_>) -> Self {
+        self.at(location.file(), location.line())
+    }
+
+    /// What cannot be explored, and the remedy.
+    pub fn reason(&self) -> &str {
+        &self.reason
+    }
+
+    /// The file and the line, if they are known.
+    pub fn place(&self) -> Option<(&str, u32)> {
+        self.file.as_deref().zip(self.line)
+    }
+
+    /// Ends the handler or the property that runs. It unwinds with `self` as the payload, and prints nothing.
+    pub fn raise(self) -> ! {
+        std::panic::resume_unwind(Box::new(self))
+    }
+}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.reason)?;
+        self.place().map_or(Ok(()), |(file, line)| write!(f, " ({file}:{line})"))
+    }
+}
