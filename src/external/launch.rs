@@ -28,6 +28,7 @@ const LIBRARY: &[(&str, &str)] = &modules![
     "_purity",
     "_rewrite",
     "_serve",
+    "_steps",
     "_tasks",
     "_values"
 ];
