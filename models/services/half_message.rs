@@ -231,7 +231,7 @@ impl Member {
     }
 
     /// Schedules the broker's next action for a message.
-    fn go_on(&self, event: Event, kept: Kept, out: &mut Out<Self>) {
+    fn proceed(&self, event: Event, kept: Kept, out: &mut Out<Self>) {
         match kept {
             Kept::Half if self.breaks(Deviation::NoCheck) => {}
             Kept::Half => out.set_timer(Timer::Check(event), model_timeout()),
@@ -243,7 +243,7 @@ impl Member {
     fn keep(&self, me: &mut BTreeMap<Event, Kept>, event: Event, kept: Kept, out: &mut Out<Self>) {
         me.insert(event, kept);
         out.save(State::Broker(me.clone()));
-        self.go_on(event, kept, out);
+        self.proceed(event, kept, out);
     }
 
     fn broker(&self, me: &mut BTreeMap<Event, Kept>, src: Id, msg: Msg, out: &mut Out<Self>) {
@@ -291,7 +291,7 @@ impl Actor for Member {
         });
         match &state {
             State::Service(me, _) => self.await_request(me, out),
-            State::Broker(me) => me.iter().for_each(|(event, kept)| self.go_on(*event, *kept, out)),
+            State::Broker(me) => me.iter().for_each(|(event, kept)| self.proceed(*event, *kept, out)),
             State::Consumer(_) => {}
         }
         state

@@ -51,8 +51,8 @@ impl<'a> Bounded<'a> {
     pub(super) fn search<T>(&self, search: impl FnOnce(&Bounds<'_>) -> T) -> T {
         let start = Instant::now();
         let has_time = || self.args.time.is_none_or(|time| start.elapsed() < time);
-        let go_on = || !self.session.is_interrupted() && has_time() && self.has_memory();
-        search(&Bounds { go_on: &go_on, memory_bytes: self.memory_bytes })
+        let should_continue = || !self.session.is_interrupted() && has_time() && self.has_memory();
+        search(&Bounds::new(&should_continue, self.memory_bytes))
     }
 
     /// Names the memory limit if it has ended a search, which knows only that it was stopped.

@@ -153,7 +153,8 @@ impl<'c> Runs<'c> {
         let (trace, entry) = (self.trace(run)?, self.entry(&run.instance.protocol).ok());
         let search = || {
             let meter = Meter::since(Resident::now(), Some(self.memory_bytes));
-            let bounds = Bounds { go_on: &|| !meter.is_exhausted(), memory_bytes: Some(self.memory_bytes) };
+            let has_memory = || !meter.is_exhausted();
+            let bounds = Bounds::new(&has_memory, Some(self.memory_bytes));
             analysed_within(trace.clone(), &*run.system, &run.path, entry, NO_RETURN_STATES_MAX, &bounds).no_return
         };
         Some(Trace { no_return: *run.no_return.get_or_init(search), ..trace })

@@ -172,8 +172,8 @@ pub(crate) fn search_with(
     // Analysing a violation needs more searches, so do it only for failures, and within the limits.
     let is_in_time = || check.limits.time.is_none_or(|time| started.elapsed() < time);
     let memory = Meter::since(resident, check.limits.memory_bytes);
-    let go_on = || is_in_time() && !memory.is_exhausted() && !progress.interrupted();
-    let bounds = Bounds { go_on: &go_on, memory_bytes: check.limits.memory_bytes };
+    let should_continue = || is_in_time() && !memory.is_exhausted() && !progress.interrupted();
+    let bounds = Bounds::new(&should_continue, check.limits.memory_bytes);
     let is_read = |property_ix: usize| {
         exploration.refused.is_none() && failures.iter().any(|failure| failure.property_ix() == Some(property_ix))
     };

@@ -205,8 +205,8 @@ impl<'a> Task<'a> {
         for (ix, path) in found.0.iter().filter(|(ix, _)| decided.contains(*ix)) {
             let kind = self.cards()[*ix].kind;
             let tries = AtomicI32::new(if kind.is_witness() { WITNESS_TRIES } else { VIOLATION_TRIES });
-            let go_on = || tries.fetch_sub(1, Ordering::Relaxed) > 0 && self.check().is_ok();
-            let bounds = Bounds { go_on: &go_on, memory_bytes: self.settings.limits.memory_bytes };
+            let should_continue = || tries.fetch_sub(1, Ordering::Relaxed) > 0 && self.check().is_ok();
+            let bounds = Bounds::new(&should_continue, self.settings.limits.memory_bytes);
             let short = minimise_within(&**self.shown(), path, self.subject.instance, *ix, &bounds);
             let path =
                 if self.shown().confirm_path(&short.states, &short.steps).is_ok() { short } else { path.clone() };

@@ -72,10 +72,10 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn is_quotient(&self) -> bool;
         fn represent(&self, state: &mut [Word]);
         fn take_stock(&self, distinct: u64);
-        fn confirm(&self, go_on: &(dyn Fn() -> bool + Sync)) -> Result<bool, String>;
-        fn confirm_so_far(&self, go_on: &(dyn Fn() -> bool + Sync)) -> bool;
+        fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String>;
+        fn confirm_so_far(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool;
         fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String>;
-        fn has_sound_paths(&self, go_on: &(dyn Fn() -> bool + Sync)) -> bool;
+        fn has_sound_paths(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool;
         fn observation(&self) -> Option<Observation>;
         fn calls(&self) -> u64;
         fn learned(&self) -> u64;

@@ -85,22 +85,22 @@ impl TransitionSystem for AnyCluster {
         self.levels.add(self.steps.words(), distinct);
     }
 
-    fn confirm(&self, go_on: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
+    fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
         let observation =
-            self.twins.compare_all(self.steps.graphs(), go_on)?.map(|it| self.observation.get_or_init(|| it));
-        Ok((observation.is_none() || go_on()) && confirm_reductions(self.steps.judge(), go_on)?)
+            self.twins.compare_all(self.steps.graphs(), should_continue)?.map(|it| self.observation.get_or_init(|| it));
+        Ok((observation.is_none() || should_continue()) && confirm_reductions(self.steps.judge(), should_continue)?)
     }
 
-    fn confirm_so_far(&self, go_on: &(dyn Fn() -> bool + Sync)) -> bool {
-        self.twins.compare_new(self.steps.graphs(), go_on).is_ok()
+    fn confirm_so_far(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool {
+        self.twins.compare_new(self.steps.graphs(), should_continue).is_ok()
     }
 
     fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String> {
         self.twins.confirm_path(&self.steps, states, steps)
     }
 
-    fn has_sound_paths(&self, go_on: &(dyn Fn() -> bool + Sync)) -> bool {
-        self.steps.graphs().has_real_nodes() && confirm_reductions(self.steps.judge(), go_on) == Ok(true)
+    fn has_sound_paths(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool {
+        self.steps.graphs().has_real_nodes() && confirm_reductions(self.steps.judge(), should_continue) == Ok(true)
     }
 
     fn observation(&self) -> Option<Observation> {

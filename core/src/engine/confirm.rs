@@ -60,7 +60,7 @@ pub(super) fn confirm(
         }
     };
     let ended = OnceLock::new();
-    let go_on = || {
+    let should_continue = || {
         if asked.fetch_add(1, Ordering::Relaxed).is_multiple_of(SUMMED_IN)
             && let Some(cut) = cut()
         {
@@ -68,12 +68,12 @@ pub(super) fn confirm(
         }
         ended.get().is_none()
     };
-    let doubt = match system.confirm(&go_on) {
+    let doubt = match system.confirm(&should_continue) {
         Ok(true) => return Ok(()),
         Ok(false) => Doubt::Cut(*ended.get().expect("nothing else says no")),
         Err(sentence) => Doubt::Refused(sentence),
     };
-    Err(Unconfirmed { doubt, has_sound_paths: system.has_sound_paths(&go_on) })
+    Err(Unconfirmed { doubt, has_sound_paths: system.has_sound_paths(&should_continue) })
 }
 
 /// Keeps only the findings that their own path proves. A deadlock or a loop also depends on the steps that its path

@@ -336,7 +336,7 @@ impl Model {
     }
 
     /// The code of the run through these states, of which adjacent ones differ.
-    pub(super) fn code(&self, states: &[Box<[Word]>], go_on: &dyn Fn() -> bool) -> Option<String> {
+    pub(super) fn code(&self, states: &[Box<[Word]>], should_continue: &dyn Fn() -> bool) -> Option<String> {
         let mut successors = Successors::default();
         let step = |pair: &[Box<[Word]>]| {
             self.cluster.successors(&pair[0], &mut successors);
@@ -345,7 +345,8 @@ impl Model {
                 successor.apply(&mut after);
                 after == pair[1]
             });
-            go_on().then(|| place.expect("a selected step that changes the state is one of the cluster's steps"))
+            should_continue()
+                .then(|| place.expect("a selected step that changes the state is one of the cluster's steps"))
         };
         let steps = states.windows(2).map(step).collect::<Option<_>>()?;
         let path = Path { steps, states: states.to_vec(), ending: Ending::Found };

@@ -4,9 +4,9 @@
 //! [`simulate`](crate::simulate).
 
 use super::run::{Event, replay};
-use super::tables::{Cache, Letter, NO_STEPS, Tables, grown, is_affordable, is_answer, pay};
+use super::tables::{Cache, MessageId, NO_STEPS, Tables, grown, is_affordable, is_answer, pay};
 use crate::engine::Path;
-use crate::simulate::{Burst, Dice};
+use crate::simulate::{Burst, WalkRng};
 use crate::system::{Delivery, NodeSystem, PropertySet, Receipt, ShowsIn, TransitionSystem, Word};
 
 /// One walk after the other, on one thread.
@@ -17,14 +17,14 @@ pub(super) struct Walker {
     /// The state before the last step.
     before: Box<[Word]>,
     /// By node, oldest first.
-    inboxes: Vec<Vec<Letter>>,
-    /// By letter.
+    inboxes: Vec<Vec<MessageId>>,
+    /// By message.
     is_sent: Vec<bool>,
     /// What the current burst has sent and not yet delivered.
-    pending: Vec<Letter>,
+    pending: Vec<MessageId>,
     events: Vec<Event>,
-    deliverable: Vec<Letter>,
-    enabled: Vec<(u32, Option<Letter>)>,
+    deliverable: Vec<MessageId>,
+    enabled: Vec<(u32, Option<MessageId>)>,
 }
 
 impl Walker {
@@ -49,15 +49,15 @@ impl Walker {
     pub(super) fn walk(
         &mut self,
         tables: &mut Tables<'_>,
-        dice: &mut Dice,
+        rng: &mut WalkRng,
         (length, has_history): (usize, bool),
         mut visit: impl FnMut(usize, &[Word], &[Word], bool) -> bool,
     ) {
         self.restart(tables);
-        let (nodes, mut burst) = (tables.system(), Burst::new(self.inboxes.len(), dice));
+        let (nodes, mut burst) = (tables.system(), Burst::new(self.inboxes.len(), rng));
         let has_assumptions = nodes.has_assumptions();
         for _ in 0..length {
-            let Some(event) = self.next(tables, &mut burst, dice) else { return };
+            let Some(event) = self.next(tables, &mut burst, rng) else { return };
             let step = tables.step(event.step);
             self.before.copy_from_slice(&self.state);
             self.state[event.node] = step.word;
@@ -84,42 +84,42 @@ impl Walker {
         self.is_sent.clear();
         self.events.clear();
         for index in 0..self.start.1.len() {
-            let letter = tables.letter(self.start.1[index]);
-            self.send(tables, letter);
+            let message_id = tables.message_id(self.start.1[index]);
+            self.send(tables, message_id);
         }
         self.pending.clear();
     }
 
-    fn send(&mut self, tables: &Tables<'_>, letter: Letter) {
-        let was_sent = std::mem::replace(grown(&mut self.is_sent, letter as usize, || false), true);
+    fn send(&mut self, tables: &Tables<'_>, message_id: MessageId) {
+        let was_sent = std::mem::replace(grown(&mut self.is_sent, message_id as usize, || false), true);
         if !was_sent || self.delivery != Delivery::Repeated {
-            self.inboxes[tables.address(letter).receiver as usize].push(letter);
+            self.inboxes[tables.address(message_id).receiver as usize].push(message_id);
         }
-        self.pending.push(letter);
+        self.pending.push(message_id);
     }
 
-    /// Removes the letter that an event takes, and adds those that it sends.
+    /// Removes the message that an event takes, and adds those that it sends.
     fn communicate(&mut self, tables: &mut Tables<'_>, event: Event) {
-        if let (Some(letter), true) = (event.letter, self.delivery != Delivery::Repeated) {
+        if let (Some(message_id), true) = (event.message_id, self.delivery != Delivery::Repeated) {
             let inbox = &mut self.inboxes[event.node];
-            let place = inbox.iter().position(|other| *other == letter).expect("it was in flight");
+            let place = inbox.iter().position(|other| *other == message_id).expect("it was in flight");
             inbox.remove(place);
             if self.delivery == Delivery::InOrder {
                 // Those ahead of it on its channel had no effect.
-                let (sender, mut places) = (tables.address(letter).sender, 0..);
+                let (sender, mut places) = (tables.address(message_id).sender, 0..);
                 inbox.retain(|other| places.next() >= Some(place) || tables.address(*other).sender != sender);
             }
         }
         for index in 0.. {
-            let Some(letter) = tables.sent(event.step, index) else { break };
-            self.send(tables, letter);
+            let Some(message_id) = tables.sent(event.step, index) else { break };
+            self.send(tables, message_id);
         }
         self.events.push(event);
     }
 
-    fn next(&mut self, tables: &mut Tables<'_>, burst: &mut Burst, dice: &mut Dice) -> Option<Event> {
-        while let Some(mut letter) = burst.next_of(&mut self.pending, dice) {
-            let (node, sender) = (tables.address(letter).receiver as usize, tables.address(letter).sender);
+    fn next(&mut self, tables: &mut Tables<'_>, burst: &mut Burst, rng: &mut WalkRng) -> Option<Event> {
+        while let Some(mut message_id) = burst.next_of(&mut self.pending, rng) {
+            let (node, sender) = (tables.address(message_id).receiver as usize, tables.address(message_id).sender);
             if !burst.listens(node) {
                 continue;
             }
@@ -127,21 +127,21 @@ impl Walker {
                 self.list_deliverable(tables, node);
                 let in_order = self.delivery == Delivery::InOrder;
                 let stands_in =
-                    |other: &&Letter| **other == letter || in_order && tables.address(**other).sender == sender;
+                    |other: &&MessageId| **other == message_id || in_order && tables.address(**other).sender == sender;
                 let Some(first) = self.deliverable.iter().find(stands_in) else { continue };
-                letter = *first;
+                message_id = *first;
             }
-            let list = tables.list(node, self.state[node], Some(letter));
+            let list = tables.list(node, self.state[node], Some(message_id));
             let mut steps = tables.indices(list).map(|index| tables.step_of(list, index));
             if let Some(step) = steps.find(|step| !tables.step(*step).is_fault) {
-                return Some(Event { node, step, letter: Some(letter) });
+                return Some(Event { node, step, message_id: Some(message_id) });
             }
         }
-        let (may_fail, mut origins) = burst.begin(dice);
+        let (may_fail, mut origins) = burst.begin(rng);
         let node = origins.find(|node| self.list_first_steps(tables, *node, may_fail))?;
         burst.move_to(node);
-        let (step, letter) = self.enabled[dice.below(self.enabled.len())];
-        Some(Event { node, step, letter })
+        let (step, message_id) = self.enabled[rng.below(self.enabled.len())];
+        Some(Event { node, step, message_id })
     }
 
     /// Lists the steps with which a burst may begin at a node. Returns whether there is one.
@@ -152,28 +152,30 @@ impl Walker {
         }
         let inbox = if self.delivery == Delivery::InOrder { &self.deliverable } else { &self.inboxes[node] };
         tables.enabled(node, slot, inbox, &mut self.enabled);
-        let is_in_flight = |receipt: &Receipt| match tables.known_letter(*receipt) {
-            Some(letter) if self.delivery == Delivery::Repeated => self.is_sent.get(letter as usize) == Some(&true),
-            Some(letter) => self.inboxes[receipt.0 as usize].contains(&letter),
+        let is_in_flight = |receipt: &Receipt| match tables.known_message(*receipt) {
+            Some(message_id) if self.delivery == Delivery::Repeated => {
+                self.is_sent.get(message_id as usize) == Some(&true)
+            }
+            Some(message_id) => self.inboxes[receipt.0 as usize].contains(&message_id),
             None => false,
         };
-        self.enabled.retain(|(step, letter)| {
+        self.enabled.retain(|(step, message_id)| {
             let step = tables.step(*step);
-            let takes_letter = letter.is_some() && self.delivery != Delivery::Repeated;
-            let only_resends = !takes_letter && is_answer(step, slot) && step.sends.iter().all(is_in_flight);
+            let takes_message = message_id.is_some() && self.delivery != Delivery::Repeated;
+            let only_resends = !takes_message && is_answer(step, slot) && step.sends.iter().all(is_in_flight);
             !only_resends && (may_fail || !step.is_fault) && is_affordable(&step.costs, &self.state)
         });
         !self.enabled.is_empty()
     }
 
-    /// Lists the letters to a node that may arrive next. In order, that is the first of each channel with an effect.
+    /// Lists the messages to a node that may arrive next. In order, that is the first of each channel with an effect.
     fn list_deliverable(&mut self, tables: &mut Tables<'_>, node: usize) {
         self.deliverable.clear();
-        for &letter in &self.inboxes[node] {
-            let is_behind = |first: &Letter| tables.address(*first).sender == tables.address(letter).sender;
+        for &message_id in &self.inboxes[node] {
+            let is_behind = |first: &MessageId| tables.address(*first).sender == tables.address(message_id).sender;
             let waits = self.delivery == Delivery::InOrder && self.deliverable.iter().any(is_behind);
-            if !waits && tables.list(node, self.state[node], Some(letter)) != NO_STEPS {
-                self.deliverable.push(letter);
+            if !waits && tables.list(node, self.state[node], Some(message_id)) != NO_STEPS {
+                self.deliverable.push(message_id);
             }
         }
     }
@@ -198,10 +200,10 @@ impl<'a> Bursts<'a> {
 
     /// Takes a walk. Returns its steps, and the paths of the real system to what it finds of the `open` properties.
     pub(crate) fn walk(&mut self, number: u64, open: PropertySet) -> (u64, Vec<(usize, Path)>) {
-        let (system, mut found, mut dice) = (self.system, PropertySet::EMPTY, Dice::of(0, number));
+        let (system, mut found, mut rng) = (self.system, PropertySet::EMPTY, WalkRng::of(0, number));
         let in_steps = open.filter(|ix| system.properties()[ix].kind.shows_in() == ShowsIn::Step);
-        let length = Burst::length(&mut dice);
-        self.walker.walk(&mut self.tables, &mut dice, (length, true), |_, before, after, is_visible| {
+        let length = Burst::length(&mut rng);
+        self.walker.walk(&mut self.tables, &mut rng, (length, true), |_, before, after, is_visible| {
             if is_visible {
                 found = system.findings(after, open.without(in_steps));
                 if !in_steps.is_empty() {

@@ -1,15 +1,15 @@
-//! The graph of each node, and the classes of letters that follow from it.
+//! The graph of each node, and the classes of messages that follow from it.
 //!
-//! Two letters of a channel are in one class at a slot if they have the same steps there and at every later slot. Only
-//! steps that were taken are edges, because giving every letter to every slot does not end. But every letter is *tried*
+//! Two messages of a channel are in one class at a slot if they have the same steps there and at every later slot. Only
+//! steps that were taken are edges, because giving every message to every slot does not end. But every message is *tried*
 //! at every slot of the graph, also where it never arrives.
 
 use rustc_hash::FxHashMap;
 
-use super::tables::{Letter, NO_STEPS, Numbered, Tables, grown};
+use super::tables::{MessageId, NO_STEPS, Numbered, Tables, grown};
 use crate::system::Word;
 
-/// In a filter: the letter has no effect any more.
+/// In a filter: the message has no effect any more.
 const DEAD: u32 = u32::MAX;
 /// The filter that changes nothing.
 const IDENTITY: u32 = 0;
@@ -25,7 +25,7 @@ struct Slot {
     filters: Box<[u32]>,
     /// By sender: the filter by the steps of this slot alone.
     own_filters: Box<[u32]>,
-    /// A bit for each column: whether the filters have replaced or dropped that letter since the last inference.
+    /// A bit for each column: whether the filters have replaced or dropped that message since the last inference.
     filtered: Vec<u64>,
 }
 
@@ -83,14 +83,14 @@ impl Classes {
         self.slots[node].get(slot as usize).and_then(|slot| slot.rank).unwrap_or(0)
     }
 
-    /// The letter that stands for this one at a slot of its receiver. `None` if it has no effect any more.
-    pub(super) fn filter(&mut self, tables: &Tables<'_>, slot: Word, letter: Letter) -> Option<Letter> {
-        let address = tables.address(letter);
+    /// The message that stands for this one at a slot of its receiver. `None` if it has no effect any more.
+    pub(super) fn filter(&mut self, tables: &Tables<'_>, slot: Word, message_id: MessageId) -> Option<MessageId> {
+        let address = tables.address(message_id);
         let slot = grown(&mut self.slots[address.receiver as usize], slot as usize, Slot::default);
         let filter = slot.filters.get(address.sender as usize).copied().unwrap_or(IDENTITY);
         let first = self.filters[filter as usize].get(address.place as usize).copied().unwrap_or(address.place);
         if first == address.place {
-            return Some(letter);
+            return Some(message_id);
         }
         *grown(&mut slot.filtered, address.column as usize / 64, || 0) |= 1 << (address.column % 64);
         (first != DEAD).then(|| tables.channel(address.sender as usize, address.receiver as usize)[first as usize])
@@ -111,7 +111,7 @@ impl Classes {
             let (node_count, mut filters) =
                 (self.slots.len(), vec![IDENTITY; self.slots[node].len() * self.slots.len()]);
             for &slot in &order {
-                self.try_letters(tables, node, slot);
+                self.try_messages(tables, node, slot);
                 filters[slot * node_count..][..node_count].copy_from_slice(&self.slots[node][slot].own_filters);
                 continues(tables).then_some(())?;
             }
@@ -135,12 +135,12 @@ impl Classes {
                 self.add_edge(image, from, to);
             }
         }
-        let mut letter = 0;
-        while (letter as usize) < tables.letter_count() {
+        let mut message_id = 0;
+        while (message_id as usize) < tables.message_count() {
             for &permutation in &generators {
-                tables.letter(system.image_of_message(tables.receipt(letter), permutation));
+                tables.message_id(system.image_of_message(tables.receipt(message_id), permutation));
             }
-            letter += 1;
+            message_id += 1;
         }
     }
 
@@ -162,8 +162,8 @@ impl Classes {
         order
     }
 
-    /// Brings the slot's own filters up to date with the letters.
-    fn try_letters(&mut self, tables: &mut Tables<'_>, node: usize, slot: usize) {
+    /// Brings the slot's own filters up to date with the messages.
+    fn try_messages(&mut self, tables: &mut Tables<'_>, node: usize, slot: usize) {
         let mut own = std::mem::take(&mut self.slots[node][slot].own_filters).into_vec();
         own.resize(self.slots.len(), IDENTITY);
         for (sender, filter) in own.iter_mut().enumerate() {
@@ -231,7 +231,7 @@ impl Classes {
         }
     }
 
-    /// Whether each letter that was replaced or dropped at a slot still would be with these filters.
+    /// Whether each message that was replaced or dropped at a slot still would be with these filters.
     fn was_right(&self, tables: &Tables<'_>, node: usize, slot: usize, filters: &[u32]) -> bool {
         let Slot { filters: used, filtered, .. } = &self.slots[node][slot];
         let was_filtered =
@@ -241,7 +241,7 @@ impl Classes {
             let class = |first: u32| if first == DEAD { DEAD } else { new[first as usize] };
             let places = used.iter().zip(new).zip(tables.channel(sender, node));
             places
-                .filter(|(_, letter)| was_filtered(tables.address(**letter).column))
+                .filter(|(_, message_id)| was_filtered(tables.address(**message_id).column))
                 .all(|((first, new), _)| class(*first) == *new)
         })
     }

@@ -13,13 +13,13 @@
 //! walks, and runs in rounds until one confirms the classes of messages that it has used. The early rounds evaluate no
 //! property, so that all steps which send nothing new can wait.
 //!
-//! A node's state without its inbox is a *slot* here, and a message that was really sent is a *letter*.
+//! A node's state without its inbox is a *slot* here, and a message that was really sent is a *message*.
 //!
 //! | file | contains |
 //! |---|---|
-//! | `tables` | the steps of each slot, and the letters |
+//! | `tables` | the steps of each slot, and the messages |
 //! | `bursts` | random walks on these tables |
-//! | `classes` | the graph of each node, and the classes of letters that follow from it |
+//! | `classes` | the graph of each node, and the classes of messages that follow from it |
 //! | `words` | slots with inboxes, and their steps |
 //! | `antichain` | the maximal states, and the order in which they are expanded |
 //! | `round` | one search with fixed classes |

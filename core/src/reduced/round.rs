@@ -91,8 +91,8 @@ impl<'r, 'a> Round<'r, 'a> {
         for (node, word) in state[..self.node_count].iter_mut().enumerate() {
             *word = self.words.word(node, *word, Vec::new());
         }
-        let letters = sent.into_iter().map(|receipt| self.words.tables().letter(receipt)).collect();
-        let sends = self.words.bundled(letters);
+        let messages = sent.into_iter().map(|receipt| self.words.tables().message_id(receipt)).collect();
+        let sends = self.words.bundled(messages);
         self.words.send(&mut state, &sends);
         self.words.answer(&mut state, u64::MAX >> (u64::BITS as usize - self.node_count));
         self.states.insert(&self.words, &state, None);

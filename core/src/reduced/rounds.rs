@@ -6,7 +6,7 @@ use super::round::{Open, Round, Sighting};
 use super::run::{events, replay};
 use super::tables::{Cache, Tables};
 use crate::engine::{Path, Statistics, StopReason};
-use crate::simulate::Dice;
+use crate::simulate::WalkRng;
 use crate::system::{Delivery, NodeSystem, PropertySet, ShowsIn, TransitionSystem};
 
 /// Learning ends after so many walks in a row without a new edge, or after [`WALKS_MAX`].
@@ -104,7 +104,7 @@ impl<'p> Prover<'p> {
         let mut walker = Walker::new(nodes, Delivery::Repeated);
         for walk in 0..WALKS_MAX {
             let (edge_count, kind) = (classes.edge_count(), (WALK_STEPS * nodes.node_count(), nodes.has_assumptions()));
-            walker.walk(tables, &mut Dice::of(0, walk), kind, |node, before, after, _| {
+            walker.walk(tables, &mut WalkRng::of(0, walk), kind, |node, before, after, _| {
                 classes.add_edge(node, before[node], after[node]);
                 self.work += 3;
                 true

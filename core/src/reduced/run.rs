@@ -1,12 +1,12 @@
 //! From a path of a round to a run of the real system.
 //!
-//! A path of a round lacks the answers, and its letters stand for their classes. [`events`] repeats it with all letters,
+//! A path of a round lacks the answers, and its messages stand for their classes. [`events`] repeats it with all messages,
 //! and keeps the answers that it needs. [`replay`] then takes these events on the real network.
 
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
-use super::tables::{Letter, Tables, is_answer};
+use super::tables::{MessageId, Tables, is_answer};
 use super::words::ANSWERS_MAX;
 use crate::engine::{Ending, Path};
 use crate::system::{NodeStep, NodeSystem, PropertySet, Successors, TransitionSystem, Word};
@@ -17,7 +17,7 @@ pub(super) struct Event {
     pub(super) node: usize,
     /// Its number in the tables.
     pub(super) step: u32,
-    pub(super) letter: Option<Letter>,
+    pub(super) message_id: Option<MessageId>,
 }
 
 /// A step by its effect alone.
@@ -45,36 +45,37 @@ impl Wanted {
     }
 }
 
-/// A run of the relaxed system in which every letter has a cause.
+/// A run of the relaxed system in which every message has a cause.
 struct Run<'r, 'a> {
     tables: &'r mut Tables<'a>,
     slots: Box<[Word]>,
-    /// By node: its letters, each with the index of the event that first sent it.
-    inboxes: Vec<IndexMap<Letter, Option<usize>, FxBuildHasher>>,
+    /// By node: its messages, each with the index of the event that first sent it.
+    inboxes: Vec<IndexMap<MessageId, Option<usize>, FxBuildHasher>>,
     /// Each with whether it is an answer.
     events: Vec<(Event, bool)>,
 }
 
 impl Run<'_, '_> {
-    /// The steps of a node. Letters that were not delivered yet come first, because a real network may deliver each
+    /// The steps of a node. Messages that were not delivered yet come first, because a real network may deliver each
     /// only once.
     fn enabled(&mut self, node: usize) -> Vec<Event> {
-        let is_used =
-            |letter: &Letter| self.events.iter().any(|(event, is_answer)| !is_answer && event.letter == Some(*letter));
-        let (used, mut inbox): (Vec<Letter>, Vec<Letter>) = self.inboxes[node].keys().copied().partition(is_used);
+        let is_used = |message_id: &MessageId| {
+            self.events.iter().any(|(event, is_answer)| !is_answer && event.message_id == Some(*message_id))
+        };
+        let (used, mut inbox): (Vec<MessageId>, Vec<MessageId>) = self.inboxes[node].keys().copied().partition(is_used);
         inbox.extend(used);
         let mut enabled = Vec::new();
         self.tables.enabled(node, self.slots[node], &inbox, &mut enabled);
-        enabled.into_iter().map(|(step, letter)| Event { node, step, letter }).collect()
+        enabled.into_iter().map(|(step, message_id)| Event { node, step, message_id }).collect()
     }
 
-    /// Takes a step, unless it is an answer without a new letter. Returns whether it did.
+    /// Takes a step, unless it is an answer without a new message. Returns whether it did.
     fn take(&mut self, event: Event) -> bool {
         let (is_answer, mut is_new) = (is_answer(self.tables.step(event.step), self.slots[event.node]), false);
         for index in 0.. {
-            let Some(letter) = self.tables.sent(event.step, index) else { break };
-            let inbox = &mut self.inboxes[self.tables.address(letter).receiver as usize];
-            is_new |= *inbox.entry(letter).or_insert(Some(self.events.len())) == Some(self.events.len());
+            let Some(message_id) = self.tables.sent(event.step, index) else { break };
+            let inbox = &mut self.inboxes[self.tables.address(message_id).receiver as usize];
+            is_new |= *inbox.entry(message_id).or_insert(Some(self.events.len())) == Some(self.events.len());
         }
         self.slots[event.node] = self.tables.step(event.step).word;
         self.events.extend((is_new || !is_answer).then_some((event, is_answer)));
@@ -102,7 +103,7 @@ pub(super) fn events(tables: &mut Tables<'_>, steps: &[Wanted]) -> Option<Vec<Ev
     let (slots, sent) = tables.system().start();
     let mut inboxes = vec![IndexMap::default(); tables.node_count()];
     for receipt in sent {
-        inboxes[receipt.0 as usize].insert(tables.letter(receipt), None);
+        inboxes[receipt.0 as usize].insert(tables.message_id(receipt), None);
     }
     let mut run = Run { tables, slots, inboxes, events: Vec::new() };
     for wanted in steps {
@@ -114,7 +115,7 @@ pub(super) fn events(tables: &mut Tables<'_>, steps: &[Wanted]) -> Option<Vec<Ev
     let mut is_needed: Vec<bool> = run.events.iter().map(|(_, is_answer)| !is_answer).collect();
     for (index, (event, _)) in run.events.iter().enumerate().rev() {
         if let Some(cause) =
-            event.letter.filter(|_| is_needed[index]).and_then(|letter| run.inboxes[event.node][&letter])
+            event.message_id.filter(|_| is_needed[index]).and_then(|message_id| run.inboxes[event.node][&message_id])
         {
             is_needed[cause] = true;
         }
@@ -134,9 +135,9 @@ pub(super) fn replay(
     let mut path = Path { states: vec![system.initial().pop()?], steps: Vec::new(), ending: Ending::Found };
     let (mut left, mut unblocked_count) = (events, 0);
     while system.findings(path.states.last()?, open).is_empty() {
-        let (&Event { node, step, letter }, later) = left.split_first()?;
-        let (state, receipt) = (path.states.last()?, letter.map(|letter| tables.receipt(letter)));
-        let is_needed_again = letter.is_some() && later.iter().any(|event| event.letter == letter);
+        let (&Event { node, step, message_id }, later) = left.split_first()?;
+        let (state, receipt) = (path.states.last()?, message_id.map(|message_id| tables.receipt(message_id)));
+        let is_needed_again = message_id.is_some() && later.iter().any(|event| event.message_id == message_id);
         let taken =
             nodes.real_step(state, node, tables.step(step), receipt.map(|(_, message)| message), is_needed_again);
         // A message that causes others to itself could be unblocked forever.

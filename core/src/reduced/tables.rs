@@ -1,4 +1,4 @@
-//! The steps of each slot, computed once, and the letters.
+//! The steps of each slot, computed once, and the messages.
 
 use std::ops::Range;
 
@@ -11,22 +11,22 @@ use crate::system::{NodeStep, NodeSystem, Receipt, Word};
 pub(super) type Numbered<T> = IndexSet<T, FxBuildHasher>;
 
 /// The number of a message that was really sent.
-pub(super) type Letter = u32;
+pub(super) type MessageId = u32;
 
 /// The list without steps.
 pub(super) const NO_STEPS: u32 = 0;
 const UNKNOWN: u32 = u32::MAX;
 
-/// Where a letter goes.
+/// Where a message goes.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Address {
     pub(super) receiver: u32,
     pub(super) sender: u32,
     /// Its number in the system.
     pub(super) message: u32,
-    /// Its index among the letters to the receiver.
+    /// Its index among the messages to the receiver.
     pub(super) column: u32,
-    /// Its index among the letters of its channel.
+    /// Its index among the messages of its channel.
     pub(super) place: u32,
 }
 
@@ -41,15 +41,15 @@ pub(super) struct Tables<'a> {
 #[derive(Default)]
 pub(crate) struct Cache {
     steps: Numbered<NodeStep>,
-    /// Lists of steps. Two letters with the same list have the same effects.
+    /// Lists of steps. Two messages with the same list have the same effects.
     lists: Numbered<Box<[u32]>>,
     /// By node and slot: the list of its own steps, then the list for each column.
     cells: Vec<Vec<Vec<u32>>>,
     /// By node and message.
-    letters: Vec<Vec<Letter>>,
+    messages: Vec<Vec<MessageId>>,
     addresses: Vec<Address>,
     /// By receiver, then sender.
-    channels: Vec<Vec<Letter>>,
+    channels: Vec<Vec<MessageId>>,
     column_counts: Vec<u32>,
     computed_count: u64,
 }
@@ -60,7 +60,7 @@ impl<'a> Tables<'a> {
         let node_count = system.node_count();
         cache.lists.insert(Box::default());
         cache.cells.resize(node_count, Vec::new());
-        cache.letters.resize(node_count, Vec::new());
+        cache.messages.resize(node_count, Vec::new());
         cache.channels.resize(node_count * node_count, Vec::new());
         cache.column_counts.resize(node_count, 0);
         Self { system, node_count, cache }
@@ -78,20 +78,20 @@ impl<'a> Tables<'a> {
         self.node_count
     }
 
-    /// The number of the list of steps that deliver a letter to its receiver, or that need none.
+    /// The number of the list of steps that deliver a message to its receiver, or that need none.
     #[inline]
-    pub(super) fn list(&mut self, node: usize, slot: Word, letter: Option<Letter>) -> u32 {
-        let cell = letter.map_or(0, |letter| 1 + self.cache.addresses[letter as usize].column as usize);
+    pub(super) fn list(&mut self, node: usize, slot: Word, message_id: Option<MessageId>) -> u32 {
+        let cell = message_id.map_or(0, |message_id| 1 + self.cache.addresses[message_id as usize].column as usize);
         match self.cache.cells[node].get(slot as usize).and_then(|cells| cells.get(cell)) {
             Some(&list) if list != UNKNOWN => list,
-            Some(_) | None => self.compute(node, slot, letter, cell),
+            Some(_) | None => self.compute(node, slot, message_id, cell),
         }
     }
 
     #[cold]
-    fn compute(&mut self, node: usize, slot: Word, letter: Option<Letter>, cell: usize) -> u32 {
+    fn compute(&mut self, node: usize, slot: Word, message_id: Option<MessageId>, cell: usize) -> u32 {
         self.cache.computed_count += 1;
-        let steps = self.system.steps(node, slot, letter.map(|letter| self.address(letter).message));
+        let steps = self.system.steps(node, slot, message_id.map(|message_id| self.address(message_id).message));
         let mut list = NO_STEPS;
         if !steps.is_empty() {
             let steps = steps.into_iter().map(|step| self.cache.steps.insert_full(step).0 as u32).collect();
@@ -119,34 +119,40 @@ impl<'a> Tables<'a> {
         &self.cache.steps[step as usize]
     }
 
-    /// The distinct steps of a slot with these letters, each with a letter that causes it.
-    pub(super) fn enabled(&mut self, node: usize, slot: Word, inbox: &[Letter], out: &mut Vec<(u32, Option<Letter>)>) {
+    /// The distinct steps of a slot with these messages, each with a message that causes it.
+    pub(super) fn enabled(
+        &mut self,
+        node: usize,
+        slot: Word,
+        inbox: &[MessageId],
+        out: &mut Vec<(u32, Option<MessageId>)>,
+    ) {
         out.clear();
-        for letter in std::iter::once(None).chain(inbox.iter().copied().map(Some)) {
-            let list = self.list(node, slot, letter);
+        for message_id in std::iter::once(None).chain(inbox.iter().copied().map(Some)) {
+            let list = self.list(node, slot, message_id);
             for step in self.indices(list).map(|index| self.step_of(list, index)) {
                 if out.iter().all(|(other, _)| *other != step) {
-                    out.push((step, letter));
+                    out.push((step, message_id));
                 }
             }
         }
     }
 
-    /// The letter of a message, if it was sent before.
+    /// The message of a message, if it was sent before.
     #[inline]
-    pub(super) fn known_letter(&self, (node, message): Receipt) -> Option<Letter> {
-        self.cache.letters[node as usize].get(message as usize).copied().filter(|letter| *letter != UNKNOWN)
+    pub(super) fn known_message(&self, (node, message): Receipt) -> Option<MessageId> {
+        self.cache.messages[node as usize].get(message as usize).copied().filter(|message_id| *message_id != UNKNOWN)
     }
 
-    /// The letter of a message that is sent.
+    /// The message of a message that is sent.
     #[inline]
-    pub(super) fn letter(&mut self, receipt: Receipt) -> Letter {
-        self.known_letter(receipt).unwrap_or_else(|| self.new_letter(receipt))
+    pub(super) fn message_id(&mut self, receipt: Receipt) -> MessageId {
+        self.known_message(receipt).unwrap_or_else(|| self.new_message(receipt))
     }
 
     #[cold]
-    fn new_letter(&mut self, (receiver, message): Receipt) -> Letter {
-        let (letter, node) = (self.cache.addresses.len() as Letter, receiver as usize);
+    fn new_message(&mut self, (receiver, message): Receipt) -> MessageId {
+        let (message_id, node) = (self.cache.addresses.len() as MessageId, receiver as usize);
         let sender = self.system.sender((receiver, message));
         let (channel, column) =
             (&mut self.cache.channels[node * self.node_count + sender], self.cache.column_counts[node]);
@@ -157,34 +163,34 @@ impl<'a> Tables<'a> {
             column,
             place: channel.len() as u32,
         });
-        channel.push(letter);
+        channel.push(message_id);
         self.cache.column_counts[node] += 1;
-        *grown(&mut self.cache.letters[node], message as usize, || UNKNOWN) = letter;
-        letter
+        *grown(&mut self.cache.messages[node], message as usize, || UNKNOWN) = message_id;
+        message_id
     }
 
-    /// The letter that a step sends at this index.
+    /// The message that a step sends at this index.
     #[inline]
-    pub(super) fn sent(&mut self, step: u32, index: usize) -> Option<Letter> {
-        self.step(step).sends.get(index).copied().map(|receipt| self.letter(receipt))
+    pub(super) fn sent(&mut self, step: u32, index: usize) -> Option<MessageId> {
+        self.step(step).sends.get(index).copied().map(|receipt| self.message_id(receipt))
     }
 
     #[inline]
-    pub(super) fn address(&self, letter: Letter) -> Address {
-        self.cache.addresses[letter as usize]
+    pub(super) fn address(&self, message_id: MessageId) -> Address {
+        self.cache.addresses[message_id as usize]
     }
 
-    pub(super) fn receipt(&self, letter: Letter) -> Receipt {
-        let Address { receiver, message, .. } = self.address(letter);
+    pub(super) fn receipt(&self, message_id: MessageId) -> Receipt {
+        let Address { receiver, message, .. } = self.address(message_id);
         (receiver, message)
     }
 
-    pub(super) fn letter_count(&self) -> usize {
+    pub(super) fn message_count(&self) -> usize {
         self.cache.addresses.len()
     }
 
-    /// The letters from one node to another, by their places.
-    pub(super) fn channel(&self, sender: usize, receiver: usize) -> &[Letter] {
+    /// The messages from one node to another, by their places.
+    pub(super) fn channel(&self, sender: usize, receiver: usize) -> &[MessageId] {
         &self.cache.channels[receiver * self.node_count + sender]
     }
 

@@ -5,13 +5,13 @@ use std::rc::Rc;
 use rustc_hash::FxHashMap;
 
 use super::classes::Classes;
-use super::tables::{Letter, Numbered, Tables, is_answer};
+use super::tables::{MessageId, Numbered, Tables, is_answer};
 use crate::system::Word;
 
 /// How often nodes may answer in a row.
 pub(super) const ANSWERS_MAX: usize = 2_000;
 
-/// A receiver, and the number of a list of letters to it.
+/// A receiver, and the number of a list of messages to it.
 pub(super) type Send = (u32, u32);
 
 /// A step from a word that is no answer.
@@ -36,7 +36,7 @@ pub(super) struct Row {
 struct Brief {
     slot: Word,
     rank: u32,
-    /// A bit for the column of each letter, modulo the width.
+    /// A bit for the column of each message, modulo the width.
     columns: [u64; 2],
     /// Whether all columns are below the width.
     is_exact: bool,
@@ -46,11 +46,11 @@ struct Brief {
 pub(super) struct Words<'r, 'a> {
     tables: &'r mut Tables<'a>,
     classes: &'r mut Classes,
-    /// (node, slot, ascending letters).
-    all: Numbered<(u32, Word, Box<[Letter]>)>,
+    /// (node, slot, ascending messages).
+    all: Numbered<(u32, Word, Box<[MessageId]>)>,
     briefs: Vec<Brief>,
     rows: Vec<Option<Rc<Row>>>,
-    bundles: Numbered<Box<[Letter]>>,
+    bundles: Numbered<Box<[MessageId]>>,
     /// (word, bundle) -> word.
     added: FxHashMap<(Word, u32), Word>,
     /// (word, step with costs) -> word.
@@ -87,17 +87,17 @@ impl<'r, 'a> Words<'r, 'a> {
         self.is_endless
     }
 
-    /// The word of a slot with these letters.
-    pub(super) fn word(&mut self, node: usize, slot: Word, mut letters: Vec<Letter>) -> Word {
-        letters.retain_mut(|letter| {
-            self.classes.filter(self.tables, slot, *letter).map(|first| *letter = first).is_some()
+    /// The word of a slot with these messages.
+    pub(super) fn word(&mut self, node: usize, slot: Word, mut messages: Vec<MessageId>) -> Word {
+        messages.retain_mut(|message_id| {
+            self.classes.filter(self.tables, slot, *message_id).map(|first| *message_id = first).is_some()
         });
-        letters.sort_unstable();
-        letters.dedup();
-        let (word, is_new) = self.all.insert_full((node as u32, slot, letters.into()));
+        messages.sort_unstable();
+        messages.dedup();
+        let (word, is_new) = self.all.insert_full((node as u32, slot, messages.into()));
         if is_new {
             let mut brief = Brief { slot, rank: self.classes.rank(node, slot), columns: [0; 2], is_exact: true };
-            for column in self.all[word].2.iter().map(|letter| self.tables.address(*letter).column) {
+            for column in self.all[word].2.iter().map(|message_id| self.tables.address(*message_id).column) {
                 brief.columns[column as usize / 64 % 2] |= 1 << (column % 64);
                 brief.is_exact &= column < 128;
             }
@@ -118,22 +118,22 @@ impl<'r, 'a> Words<'r, 'a> {
         self.briefs[word as usize].rank
     }
 
-    /// Whether the first of two words of one slot has all the letters of the second.
+    /// Whether the first of two words of one slot has all the messages of the second.
     #[inline]
     pub(super) fn covers(&self, large: Word, small: Word) -> bool {
         large == small || {
             let (one, other) = (&self.briefs[large as usize], &self.briefs[small as usize]);
             (other.columns[0] & !one.columns[0] | other.columns[1] & !one.columns[1]) == 0
-                && (one.is_exact && other.is_exact || self.has_all_letters(large, small))
+                && (one.is_exact && other.is_exact || self.has_all_messages(large, small))
         }
     }
 
-    fn has_all_letters(&self, large: Word, small: Word) -> bool {
+    fn has_all_messages(&self, large: Word, small: Word) -> bool {
         let mut large = self.all[large as usize].2.iter();
-        self.all[small as usize].2.iter().all(|letter| large.any(|other| other == letter))
+        self.all[small as usize].2.iter().all(|message_id| large.any(|other| other == message_id))
     }
 
-    /// Sends letters. Returns a bit for each node to which one was new.
+    /// Sends messages. Returns a bit for each node to which one was new.
     #[inline]
     pub(super) fn send(&mut self, state: &mut [Word], sends: &[Send]) -> u64 {
         let mut changed = 0;
@@ -154,16 +154,16 @@ impl<'r, 'a> Words<'r, 'a> {
         after
     }
 
-    /// Groups letters by their receivers.
-    pub(super) fn bundled(&mut self, mut letters: Vec<Letter>) -> Box<[Send]> {
-        let receiver = |letter: &Letter| self.tables.address(*letter).receiver;
-        letters.sort_unstable_by_key(|letter| (receiver(letter), *letter));
-        letters.dedup();
-        let bundles = letters.chunk_by(|one, other| receiver(one) == receiver(other));
+    /// Groups messages by their receivers.
+    pub(super) fn bundled(&mut self, mut messages: Vec<MessageId>) -> Box<[Send]> {
+        let receiver = |message_id: &MessageId| self.tables.address(*message_id).receiver;
+        messages.sort_unstable_by_key(|message_id| (receiver(message_id), *message_id));
+        messages.dedup();
+        let bundles = messages.chunk_by(|one, other| receiver(one) == receiver(other));
         bundles.map(|bundle| (receiver(&bundle[0]), self.bundles.insert_full(bundle.into()).0 as u32)).collect()
     }
 
-    /// Lets the nodes with a bit in `changed` answer, and then those that get the answers. Returns whether any letter
+    /// Lets the nodes with a bit in `changed` answer, and then those that get the answers. Returns whether any message
     /// was new.
     #[inline]
     pub(super) fn answer(&mut self, state: &mut [Word], mut changed: u64) -> bool {
@@ -195,15 +195,15 @@ impl<'r, 'a> Words<'r, 'a> {
         let (mut enabled, mut answers, mut moves) = (Vec::new(), Vec::new(), Vec::new());
         self.tables.enabled(node as usize, slot, &inbox, &mut enabled);
         for (step, _) in enabled {
-            let letters: Vec<Letter> = (0..).map_while(|index| self.tables.sent(step, index)).collect();
+            let messages: Vec<MessageId> = (0..).map_while(|index| self.tables.sent(step, index)).collect();
             let taken = self.tables.step(step);
             if is_answer(taken, slot) {
-                answers.extend(letters);
+                answers.extend(messages);
                 continue;
             }
             let (facts, is_visible, is_free) = (taken.facts, taken.is_visible, taken.costs.is_empty());
             let word = is_free.then(|| self.after(word, step));
-            moves.push(Move { step, word, sends: self.bundled(letters), facts, is_visible });
+            moves.push(Move { step, word, sends: self.bundled(messages), facts, is_visible });
         }
         let row = Rc::new(Row { answers: self.bundled(answers), moves: moves.into() });
         self.heap_bytes += 80 + row.moves.len() * (size_of::<Move>() + 16);
@@ -233,8 +233,9 @@ impl<'r, 'a> Words<'r, 'a> {
         }
         let ((node, slot, inbox), system) = (self.all[word as usize].clone(), self.tables.system());
         let (node, slot) = system.image(node as usize, slot, permutation);
-        let image =
-            |letter: &Letter| self.tables.letter(system.image_of_message(self.tables.receipt(*letter), permutation));
+        let image = |message_id: &MessageId| {
+            self.tables.message_id(system.image_of_message(self.tables.receipt(*message_id), permutation))
+        };
         let inbox = inbox.iter().map(image).collect();
         let image = (node as u32, self.word(node, slot, inbox));
         self.images.insert((word, permutation as u32), image);

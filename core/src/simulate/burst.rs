@@ -6,7 +6,7 @@
 
 use rustc_hash::FxHashSet;
 
-use super::dice::Dice;
+use super::rng::WalkRng;
 use crate::system::{ActionKind, Label, Successors};
 
 /// One in so many messages ends its burst early.
@@ -25,22 +25,22 @@ pub(crate) struct Burst {
 }
 
 impl Burst {
-    pub(crate) fn new(node_count: usize, dice: &mut Dice) -> Self {
-        let (patience, calm) = ([1, 1, 1, 2, 4, 8][dice.below(6)], 1 << dice.below(4));
+    pub(crate) fn new(node_count: usize, rng: &mut WalkRng) -> Self {
+        let (patience, calm) = ([1, 1, 1, 2, 4, 8][rng.below(6)], 1 << rng.below(4));
         let mut burst = Self { node_count, origin: 0, listeners: 0, patience, calm };
-        burst.draw(dice);
+        burst.draw(rng);
         burst
     }
 
     /// The steps of a walk that only looks for bugs. Most bugs need few, and a new walk has new habits.
-    pub(crate) fn length(dice: &mut Dice) -> usize {
-        if dice.below(16) == 0 { 240 } else { 60 }
+    pub(crate) fn length(rng: &mut WalkRng) -> usize {
+        if rng.below(16) == 0 { 240 } else { 60 }
     }
 
-    fn draw(&mut self, dice: &mut Dice) {
+    fn draw(&mut self, rng: &mut WalkRng) {
         // Each node listens with a probability of one half, or each with three quarters.
-        self.listeners = if dice.below(2) == 0 { dice.word() } else { dice.word() | dice.word() };
-        self.origin = dice.below(self.node_count);
+        self.listeners = if rng.below(2) == 0 { rng.word() } else { rng.word() | rng.word() };
+        self.origin = rng.below(self.node_count);
     }
 
     pub(crate) fn listens(&self, node: usize) -> bool {
@@ -48,21 +48,21 @@ impl Burst {
     }
 
     /// Takes the next message of this burst. `None` if the burst ends, and then `pending` is empty.
-    pub(crate) fn next_of<T>(&self, pending: &mut Vec<T>, dice: &mut Dice) -> Option<T> {
-        if pending.is_empty() || dice.below(CUT_ODDS) == 0 {
+    pub(crate) fn next_of<T>(&self, pending: &mut Vec<T>, rng: &mut WalkRng) -> Option<T> {
+        if pending.is_empty() || rng.below(CUT_ODDS) == 0 {
             pending.clear();
             return None;
         }
-        Some(pending.swap_remove(dice.below(pending.len())))
+        Some(pending.swap_remove(rng.below(pending.len())))
     }
 
     /// Begins a burst. Returns whether its first step may be a fault, and the nodes in the order in which they are
     /// asked for that step.
-    pub(crate) fn begin(&mut self, dice: &mut Dice) -> (bool, impl Iterator<Item = usize> + use<>) {
-        if dice.below(self.patience) == 0 {
-            self.draw(dice);
+    pub(crate) fn begin(&mut self, rng: &mut WalkRng) -> (bool, impl Iterator<Item = usize> + use<>) {
+        if rng.below(self.patience) == 0 {
+            self.draw(rng);
         }
-        (dice.below(self.calm) == 0, (self.origin..self.node_count).chain(0..self.origin))
+        (rng.below(self.calm) == 0, (self.origin..self.node_count).chain(0..self.origin))
     }
 
     /// Makes the node that takes the first step the origin.
@@ -83,29 +83,29 @@ pub(super) struct Bursting {
 
 impl Bursting {
     /// The index of the next step. There must be one.
-    pub(super) fn choose(&mut self, successors: &Successors, labels: &[Label], dice: &mut Dice) -> usize {
+    pub(super) fn choose(&mut self, successors: &Successors, labels: &[Label], rng: &mut WalkRng) -> usize {
         let kinds: Vec<ActionKind> = successors.iter().map(|successor| successor.kind).collect();
         let delivery = |ix: usize| (kinds[ix] == ActionKind::Deliver).then(|| (labels[ix].node(), labels[ix].local[2]));
         let deliveries = || (0..labels.len()).filter_map(delivery);
         self.pending.extend(deliveries().filter(|delivery| self.burst.is_some() && !self.known.contains(delivery)));
         self.known = deliveries().collect();
         let node_count = labels.iter().map(|label| label.node() + 1).max().unwrap_or(1);
-        let burst = self.burst.get_or_insert_with(|| Burst::new(node_count, dice));
+        let burst = self.burst.get_or_insert_with(|| Burst::new(node_count, rng));
         burst.node_count = burst.node_count.max(node_count);
-        while let Some(next) = burst.next_of(&mut self.pending, dice) {
+        while let Some(next) = burst.next_of(&mut self.pending, rng) {
             if let Some(ix) = (0..labels.len()).find(|ix| burst.listens(next.0) && delivery(*ix) == Some(next)) {
                 return ix;
             }
         }
-        let (may_fail, origins) = burst.begin(dice);
+        let (may_fail, origins) = burst.begin(rng);
         for node in origins {
             let is_first = |ix: &usize| labels[*ix].node() == node && (may_fail || !kinds[*ix].is_fault());
             let steps: Vec<usize> = (0..labels.len()).filter(is_first).collect();
             if !steps.is_empty() {
                 burst.move_to(node);
-                return steps[dice.below(steps.len())];
+                return steps[rng.below(steps.len())];
             }
         }
-        dice.below(labels.len())
+        rng.below(labels.len())
     }
 }

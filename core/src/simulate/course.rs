@@ -4,8 +4,8 @@ use hashbrown::HashSet;
 use rustc_hash::FxBuildHasher;
 
 use super::coverage::Coverage;
-use super::dice::Dice;
 use super::endless::Endless;
+use super::rng::WalkRng;
 use super::settings::{Quantity, Settings};
 use super::strategy::Chooser;
 use crate::engine::{Ending, Path};
@@ -107,9 +107,9 @@ struct Walker<'a> {
 
 impl WalkContext<'_> {
     /// Runs the walk that these random numbers determine.
-    pub(super) fn walk(self, mut dice: Dice) -> Course {
+    pub(super) fn walk(self, mut rng: WalkRng) -> Course {
         let initial = self.system.initial();
-        let start = initial[dice.below(initial.len())].clone();
+        let start = initial[rng.below(initial.len())].clone();
         let course = Course {
             steps: Vec::new(),
             end: End::Cut,
@@ -128,16 +128,16 @@ impl WalkContext<'_> {
             counted: vec![0.0; self.settings.quantities.len()],
         };
         walker.arrive(true);
-        walker.go(&mut dice);
+        walker.go(&mut rng);
         walker.finish()
     }
 }
 
 impl Walker<'_> {
-    fn go(&mut self, dice: &mut Dice) {
+    fn go(&mut self, rng: &mut WalkRng) {
         let WalkContext { system, settings, groups, seen, steps_expected, fairness } = self.context;
         let mut endless = (!groups.endless.is_empty()).then(|| Endless::new(system, fairness));
-        let mut chooser = Chooser::new(&settings.strategy, steps_expected, seen, dice);
+        let mut chooser = Chooser::new(&settings.strategy, steps_expected, seen, rng);
         let mut successors = Successors::asking(groups.anywhere.union(groups.in_steps));
         let mut labels: Vec<Label> = Vec::new();
         for step in 1..=settings.steps_max as usize + 1 {
@@ -162,7 +162,7 @@ impl Walker<'_> {
                 self.rest();
                 // A fault may still occur, and its consequences make other steps possible again.
                 let is_over = self.violated() && !settings.walk_on || successors.is_empty();
-                if is_over || step > settings.steps_max as usize || chooser.ends_at_rest(&successors, &labels, dice) {
+                if is_over || step > settings.steps_max as usize || chooser.ends_at_rest(&successors, &labels, rng) {
                     return;
                 }
                 self.course.end = End::Cut;
@@ -170,7 +170,7 @@ impl Walker<'_> {
             if step > settings.steps_max as usize {
                 return;
             }
-            let choice = chooser.choose(step, &successors, &labels, &self.course.seen, dice);
+            let choice = chooser.choose(step, &successors, &labels, &self.course.seen, rng);
             // Steps of weight 0 never happen.
             let Some(index) = choice else {
                 self.course.end = End::AtRest;
@@ -255,9 +255,9 @@ impl Walker<'_> {
 }
 
 /// Rebuilds the path for a prefix of the walk with these random numbers.
-pub(super) fn path(system: &dyn Explain, mut dice: Dice, steps: &[u32], ending: Ending) -> Path {
+pub(super) fn path(system: &dyn Explain, mut rng: WalkRng, steps: &[u32], ending: Ending) -> Path {
     let initial = system.initial();
-    let mut states = vec![initial[dice.below(initial.len())].clone()];
+    let mut states = vec![initial[rng.below(initial.len())].clone()];
     let mut successors = Successors::default();
     for index in steps {
         let mut next = states.last().expect("there is a start").clone();

@@ -165,7 +165,7 @@ fn quantile(sorted: &[f64], part: f64) -> Quantile {
 
 #[cfg(test)]
 mod tests {
-    use super::super::dice::Dice;
+    use super::super::rng::WalkRng;
     use super::*;
 
     #[test]
@@ -217,8 +217,8 @@ mod tests {
     fn intervals_have_their_nominal_coverage() {
         let (mut mean, mut median, mut part) = (0, 0, 0);
         for study in 0..1_000 {
-            let mut dice = Dice::of(11, study);
-            let rolls: Vec<f64> = (0..300).map(|_| dice.unit()).collect();
+            let mut rng = WalkRng::of(11, study);
+            let rolls: Vec<f64> = (0..300).map(|_| rng.unit()).collect();
             let estimate = Estimate::of(&rolls, false).unwrap();
             let holds = |interval: Interval, truth: f64| i32::from(interval.low <= truth && truth <= interval.high);
             mean += holds(estimate.interval, 0.5);

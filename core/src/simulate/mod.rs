@@ -4,7 +4,7 @@
 //! completely. It reports the violations and witnesses that the walks found, how much they covered and whether they
 //! still find new states, and on request it estimates quantities of a run. **It never reports that a property holds.**
 //!
-//! Walk `i` of seed `s` is always the same walk. It has its own stream of random numbers (`dice`), the order of
+//! Walk `i` of seed `s` is always the same walk. It has its own stream of random numbers (`rng`), the order of
 //! transitions does not depend on when they were first seen, and a walk learns only from earlier *rounds*, never from
 //! concurrent walks. So the same seed and version give the same report, byte for byte, for any number of threads. A run
 //! that stops at the first violation reports that of the lowest-numbered walk.
@@ -16,7 +16,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `settings` | the settings of a simulation, and its result |
-//! | `dice` | reproducible random numbers |
+//! | `rng` | reproducible random numbers |
 //! | `strategy` | how a step is chosen: uniform, weighted, by priority, by coverage |
 //! | `priority` | PCT, and its bound |
 //! | `burst` | walks in bursts |
@@ -30,10 +30,10 @@
 mod burst;
 mod course;
 mod coverage;
-mod dice;
 mod endless;
 mod estimate;
 mod priority;
+mod rng;
 mod rounds;
 mod settings;
 mod strategy;
@@ -43,9 +43,9 @@ pub mod tally;
 mod tests;
 
 pub(crate) use burst::Burst;
-pub(crate) use dice::Dice;
 pub use estimate::{Estimate, Interval, Quantile};
 pub use priority::Bound;
+pub(crate) use rng::WalkRng;
 pub use rounds::{Walks, simulate, simulate_within};
 pub use settings::{
     Covered, Freshness, Meeting, Precision, Progress, Quantity, Settings, Simulation, Stopped, Strategy, Weights,

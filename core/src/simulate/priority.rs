@@ -15,7 +15,7 @@ use hashbrown::HashMap;
 use rustc_hash::FxBuildHasher;
 use serde::Serialize;
 
-use super::dice::Dice;
+use super::rng::WalkRng;
 use crate::system::Label;
 
 /// The probability with which one walk finds a bug.
@@ -48,17 +48,17 @@ pub(super) struct Priorities {
 }
 
 impl Priorities {
-    pub(super) fn new(depth: u32, steps: u32, dice: &mut Dice) -> Self {
-        let changes = (1..depth).map(|_| dice.below(steps.max(1) as usize) + 1).collect();
+    pub(super) fn new(depth: u32, steps: u32, rng: &mut WalkRng) -> Self {
+        let changes = (1..depth).map(|_| rng.below(steps.max(1) as usize) + 1).collect();
         Self { of: HashMap::default(), changes, depth: u64::from(depth) }
     }
 
     /// The index of the step to take as step number `step`, from 1.
-    pub(super) fn choose(&mut self, step: usize, labels: &[Label], dice: &mut Dice) -> usize {
+    pub(super) fn choose(&mut self, step: usize, labels: &[Label], rng: &mut WalkRng) -> usize {
         for label in labels {
             // Drawn when the thread is first seen. That is as good as before the walk, since nothing depended on it.
             let depth = self.depth;
-            self.of.entry(label.thread).or_insert_with(|| dice.word().max(depth));
+            self.of.entry(label.thread).or_insert_with(|| rng.word().max(depth));
         }
         for change in 0..self.changes.len() {
             if self.changes[change] == step {
@@ -68,7 +68,7 @@ impl Priorities {
         }
         let first = self.first(labels);
         let own: Vec<usize> = (0..labels.len()).filter(|ix| labels[*ix].thread == first).collect();
-        own[dice.below(own.len())]
+        own[rng.below(own.len())]
     }
 
     fn first(&self, labels: &[Label]) -> u32 {
@@ -89,10 +89,10 @@ mod tests {
     fn a_thread_runs_until_its_priority_drops() {
         let three = labels(&[0, 1, 2]);
         for walk in 0..50 {
-            let mut dice = Dice::of(3, walk);
-            let mut priorities = Priorities::new(2, 10, &mut dice);
+            let mut rng = WalkRng::of(3, walk);
+            let mut priorities = Priorities::new(2, 10, &mut rng);
             let change = priorities.changes[0];
-            let ran: Vec<usize> = (1..=10).map(|step| priorities.choose(step, &three, &mut dice)).collect();
+            let ran: Vec<usize> = (1..=10).map(|step| priorities.choose(step, &three, &mut rng)).collect();
             assert!(ran[..change - 1].iter().all(|ix| *ix == ran[0]));
             assert!(ran[change - 1..].iter().all(|ix| *ix == ran[change - 1]));
             assert!(change == 1 || ran[change - 1] != ran[0]);
@@ -104,9 +104,9 @@ mod tests {
     fn the_bound_is_kept() {
         let two = labels(&[0, 1]);
         let hits = (0..4_000).filter(|walk| {
-            let mut dice = Dice::of(9, *walk);
-            let mut priorities = Priorities::new(2, 5, &mut dice);
-            let ran: Vec<usize> = (1..=5).map(|step| priorities.choose(step, &two, &mut dice)).collect();
+            let mut rng = WalkRng::of(9, *walk);
+            let mut priorities = Priorities::new(2, 5, &mut rng);
+            let ran: Vec<usize> = (1..=5).map(|step| priorities.choose(step, &two, &mut rng)).collect();
             // The bug: thread 0 takes exactly two steps before thread 1 takes its first.
             ran[..3] == [0, 0, 1]
         });

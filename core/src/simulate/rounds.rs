@@ -11,9 +11,9 @@ use rustc_hash::FxBuildHasher;
 
 use super::course::{Course, End, PropertyGroups, WalkContext, path};
 use super::coverage::Coverage;
-use super::dice::{Dice, PILOTS};
 use super::estimate::Estimate;
 use super::priority::Bound;
+use super::rng::{PILOTS, WalkRng};
 use super::settings::{Freshness, Meeting, Precision, Progress, Quantity, Settings, Simulation, Stopped, Strategy};
 use crate::engine::{Limits, Path};
 use crate::memory::Meter;
@@ -93,10 +93,10 @@ impl<'a> Walks<'a> {
     pub(super) fn repeat(self, system: &dyn Explain, findings: &[(usize, u64)]) -> Option<Vec<Meeting>> {
         let run = Run::new(system, self.within(Limits::default()));
         let repeat = |&(property_ix, walk): &(usize, u64)| {
-            let dice = Dice::of(self.settings.seed, walk);
-            let course = run.context().walk(dice.clone());
+            let rng = WalkRng::of(self.settings.seed, walk);
+            let course = run.context().walk(rng.clone());
             let (_, length, ending) = course.met.iter().find(|(ix, ..)| *ix == property_ix)?;
-            Some(Meeting { property_ix, walk, path: path(system, dice, &course.steps[..*length as usize], *ending) })
+            Some(Meeting { property_ix, walk, path: path(system, rng, &course.steps[..*length as usize], *ending) })
         };
         findings.iter().map(repeat).collect()
     }
@@ -164,7 +164,8 @@ impl<'a> Run<'a> {
     fn expected_length(&mut self) -> u32 {
         let settings = Settings { strategy: Strategy::Uniform, quantities: Vec::new(), ..self.settings.clone() };
         let context = WalkContext { settings: &settings, ..self.context() };
-        let pilots = parallel::map(0..PILOT_WALKS, |ix| context.walk(Dice::of(settings.seed, PILOTS + u64::from(ix))));
+        let pilots =
+            parallel::map(0..PILOT_WALKS, |ix| context.walk(WalkRng::of(settings.seed, PILOTS + u64::from(ix))));
         pilots.iter().map(|course| course.steps.len() as u32).max().unwrap_or(1).max(1)
     }
 
@@ -191,7 +192,7 @@ impl<'a> Run<'a> {
                 return Stopped::Count;
             }
             let context = self.context();
-            let walk = |ix| context.walk(Dice::of(self.settings.seed, self.settings.first_walk + ix));
+            let walk = |ix| context.walk(WalkRng::of(self.settings.seed, self.settings.first_walk + ix));
             let round: Vec<Course> = parallel::map(0..count as usize, |ix| walk(first + ix as u64));
             for course in round {
                 let violated = self.record(course);
@@ -242,8 +243,8 @@ impl<'a> Run<'a> {
             violated |= is_violation;
             let is_first = self.result.met[property_ix] == 1;
             if is_first || (is_violation && self.result.meetings.len() < VIOLATIONS_MAX) {
-                let dice = Dice::of(self.settings.seed, walk);
-                let path = path(self.system, dice, &course.steps[..length as usize], ending);
+                let rng = WalkRng::of(self.settings.seed, walk);
+                let path = path(self.system, rng, &course.steps[..length as usize], ending);
                 self.result.meetings.push(Meeting { property_ix, walk, path });
             }
         }

@@ -2,8 +2,8 @@
 
 use super::burst::Bursting;
 use super::coverage::Coverage;
-use super::dice::Dice;
 use super::priority::Priorities;
+use super::rng::WalkRng;
 use super::settings::{Strategy, Weights};
 use crate::system::{ActionKind, Label, Successors};
 
@@ -19,18 +19,18 @@ pub(super) enum Chooser<'a> {
 
 impl<'a> Chooser<'a> {
     /// `steps` is the expected length of a run.
-    pub(super) fn new(strategy: &'a Strategy, steps: u32, seen: &'a Coverage, dice: &mut Dice) -> Self {
+    pub(super) fn new(strategy: &'a Strategy, steps: u32, seen: &'a Coverage, rng: &mut WalkRng) -> Self {
         match strategy {
             &Strategy::BURSTS => Self::Bursts(Bursting::default()),
-            &Strategy::MIXED => match dice.below(6) {
+            &Strategy::MIXED => match rng.below(6) {
                 0 => Self::Uniform,
                 1 => Self::Weighted(Weights::default()),
-                2 => Self::Priority(Priorities::new(2 + dice.below(3) as u32, steps, dice)),
+                2 => Self::Priority(Priorities::new(2 + rng.below(3) as u32, steps, rng)),
                 _ => Self::Bursts(Bursting::default()),
             },
             Strategy::Uniform => Self::Uniform,
             Strategy::Weighted(weights) => Self::Weighted(*weights),
-            Strategy::Pct { depth } => Self::Priority(Priorities::new(*depth, steps, dice)),
+            Strategy::Pct { depth } => Self::Priority(Priorities::new(*depth, steps, rng)),
             Strategy::Coverage => Self::Coverage(seen),
         }
     }
@@ -40,7 +40,7 @@ impl<'a> Chooser<'a> {
     /// Half of the runs end, or more under the weighted strategy. There the weight of ending is a tenth of a delivery's
     /// (the default weight of a fault), or the total of the enabled faults if that is greater. So a rare fault stays
     /// rare, and no run continues forever on faults alone.
-    pub(super) fn ends_at_rest(&self, successors: &Successors, labels: &[Label], dice: &mut Dice) -> bool {
+    pub(super) fn ends_at_rest(&self, successors: &Successors, labels: &[Label], rng: &mut WalkRng) -> bool {
         let odds = match self {
             Self::Weighted(weights) => {
                 let faults: f64 = classes(weights, successors, labels).iter().sum();
@@ -49,7 +49,7 @@ impl<'a> Chooser<'a> {
             }
             Self::Uniform | Self::Priority(_) | Self::Coverage(_) | Self::Bursts(_) => 0.5,
         };
-        dice.unit() < odds
+        rng.unit() < odds
     }
 
     /// The index of the step to take as step number `step`, from 1; `None` if no step has a weight.
@@ -60,29 +60,29 @@ impl<'a> Chooser<'a> {
         successors: &Successors,
         labels: &[Label],
         own: &Coverage,
-        dice: &mut Dice,
+        rng: &mut WalkRng,
     ) -> Option<usize> {
         if labels.is_empty() {
             return None;
         }
         match self {
-            Self::Uniform => Some(dice.below(labels.len())),
+            Self::Uniform => Some(rng.below(labels.len())),
             Self::Weighted(weights) => {
                 // Steps without weight never happen: where the others are faults, the run is at rest.
                 let has_own = successors.iter().any(|successor| !successor.kind.is_fault());
                 let classes = classes(weights, successors, labels);
                 let moves = ActionKind::ALL.iter().any(|kind| !kind.is_fault() && classes[*kind as usize] > 0.0);
-                if has_own && !moves && self.ends_at_rest(successors, labels, dice) {
+                if has_own && !moves && self.ends_at_rest(successors, labels, rng) {
                     return None;
                 }
-                weighted(&classes, successors, labels, dice)
+                weighted(&classes, successors, labels, rng)
             }
-            Self::Bursts(bursting) => Some(bursting.choose(successors, labels, dice)),
-            Self::Priority(priorities) => Some(priorities.choose(step, labels, dice)),
+            Self::Bursts(bursting) => Some(bursting.choose(successors, labels, rng)),
+            Self::Priority(priorities) => Some(priorities.choose(step, labels, rng)),
             Self::Coverage(seen) => {
                 let times = |label: &Label| seen.times_taken(label.local) + own.times_taken(label.local);
                 let rare: Vec<f64> = labels.iter().map(|label| 1.0 / (1.0 + times(label) as f64)).collect();
-                dice.weighted(&rare)
+                rng.weighted(&rare)
             }
         }
     }
@@ -100,10 +100,10 @@ fn classes(weights: &Weights, successors: &Successors, labels: &[Label]) -> [f64
 }
 
 /// The kind first: how often a fault occurs does not depend on how many messages are in flight.
-fn weighted(classes: &[f64], successors: &Successors, labels: &[Label], dice: &mut Dice) -> Option<usize> {
+fn weighted(classes: &[f64], successors: &Successors, labels: &[Label], rng: &mut WalkRng) -> Option<usize> {
     let kinds: Vec<ActionKind> = successors.iter().map(|successor| successor.kind).collect();
-    let class = dice.weighted(classes)?;
+    let class = rng.weighted(classes)?;
     let of_class = |(kind, label): (&ActionKind, &Label)| if *kind as usize == class { label.weight } else { 0.0 };
     let odds: Vec<f64> = kinds.iter().zip(labels).map(of_class).collect();
-    dice.weighted(&odds)
+    rng.weighted(&odds)
 }

@@ -185,18 +185,18 @@ pub trait TransitionSystem: Send + Sync {
     /// Called between search levels with the number of states so far. It may affect caching, but never results.
     fn take_stock(&self, distinct: u64) {}
 
-    /// Verifies after a search that the reductions were sound. Returns `false` if `go_on` cancelled the check. Once
-    /// `go_on` returns `false`, it must keep doing so.
+    /// Verifies after a search that the reductions were sound. Returns `false` if `should_continue` cancelled the check. Once
+    /// `should_continue` returns `false`, it must keep doing so.
     ///
     /// # Errors
     /// If a reduction was unsound. The search result is then invalid.
-    fn confirm(&self, go_on: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
+    fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
         Ok(true)
     }
 
     /// A part of [`confirm`](Self::confirm), between two levels of a search. If it returns `false`, `confirm` will fail.
     #[doc(hidden)]
-    fn confirm_so_far(&self, go_on: &(dyn Fn() -> bool + Sync)) -> bool {
+    fn confirm_so_far(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool {
         true
     }
 
@@ -211,7 +211,7 @@ pub trait TransitionSystem: Send + Sync {
     /// After [`confirm`](Self::confirm) has failed or was cancelled: whether the paths that
     /// [`confirm_path`](Self::confirm_path) accepts are runs of the model nevertheless.
     #[doc(hidden)]
-    fn has_sound_paths(&self, go_on: &(dyn Fn() -> bool + Sync)) -> bool {
+    fn has_sound_paths(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool {
         false
     }
 

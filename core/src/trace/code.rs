@@ -130,11 +130,11 @@ impl Code {
         self.follow_while(system, &|| true)
     }
 
-    /// Like [`follow_far`](Self::follow_far), but the path ends early once `go_on` returns `false`.
-    pub fn follow_while(&self, system: &dyn Explain, go_on: &dyn Fn() -> bool) -> (Path, Option<Astray>) {
+    /// Like [`follow_far`](Self::follow_far), but the path ends early once `should_continue` returns `false`.
+    pub fn follow_while(&self, system: &dyn Explain, should_continue: &dyn Fn() -> bool) -> (Path, Option<Astray>) {
         let start = system.initial().into_iter().next();
         let mut path = Path { states: start.into_iter().collect(), steps: Vec::new(), ending: Ending::Found };
-        for (ix, (mark, turn)) in self.steps.iter().enumerate().take_while(|_| go_on()) {
+        for (ix, (mark, turn)) in self.steps.iter().enumerate().take_while(|_| should_continue()) {
             let Some(here) = path.states.last().cloned() else {
                 return (path, Some(Astray { step: ix + 1, enabled: Vec::new() }));
             };

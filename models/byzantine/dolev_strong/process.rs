@@ -53,7 +53,7 @@ impl Process {
     pub(super) fn start(&self, out: &mut Out<Member>) -> ProcessState {
         let mut me = ProcessState { round: 1, ..ProcessState::default() };
         self.repeat(&me, out);
-        self.go_on(&mut me, out);
+        self.proceed(&mut me, out);
         me
     }
 
@@ -61,7 +61,7 @@ impl Process {
     pub(super) fn come_back(&self, saved: &ProcessState, out: &mut Out<Member>) -> ProcessState {
         let mut me = saved.clone();
         self.repeat(&me, out);
-        self.go_on(&mut me, out);
+        self.proceed(&mut me, out);
         me
     }
 
@@ -91,14 +91,14 @@ impl Process {
     pub(super) fn hear(&self, me: &mut ProcessState, chains: &BTreeSet<Chain>, out: &mut Out<Member>) {
         me.heard += 1;
         self.look_at(me, chains);
-        self.go_on(me, out);
+        self.proceed(me, out);
     }
 
     /// Handles the liars' message, which ends the round.
     pub(super) fn be_lied_to(&self, me: &mut ProcessState, chains: &BTreeSet<Chain>, out: &mut Out<Member>) {
         self.look_at(me, chains);
         self.end_round(me, out);
-        self.go_on(me, out);
+        self.proceed(me, out);
     }
 
     /// It accepts each value that comes with the signatures that it needs.
@@ -128,7 +128,7 @@ impl Process {
 
     /// Once the messages of all correct processes of this round have arrived, the liars may send theirs. If there is no
     /// lie to send, the round ends.
-    fn go_on(&self, me: &mut ProcessState, out: &mut Out<Member>) {
+    fn proceed(&self, me: &mut ProcessState, out: &mut Out<Member>) {
         while me.decided.is_none() && me.round <= self.rounds() && self.next_speaker(me).is_none() {
             let lies = self.liars.tell(me.round);
             if !lies.is_empty() {

@@ -72,7 +72,7 @@ impl Mining {
     }
 
     fn start(&self, out: &mut Out<Self>) -> Race {
-        self.go_on(Race { stage: Stage::Waiting { honest: 0 }, attacker: self.ahead() }, out)
+        self.proceed(Race { stage: Stage::Waiting { honest: 0 }, attacker: self.ahead() }, out)
     }
 
     fn is_bounded(&self) -> bool {
@@ -80,7 +80,7 @@ impl Mining {
     }
 
     /// Moves the race to a stage, and offers the choice of the next event.
-    fn go_on(&self, race: Race, out: &mut Out<Self>) -> Race {
+    fn proceed(&self, race: Race, out: &mut Out<Self>) -> Race {
         let can_find = !self.is_bounded() || race.attacker < self.ahead() + self.sizes.attacker_blocks;
         let next = |can_find: bool| if can_find { vec![Next::Honest, Next::Attacker] } else { vec![Next::Honest] };
         match race.stage {
@@ -113,7 +113,7 @@ impl Mining {
     fn deliver(&self, race: Race, out: &mut Out<Self>) -> Race {
         let behind = self.awaited().saturating_sub(race.attacker);
         let attacker = if self.is_bounded() { race.attacker } else { 0 };
-        self.go_on(Race { stage: Stage::Delivered { behind }, attacker }, out)
+        self.proceed(Race { stage: Stage::Delivered { behind }, attacker }, out)
     }
 
     fn block(&self, race: Race, next: Next, out: &mut Out<Self>) -> Race {
@@ -132,7 +132,7 @@ impl Mining {
         };
         // More blocks than this make no difference.
         let enough = if self.is_bounded() { usize::MAX } else { self.awaited() };
-        self.go_on(Race { stage, attacker: (race.attacker + found).min(enough) }, out)
+        self.proceed(Race { stage, attacker: (race.attacker + found).min(enough) }, out)
     }
 }
 

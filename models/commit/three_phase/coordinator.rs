@@ -76,7 +76,7 @@ impl Coordinator {
         out.save(Log::of(Phase::Working));
         let voting = Stage::Voting { unsent: self.participants.clone(), yes: BTreeSet::new() };
         let mut state = CoordinatorState { dead: BTreeSet::new(), stage: self.begin(voting, out) };
-        self.go_on(&mut state, out);
+        self.proceed(&mut state, out);
         state
     }
 
@@ -97,12 +97,12 @@ impl Coordinator {
             | Msg::StateIs(_)
             | Msg::Gone(_) => {}
         }
-        self.go_on(state, out);
+        self.proceed(state, out);
     }
 
     pub(super) fn on_timeout(&self, state: &mut CoordinatorState, overdue: Overdue, out: &mut Out<ThreePhaseActor>) {
         self.bury(state, overdue.0, out);
-        self.go_on(state, out);
+        self.proceed(state, out);
     }
 
     /// With the last Yes phase 2 begins; with a No the coordinator decides to abort, and need not inform that voter
@@ -140,7 +140,7 @@ impl Coordinator {
 
     /// When all have voted Yes, the coordinator sends PreCommit. It commits only when all live participants have
     /// acknowledged that ([S81]; [BHG] 7.5, steps 3 and 5).
-    fn go_on(&self, state: &mut CoordinatorState, out: &mut Out<ThreePhaseActor>) {
+    fn proceed(&self, state: &mut CoordinatorState, out: &mut Out<ThreePhaseActor>) {
         let up = &self.participants - &state.dead;
         match &mut state.stage {
             Stage::Voting { yes, .. } => {
@@ -148,7 +148,7 @@ impl Coordinator {
                 if voters.is_subset(yes) {
                     out.save(Log::of(Phase::Committable));
                     state.stage = self.begin(Stage::PreCommitting { unsent: up.clone(), unacked: up }, out);
-                    return self.go_on(state, out);
+                    return self.proceed(state, out);
                 }
                 if !yes.is_empty() && self.breaks(Deviation::DecideEarly) {
                     self.decide(state, Outcome::Abort, None, out);
@@ -195,7 +195,7 @@ impl Coordinator {
         let (unsent, msg) = state.stage.sending();
         unsent.remove(&to);
         out.send(to, msg);
-        self.go_on(state, out);
+        self.proceed(state, out);
     }
 
     /// The participants whose replies are missing, once the multicast is complete.

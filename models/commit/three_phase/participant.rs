@@ -83,7 +83,7 @@ impl Participant {
     /// Takes part from `phase` on, and knows of no crash.
     pub(super) fn resume(&self, phase: Phase, out: &mut Out<ThreePhaseActor>) -> ParticipantState {
         let mut state = ParticipantState { phase, dead: BTreeSet::new(), duty: None };
-        self.go_on(&mut state, out);
+        self.proceed(&mut state, out);
         state
     }
 
@@ -103,7 +103,7 @@ impl Participant {
             Msg::Gone(who) => self.bury(state, who, out),
             Msg::Yes | Msg::No => {}
         }
-        self.go_on(state, out);
+        self.proceed(state, out);
     }
 
     pub(super) fn on_timeout(&self, state: &mut ParticipantState, overdue: Overdue, out: &mut Out<ThreePhaseActor>) {
@@ -112,7 +112,7 @@ impl Participant {
             out.broadcast(&self.peers, &Msg::Gone(who));
         }
         self.bury(state, who, out);
-        self.go_on(state, out);
+        self.proceed(state, out);
     }
 
     /// The vote is in the log before it is sent ([BHG] 7.5, step 2).
@@ -127,7 +127,7 @@ impl Participant {
                 out.send(self.coordinator, Msg::No);
             }
         }
-        self.go_on(state, out);
+        self.proceed(state, out);
     }
 
     /// Handles an outcome from the coordinator or a backup ([BHG] 7.5, step 6).
@@ -162,7 +162,7 @@ impl Participant {
     }
 
     /// Runs after each event: advances the termination protocol, sets the timers and offers the next send.
-    fn go_on(&self, state: &mut ParticipantState, out: &mut Out<ThreePhaseActor>) {
+    fn proceed(&self, state: &mut ParticipantState, out: &mut Out<ThreePhaseActor>) {
         self.terminate(state, out);
         watch(&self.sizes, &self.others(), self.awaited(state), out);
         let unsent = state.sending().map(|(unsent, _)| unsent.clone()).unwrap_or_default();
@@ -175,7 +175,7 @@ impl Participant {
             unsent.remove(&to);
             out.send(to, msg);
         }
-        self.go_on(state, out);
+        self.proceed(state, out);
     }
 }
 

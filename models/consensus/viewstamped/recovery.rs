@@ -64,7 +64,7 @@ impl Replica {
         if let Some((view, record)) = self.freshest(responses) {
             me.record.log = record.log;
             self.enter(me, view, record.commit, out);
-            self.go_on(me, known, out);
+            self.proceed(me, known, out);
             // Acknowledge the received entries now (4.1, step 4): the replica ignores a repeated PREPARE for an entry
             // that it has.
             if me.is_normal() && !self.breaks(Deviation::NoAckAfterRecovery) {
@@ -82,7 +82,7 @@ impl Replica {
     }
 
     /// With the view on disk, a replica that may have voted in a view change resumes that change.
-    fn go_on(&self, me: &mut ReplicaState, known: View, out: &mut Out<Commands>) {
+    fn proceed(&self, me: &mut ReplicaState, known: View, out: &mut Out<Commands>) {
         if known > me.view {
             self.begin_view_change(me, known, out);
         }

@@ -76,12 +76,12 @@ impl Coordinator {
         let deletes_again = self.sizes.r4_outcome && matches!(state.line, Line::Aborting { .. });
         let raises_on_nothing = if reads { self.sizes.get_raises } else { !deletes_again };
         match outcome_of(reply, raises_on_nothing) {
-            Ok(found) => self.go_on(me, state, found, out),
+            Ok(found) => self.proceed(me, state, found, out),
             Err(exception) => state.line = Line::Raised(exception),
         }
     }
 
-    fn go_on(&self, me: Id, state: &mut CoordinatorState, found: Found, out: &mut Output) {
+    fn proceed(&self, me: Id, state: &mut CoordinatorState, found: Found, out: &mut Output) {
         match state.line.clone() {
             Line::Requesting { at } => self.request(me, state, at + 1, out),
             Line::Reading { at, mut responses } => {

@@ -79,16 +79,16 @@ impl Actor for Sites {
     type Random = Contact;
 
     fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> Population {
-        self.go_on(self.spread.start(), out)
+        self.proceed(self.spread.start(), out)
     }
 
     fn on_random(&self, _: Id, state: &mut Cow<'_, Population>, contact: &Contact, out: &mut Out<Self>) {
-        *state = Cow::Owned(self.go_on(self.spread.contact(state, contact), out));
+        *state = Cow::Owned(self.proceed(self.spread.contact(state, contact), out));
     }
 }
 
 impl Sites {
-    fn go_on(&self, population: Population, out: &mut Out<Self>) -> Population {
+    fn proceed(&self, population: Population, out: &mut Out<Self>) -> Population {
         let population = self.spread.turn_cycle(population);
         out.choose_random("contact", self.spread.contacts(&population));
         population

@@ -98,14 +98,14 @@ impl Site {
         match &mut me.standing {
             Standing::Infective { counter } if necessary => {
                 *counter = 0;
-                self.go_on(out);
+                self.proceed(out);
             }
             Standing::Infective { .. } => self.unnecessary(me, out),
             Standing::Susceptible | Standing::Removed => {}
         }
     }
 
-    fn go_on(&self, out: &mut Out<Self>) {
+    fn proceed(&self, out: &mut Out<Self>) {
         if self.sizes.direction == Direction::Push {
             self.pick_partner(out);
         }
@@ -115,7 +115,7 @@ impl Site {
     fn unnecessary(&self, me: &mut SiteState, out: &mut Out<Self>) {
         let Standing::Infective { counter } = &mut me.standing else { return };
         if self.breaks(Deviation::KeepInterest) {
-            self.go_on(out);
+            self.proceed(out);
             return;
         }
         match self.sizes.interest {
@@ -126,7 +126,7 @@ impl Site {
                 if *counter >= enough {
                     me.standing = Standing::Removed;
                 } else {
-                    self.go_on(out);
+                    self.proceed(out);
                 }
             }
         }
@@ -202,7 +202,7 @@ impl Actor for Site {
         match *pick {
             Pick::Partner(partner) => self.contact(me, partner, out),
             Pick::Loses => me.standing = Standing::Removed,
-            Pick::Stays => self.go_on(out),
+            Pick::Stays => self.proceed(out),
         }
     }
 }

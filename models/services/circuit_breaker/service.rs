@@ -28,7 +28,7 @@ impl Role for Service {
 
     fn on_start(&self, _: Id, _: Option<&()>, out: &mut Out<Commands>) -> ServiceState {
         let me = ServiceState { health: Health::Well, outages: self.outages };
-        go_on(me, out);
+        proceed(me, out);
         me
     }
 
@@ -41,12 +41,12 @@ impl Role for Service {
     fn on_random(&self, _: Id, me: &mut ServiceState, health: &Health, out: &mut Out<Commands>) {
         me.health = *health;
         me.outages -= usize::from(*health == Health::Sick);
-        go_on(*me, out);
+        proceed(*me, out);
     }
 }
 
 /// A failing service recovers, and a healthy one may fail.
-fn go_on(me: ServiceState, out: &mut Out<Commands>) {
+fn proceed(me: ServiceState, out: &mut Out<Commands>) {
     match me {
         ServiceState { health: Health::Sick, .. } => out.choose_random("falls or gets", vec![Health::Well]),
         ServiceState { outages: 0, .. } => {}

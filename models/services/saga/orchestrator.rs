@@ -99,7 +99,7 @@ impl Orchestrator {
         if left.is_empty() { Phase::Compensated } else { Phase::Backward(left) }
     }
 
-    fn go_on(&self, done: usize, out: &mut Out<Commands>) -> Phase {
+    fn proceed(&self, done: usize, out: &mut Out<Commands>) -> Phase {
         if self.params.locks && self.breaks(Deviation::ReleaseEarly) {
             out.send(Id::from(done), Msg::Release);
         }
@@ -125,7 +125,7 @@ impl Role for Orchestrator {
     fn on_msg(&self, _: Id, me: &mut OrchestratorState, src: Id, msg: Msg, out: &mut Out<Commands>) {
         let (step, Msg::Answer(answer)) = (usize::from(src), msg) else { return };
         let phase = match (&me.phase, answer) {
-            (Phase::Forward(now), Answer::Done) if *now == step => self.go_on(step, out),
+            (Phase::Forward(now), Answer::Done) if *now == step => self.proceed(step, out),
             (Phase::Forward(now), Answer::Refused) if *now == step => Self::backward((1..step).gather()),
             (Phase::Backward(left), Answer::Undone) if self.next(left) == step => {
                 Self::backward(left.iter().copied().filter(|other| *other != step).gather())

@@ -55,8 +55,9 @@ fn replayed(run: &Run<'_>, checked: &Checked, trace: &Trace) -> Option<PageRun> 
     if trace.no_return.is_none() && trace.contrast.is_none() {
         // The check has not analysed this trace. The analysis stays within its limits.
         let (started, limits) = (Instant::now(), checked.check.limits);
-        let go_on = || run.exit != Exit::Interrupted && limits.time.is_none_or(|time| started.elapsed() < time);
-        let bounds = Bounds { go_on: &go_on, memory_bytes: limits.memory_bytes };
+        let should_continue =
+            || run.exit != Exit::Interrupted && limits.time.is_none_or(|time| started.elapsed() < time);
+        let bounds = Bounds::new(&should_continue, limits.memory_bytes);
         trace = analysed_within(trace, &*system, &path, Some(entry), NO_RETURN_STATES_MAX, &bounds);
     }
     let states: Vec<_> = path.states.iter().map(|state| system.snapshot(state)).collect();

@@ -122,7 +122,7 @@ impl Judge {
 
     /// Describes the first condition whose result differs between a history and one of its images, which must all be in
     /// the tables.
-    pub(crate) fn asymmetric_history(&self, group: &Group, go_on: &dyn Fn() -> bool) -> Option<String> {
+    pub(crate) fn asymmetric_history(&self, group: &Group, should_continue: &dyn Fn() -> bool) -> Option<String> {
         let remembered = self.conditions.remembered.iter();
         let of_history =
             remembered.filter(|remembered| remembered.info.reads == Reads::History && !remembered.info.of_steps);
@@ -135,7 +135,7 @@ impl Judge {
                     finds(condition, self.graphs().behaviour().rename(Kind::History, *history, images)) != found
                 })
             };
-            let mut histories = self.graphs().histories().take_while(|_| go_on());
+            let mut histories = self.graphs().histories().take_while(|_| should_continue());
             let history = self.graphs().behaviour().text(Kind::History, histories.find(differs)?);
             Some(format!("a condition gives a different result for {history} when members are swapped"))
         })
@@ -143,12 +143,13 @@ impl Judge {
 
     /// Describes the first case where two node states have equal readings but their images do not. A condition is not
     /// re-evaluated on equal readings, so renaming must preserve their equality.
-    pub(crate) fn asymmetric_reading(&self, group: &Group, go_on: &dyn Fn() -> bool) -> Option<String> {
+    pub(crate) fn asymmetric_reading(&self, group: &Group, should_continue: &dyn Fn() -> bool) -> Option<String> {
         let reading = self.conditions.remembered.iter().filter(|remembered| remembered.reading_ix.is_some());
         let nodes = 0..self.rules().node_count();
         let mut pairs = reading.flat_map(|remembered| nodes.clone().map(move |node| (remembered, node)));
         pairs.find_map(|(remembered, node)| {
-            let differing = |permutation| self.state_read_differently(group, remembered, node, permutation, go_on);
+            let differing =
+                |permutation| self.state_read_differently(group, remembered, node, permutation, should_continue);
             let state = group.exchanges().iter().copied().find_map(differing)?;
             let state = self.graphs().described(self.graphs().state(node, state));
             Some(format!("a condition reads {state} differently when members are swapped"))
@@ -161,11 +162,11 @@ impl Judge {
         remembered: &CachedCondition,
         node: usize,
         permutation: usize,
-        go_on: &dyn Fn() -> bool,
+        should_continue: &dyn Fn() -> bool,
     ) -> Option<u32> {
         let image_node = group.image_of_node(node, permutation);
         let (mut there, mut back) = (FxHashMap::default(), FxHashMap::default());
-        (0..self.graphs().state_count(node) as u32).take_while(|_| go_on()).find(|state| {
+        (0..self.graphs().state_count(node) as u32).take_while(|_| should_continue()).find(|state| {
             let here = self.reading(remembered, node, *state);
             let image = self.graphs().image_of_state(group, node, *state, permutation);
             let read = self.reading(remembered, image_node, image);

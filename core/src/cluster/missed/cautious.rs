@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::doubts::Doubts;
+use super::certainty::Certainty;
 use crate::behaviour::{Reads, View};
 use crate::cluster::any::AnyCluster;
 use crate::cluster::forward::forward;
@@ -18,27 +18,27 @@ const ABSENT_MAX: usize = 8;
 
 /// The states and steps of a cluster. Two kinds of step are [optional](crate::system::Successor::optional):
 ///
-/// - The delivery of a message that may be gone, unless it is retransmitted or [resent](Doubts::resent).
-/// - Under fairness, a choice with a [hidden](Doubts::hidden) option, which a real run can take forever.
+/// - The delivery of a message that may be gone, unless it is retransmitted or [resent](Certainty::resent).
+/// - Under fairness, a choice with a [hidden](Certainty::hidden) option, which a real run can take forever.
 pub(super) struct Cautious<'a> {
     any: &'a AnyCluster,
-    doubts: Arc<Doubts<'a>>,
+    certainty: Arc<Certainty<'a>>,
     /// `None` for properties that ask only which states can be reached.
     fairness: Option<Fairness>,
 }
 
 impl<'a> Cautious<'a> {
-    pub(super) fn new(any: &'a AnyCluster, doubts: Arc<Doubts<'a>>, fairness: Option<Fairness>) -> Self {
-        Self { any, doubts, fairness }
+    pub(super) fn new(any: &'a AnyCluster, certainty: Arc<Certainty<'a>>, fairness: Option<Fairness>) -> Self {
+        Self { any, certainty, fairness }
     }
 
     /// Computes the successors, and calls `resent` with the index of each that is certain only because its message is
     /// resent, and with the reason.
     fn steps(&self, state: &[Word], out: &mut Successors, mut resent: impl FnMut(usize, u32)) {
-        let (steps, doubts) = (&self.any.steps, &*self.doubts);
+        let (steps, certainty) = (&self.any.steps, &*self.certainty);
         let nodes = 0..steps.rules().node_count();
-        let may_evade = |node: usize| self.fairness.is_some() && doubts.may_evade(node, state[node]);
-        if !nodes.clone().any(|node| doubts.may_miss(node, state[node]) || may_evade(node)) {
+        let may_evade = |node: usize| self.fairness.is_some() && certainty.may_evade(node, state[node]);
+        if !nodes.clone().any(|node| certainty.may_miss(node, state[node]) || may_evade(node)) {
             return steps.successors(state, out);
         }
         out.clear();
@@ -48,8 +48,8 @@ impl<'a> Cautious<'a> {
                 if !steps.apply(node, &step, state, out) {
                     continue;
                 }
-                if let Some(message) = doubts.unowed(state, node, &step) {
-                    let all = all_resent.get_or_insert_with(|| doubts.resent(state, self.fairness));
+                if let Some(message) = certainty.unowed(state, node, &step) {
+                    let all = all_resent.get_or_insert_with(|| certainty.resent(state, self.fairness));
                     match all.get(&(node, message)) {
                         Some(reason) => resent(out.len() - 1, *reason),
                         None => out.mark_optional(out.len() - 1),
@@ -72,7 +72,7 @@ impl<'a> Cautious<'a> {
         }
         let flights = (0..self.any.steps.rules().node_count()).flat_map(|node| {
             let at = words.state_number(node, state[node]);
-            let is_gone = move |flight: &u32| self.doubts.is_maybe_gone(node, at, message_of(*flight));
+            let is_gone = move |flight: &u32| self.certainty.is_maybe_gone(node, at, message_of(*flight));
             words.inbox(node, state[node]).iter().map(is_gone)
         });
         // Places in the world's list of messages.
@@ -105,13 +105,13 @@ impl TransitionSystem for Cautious<'_> {
 
     fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
         let found = self.any.findings(state, open);
-        let others = open.intersection(self.doubts.reading_network()).without(found);
+        let others = open.intersection(self.certainty.reading_network()).without(found);
         found.union(others.filter(|ix| self.finds_without_some(state, ix)))
     }
 
     fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet {
         let found = self.any.asks(state, open);
-        let others = open.intersection(self.doubts.reading_network()).without(found);
+        let others = open.intersection(self.certainty.reading_network()).without(found);
         found.union(others.filter(|ix| self.finds_without_some(state, self.any.steps.judge().conditions().trigger(ix))))
     }
 

@@ -4,7 +4,7 @@
 //! it hides the runs on which a message has arrived in vain and is gone. Its violations are real, and its "holds" needs
 //! three more steps:
 //!
-//! 1. [`gone`] computes, from the graph of each node, the states in which each message may be gone. [`doubts`] derives
+//! 1. [`gone`] computes, from the graph of each node, the states in which each message may be gone. [`certainty`] derives
 //!    which steps are certain all the same.
 //! 2. [`cautious`] is a view of the same states in which fairness requires only these steps. Every violation is one
 //!    there too, and most properties hold even so.
@@ -16,15 +16,15 @@
 //! duplicating network, [`covering`] rules out deadlocks before either.
 
 mod cautious;
+mod certainty;
 mod covering;
-mod doubts;
 mod gone;
 mod tracked;
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use self::cautious::Cautious;
-use self::doubts::Doubts;
+use self::certainty::Certainty;
 use self::tracked::Tracked;
 use super::any::AnyCluster;
 use super::rules::Messages;
@@ -34,7 +34,7 @@ use crate::system::{Explain, Fairness, Future, FutureSystems, PropertySet, Word}
 /// The deadlock and liveness checks that a cluster cannot decide alone.
 pub(super) struct Missed<'a> {
     any: &'a AnyCluster,
-    doubts: Arc<Doubts<'a>>,
+    certainty: Arc<Certainty<'a>>,
     tracked: Arc<Mutex<Tracked>>,
     /// `None` for properties that ask only which states can be reached.
     fairness: Option<Fairness>,
@@ -47,16 +47,16 @@ impl<'a> Missed<'a> {
         if cluster.steps.rules().tracked().is_some() || cluster.steps.rules().environment().consumes_no_ops() {
             return None;
         }
-        Some(Self::new(cluster, Arc::new(Doubts::new(&cluster.steps)?), Arc::default(), None))
+        Some(Self::new(cluster, Arc::new(Certainty::new(&cluster.steps)?), Arc::default(), None))
     }
 
     fn new(
         any: &'a AnyCluster,
-        doubts: Arc<Doubts<'a>>,
+        certainty: Arc<Certainty<'a>>,
         tracked: Arc<Mutex<Tracked>>,
         fairness: Option<Fairness>,
     ) -> Self {
-        Self { any, cautious: Cautious::new(any, Arc::clone(&doubts), fairness), doubts, tracked, fairness }
+        Self { any, cautious: Cautious::new(any, Arc::clone(&certainty), fairness), certainty, tracked, fairness }
     }
 
     fn tracked(&self) -> MutexGuard<'_, Tracked> {
@@ -82,15 +82,15 @@ impl Future for Missed<'_> {
     }
 
     fn under(&self, fairness: Fairness) -> Option<Box<dyn Future + '_>> {
-        Some(Box::new(Self::new(self.any, Arc::clone(&self.doubts), Arc::clone(&self.tracked), Some(fairness))))
+        Some(Box::new(Self::new(self.any, Arc::clone(&self.certainty), Arc::clone(&self.tracked), Some(fairness))))
     }
 
     fn surely_goes_on(&self, state: &[Word]) -> bool {
-        self.doubts.surely_changes(state)
+        self.certainty.surely_changes(state)
     }
 
     fn suspect(&self, state: &[Word]) -> bool {
-        self.tracked().add(&self.doubts, state, self.fairness) || !self.doubts.reading_network().is_empty()
+        self.tracked().add(&self.certainty, state, self.fairness) || !self.certainty.reading_network().is_empty()
     }
 
     fn may_deadlock(&self, properties: PropertySet, has_room: &dyn Fn(usize) -> bool) -> PropertySet {
@@ -111,7 +111,7 @@ impl Future for Missed<'_> {
         let consuming = Environment { no_op: NoOpDelivery::Consume, ..rules.environment().clone() };
         let consuming = |symmetry| self.variant(&consuming, Reductions { symmetry, stale_messages: false }, None);
         // A condition that reads the network can depend on any message, anywhere on the run.
-        let searched = match properties.intersection(self.doubts.reading_network()).is_empty() {
+        let searched = match properties.intersection(self.certainty.reading_network()).is_empty() {
             true => self.tracking(self.tracked().messages(self.any.steps.graphs())),
             false => consuming(rules.group().is_some()),
         };

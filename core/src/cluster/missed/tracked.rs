@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use hashbrown::HashSet;
 use rustc_hash::FxBuildHasher;
 
-use super::doubts::{Doubts, Receipt};
+use super::certainty::{Certainty, Receipt};
 use crate::behaviour::Kind;
 use crate::cluster::nodes::NodeGraphs;
 use crate::cluster::rules::Messages;
@@ -26,16 +26,19 @@ pub(super) struct Tracked {
 
 impl Tracked {
     /// Adds what matters in a state to a property with this fairness. Returns whether a real run can differ there.
-    pub(super) fn add(&mut self, doubts: &Doubts<'_>, state: &[Word], fairness: Option<Fairness>) -> bool {
-        let (steps, mut out, mut needed) = (doubts.steps(), Successors::default(), Vec::new());
+    pub(super) fn add(&mut self, certainty: &Certainty<'_>, state: &[Word], fairness: Option<Fairness>) -> bool {
+        let (steps, mut out, mut needed) = (certainty.steps(), Successors::default(), Vec::new());
         let graphs = steps.graphs();
         // Under fairness, a message that is resent for changing reasons need not arrive.
-        let resent = if fairness.is_none() { doubts.resent(state, None) } else { Default::default() };
+        let resent = if fairness.is_none() { certainty.resent(state, None) } else { Default::default() };
         // An arrival or a step without effect satisfies strong fairness as well as one with an effect.
         let is_strong = fairness.is_some_and(|fairness| fairness.at_most_weak() != fairness);
         let in_doubt = |node: usize, step: &Move<'_>| {
-            let message =
-                if is_strong { doubts.maybe_gone(node, state[node], step) } else { doubts.unowed(state, node, step) };
+            let message = if is_strong {
+                certainty.maybe_gone(node, state[node], step)
+            } else {
+                certainty.unowed(state, node, step)
+            };
             Some((node, message?)).filter(|receipt| !resent.contains_key(receipt))
         };
         for (node, &word) in state[..steps.rules().node_count()].iter().enumerate() {
@@ -43,12 +46,12 @@ impl Tracked {
                 needed.extend(in_doubt(node, &step).filter(|_| steps.apply(node, &step, state, &mut out)));
             }
         }
-        for (node, step) in doubts.hidden(state) {
+        for (node, step) in certainty.hidden(state) {
             if let Some(request) = in_doubt(node, &step) {
-                self.answers.extend(doubts.sent(&step).map(|answer| (request, answer)));
+                self.answers.extend(certainty.sent(&step).map(|answer| (request, answer)));
             }
             if is_strong || fairness.is_some() && step.kind == ActionKind::Choose {
-                needed.extend(doubts.sent(&step));
+                needed.extend(certainty.sent(&step));
             }
         }
         if needed.is_empty() {

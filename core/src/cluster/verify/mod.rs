@@ -17,12 +17,17 @@ use crate::parallel;
 /// Whether the caller still waits for the answer.
 pub(super) type GoOn<'a> = &'a (dyn Fn() -> bool + Sync);
 
-/// The first finding that `look` returns. Searches in parallel while `go_on` returns `true`.
-pub(super) fn first<T: Send>(count: usize, go_on: GoOn<'_>, look: &(dyn Fn(usize) -> Option<T> + Sync)) -> Option<T> {
+/// The first finding that `look` returns. Searches in parallel while `should_continue` returns `true`.
+pub(super) fn first<T: Send>(
+    count: usize,
+    should_continue: GoOn<'_>,
+    look: &(dyn Fn(usize) -> Option<T> + Sync),
+) -> Option<T> {
     const BATCH: usize = 64;
     let least = AtomicUsize::new(count);
     let found = parallel::map((0..count).step_by(BATCH), |start| {
-        let mut batch = (start..start + BATCH).take_while(|ix| *ix < least.load(Ordering::Relaxed) && go_on());
+        let mut batch =
+            (start..start + BATCH).take_while(|ix| *ix < least.load(Ordering::Relaxed) && should_continue());
         batch.find_map(|ix| look(ix).inspect(|_| _ = least.fetch_min(ix, Ordering::Relaxed)))
     });
     found.into_iter().flatten().next()

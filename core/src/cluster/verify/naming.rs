@@ -19,17 +19,18 @@ use crate::store::memo::PairMemo;
 /// A state or a message of a node, or a history, by its number.
 type Value = (Renamed, u32);
 
-/// Visits `start` and everything that `next` leads to, each once, until `next` fails or `go_on` returns `false`.
+/// Visits `start` and everything that `next` leads to, each once, until `next` fails or `should_continue` returns `false`.
 pub(super) fn visit_all<T: Copy + Eq + Hash + Send + Sync>(
     start: impl Iterator<Item = T>,
-    go_on: GoOn<'_>,
+    should_continue: GoOn<'_>,
     next: &(dyn Fn(T) -> Result<Vec<T>, String> + Sync),
 ) -> Result<(), String> {
     let mut seen = FxHashSet::default();
     let mut open: Vec<T> = start.filter(|item| seen.insert(*item)).collect();
     while !open.is_empty() {
-        let visit =
-            |items: &[T]| items.iter().take_while(|_| go_on()).map(|item| next(*item)).collect::<Result<Vec<_>, _>>();
+        let visit = |items: &[T]| {
+            items.iter().take_while(|_| should_continue()).map(|item| next(*item)).collect::<Result<Vec<_>, _>>()
+        };
         let reached: Vec<Vec<Vec<T>>> = parallel::map(open.chunks(64), visit).into_iter().collect::<Result<_, _>>()?;
         open = reached.into_iter().flatten().flatten().filter(|item| seen.insert(*item)).collect();
     }
@@ -112,7 +113,12 @@ fn relations(group: &Group) -> Vec<Vec<usize>> {
 
 /// Adds all images of states, messages and histories to the tables. Describes a value for which two renamings in turn
 /// differ from their composition.
-pub(super) fn misnamed(graphs: &NodeGraphs, group: &Group, log: &[Logged<'_>], go_on: GoOn<'_>) -> Option<String> {
+pub(super) fn misnamed(
+    graphs: &NodeGraphs,
+    group: &Group,
+    log: &[Logged<'_>],
+    should_continue: GoOn<'_>,
+) -> Option<String> {
     let (images, relations) = (Images { graphs, group, histories: PairMemo::default() }, relations(group));
     let of_node =
         |node| [(Renamed::State(node), graphs.state_count(node)), (Renamed::Message(node), graphs.message_count(node))];
@@ -121,7 +127,7 @@ pub(super) fn misnamed(graphs: &NodeGraphs, group: &Group, log: &[Logged<'_>], g
         .chain([(Renamed::History, graphs.history_count())])
         .collect();
     let values = counts.into_iter().flat_map(|(what, count)| (0..count as u32).map(move |number| (what, number)));
-    let closed = visit_all(values, go_on, &|value| match relations
+    let closed = visit_all(values, should_continue, &|value| match relations
         .iter()
         .all(|word| images.after(value, word.iter().copied()) == value)
     {
@@ -134,7 +140,7 @@ pub(super) fn misnamed(graphs: &NodeGraphs, group: &Group, log: &[Logged<'_>], g
         (images.after((what, number), words[permutation].iter().copied()).1 != image)
             .then(|| images.mistake((what, number)))
     };
-    closed.err().or_else(|| first(log.len(), go_on, &differs))
+    closed.err().or_else(|| first(log.len(), should_continue, &differs))
 }
 
 #[cfg(test)]

@@ -9,18 +9,19 @@ use super::symmetry::not_symmetric;
 use crate::cluster::judge::Judge;
 use crate::cluster::nodes::{Logged, entries};
 
-/// Returns `false` if `go_on` cancelled the check.
+/// Returns `false` if `should_continue` cancelled the check.
 ///
 /// # Errors
 /// Describes a declaration that does not hold.
-pub(crate) fn confirm_reductions(judge: &Judge, go_on: GoOn<'_>) -> Result<bool, String> {
+pub(crate) fn confirm_reductions(judge: &Judge, should_continue: GoOn<'_>) -> Result<bool, String> {
     let (graphs, rules) = (judge.graphs(), judge.rules());
     if !rules.drops_stale() && rules.group().is_none() {
         return Ok(true);
     }
     let numbers = graphs.journal().numbers();
     let log: Vec<Logged<'_>> = entries(&numbers).collect();
-    let wrong = rules.group().and_then(|group| not_symmetric(judge, group, &log, go_on));
-    let wrong = wrong.or_else(|| (rules.drops_stale() && go_on()).then(|| not_stale(graphs, &log, go_on))?);
-    wrong.map_or_else(|| Ok(go_on()), Err)
+    let wrong = rules.group().and_then(|group| not_symmetric(judge, group, &log, should_continue));
+    let wrong = wrong
+        .or_else(|| (rules.drops_stale() && should_continue()).then(|| not_stale(graphs, &log, should_continue))?);
+    wrong.map_or_else(|| Ok(should_continue()), Err)
 }

@@ -13,10 +13,10 @@ use crate::system::Word;
 
 const ASYMMETRIC_STALENESS: &str = "`is_stale` gives a different result when members are swapped";
 
-pub(super) fn not_stale(graphs: &NodeGraphs, log: &[Logged<'_>], go_on: GoOn<'_>) -> Option<String> {
+pub(super) fn not_stale(graphs: &NodeGraphs, log: &[Logged<'_>], should_continue: GoOn<'_>) -> Option<String> {
     let sets: Vec<Vec<Vec<u64>>> =
-        (0..graphs.rules().node_count()).map(|node| stale_sets(graphs, node, go_on)).collect();
-    if !go_on() {
+        (0..graphs.rules().node_count()).map(|node| stale_sets(graphs, node, should_continue)).collect();
+    if !should_continue() {
         return None;
     }
     let awakes = |ix: usize| {
@@ -31,9 +31,10 @@ pub(super) fn not_stale(graphs: &NodeGraphs, log: &[Logged<'_>], go_on: GoOn<'_>
     };
     let changes = |node: usize| {
         let changes = |state: usize| changed_by_stale(graphs, node, state as u32, &sets[node][state]);
-        first(sets[node].len(), go_on, &changes)
+        first(sets[node].len(), should_continue, &changes)
     };
-    let wrong = first(log.len(), go_on, &awakes).or_else(|| (0..graphs.rules().node_count()).find_map(changes));
+    let wrong =
+        first(log.len(), should_continue, &awakes).or_else(|| (0..graphs.rules().node_count()).find_map(changes));
     wrong.or_else(|| is_asymmetric(graphs, graphs.rules().group()?, &sets).then(|| described(ASYMMETRIC_STALENESS)))
 }
 
@@ -57,11 +58,11 @@ fn has_bit(bits: &[u64], message: u32) -> bool {
 }
 
 /// By state of `node`: which messages are stale, as bits.
-fn stale_sets(graphs: &NodeGraphs, node: usize, go_on: GoOn<'_>) -> Vec<Vec<u64>> {
+fn stale_sets(graphs: &NodeGraphs, node: usize, should_continue: GoOn<'_>) -> Vec<Vec<u64>> {
     let count = graphs.message_count(node) as u32;
     let set = |state: usize| {
         let mut bits = vec![0; (count as usize).div_ceil(64)];
-        for message in (0..if go_on() { count } else { 0 })
+        for message in (0..if should_continue() { count } else { 0 })
             .filter(|message| graphs.is_declared_stale(node, state as u32, *message))
         {
             bits[message as usize / 64] |= 1 << (message % 64);

@@ -27,7 +27,12 @@ enum Called {
 }
 
 /// Describes what is not symmetric. If there is nothing, the tables have all images of their values afterwards.
-pub(super) fn not_symmetric(judge: &Judge, group: &Group, log: &[Logged<'_>], go_on: GoOn<'_>) -> Option<String> {
+pub(super) fn not_symmetric(
+    judge: &Judge,
+    group: &Group,
+    log: &[Logged<'_>],
+    should_continue: GoOn<'_>,
+) -> Option<String> {
     let graphs = judge.graphs();
     let called = |entry: &Logged<'_>| match *entry {
         // All crashes within a step are compared together with that step.
@@ -47,12 +52,14 @@ pub(super) fn not_symmetric(judge: &Judge, group: &Group, log: &[Logged<'_>], go
     // A renaming that is no group action may have images without end. So a few calls come first, whose differences
     // are easier to understand, and then the renaming.
     let is_wrong = |ix: usize| images_of_call(graphs, group, called(&log[ix])?).err();
-    let wrong = first(log.len().min(FIRST_CALLS), go_on, &is_wrong).or_else(|| misnamed(graphs, group, log, go_on));
-    let wrong = wrong
-        .or_else(|| visit_all(log.iter().filter_map(called), go_on, &|call| images_of_call(graphs, group, call)).err());
+    let wrong = first(log.len().min(FIRST_CALLS), should_continue, &is_wrong)
+        .or_else(|| misnamed(graphs, group, log, should_continue));
+    let wrong = wrong.or_else(|| {
+        visit_all(log.iter().filter_map(called), should_continue, &|call| images_of_call(graphs, group, call)).err()
+    });
     // Report readings before verdicts, because they explain why a verdict differs.
-    let wrong = wrong.or_else(|| judge.asymmetric_reading(group, go_on));
-    let wrong = wrong.or_else(|| judge.asymmetric_history(group, go_on));
+    let wrong = wrong.or_else(|| judge.asymmetric_reading(group, should_continue));
+    let wrong = wrong.or_else(|| judge.asymmetric_history(group, should_continue));
     Some(described(&wrong.or_else(|| graphs.asymmetry().cloned())?))
 }
 

@@ -31,7 +31,7 @@ fn to_depth(depth: u32) -> Settings {
     Settings { limits: Limits { depth: Some(depth), ..Limits::default() }, ..settings(2) }
 }
 
-fn go_on(folder: &Path, settings: &Settings, resume: bool) -> Exploration {
+fn should_continue(folder: &Path, settings: &Settings, resume: bool) -> Exploration {
     explore_keeping(&numbers(), settings, &Silent, &checkpoints(folder, resume)).unwrap()
 }
 
@@ -39,9 +39,9 @@ fn go_on(folder: &Path, settings: &Settings, resume: bool) -> Exploration {
 fn resuming_at_every_level_gives_the_same_result() {
     let folder = tempfile::tempdir().unwrap();
     let alone = without_time(explore(&numbers(), &settings(1), &Silent));
-    let mut last = go_on(folder.path(), &to_depth(0), false);
+    let mut last = should_continue(folder.path(), &to_depth(0), false);
     for depth in 1..=alone.statistics.depth + 1 {
-        last = go_on(folder.path(), &to_depth(depth), true);
+        last = should_continue(folder.path(), &to_depth(depth), true);
         assert_eq!(last.statistics.distinct, alone.statistics.widths.iter().take(depth as usize + 1).sum::<u64>());
     }
     let last = without_time(last);
@@ -54,8 +54,8 @@ fn search_resumes_after_stopping_within_a_level() {
     let folder = tempfile::tempdir().unwrap();
     let alone = without_time(explore(&numbers(), &settings(1), &Silent));
     let cut = Settings { limits: Limits { states: Some(20_000), ..Limits::default() }, ..settings(1) };
-    assert!(go_on(folder.path(), &cut, false).statistics.distinct < 30_000);
-    assert_eq!(without_time(go_on(folder.path(), &settings(1), true)).statistics, alone.statistics);
+    assert!(should_continue(folder.path(), &cut, false).statistics.distinct < 30_000);
+    assert_eq!(without_time(should_continue(folder.path(), &settings(1), true)).statistics, alone.statistics);
 }
 
 fn refusal(folder: &Path, identity: Json) -> String {
@@ -66,7 +66,7 @@ fn refusal(folder: &Path, identity: Json) -> String {
 #[test]
 fn damaged_or_mismatched_checkpoint_is_rejected() {
     let folder = tempfile::tempdir().unwrap();
-    go_on(folder.path(), &to_depth(9), false);
+    should_continue(folder.path(), &to_depth(9), false);
     let ours = || json!({ "size": 30_000 });
     let other = refusal(folder.path(), json!({ "size": 7 }));
     assert!(other.ends_with("to another search: search.size is 30000 in it, and 7 here"), "{other}");
@@ -104,7 +104,7 @@ fn two_runs_do_not_share_a_folder() {
     assert!(matches!(Keeper::new(&elsewhere, &system, None), Err(CheckpointError::InUse { .. })));
     drop(first);
     assert!(!Checkpoints::is_in_use(folder.path()));
-    go_on(folder.path(), &to_depth(3), false);
+    should_continue(folder.path(), &to_depth(3), false);
 }
 
 proptest! {
@@ -119,7 +119,7 @@ proptest! {
         put in proptest::collection::vec(any::<u8>(), 0..20),
     ) {
         let folder = tempfile::tempdir().unwrap();
-        go_on(folder.path(), &to_depth(6), false);
+        should_continue(folder.path(), &to_depth(6), false);
         let mut names: Vec<_> = folder.path().read_dir().unwrap().map(|file| file.unwrap().file_name()).collect();
         names.sort();
         names.retain(|name| name != "lock");
@@ -139,7 +139,7 @@ proptest! {
     #[test]
     fn altered_manifest_is_rejected(seed in any::<Index>(), put in any::<i64>()) {
         let folder = tempfile::tempdir().unwrap();
-        go_on(folder.path(), &to_depth(4), false);
+        should_continue(folder.path(), &to_depth(4), false);
         let kept = Folder::new(folder.path());
         let mut manifest: Json = serde_json::from_str(&kept.read_manifest().unwrap()).unwrap();
         let part = seed.get(&["/levels/1/parts/0/1", "/levels/1/parts/0/0", "/levels/2/file/bytes", "/tables/sum", "/version"]);
@@ -183,14 +183,14 @@ fn resumed_search_stops_at_the_same_finding() {
     let folder = tempfile::tempdir().unwrap();
     let stopping = Settings { stop_when: StopWhen::Violated, ..settings(1) };
     let alone = without_time(explore(&numbers(), &stopping, &Silent));
-    go_on(folder.path(), &Settings { stop_when: StopWhen::Violated, ..to_depth(4) }, false);
-    assert_eq!(without_time(go_on(folder.path(), &stopping, true)).findings, alone.findings);
+    should_continue(folder.path(), &Settings { stop_when: StopWhen::Violated, ..to_depth(4) }, false);
+    assert_eq!(without_time(should_continue(folder.path(), &stopping, true)).findings, alone.findings);
 }
 
 #[test]
 fn a_condition_that_was_corrected_is_evaluated_for_all_states() {
     let folder = tempfile::tempdir().unwrap();
-    let before = go_on(folder.path(), &to_depth(6), false);
+    let before = should_continue(folder.path(), &to_depth(6), false);
     assert_eq!(before.findings[0], None);
     let corrected = numbers().never(4);
     let found = explore_keeping(&corrected, &settings(1), &Silent, &checkpoints(folder.path(), true)).unwrap();
@@ -262,7 +262,7 @@ fn a_replay_that_runs_out_of_time_decides_nothing_and_keeps_the_checkpoint() {
     let folder = of_another_build(&numbers(), DEEP);
     let manifest = Folder::new(folder.path()).read_manifest().unwrap();
     let hurried = Settings { limits: Limits { time: Some(Duration::ZERO), ..Limits::default() }, ..settings(1) };
-    let found = go_on(folder.path(), &hurried, true);
+    let found = should_continue(folder.path(), &hurried, true);
     assert_eq!((found.ended, found.statistics.depth), (Ended::Cut(StopReason::Time), 0));
     assert_eq!(Folder::new(folder.path()).read_manifest().unwrap(), manifest);
 }

@@ -103,7 +103,7 @@ impl<'a> Basin<'a> {
         needed.retain(|need| !self.meets(*need, base, None, &mut scratch));
         while !needed.is_empty() {
             let errand = Errand { basin: self, needed: &needed, home: None };
-            self.go_on(&mut way, &errand);
+            self.extend_way(&mut way, &errand);
             let (steps, nodes) = (&way.steps, &way.nodes);
             let taken = |at: usize, scratch: &mut Scratch| {
                 self.graph.expand(nodes[at], scratch);
@@ -116,13 +116,13 @@ impl<'a> Basin<'a> {
             }
         }
         if way.steps.is_empty() || way.nodes.last() != Some(&base) {
-            self.go_on(&mut way, &Errand { basin: self, needed: &[], home: Some(base) });
+            self.extend_way(&mut way, &Errand { basin: self, needed: &[], home: Some(base) });
         }
         way
     }
 
     /// Appends the smallest shortest path that completes `errand`.
-    fn go_on(&self, way: &mut Way<StateIx>, errand: &Errand<'_, 'a>) {
+    fn extend_way(&self, way: &mut Way<StateIx>, errand: &Errand<'_, 'a>) {
         let here = *way.nodes.last().expect("a way has a start");
         let mut layers = Layers::new(errand, vec![(here, false)]);
         let done = loop {

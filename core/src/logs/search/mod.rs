@@ -132,14 +132,16 @@ impl Outcome {
     /// Like [`code`](Self::code). `None` if a limit is reached first.
     pub fn code_within(&self, model: &Model, bounds: &Bounds<'_>) -> Option<String> {
         let (log, goal) = match &self.run {
-            Witness::Kept(run) => return run.code(model, bounds.go_on),
+            Witness::Kept(run) => return run.code(model, &|| bounds.should_continue()),
             Witness::Forgotten(log, goal) => (log, *goal),
         };
         let mut run = Run::default();
         for attempt in ATTEMPTS {
             let mut search = Search::new(model, log, goal, usize::MAX, bounds, attempt.keeping_all_points());
             let is_found = match search.run() {
-                Break(Verdict::Undecided(_)) if bounds.memory_bytes.is_some() || !(bounds.go_on)() => return None,
+                Break(Verdict::Undecided(_)) if bounds.memory_bytes.is_some() || !bounds.should_continue() => {
+                    return None;
+                }
                 ended => ended == Break(Verdict::Accepted),
             };
             run = search.run_to(search.ends()[0]);
@@ -147,7 +149,7 @@ impl Outcome {
                 break;
             }
         }
-        run.code(model, bounds.go_on)
+        run.code(model, &|| bounds.should_continue())
     }
 }
 
@@ -160,7 +162,7 @@ pub fn check(model: &Model, log: &Log, states_max: usize, bounds: &Bounds<'_>) -
         let mut search = Search::new(model, log, log.lines.len(), states_max, bounds, attempt);
         search.has_breach = breach.is_some();
         let verdict = search.run().break_value().unwrap_or_else(|| Verdict::exhausted(&search.model));
-        let is_final = verdict == Verdict::Accepted || search.is_misspelt() || !(bounds.go_on)();
+        let is_final = verdict == Verdict::Accepted || search.is_misspelt() || !bounds.should_continue();
         match verdict {
             _ if !search.is_exact() && !is_final && breach.is_none() => {}
             Verdict::Rejected if !search.is_exact() => {
@@ -207,7 +209,7 @@ impl Limits<'_> {
             if self.bounds.memory_bytes.is_some_and(|most| bytes as u64 > most) {
                 return stop("the limit on memory was reached");
             }
-            if !(self.bounds.go_on)() {
+            if !self.bounds.should_continue() {
                 return stop("the time ran out, or the search was interrupted");
             }
         }

@@ -19,10 +19,10 @@ impl Run {
     }
 
     /// Takes the steps again with all messages in flight.
-    pub(super) fn code(&self, model: &Model, go_on: &dyn Fn() -> bool) -> Option<String> {
+    pub(super) fn code(&self, model: &Model, should_continue: &dyn Fn() -> bool) -> Option<String> {
         let mut states = vec![model.start().words];
         for (trigger, expected) in self.triggers.iter().zip(self.words.chunks(states[0].len())) {
-            let before = go_on().then(|| &states[states.len() - 1])?;
+            let before = should_continue().then(|| &states[states.len() - 1])?;
             let mut steps = model.steps(before, trigger.node, &|other| other.input == trigger.input);
             steps.retain(|step| {
                 step.trigger == *trigger && model.cluster.stepper().are_equal_but_inboxes(&step.after, expected)
@@ -34,6 +34,6 @@ impl Run {
                 states.push(after);
             }
         }
-        model.code(&states, go_on)
+        model.code(&states, should_continue)
     }
 }

@@ -34,7 +34,7 @@ pub fn analysed_within(
 ) -> Trace {
     let no_return = no_return_in_any_run(&trace, system, path, entry, states_max, bounds);
     let correct = Instance { deviations: Vec::new(), ..trace.instance.clone() };
-    let deviates = correct != trace.instance && (bounds.go_on)();
+    let deviates = correct != trace.instance && bounds.should_continue();
     let correct = entry.filter(|_| deviates).and_then(|entry| entry.build(&correct).ok());
     let contrast = correct.and_then(|correct| contrast_within(&*correct, &trace, bounds));
     Trace { no_return, contrast, ..trace }

@@ -27,10 +27,20 @@ impl fmt::Debug for Bounds<'_> {
     }
 }
 
-impl Bounds<'_> {
+impl<'a> Bounds<'a> {
+    /// Limits that last while `should_continue` returns `true`.
+    pub const fn new(should_continue: &'a (dyn Fn() -> bool + Sync), memory_bytes: Option<u64>) -> Self {
+        Self { go_on: should_continue, memory_bytes }
+    }
+
+    /// Whether there is time left and the run is not interrupted.
+    pub fn should_continue(&self) -> bool {
+        (self.go_on)()
+    }
+
     /// Whether there is time left, and memory for `bytes` on top of the system's tables.
     pub(in crate::trace) fn allow<S: TransitionSystem + ?Sized>(&self, system: &S, bytes: usize) -> bool {
         let fits = |most: u64| (system.table_bytes() + bytes) as u64 <= most;
-        (self.go_on)() && self.memory_bytes.is_none_or(fits)
+        self.should_continue() && self.memory_bytes.is_none_or(fits)
     }
 }

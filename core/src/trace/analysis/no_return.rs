@@ -195,7 +195,7 @@ mod tests {
     fn search_respects_its_limits() {
         let within = |bounds: &Bounds<'_>| no_return_within(&script(), &script().path(), 0, 100, bounds);
         assert_eq!(within(&Bounds::NONE), Some(NoReturn::Step(0)));
-        assert_eq!(within(&Bounds { go_on: &|| false, ..Bounds::NONE }), None);
+        assert_eq!(within(&Bounds::new(&|| false, None)), None);
         assert_eq!(within(&Bounds { memory_bytes: Some(8), ..Bounds::NONE }), None);
     }
 

@@ -71,22 +71,32 @@ enum Failure {
 
 impl Twins {
     /// Compares twins on the steps that an unfinished search has taken since the last call.
-    pub(crate) fn compare_new(&self, graphs: &NodeGraphs, go_on: GoOn<'_>) -> Result<(), String> {
+    pub(crate) fn compare_new(&self, graphs: &NodeGraphs, should_continue: GoOn<'_>) -> Result<(), String> {
         if !graphs.has_real_nodes() {
             return Ok(());
         }
         let steps = taken_steps(graphs);
         let (graph, edges) = graph_of(&steps);
         let (are_covered, sample) = (self.are_covered(&steps), are_dumped(graphs).then_some(EARLY_SAMPLE_STEPS));
-        self.compare_on(graphs, &steps, &edges, go_on, sampled(|| graph.covering_paths(&are_covered), sample))?;
-        if sample.is_none() && go_on() {
+        self.compare_on(
+            graphs,
+            &steps,
+            &edges,
+            should_continue,
+            sampled(|| graph.covering_paths(&are_covered), sample),
+        )?;
+        if sample.is_none() && should_continue() {
             *self.covered.lock().unwrap_or_else(PoisonError::into_inner) = steps;
         }
         Ok(())
     }
 
     /// Compares twins after a search. Returns what that has shown, unless there are no real nodes.
-    pub(crate) fn compare_all(&self, graphs: &NodeGraphs, go_on: GoOn<'_>) -> Result<Option<Observation>, String> {
+    pub(crate) fn compare_all(
+        &self,
+        graphs: &NodeGraphs,
+        should_continue: GoOn<'_>,
+    ) -> Result<Option<Observation>, String> {
         if let Some(report) = self.report.get() {
             return Err(report.clone());
         }
@@ -100,8 +110,8 @@ impl Twins {
         let sample = are_dumped(graphs).then_some(SAMPLE_STEPS);
         let paths = sampled(|| graph.covering_paths(&are_covered), sample).chain(graph.random_paths());
         let paths = paths.chain(sampled(|| graph.repeating_paths(is_timer, is_draw), sample));
-        self.compare_on(graphs, &steps, &edges, go_on, paths)?;
-        match explore(&graph, STEPS_MAX, go_on, &|path| fingerprint_after(graphs, &edges, path)) {
+        self.compare_on(graphs, &steps, &edges, should_continue, paths)?;
+        match explore(&graph, STEPS_MAX, should_continue, &|path| fingerprint_after(graphs, &edges, path)) {
             Ok(observation) => Ok(Some(observation)),
             Err(Failure::Differs(path)) => Err(self.report(graphs, &|| steps.clone(), &path)),
             Err(Failure::Panic(sentence)) => Err(sentence),
@@ -136,13 +146,13 @@ impl Twins {
         graphs: &NodeGraphs,
         steps: &Taken,
         edges: &[Edge],
-        go_on: GoOn<'_>,
+        should_continue: GoOn<'_>,
         paths: impl Iterator<Item = Vec<usize>>,
     ) -> Result<(), String> {
         let mut paths = paths.peekable();
-        while paths.peek().is_some() && go_on() {
+        while paths.peek().is_some() && should_continue() {
             let batch: Vec<Vec<usize>> = paths.by_ref().take(BATCH_PATHS).collect();
-            if let Some(path) = first(batch.len(), go_on, &|ix| compare_twins(graphs, edges, &batch[ix])) {
+            if let Some(path) = first(batch.len(), should_continue, &|ix| compare_twins(graphs, edges, &batch[ix])) {
                 return Err(self.report(graphs, &|| steps.clone(), &path));
             }
         }

@@ -32,14 +32,14 @@ type Link = (usize, Option<usize>);
 pub(super) fn explore<E: Send>(
     graph: &Graph,
     steps_max: usize,
-    go_on: GoOn<'_>,
+    should_continue: GoOn<'_>,
     run: Run<'_, E>,
 ) -> Result<Observation, E> {
     let mut waiting: VecDeque<Link> = graph.boots().iter().map(|edge| (*edge, None)).collect();
     let (mut kept, mut seen) = (Vec::<Link>::new(), HashSet::with_hasher(FxBuildHasher));
     let (mut is_taken, mut step_count) = (vec![false; graph.edge_count()], 0);
     while !waiting.is_empty() {
-        if step_count >= steps_max || !go_on() {
+        if step_count >= steps_max || !should_continue() {
             return Ok(Observation::PartlyExplored);
         }
         let batch: Vec<Link> = waiting.drain(..waiting.len().min(BATCH_PATHS)).collect();

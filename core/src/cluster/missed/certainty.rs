@@ -15,7 +15,7 @@ use crate::system::{ActionKind, Fairness, PropertySet, ShowsIn, Successors, Word
 pub(super) type Receipt = (usize, u32);
 
 /// What is known about the messages that may be gone in a cluster.
-pub(super) struct Doubts<'a> {
+pub(super) struct Certainty<'a> {
     steps: &'a Steps,
     /// By node.
     gone: Vec<Gone>,
@@ -44,7 +44,7 @@ enum Reason {
     Sent(u32, Receipt),
 }
 
-impl<'a> Doubts<'a> {
+impl<'a> Certainty<'a> {
     /// `None` if every step is certain.
     pub(super) fn new(steps: &'a Steps) -> Option<Self> {
         let (gone, cards) = (Gone::of(steps.words()), steps.judge().conditions().cards());
@@ -53,10 +53,10 @@ impl<'a> Doubts<'a> {
             let is_of_runs = matches!(cards[ix].kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph);
             is_of_runs && steps.judge().reads_world(ix) && !steps.rules().inbox().keeps_delivered
         });
-        let has_doubts =
+        let is_uncertain =
             steps.rules().inbox().keeps_delivered || !reading_network.is_empty() || gone.iter().any(Gone::is_missed);
         let of_word = (0..steps.rules().node_count()).map(|_| Table::default()).collect();
-        has_doubts.then(|| Self { steps, gone, of_word, reasons: Interner::default(), reading_network })
+        is_uncertain.then(|| Self { steps, gone, of_word, reasons: Interner::default(), reading_network })
     }
 
     pub(super) fn steps(&self) -> &'a Steps {

@@ -9,12 +9,12 @@ use rand_chacha::rand_core::{RngCore, SeedableRng};
 
 /// The random numbers of one walk.
 #[derive(Clone, Debug)]
-pub(crate) struct Dice(ChaCha8Rng);
+pub(crate) struct WalkRng(ChaCha8Rng);
 
 /// The first stream of pilot walks, far from those of the walks of a run.
 pub(super) const PILOTS: u64 = 1 << 63;
 
-impl Dice {
+impl WalkRng {
     /// The random numbers of walk number `walk` under `seed`.
     pub(crate) fn of(seed: u64, walk: u64) -> Self {
         let mut generator = ChaCha8Rng::seed_from_u64(seed);
@@ -73,8 +73,8 @@ mod tests {
     fn the_first_words_of_a_seed_never_change() {
         let words = |seed, walk| {
             [(); 2].map({
-                let mut dice = Dice::of(seed, walk);
-                move |()| dice.word()
+                let mut rng = WalkRng::of(seed, walk);
+                move |()| rng.word()
             })
         };
         assert_eq!(words(0, 0), words(0, 0));
@@ -86,14 +86,14 @@ mod tests {
 
     #[test]
     fn draws_have_the_right_distribution() {
-        let mut dice = Dice::of(1, 0);
+        let mut rng = WalkRng::of(1, 0);
         let mut counts = [0_u32; 6];
-        (0..60_000).for_each(|_| counts[dice.below(6)] += 1);
+        (0..60_000).for_each(|_| counts[rng.below(6)] += 1);
         assert!(counts.iter().all(|count| (9_600..10_400).contains(count)), "{counts:?}");
         let mut counts = [0_u32; 4];
-        (0..60_000).for_each(|_| counts[dice.weighted(&[1.0, 0.0, 3.0, 2.0]).unwrap()] += 1);
+        (0..60_000).for_each(|_| counts[rng.weighted(&[1.0, 0.0, 3.0, 2.0]).unwrap()] += 1);
         assert!((9_600..10_400).contains(&counts[0]) && counts[1] == 0, "{counts:?}");
         assert!((29_500..30_500).contains(&counts[2]), "{counts:?}");
-        assert_eq!(dice.weighted(&[0.0, 0.0]), None);
+        assert_eq!(rng.weighted(&[0.0, 0.0]), None);
     }
 }
