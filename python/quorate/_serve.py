@@ -85,7 +85,7 @@ def _difference(one: Json, other: Json) -> str:
 
 class _Endless(ModelError):
     def __str__(self) -> str:
-        return "it does not return; is this an endless loop?"
+        return "it does not return; end this endless loop, or let it wait for a message or a timer"
 
 
 class _Discard(io.TextIOBase):
@@ -120,7 +120,7 @@ class _Server:
             return self.describe(request) if request["op"] == "describe" else self.call(request)
         except BaseException as error:
             self.ticks_left = None
-            return {"error": self.explain(error)}
+            return self.explain(error)
         finally:
             sys.stdout = sys.stderr
             if request.get("trace"):
@@ -155,7 +155,8 @@ class _Server:
                 if has_orders:
                     cause = "it depends on the order of a set, or of a dict from a state or a message"
                     refuse(f"{cause}: {_difference(first, other)}; use `sorted`, a list or a choice")
-                refuse(f"it gave two results for one call: {_difference(first, other)}")
+                difference = _difference(first, other)
+                refuse(f"it gave two results for one call: {difference}; use only the state and the arguments")
         return first
 
     def run(self, request: Json, pick: Callable[[int], int]) -> Json:
@@ -202,10 +203,10 @@ class _Server:
         lines = self.loader.texts.get(name, "").split("\n")
         return f"{name}:{line}: {lines[line - 1].strip()}" if 0 < line <= len(lines) else f"{name}:{line}"
 
-    def explain(self, error: BaseException) -> str:
-        """The message, with the last line of the model that the exception has passed, or else the function's first."""
-        kind = "ModelError" if isinstance(error, ModelError) else type(error).__name__
-        text = str(error) if kind == "ModelError" and context.phase is LOADING else f"{kind}: {error}".rstrip(": ")
+    def explain(self, error: BaseException) -> Json:
+        """The answer, with the last line of the model that the exception has passed, or else the function's first."""
+        is_refusal = isinstance(error, ModelError)
+        text = str(error) if is_refusal else f"{type(error).__name__}: {error}".rstrip(": ")
         places = []
         if context.function is not None:
             code = parameters(context.function)[0].__code__
@@ -219,7 +220,10 @@ class _Server:
             places.append((error.filename or "", error.lineno or 0))
         own = [place for place in places if place[0] in context.files]
         text = text[:1000].encode(errors="replace").decode()
-        return f"{text} ({self.place(*own[-1])})" if own else text
+        if is_refusal and context.phase is not LOADING:
+            place = {"file": context.files[own[-1][0]], "line": own[-1][1]} if own else {}
+            return {"error": text, "refused": True, **place}
+        return {"error": f"{text} ({self.place(*own[-1])})" if own else text}
 
 
 def _first_order(_: int) -> int:

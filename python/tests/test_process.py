@@ -94,7 +94,7 @@ class Processes(Case):
     def test_a_blocked_handler_has_its_line_and_is_ended(self):
         pids = self.blocked_model()
         self.env["QUORATE_MODEL_TIMEOUT"] = "3s"
-        self.quorate("check model.py", 1, "no answer within 3s (model.py:7: sleeper.wait())")
+        self.quorate("check model.py", 1, "no answer within 3s", "model.py:7")
         self.assertEqual(len(pids.read_text().split()), 4)
         self.assert_ended(pids)
 

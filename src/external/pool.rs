@@ -8,12 +8,51 @@ use serde_json::Value as Json;
 use super::launch::Launcher;
 use super::process::{Failure, Process};
 use crate::dynamic::Term;
+use crate::model::Refusal;
 use crate::text::visible::visible;
 
 /// The version of the protocol of JSON lines.
 pub(super) const VERSION: u64 = 1;
 /// How much of an answer a message shows.
 const EXCERPT_CHARS: usize = 200;
+
+/// Why a call has no result.
+pub(super) enum CallError {
+    /// An error of the model's own code, which is a violation.
+    Model(String),
+    Refusal(Refusal),
+}
+
+impl From<Refusal> for CallError {
+    fn from(refusal: Refusal) -> Self {
+        Self::Refusal(refusal)
+    }
+}
+
+impl CallError {
+    /// The error of an answer, if it has one.
+    fn of(answer: &Term) -> Option<Self> {
+        let text = match answer.get("error")? {
+            Term::Text(text) => text.to_string(),
+            other => excerpt(&other.to_json()),
+        };
+        Some(match (&answer["refused"], &answer["file"], &answer["line"]) {
+            (Term::Bool(true), Term::Text(file), Term::Int(line @ 1..=0xffff_ffff)) => {
+                Refusal::new(text).at(excerpt(file), *line as u32).into()
+            }
+            (Term::Bool(true), ..) => Refusal::new(text).into(),
+            _ => Self::Model(text),
+        })
+    }
+
+    /// The error for [`Handlers`](crate::dynamic::Handlers), whose refusals are raised.
+    pub(super) fn text_or_raise(self) -> String {
+        match self {
+            Self::Model(text) => text,
+            Self::Refusal(refusal) => refusal.raise(),
+        }
+    }
+}
 
 pub(super) struct Pool {
     launcher: Arc<Launcher>,
@@ -32,6 +71,12 @@ pub(super) fn excerpt(text: &str) -> String {
 
 fn invalid(line: &[u8], problem: &dyn std::fmt::Display) -> String {
     format!("invalid answer ({}): {}", excerpt(&problem.to_string()), excerpt(&String::from_utf8_lossy(line)))
+}
+
+/// The file and the line in `file:line`, which `: TEXT` may follow.
+fn place(at: &str) -> Option<(String, u32)> {
+    at.match_indices(':')
+        .find_map(|(end, _)| Some((excerpt(&at[..end]), at[end + 1..].split(':').next()?.parse().ok()?)))
 }
 
 /// Starts a process, and returns its answer to `describe`.
@@ -62,18 +107,28 @@ impl Pool {
     }
 
     /// Makes a call, and makes it again to see that the answer is the same.
-    pub(super) fn call(&self, request: &Term) -> Result<Term, String> {
+    pub(super) fn call(&self, request: &Term) -> Result<Term, CallError> {
         let (request, started) = (request.to_json() + "\n", Instant::now());
         let answer = self.ask(&request)?;
         if let Some(again) = (!self.repeats).then(|| self.ask(&request)).transpose()?.filter(|again| *again != answer) {
             let [one, other] = [answer, again].map(|answer| excerpt(&answer.to_json()));
-            return Err(format!("{} gave two results for one call: {one} and {other}", self.launcher.name()));
+            let name = self.launcher.name();
+            return Err(CallError::Model(format!("{name} gave two results for one call: {one} and {other}")));
         }
         self.launcher.count_call(started.elapsed());
-        match answer.get("error") {
-            Some(Term::Text(error)) => Err(error.to_string()),
-            Some(other) => Err(excerpt(&other.to_json())),
-            None => Ok(answer),
+        CallError::of(&answer).map_or(Ok(answer), Err)
+    }
+
+    /// The refusal of an answer that does not follow the protocol.
+    pub(super) fn misbehaved(&self, problem: &str) -> Refusal {
+        Refusal::new(format!("{}: {problem}; see docs/model-protocol.md", self.launcher.name()))
+    }
+
+    fn failed(&self, failure: &Failure, place: Option<(String, u32)>) -> Refusal {
+        let reason = format!("{failure}; {}", failure.remedy());
+        match place {
+            Some((file, line)) => Refusal::new(reason).at(file, line),
+            None => Refusal::new(format!("{}: {reason}", self.launcher.name())),
         }
     }
 
@@ -81,24 +136,21 @@ impl Pool {
         self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn fresh(&self) -> Result<Process, String> {
-        let name = self.launcher.name();
-        match greet(&self.launcher, &self.request)
-            .map_err(|error| format!("{name} cannot be started again: {error}"))?
-        {
-            (process, answer) if answer["model"] == self.model => Ok(process),
-            _ => {
-                Err(format!("{name} describes another model in a second process; it has changed, or depends on chance"))
-            }
-        }
+    fn fresh(&self) -> Result<Process, Refusal> {
+        let problem = match greet(&self.launcher, &self.request) {
+            Ok((process, answer)) if answer["model"] == self.model => return Ok(process),
+            Ok(_) => "describes another model in a second process; it has changed, or depends on chance".to_owned(),
+            Err(error) => format!("cannot be started again: {error}"),
+        };
+        Err(Refusal::new(format!("{} {problem}", self.launcher.name())))
     }
 
-    fn ask(&self, request: &str) -> Result<Term, String> {
+    fn ask(&self, request: &str) -> Result<Term, Refusal> {
         let idle = self.idle().pop();
         let mut process = idle.map_or_else(|| self.fresh(), Ok)?;
         let answer = match process.send(request).and_then(|()| process.receive()) {
             Ok(line) => self.parse(&line)?,
-            Err(failure @ Failure::TooLong) => return Err(format!("{}: {failure}", self.launcher.name())),
+            Err(failure @ Failure::TooLong) => return Err(self.failed(&failure, None)),
             // A process may be killed or stopped from outside, so only a second failure is the model's.
             Err(Failure::Ended(_) | Failure::Silent(_)) => {
                 drop(process);
@@ -111,19 +163,18 @@ impl Pool {
     }
 
     /// Lets the model report where it is, so that a failure has a place.
-    fn ask_with_trace(&self, process: &mut Process, request: &str) -> Result<Term, String> {
-        let mut place = self.launcher.name().to_owned();
-        let failed = |failure, place: &str| format!("{failure} ({place})");
-        process.send(&request.replacen('{', "{\"trace\":true,", 1)).map_err(|failure| failed(failure, &place))?;
+    fn ask_with_trace(&self, process: &mut Process, request: &str) -> Result<Term, Refusal> {
+        let mut last = None;
+        process.send(&request.replacen('{', "{\"trace\":true,", 1)).map_err(|failure| self.failed(&failure, None))?;
         loop {
-            let answer = self.parse(&process.receive().map_err(|failure| failed(failure, &place))?)?;
+            let answer = self.parse(&process.receive().map_err(|failure| self.failed(&failure, last.take()))?)?;
             let Some(Term::Text(at)) = answer.get("at") else { return Ok(answer) };
-            place = excerpt(at);
+            last = place(at);
         }
     }
 
-    fn parse(&self, line: &[u8]) -> Result<Term, String> {
+    fn parse(&self, line: &[u8]) -> Result<Term, Refusal> {
         let answer = std::str::from_utf8(line).map_err(|error| error.to_string()).and_then(Term::from_json);
-        answer.map_err(|problem| format!("{}: {}", self.launcher.name(), invalid(line, &problem)))
+        answer.map_err(|problem| self.misbehaved(&invalid(line, &problem)))
     }
 }

@@ -20,6 +20,17 @@ pub(super) enum Failure {
     TooLong,
 }
 
+impl Failure {
+    /// What the author of the model can do about it.
+    pub(super) fn remedy(&self) -> &'static str {
+        match self {
+            Self::Ended(_) => "a model must not exit or crash",
+            Self::Silent(_) => "a model must not block, and QUORATE_MODEL_TIMEOUT gives a slow one more time",
+            Self::TooLong => "keep states and messages small",
+        }
+    }
+}
+
 trait Stream: Read + Write + Send {}
 
 impl<T: Read + Write + Send> Stream for T {}

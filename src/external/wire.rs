@@ -8,7 +8,7 @@ use serde_json::{Map, Value as Json, json};
 use sha2::{Digest, Sha256};
 
 use super::launch::Launcher;
-use super::pool::{Pool, VERSION, excerpt};
+use super::pool::{CallError, Pool, VERSION, excerpt};
 use crate::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Outcome, Term};
 use crate::model::{ParamValue, SAVE_KEY};
 use crate::text::visible::visible;
@@ -59,8 +59,7 @@ impl DynamicProtocol for Program {
         let description = Description::from_json(&model.to_string());
         let description =
             description.map_err(|error| format!("invalid model: {}", visible(without_position(&error))))?;
-        let name = self.launcher.name().to_owned();
-        Ok(Arc::new(Instance { name, pool, description, has_labels: answer["labels"] == true }))
+        Ok(Arc::new(Instance { pool, description, has_labels: answer["labels"] == true }))
     }
 }
 
@@ -70,7 +69,6 @@ fn without_position(error: &str) -> &str {
 }
 
 struct Instance {
-    name: String,
     pool: Pool,
     description: Description,
     has_labels: bool,
@@ -107,19 +105,19 @@ impl Instance {
         read: impl Fn(&Term) -> Option<T>,
     ) -> Result<T, String> {
         fields.push(("op", op.into()));
-        let answer = self.pool.call(&Term::record(fields))?;
-        let invalid =
-            || format!("{}: invalid answer to `{op}` (expected {expected}): {}", self.name, excerpt(&answer.to_json()));
-        read(&answer).ok_or_else(invalid)
+        let answer = self.pool.call(&Term::record(fields)).map_err(CallError::text_or_raise)?;
+        let problem = || format!("invalid answer to `{op}` (expected {expected}): {}", excerpt(&answer.to_json()));
+        Ok(read(&answer).unwrap_or_else(|| self.pool.misbehaved(&problem()).raise()))
     }
 
     fn step(&self, op: &str, fields: Vec<(&'static str, Term)>) -> Result<Outcome, String> {
         let read = |answer: &Term| Some((record(&answer["state"])?, items(&answer["effects"])?.to_vec()));
         let (state, effects) = self.call(op, fields, "an object `state` and an array `effects`", read)?;
         let effect = |effect: &Term| {
-            self.effect(effect).ok_or_else(|| format!("{}: invalid effect {}", self.name, excerpt(&effect.to_json())))
+            let problem = || format!("invalid effect {}", excerpt(&effect.to_json()));
+            self.effect(effect).unwrap_or_else(|| self.pool.misbehaved(&problem()).raise())
         };
-        Ok(Outcome::new(state, effects.iter().map(effect).collect::<Result<_, _>>()?))
+        Ok(Outcome::new(state, effects.iter().map(effect).collect()))
     }
 
     fn effect(&self, effect: &Term) -> Option<Effect> {
@@ -168,7 +166,7 @@ impl Handlers for Instance {
             Event::Timer(timer) => ("timer", vec![("value", timer.clone())]),
             Event::Choice(option) => ("choice", vec![("value", option.clone())]),
             Event::Tick => ("tick", Vec::new()),
-            other => return Err(format!("version {VERSION} has no request for {other:?}")),
+            other => self.pool.misbehaved(&format!("version {VERSION} has no request for {other:?}")).raise(),
         };
         fields.extend([("node", number(node)), ("state", state.clone())]);
         self.step(op, fields)
@@ -201,7 +199,8 @@ impl Handlers for Instance {
     }
 
     fn label(&self, value: &Term) -> Option<String> {
-        let call = || self.call("label", vec![("value", value.clone())], "", |answer| optional_text(&answer["label"]));
-        self.has_labels.then(call)?.ok()?
+        // A label that fails must not cost the counterexample.
+        let call = || self.pool.call(&Term::record([("op", "label".into()), ("value", value.clone())]));
+        optional_text(&self.has_labels.then(call)?.ok()?["label"])?
     }
 }

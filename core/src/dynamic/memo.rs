@@ -1,17 +1,46 @@
 //! Keeps the results of an instance's code, for all searches and reports of a run.
 
 use std::hash::Hash;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::{Arc, PoisonError, RwLock};
 
 use rustc_hash::FxHashMap;
 
 use super::{Event, Handlers, Outcome, Term};
+use crate::refusal::Refusal;
 
 /// Random walks find new values without end, so a table starts again at this size.
 const RESULTS_MAX: usize = 1 << 19;
 
+/// Why a call has no result.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Failure {
+    /// An error of the model's own code, which is a violation.
+    Error(String),
+    Refusal(Refusal),
+}
+
+impl Failure {
+    /// Continues like a panic of a Rust protocol, which the caller reports with the run that leads to it.
+    pub(crate) fn raise(self) -> ! {
+        match self {
+            Self::Error(error) => resume_unwind(Box::new(error)),
+            Self::Refusal(refusal) => refusal.raise(),
+        }
+    }
+}
+
+/// Makes a call, and turns a refusal that it raises into a value that can be kept.
+fn attempt<T>(call: impl FnOnce() -> Result<T, String>) -> Result<T, Failure> {
+    match catch_unwind(AssertUnwindSafe(call)).map_err(|panic| panic.downcast::<Refusal>()) {
+        Ok(result) => result.map_err(Failure::Error),
+        Err(Ok(refusal)) => Err(Failure::Refusal(*refusal)),
+        Err(Err(panic)) => resume_unwind(panic),
+    }
+}
+
 /// Results by arguments. Errors are never forgotten: one that depends on chance or on time must still replay.
-pub(crate) struct Memo<K, V>(RwLock<FxHashMap<K, Result<V, String>>>);
+pub(crate) struct Memo<K, V>(RwLock<FxHashMap<K, Result<V, Failure>>>);
 
 impl<K, V> Default for Memo<K, V> {
     fn default() -> Self {
@@ -20,7 +49,7 @@ impl<K, V> Default for Memo<K, V> {
 }
 
 impl<K: Eq + Hash, V: Clone> Memo<K, V> {
-    pub(crate) fn get(&self, key: K, compute: &dyn Fn(&K) -> Result<V, String>) -> Result<V, String> {
+    pub(crate) fn get(&self, key: K, compute: &dyn Fn(&K) -> Result<V, Failure>) -> Result<V, Failure> {
         if let Some(result) = self.0.read().unwrap_or_else(PoisonError::into_inner).get(&key) {
             return result.clone();
         }
@@ -43,20 +72,21 @@ pub(crate) struct Memoised {
     findings: Memo<(&'static str, Term, Option<Term>), Option<String>>,
     histories: Memo<[Term; 2], Term>,
     objects: Memo<[Term; 2], (Term, Term)>,
+    corruptions: Memo<(usize, Term), Vec<Term>>,
 }
 
 impl Memoised {
     pub(crate) fn new(code: Arc<dyn Handlers>) -> Self {
-        let (steps, findings, histories, objects) = Default::default();
-        Self { code, steps, findings, histories, objects }
+        let (steps, findings, histories, objects, corruptions) = Default::default();
+        Self { code, steps, findings, histories, objects, corruptions }
     }
 
-    pub(crate) fn step(&self, call: Call) -> Result<Arc<Outcome>, String> {
+    pub(crate) fn step(&self, call: Call) -> Result<Arc<Outcome>, Failure> {
         self.steps.get(call, &|(node, value, event)| {
-            let outcome = match value.as_ref().zip(event.as_ref()) {
+            let outcome = attempt(|| match value.as_ref().zip(event.as_ref()) {
                 Some((state, event)) => self.code.handle(*node, state, event),
                 None => self.code.start(*node, value.as_ref()),
-            };
+            });
             outcome.map(Arc::new)
         })
     }
@@ -66,15 +96,21 @@ impl Memoised {
         name: &'static str,
         scene: Term,
         before: Option<Term>,
-    ) -> Result<Option<String>, String> {
-        self.findings.get((name, scene, before), &|(name, scene, before)| self.code.judge(name, scene, before.as_ref()))
+    ) -> Result<Option<String>, Failure> {
+        self.findings.get((name, scene, before), &|(name, scene, before)| {
+            attempt(|| self.code.judge(name, scene, before.as_ref()))
+        })
     }
 
-    pub(crate) fn record(&self, history: &Term, fact: &Term) -> Result<Term, String> {
-        self.histories.get([history.clone(), fact.clone()], &|_| self.code.record(history, fact))
+    pub(crate) fn record(&self, history: &Term, fact: &Term) -> Result<Term, Failure> {
+        self.histories.get([history.clone(), fact.clone()], &|_| attempt(|| self.code.record(history, fact)))
     }
 
-    pub(crate) fn apply(&self, object: &Term, operation: &Term) -> Result<(Term, Term), String> {
-        self.objects.get([object.clone(), operation.clone()], &|_| self.code.apply(object, operation))
+    pub(crate) fn apply(&self, object: &Term, operation: &Term) -> Result<(Term, Term), Failure> {
+        self.objects.get([object.clone(), operation.clone()], &|_| attempt(|| self.code.apply(object, operation)))
+    }
+
+    pub(crate) fn corrupt(&self, node: usize, message: &Term) -> Result<Vec<Term>, Failure> {
+        self.corruptions.get((node, message.clone()), &|_| attempt(|| self.code.corrupt(node, message)))
     }
 }

@@ -20,6 +20,7 @@ pub trait DynamicProtocol: Send + Sync {
 /// The code of one instance. Nodes are numbered from 0, in the order of the roles.
 ///
 /// An error is reported like a panic in a Rust protocol: as a violation, with a shortest run that leads to the call.
+/// Code that cannot be checked raises a [`Refusal`](crate::model::Refusal) instead, in any method but `label`.
 #[allow(unused_variables, reason = "the defaults ignore their arguments")]
 #[allow(clippy::missing_errors_doc, reason = "errors mean the same for all methods")]
 pub trait Handlers: Send + Sync {

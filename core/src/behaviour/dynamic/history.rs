@@ -7,13 +7,12 @@ use serde::ser::{SerializeStruct, Serializer};
 use stateright::actor::Id;
 
 use crate::dynamic::Term;
-use crate::dynamic::memo::Memoised;
+use crate::dynamic::memo::{Failure, Memoised};
 use crate::model::{CallFact, History, Operations, Rename, Renaming, Sequential};
 use crate::system::{Linearization, Value};
 
-/// Continues like a panic of a Rust protocol, which the caller reports with the run that leads to it.
-pub(super) fn or_fail<T>(result: Result<T, String>) -> T {
-    result.unwrap_or_else(|error| std::panic::resume_unwind(Box::new(error)))
+pub(super) fn or_fail<T>(result: Result<T, Failure>) -> T {
+    result.unwrap_or_else(|failure| failure.raise())
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -26,7 +25,7 @@ pub(super) enum Fact {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Past {
     /// An error stays here until a condition reads the history, because only a condition's error has a trace.
-    pub(super) own: Result<Term, String>,
+    pub(super) own: Result<Term, Failure>,
     calls: Operations<Term, Term>,
 }
 

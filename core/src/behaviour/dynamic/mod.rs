@@ -17,6 +17,7 @@ use super::{Behaviour, Command, Erased, Input, Kind, NodeView, Outline, Reaction
 use crate::dynamic::memo::Memoised;
 use crate::dynamic::{Effect, Event, Outcome, Term, name};
 use crate::model::{Reductions, Rename, Renaming};
+use crate::refusal::Refusal;
 use crate::running::caught;
 use crate::store::cast;
 use crate::system::{Evidence, Linearization, PropertyCard};
@@ -215,13 +216,15 @@ impl Behaviour for Dynamic {
 
     fn tick_clock(&self, node: usize, state: u32) -> u32 {
         let outcome = self.handled(node, state, None);
-        let state = outcome.effects.is_empty().then(|| self.data.number(Kind::State, &outcome.state));
-        or_fail(state.ok_or_else(|| "a tick of the clock may change only the state".to_owned()))
+        if !outcome.effects.is_empty() {
+            Refusal::new("a tick of the clock may change only the state; use a timer for other effects").raise();
+        }
+        self.data.number(Kind::State, &outcome.state)
     }
 
     fn corrupt(&self, message: u32) -> Vec<u32> {
         let ((from, to), sent) = (self.ends(message), &self.message(message).msg);
-        let payloads = or_fail(self.code.code.corrupt(to, sent));
+        let payloads = or_fail(self.code.corrupt(to, sent));
         payloads
             .iter()
             .filter(|payload| *payload != sent)
@@ -234,7 +237,10 @@ impl Behaviour for Dynamic {
         let (before, saved) = (self.disk(before), self.get::<Term>(Kind::Storage, saved));
         let is_changed = |(field, value): &&(&str, Term)| before.and_then(|before| before.get(field)) != Some(value);
         let changed: Vec<_> = saved.fields().iter().filter(is_changed).map(|(field, _)| *field).collect();
-        assert!(changed.len() <= TORN_FIELDS_MAX, "torn saves support at most {TORN_FIELDS_MAX} changed fields");
+        if changed.len() > TORN_FIELDS_MAX {
+            Refusal::new(format!("torn saves support at most {TORN_FIELDS_MAX} changed fields; save fewer at once"))
+                .raise();
+        }
         let torn = |lost: usize| {
             let lost = changed.iter().enumerate().filter(|(ix, _)| lost >> ix & 1 == 1);
             self.data

@@ -10,7 +10,7 @@ use super::history::{Past, or_fail};
 use crate::behaviour::data::Data;
 use crate::behaviour::{ConditionInfo, Kind, NodeView, Reads, View};
 use crate::dynamic::description::Condition;
-use crate::dynamic::memo::{Memo, Memoised};
+use crate::dynamic::memo::{Failure, Memo, Memoised};
 use crate::dynamic::{Term, name};
 use crate::store::{Interner, cast};
 use crate::system::{Evidence, PropertyKind};
@@ -90,7 +90,7 @@ impl Reader {
         }
     }
 
-    fn term(&self, data: &Data, node_count: usize, scene: &Scene) -> Result<Term, String> {
+    fn term(&self, data: &Data, node_count: usize, scene: &Scene) -> Result<Term, Failure> {
         let (it, mut numbers, mut parts) = (&self.condition, scene.iter().copied(), Vec::new());
         if it.reads.is_some() {
             let nodes = numbers.by_ref().take(node_count).map(|reading| self.readings.get(reading).clone());
