@@ -6,7 +6,7 @@ use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::project::{Error, Selection, Workspace};
 use crate::report;
-use crate::run::{Checked, Job, Runner};
+use crate::run::{CheckResult, Job, Runner};
 
 /// Checks a spec within `cargo test`: panics with the reasons if a verdict is not as expected, if something is undecided,
 /// or if the spec has mistakes. Warnings do not fail the test, and are written to standard error.
@@ -35,12 +35,12 @@ pub fn assert_spec(folder: &str, file: &str, catalogue: &[&dyn Entry]) {
     let mut print = |line: &str| drop(writeln!(std::io::stderr(), "{file}: {line}"));
     let selection = Selection::default().targets(vec![file.to_owned()]);
     let layout = report::Layout::new(report::Detail::Full, None, catalogue, None);
-    let (exit, text) = match selection.load(Workspace::new(catalogue, folder.as_ref()), &mut print) {
+    let (exit, text) = match selection.plan(Workspace::new(catalogue, folder.as_ref()), &mut print) {
         Ok(selected) => {
-            let checked = Runner::of(&selected).run(&Job::all(&selected), &mut |_, _| {});
+            let checked = Runner::for_plan(&selected).check_all(&Job::of_plan(&selected), &mut |_, _| {});
             report::plain(&report::notes(&checked)).lines().for_each(print);
             (
-                checked.iter().map(Checked::exit).fold(Exit::Expected, Exit::and),
+                checked.iter().map(CheckResult::exit).fold(Exit::Expected, Exit::and),
                 checked.iter().map(|checked| report::failure_report(checked, layout)).collect(),
             )
         }

@@ -1,4 +1,4 @@
-//! A limit of the tool that a model has hit.
+//! Why code of a model does not return: its own mistake, or a limit of the tool.
 
 use std::fmt;
 use std::panic::Location;
@@ -54,5 +54,38 @@ impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.reason)?;
         self.place().map_or(Ok(()), |(file, line)| write!(f, " ({file}:{line})"))
+    }
+}
+
+/// Why code of a model has not returned.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub enum Breakdown {
+    /// A panic, an exception or a failed assertion, with its message. It is a mistake of the model.
+    Panic(String),
+    /// A limit of the tool.
+    Refusal(Refusal),
+}
+
+impl Breakdown {
+    /// What follows the name of the code in a sentence.
+    pub(crate) fn predicate(&self) -> String {
+        match self {
+            Self::Panic(message) => format!("panicked: {message}"),
+            Self::Refusal(refusal) => format!("cannot be checked: {refusal}"),
+        }
+    }
+
+    /// The refusal, if it is one.
+    pub fn refusal(&self) -> Option<&Refusal> {
+        if let Self::Refusal(refusal) = self { Some(refusal) } else { None }
+    }
+}
+
+impl fmt::Display for Breakdown {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Panic(message) => f.write_str(message),
+            Self::Refusal(refusal) => refusal.fmt(f),
+        }
     }
 }

@@ -8,6 +8,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
+use crate::refusal::{Breakdown, Refusal};
+
 /// The handlers of an actor, with the names that they have in its code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
@@ -93,18 +95,26 @@ pub(crate) fn is_restart() -> bool {
 /// Runs code of a protocol that may panic.
 ///
 /// # Errors
-/// The message of the panic.
-pub fn caught<T>(run: impl FnOnce() -> T) -> Result<T, String> {
+/// The panic or the refusal.
+pub fn attempt<T>(run: impl FnOnce() -> T) -> Result<T, Breakdown> {
     let before = IS_CAUGHT.replace(true);
     let outcome = catch_unwind(AssertUnwindSafe(run));
     IS_CAUGHT.set(before);
-    outcome.map_err(|panic| message(&*panic))
+    outcome.map_err(|payload| match payload.downcast::<Refusal>() {
+        Ok(refusal) => Breakdown::Refusal(*refusal),
+        Err(payload) => Breakdown::Panic(message(&*payload)),
+    })
+}
+
+/// Like [`attempt`], for callers that only report the failure.
+///
+/// # Errors
+/// The message of the panic or the refusal.
+pub fn caught<T>(run: impl FnOnce() -> T) -> Result<T, String> {
+    attempt(run).map_err(|breakdown| breakdown.to_string())
 }
 
 fn message(panic: &dyn std::any::Any) -> String {
-    if let Some(refusal) = panic.downcast_ref::<crate::refusal::Refusal>() {
-        return refusal.to_string();
-    }
     let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
     text.or_else(|| panic.downcast_ref::<String>().cloned()).unwrap_or_else(|| "with no message".to_owned())
 }
@@ -143,12 +153,10 @@ pub fn print_caught_panics_once() {
     }));
 }
 
-/// The places in the code that have panicked with the message at the end of `evidence`, since
-/// [`print_caught_panics_once`].
-pub fn places_of_panic(evidence: &str) -> Vec<String> {
+/// The places in the code that have panicked with this message, since [`print_caught_panics_once`].
+pub fn places_of_panic(message: &str) -> Vec<String> {
     let panics = PANICS.lock().unwrap_or_else(PoisonError::into_inner);
-    let is_it = |message: &str| evidence.contains("panic") && evidence.ends_with(&format!(": {message}"));
-    panics.iter().filter(|(message, _)| is_it(message)).map(|(_, place)| place.clone()).collect()
+    panics.iter().filter(|(other, _)| other == message).map(|(_, place)| place.clone()).collect()
 }
 
 /// That a handler runs.
@@ -223,9 +231,9 @@ mod tests {
     fn a_caught_panic_has_its_place() {
         print_caught_panics_once();
         let (message, line) = (caught(|| panic!("a message of this test")).unwrap_err(), line!());
-        let places = places_of_panic(&format!("n0 panicked: {message}"));
+        let places = places_of_panic(&message);
         assert!(places.len() == 1 && places[0].contains(&format!("running.rs:{line}:")), "{places:?}");
-        assert!(places_of_panic("n0 panicked: another message").is_empty());
+        assert!(places_of_panic("another message").is_empty());
     }
 
     #[test]

@@ -64,7 +64,7 @@ use crate::cluster::Entry;
 use crate::exit::Exit;
 pub use crate::program::Program;
 use crate::project::profile::variable;
-use crate::project::{Error, Selected, Selection, Workspace};
+use crate::project::{CheckPlan, Error, Selection, Workspace};
 use crate::report;
 use crate::report::{Detail, Layout};
 use crate::run::Runner;
@@ -203,8 +203,8 @@ impl<'c> Session<'c> {
     }
 
     /// Finds the selected checks, and prints notes about them.
-    fn load(&self, selection: Selection, streams: &mut Streams<'_>) -> Result<Selected<'_>, Error> {
-        selection.variables(self.variables.clone()).load(self.workspace(), &mut |note| streams.note(note))
+    fn load(&self, selection: Selection, streams: &mut Streams<'_>) -> Result<CheckPlan<'_>, Error> {
+        selection.variables(self.variables.clone()).plan(self.workspace(), &mut |note| streams.note(note))
     }
 
     /// Lets signals end a run.

@@ -13,7 +13,7 @@ use super::terminal::{Streams, signals};
 use super::{Error, Session, models};
 use crate::exit::Exit;
 use crate::run::share::{Answer, WalkJob};
-use crate::run::take_walks;
+use crate::run::{NotWalked, take_walks};
 use crate::simulate::tally::Tally;
 use crate::simulate::{Progress, Stopped};
 
@@ -112,8 +112,9 @@ pub(crate) fn serve(session: &Session<'_>, progress: &dyn Progress, streams: &mu
     });
     let entry = session.workspace().protocol(&check.instance.protocol)?;
     let system = entry.build(&check.instance);
-    let answer: Answer =
-        system.and_then(|system| Ok(Tally::of(&take_walks(&check, entry, system, &settings, progress)?.1)));
+    let answer: Answer = system
+        .and_then(|system| Ok(Tally::of(&take_walks(&check, entry, system, &settings, progress)?.1)))
+        .map_err(NotWalked::Rejected);
     writeln!(streams.out, "\n{}", serde_json::to_string(&answer).map_err(io::Error::from)?)?;
     Ok(Exit::Expected)
 }

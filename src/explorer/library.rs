@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::contents::Contents;
+use super::contents::Offered;
 use crate::cluster::{Entry, Instance};
 use crate::model::Environment;
 use crate::spec::Expected;
@@ -48,7 +48,7 @@ struct VariantCard {
 }
 
 impl Library {
-    pub(super) fn of(contents: &Contents<'_>) -> Self {
+    pub(super) fn of(contents: &Offered<'_>) -> Self {
         let checks = contents.checks.iter().map(|check| {
             let entry = contents.catalogue.iter().find(|entry| entry.card().name == check.instance.protocol);
             let properties = entry.map(|entry| entry.properties()).unwrap_or_default();

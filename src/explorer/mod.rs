@@ -36,12 +36,11 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::{io, thread};
 
-#[allow(deprecated)]
-pub use crate::deprecated::Shelf;
+pub use crate::compat::explorer::*;
 use crate::memory::Ceiling;
 use crate::report::viewer::served;
 use crate::run::Runner;
-pub use contents::Contents;
+pub(crate) use contents::Offered;
 use guard::Guard;
 use http::{Connection, POLL};
 use routes::Router;
@@ -56,38 +55,27 @@ pub fn token() -> String {
     format!("{:016x}{:016x}", word(), word())
 }
 
-/// Serves the page on `listener`, which listens on the loopback interface, until `ended` is set.
-///
-/// # Errors
-/// If the listener is not on the loopback interface, or cannot be used.
-pub fn serve(listener: TcpListener, contents: &Contents<'_>, token: &str, ended: &AtomicBool) -> io::Result<()> {
-    Server::new(contents).serve(listener, token, ended)
-}
-
 /// The explorer with its options.
 #[derive(Clone, Copy, Debug)]
 #[must_use]
-pub struct Server<'c> {
-    contents: &'c Contents<'c>,
+pub(crate) struct Explorer<'c> {
+    contents: &'c Offered<'c>,
     memory_bytes: Option<u64>,
 }
 
-impl<'c> Server<'c> {
+impl<'c> Explorer<'c> {
     /// An explorer of these protocols and checks.
-    pub fn new(contents: &'c Contents<'c>) -> Self {
+    pub(crate) fn new(contents: &'c Offered<'c>) -> Self {
         Self { contents, memory_bytes: None }
     }
 
     /// Limits the memory of searches, and of showing a run. The default is three quarters of the free memory.
-    pub fn memory(self, memory_bytes: Option<u64>) -> Self {
+    pub(crate) fn memory(self, memory_bytes: Option<u64>) -> Self {
         Self { memory_bytes, ..self }
     }
 
-    /// Like [`serve`], with these options.
-    ///
-    /// # Errors
-    /// As [`serve`].
-    pub fn serve(self, listener: TcpListener, token: &str, ended: &AtomicBool) -> io::Result<()> {
+    /// Serves the page on `listener`, which listens on the loopback interface, until `ended` is set.
+    pub(crate) fn serve(self, listener: TcpListener, token: &str, ended: &AtomicBool) -> io::Result<()> {
         let address = listener.local_addr()?;
         if !address.ip().is_loopback() {
             return Err(io::Error::new(

@@ -24,7 +24,7 @@ use std::thread::Scope;
 use serde_json::json;
 
 use super::comparison::compare;
-use super::contents::Contents;
+use super::contents::Offered;
 use super::export::export;
 use super::guard::Guard;
 use super::http::{Connection, POLL, Request};
@@ -47,7 +47,7 @@ enum Reply {
 }
 
 pub(super) struct Router<'c> {
-    contents: &'c Contents<'c>,
+    contents: &'c Offered<'c>,
     guard: Guard,
     page: String,
     stopping: &'c AtomicBool,
@@ -58,7 +58,7 @@ pub(super) struct Router<'c> {
 
 impl<'c> Router<'c> {
     pub(super) fn new(
-        contents: &'c Contents<'c>,
+        contents: &'c Offered<'c>,
         memory_bytes: u64,
         guard: Guard,
         page: String,

@@ -15,10 +15,11 @@ use crate::cluster::{Entry, Instance};
 use crate::engine::{Ended, Limits, Paths, Progress, Statistics, StopWhen, Verdict};
 use crate::model::Reductions;
 use crate::project::SelectedProperties;
-use crate::run::{Conclusion, Job, Outcome, Runner};
-use crate::spec::{Check, Expected, Size};
+use crate::run::{CheckConclusion, CheckOutcome, Job, Runner};
+use crate::spec::{CheckRequest, Expected, Size};
 use crate::system::{FairnessOverride, PropertyCard};
 
+const NOT_BEGUN: &str = "incomplete: stopped before it began";
 const RUNNING_MAX: usize = 2;
 /// Searches whose results are kept.
 const KEPT_MAX: usize = 32;
@@ -42,14 +43,16 @@ pub(super) struct SearchRequest {
 
 impl SearchRequest {
     /// The check to run. An index from an old address is ignored if it now belongs to another instance.
-    pub(super) fn check(&self, instance: &Instance, known: &[Check], memory_bytes: u64) -> Check {
+    pub(super) fn check(&self, instance: &Instance, known: &[CheckRequest], memory_bytes: u64) -> CheckRequest {
         let known = self.check.and_then(|ix| known.get(ix)).filter(|check| check.instance == *instance);
-        Check {
+        CheckRequest {
             name: String::new(),
             place: None,
             cell: None,
             size: Size::Small,
             tags: Vec::new(),
+            aliases: Vec::new(),
+            method: None,
             instance: instance.clone(),
             limits: Limits {
                 states: Some(self.states.unwrap_or(2_000_000).min(STATES_MAX)),
@@ -105,20 +108,20 @@ impl Status {
         Self { done: true, ended: Some(reason.to_owned()), ..Self::default() }
     }
 
-    fn finished(runs: &Runs<'_>, outcome: &Outcome) -> Self {
-        let exploration = &outcome.exploration;
-        let ended = exploration.refused.clone().unwrap_or_else(|| match exploration.ended {
-            Ended::Complete if !exploration.has_seen_all() => "the reduced search is complete".to_owned(),
+    fn finished(runs: &Runs<'_>, outcome: &CheckOutcome) -> Self {
+        let decisions = &outcome.decisions;
+        let ended = decisions.first().unsound.clone().unwrap_or_else(|| match decisions.first().ended {
+            Ended::Complete if !decisions.has_seen_all() => "the reduced search is complete".to_owned(),
             Ended::Complete => "every reachable state was seen".to_owned(),
             Ended::Stopped => "stopped at the first violation".to_owned(),
             Ended::Cut(reason) => format!("incomplete: {reason}"),
         });
         let verdicts = (0..outcome.properties.len()).map(|ix| result(runs, outcome, ix)).collect();
-        Self { done: true, ended: Some(ended), verdicts, ..Self::running(&exploration.statistics, 0) }
+        Self { done: true, ended: Some(ended), verdicts, ..Self::running(decisions.statistics(), 0) }
     }
 }
 
-fn result(runs: &Runs<'_>, outcome: &Outcome, ix: usize) -> PropertyResult {
+fn result(runs: &Runs<'_>, outcome: &CheckOutcome, ix: usize) -> PropertyResult {
     let (card, verdict, trace) = (&outcome.properties[ix], outcome.verdict(ix), outcome.traces[ix].as_ref());
     PropertyResult {
         property: card.name.clone(),
@@ -176,7 +179,14 @@ impl Search {
     }
 
     /// Runs the check: to its end, or to the `first` violation.
-    pub(super) fn run(&self, runs: &Runs<'_>, entry: &dyn Entry, mut check: Check, first: bool, stopping: &AtomicBool) {
+    pub(super) fn run(
+        &self,
+        runs: &Runs<'_>,
+        entry: &dyn Entry,
+        mut check: CheckRequest,
+        first: bool,
+        stopping: &AtomicBool,
+    ) {
         let search = || {
             let selected = expected_violations(entry, &check).filter(|_| first);
             let entry = selected.as_ref().map_or(entry, |selected| selected as &dyn Entry);
@@ -184,10 +194,9 @@ impl Search {
             check.expect = entry.properties().into_iter().map(|card| (card.name, Expected::Anything)).collect();
             let runner =
                 Runner::default().paths(Paths::All).stop_when(if first { StopWhen::Violated } else { StopWhen::Never });
-            match runner.run_one(&Job::new(check, entry), &Reporter { search: self, stopping }).conclusion {
-                Conclusion::Searched(outcome) => Status::finished(runs, &outcome),
-                Conclusion::Refused(reason) => Status::failed(&reason),
-                Conclusion::Skipped | Conclusion::OutOfTime => Status::failed("incomplete: stopped before it began"),
+            match runner.check_one(&Job::of(check, entry), &Reporter { search: self, stopping }).conclusion {
+                CheckConclusion::Searched(outcome) => Status::finished(runs, &outcome),
+                other => Status::failed(&other.error().map_or_else(|| NOT_BEGUN.to_owned(), |(_, reason)| reason)),
             }
         };
         let status = catch_unwind(AssertUnwindSafe(search));
@@ -196,7 +205,7 @@ impl Search {
 }
 
 /// The protocol with only its witnesses and the properties that `check` expects to be violated, if there are any.
-fn expected_violations<'e>(entry: &'e dyn Entry, check: &Check) -> Option<SelectedProperties<'e>> {
+fn expected_violations<'e>(entry: &'e dyn Entry, check: &CheckRequest) -> Option<SelectedProperties<'e>> {
     let is_expected = |card: &PropertyCard| matches!(check.expected(card), Expected::Violated { .. });
     let cards = entry.properties();
     let names = cards.iter().filter(|card| is_expected(card) || card.kind.is_witness()).map(|card| card.name.clone());

@@ -8,7 +8,7 @@ use super::models;
 use super::workspace::Workspace;
 use crate::program;
 use crate::sort::Arrange;
-use crate::spec::{self, Check, Incident, Manifest, Project, Size, Source, named, nearest};
+use crate::spec::{self, CheckRequest, ParsedSpec, Project, Source, named, nearest};
 
 const SPECS: &str = "specs";
 const INCIDENTS: &str = "incidents";
@@ -204,43 +204,14 @@ fn neither(workspace: Workspace<'_>, target: &str) -> String {
     format!("`{target}` is neither a protocol nor a file{near}\n  `quorate list` lists all protocols")
 }
 
-/// The contents of a spec file.
-#[derive(Clone)]
-pub(crate) struct Spec {
-    pub(crate) manifest: Manifest,
-    pub(crate) incident: Option<Incident>,
-}
-
-impl Spec {
-    /// The name of its file, such as `etcd-22082`.
-    pub(crate) fn name(&self) -> String {
-        stem(Path::new(&self.manifest.file))
-    }
-
-    /// The default sizes for a single incident: they include its bug and its fix.
-    pub(super) fn incident_sizes(&self) -> Vec<Size> {
-        let needed = self.manifest.checks.iter().filter(|check| ["bug", "fix"].contains(&check.name.as_str()));
-        needed.map(|check| check.size).chain([Size::Small]).collect()
-    }
-
-    /// The checks, with names for reports. Every incident has a `bug`, so its own name is added: `etcd-22082: bug`.
-    pub(crate) fn qualified(mut self) -> Manifest {
-        if self.incident.is_some() {
-            let name = self.name();
-            self.manifest.checks.iter_mut().for_each(|check| check.name = format!("{name}: {}", check.name));
-        }
-        self.manifest
-    }
-}
-
 /// Reads all specs, so that every error is reported at once. Incidents come last.
-pub(crate) fn read_specs(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Vec<Spec>, Error> {
+pub(crate) fn read_specs(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Vec<ParsedSpec>, Error> {
     let mut specs = Vec::new();
     let mut wrong = Vec::new();
     for path in files {
         let text = text(workspace, path)?;
-        match spec::read_with_incident(Source::file(path.display().to_string(), text), workspace.catalogue) {
-            Ok((manifest, incident)) => specs.push(Spec { manifest, incident }),
+        match spec::parse(Source::file(path.display().to_string(), text), workspace.catalogue) {
+            Ok(spec) => specs.push(spec),
             Err(mistakes) => wrong.push(mistakes),
         }
     }
@@ -248,8 +219,8 @@ pub(crate) fn read_specs(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<
     if wrong.is_empty() { Ok(specs) } else { Err(Error::Mistakes(wrong)) }
 }
 
-/// The checks of these specs, with their [qualified](Spec::qualified) names.
-pub(crate) fn read_all(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Vec<Check>, Error> {
+/// The checks of these specs, with their [qualified](ParsedSpec::qualified) names.
+pub(crate) fn read_all(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Vec<CheckRequest>, Error> {
     Ok(read_specs(workspace, files)?.into_iter().flat_map(|spec| spec.qualified().checks).collect())
 }
 
@@ -263,11 +234,11 @@ pub(crate) fn all_specs(workspace: Workspace<'_>) -> Result<Vec<PathBuf>, Error>
 }
 
 /// The checks that describe the protocols: those of [`all_specs`], except incidents.
-pub(crate) fn checks(workspace: Workspace<'_>) -> Result<Vec<Check>, Error> {
+pub(crate) fn checks(workspace: Workspace<'_>) -> Result<Vec<CheckRequest>, Error> {
     checks_in(workspace, &all_specs(workspace)?)
 }
 
-pub(super) fn checks_in(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Vec<Check>, Error> {
+pub(super) fn checks_in(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Vec<CheckRequest>, Error> {
     let specs = read_specs(workspace, files)?.into_iter();
-    Ok(specs.filter(|spec| spec.incident.is_none()).flat_map(|spec| spec.manifest.checks).collect())
+    Ok(specs.filter(|spec| spec.incident.is_none()).flat_map(|spec| spec.checks).collect())
 }

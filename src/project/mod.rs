@@ -21,6 +21,8 @@ pub use options::ModelOptions;
 pub use properties::SelectedProperties;
 pub(crate) use properties::unknown_target;
 pub use scaffold::{NewCrate, Origin};
-pub(crate) use select::Purpose;
-pub use select::{Selected, Selection};
+pub use select::Selection;
+pub(crate) use select::{CheckPlan, Purpose};
 pub use workspace::Workspace;
+
+pub use crate::compat::project::*;

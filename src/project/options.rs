@@ -14,7 +14,7 @@ use crate::model::{
     Choosing, Clocks, Crashes, Delay, Environment, FAULTS, Fault, FaultOptions, FaultSetting, Partitions, Timing,
     WithinSteps,
 };
-use crate::spec::{self, Check, Source};
+use crate::spec::{self, CheckRequest, Source};
 use crate::system::{FairClass, Fairness, FairnessOverride, Level};
 use crate::text::shell::command_line;
 
@@ -48,7 +48,7 @@ impl ModelOptions {
     }
 
     /// The options that give the instance of a check.
-    pub(crate) fn of(check: &Check, entry: &dyn Entry) -> Self {
+    pub(crate) fn of(check: &CheckRequest, entry: &dyn Entry) -> Self {
         let Instance { params, deviations, environment, .. } = &check.instance;
         let params = params.iter().map(|(name, value)| format!("{name}={value}")).collect();
         let usual = entry.shape(&check.instance).map(|(network, _)| network).ok();
@@ -67,10 +67,10 @@ impl ModelOptions {
     }
 
     /// The check of `protocol` with these options.
-    pub(crate) fn check(&self, workspace: Workspace<'_>, protocol: &str) -> Result<Check, Error> {
+    pub(crate) fn check(&self, workspace: Workspace<'_>, protocol: &str) -> Result<CheckRequest, Error> {
         let head = format!("protocol = {}\n[[check]]\nname = {}\n", Value::from(protocol), Value::from(self.title()));
         let source = Source { name: "the command line".to_owned(), text: head + &self.keys()?, from_options: true };
-        Ok(spec::read(source, workspace.catalogue)?.checks.swap_remove(0))
+        Ok(spec::parse(source, workspace.catalogue)?.checks.swap_remove(0))
     }
 
     /// The options as keys of a check in a spec, a line each.

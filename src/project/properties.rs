@@ -6,7 +6,7 @@ use super::error::Error;
 use super::workspace::Workspace;
 use crate::cluster::{AssumptionCard, Entry, HANDLERS_BEHAVE, Instance, Roles};
 use crate::model::{DeviationCard, NetworkKind, Parameter, ProtocolInfo, Reductions};
-use crate::spec::{Check, named, suggestion};
+use crate::spec::{CheckRequest, named, suggestion};
 use crate::system::{Explain, ObservableCard, PropertyCard};
 
 /// Says so if a deviation is declared to break a property that its protocol does not have.
@@ -31,7 +31,11 @@ impl<'s> Protocols<'s> {
     ///
     /// # Errors
     /// If no protocol has a property of some name.
-    pub(super) fn select(workspace: Workspace<'s>, names: &[String], checks: &mut Vec<Check>) -> Result<Self, Error> {
+    pub(super) fn select(
+        workspace: Workspace<'s>,
+        names: &[String],
+        checks: &mut Vec<CheckRequest>,
+    ) -> Result<Self, Error> {
         let mut selected = BTreeMap::new();
         if names.is_empty() {
             return Ok(Self { workspace, selected });
@@ -70,12 +74,12 @@ impl<'s> Protocols<'s> {
     }
 
     /// The properties that were selected by name for a check.
-    pub(super) fn named(&self, check: &Check) -> &[String] {
+    pub(super) fn named(&self, check: &CheckRequest) -> &[String] {
         self.selected.get(&check.instance.protocol).map_or(&[], |selected| &selected.names)
     }
 
     /// The protocol of a check.
-    pub(super) fn entry(&self, check: &Check) -> &dyn Entry {
+    pub(super) fn entry(&self, check: &CheckRequest) -> &dyn Entry {
         match self.selected.get(&check.instance.protocol) {
             Some(selected) => selected,
             None => self.workspace.entry(&check.instance.protocol).expect("the spec was read against the catalogue"),

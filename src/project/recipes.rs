@@ -14,13 +14,13 @@ use crate::cluster::Entry;
 use crate::model::{DeviationCard, Environment};
 use crate::program;
 use crate::sort::Arrange;
-use crate::spec::{Check, Size, named};
+use crate::spec::{CheckRequest, Size, named};
 
 /// The checks of one protocol, from which recipes are taken.
 pub(crate) struct Recipes<'s> {
     workspace: Workspace<'s>,
     entry: &'s dyn Entry,
-    checks: Vec<Check>,
+    checks: Vec<CheckRequest>,
 }
 
 impl<'s> Recipes<'s> {
@@ -47,10 +47,10 @@ impl<'s> Recipes<'s> {
     }
 
     /// The checks that reveal a deviation, the smallest first; for one that breaks nothing, all checks of it.
-    pub(crate) fn checks(&self, card: &DeviationCard) -> Vec<&Check> {
+    pub(crate) fn checks(&self, card: &DeviationCard) -> Vec<&CheckRequest> {
         let alone = self.checks.iter().filter(|check| check.instance.deviations == [card.name]);
-        let reveals = |check: &&Check| card.breaks.is_none_or(|property| check.expects_violation(property));
-        let mut checks: Vec<&Check> = alone.filter(reveals).collect();
+        let reveals = |check: &&CheckRequest| card.breaks.is_none_or(|property| check.expects_violation(property));
+        let mut checks: Vec<&CheckRequest> = alone.filter(reveals).collect();
         checks.arrange_by_key(|check| check.size);
         checks
     }
@@ -68,21 +68,21 @@ impl<'s> Recipes<'s> {
             };
             *environment == calm
         };
-        let is_plain = |check: &&Check| {
+        let is_plain = |check: &&CheckRequest| {
             let violated = check.expect.values().any(|expected| expected.word() == "violated");
             check.instance.deviations.is_empty()
                 && is_calm(&check.instance.environment)
                 && check.size == Size::Small
                 && !violated
         };
-        let mut checks: Vec<&Check> = self.checks.iter().filter(is_plain).collect();
+        let mut checks: Vec<&CheckRequest> = self.checks.iter().filter(is_plain).collect();
         checks.arrange_by_key(|check| check.lock.map_or(u64::MAX, |lock| lock.states));
         checks.into_iter().map(|check| ModelOptions::of(check, self.entry)).collect()
     }
 
     /// The options for the smallest known instance that reveals a deviation. `None` if options cannot express any.
     pub(crate) fn options(&self, card: &DeviationCard) -> Option<ModelOptions> {
-        let is_same = |built: &Check, check: &Check| {
+        let is_same = |built: &CheckRequest, check: &CheckRequest| {
             (&built.instance, built.fairness, built.reductions) == (&check.instance, check.fairness, check.reductions)
         };
         self.checks(card).into_iter().find_map(|check| {

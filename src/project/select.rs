@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use super::error::Error;
-use super::find::{self, Root, Spec};
+use super::find::{self, Root};
 use super::options::ModelOptions;
 use super::profile::{self, Variables};
 use super::properties::{Protocols, unknown_target};
@@ -12,7 +12,7 @@ use super::recipes;
 use super::workspace::Workspace;
 use crate::cluster::Entry;
 use crate::engine::Method;
-use crate::spec::{Check, Profile, Size, nearest};
+use crate::spec::{CheckRequest, ParsedSpec, Profile, Size, nearest};
 
 /// Which checks to run, and with which settings. The default is all small checks of the project.
 #[derive(Clone, Debug, Default)]
@@ -41,28 +41,27 @@ pub(crate) enum Purpose {
 }
 
 /// The checks that a [`Selection`] has found, with their limits applied.
-#[non_exhaustive]
-pub struct Selected<'a> {
+pub(crate) struct CheckPlan<'a> {
     /// The checks, in order.
-    pub checks: Vec<Check>,
+    pub(crate) checks: Vec<CheckRequest>,
     /// The settings that apply.
-    pub profile: Profile,
+    pub(crate) profile: Profile,
     /// The files that were read.
-    pub inputs: Vec<PathBuf>,
+    pub(crate) inputs: Vec<PathBuf>,
     /// Set if the target is a protocol and not a spec.
-    pub model: Option<ModelOptions>,
+    pub(crate) model: Option<ModelOptions>,
     /// Set if the only spec is an incident.
-    pub(crate) incident: Option<Spec>,
+    pub(crate) incident: Option<ParsedSpec>,
     protocols: Protocols<'a>,
 }
 
-impl Selected<'_> {
+impl CheckPlan<'_> {
     /// The protocol of one of the checks, with the selected properties.
-    pub fn entry(&self, check: &Check) -> &dyn Entry {
+    pub(crate) fn entry(&self, check: &CheckRequest) -> &dyn Entry {
         self.protocols.entry(check)
     }
 
-    pub(crate) fn named_properties(&self, check: &Check) -> &[String] {
+    pub(crate) fn named_properties(&self, check: &CheckRequest) -> &[String] {
         self.protocols.named(check)
     }
 
@@ -117,10 +116,11 @@ impl Selection {
     }
 
     /// Finds and reads the checks. `note` receives remarks for the user.
-    ///
-    /// # Errors
-    /// If a name is unknown, a file cannot be read or has mistakes, or no check is selected.
-    pub fn load<'a>(&self, workspace: Workspace<'a>, note: &mut dyn FnMut(&str)) -> Result<Selected<'a>, Error> {
+    pub(crate) fn plan<'a>(
+        &self,
+        workspace: Workspace<'a>,
+        note: &mut dyn FnMut(&str),
+    ) -> Result<CheckPlan<'a>, Error> {
         let root = find::root(workspace)?;
         let defaults = profile::defaults(self.profile.as_deref(), &self.variables, root.as_ref())?;
         let mut profile = self.overrides.clone().or(&defaults);
@@ -140,18 +140,17 @@ impl Selection {
             let files = self.files(workspace, root.as_ref(), note)?;
             let specs = find::read_specs(workspace, &files)?;
             inputs.extend(files);
-            let named =
-                specs.iter().flat_map(|spec| &spec.manifest.checks).map(|check| check.instance.protocol.as_str());
+            let named = specs.iter().flat_map(|spec| &spec.checks).map(|check| check.instance.protocol.as_str());
             let entries = named.collect::<BTreeSet<_>>().into_iter().filter_map(|name| workspace.entry(name));
             // A spec does not depend on the declaration, so it keeps passing.
             entries.filter_map(unknown_target).for_each(|sentence| note(&sentence));
-            if let ([spec @ Spec { incident: Some(_), .. }], false) = (&specs[..], self.purpose == Purpose::Walks) {
+            if let ([spec @ ParsedSpec { incident: Some(_), .. }], false) = (&specs[..], self.purpose == Purpose::Walks)
+            {
                 incident = Some(spec.clone());
                 profile.sizes.get_or_insert_with(|| spec.incident_sizes());
             }
             // Locks are written by the names that the checks have in their files.
-            let checks =
-                |spec: Spec| if self.purpose == Purpose::Locks { spec.manifest } else { spec.qualified() }.checks;
+            let checks = |spec: ParsedSpec| if self.purpose == Purpose::Locks { spec } else { spec.qualified() }.checks;
             Wanted { names: &self.names, profile: &profile }.select(specs.into_iter().flat_map(checks).collect())?
         };
         for check in &mut checks {
@@ -160,19 +159,17 @@ impl Selection {
             match self.method {
                 Some(method @ (Method::Reduced | Method::Walks)) => {
                     check.loosen();
-                    check.set_method(method);
+                    check.method = Some(method);
                 }
-                Some(method) => check.set_method(method),
-                None if self.purpose == Purpose::Locks
-                    && check.method().is_none_or(|method| method == Method::Auto) =>
-                {
-                    check.set_method(Method::Full);
+                Some(method) => check.method = Some(method),
+                None if self.purpose == Purpose::Locks && check.method.is_none_or(|method| method == Method::Auto) => {
+                    check.method = Some(Method::Full);
                 }
                 None => {}
             }
         }
         let protocols = Protocols::select(workspace, &properties, &mut checks)?;
-        Ok(Selected { checks, profile, inputs, model, incident, protocols })
+        Ok(CheckPlan { checks, profile, inputs, model, incident, protocols })
     }
 
     /// The protocol to check, if the target is a protocol and not a spec.
@@ -226,7 +223,7 @@ impl Selection {
 }
 
 /// Overrides the limits of a check with those of the run. Locked counts do not apply at another depth.
-fn apply(profile: &Profile, max_depth: Option<u32>, check: &mut Check) {
+fn apply(profile: &Profile, max_depth: Option<u32>, check: &mut CheckRequest) {
     let limits = &mut check.limits;
     if max_depth.is_some_and(|depth| limits.depth != Some(depth)) {
         check.lock = None;
@@ -247,32 +244,32 @@ struct Wanted<'a> {
 }
 
 impl Wanted<'_> {
-    fn select(&self, checks: Vec<Check>) -> Result<Vec<Check>, Error> {
+    fn select(&self, checks: Vec<CheckRequest>) -> Result<Vec<CheckRequest>, Error> {
         if !checks.iter().any(|check| self.takes(check)) {
             return Err(Error::NothingSelected(self.nothing_selected(&checks)));
         }
         Ok(checks.into_iter().filter(|check| self.takes(check)).collect())
     }
 
-    fn takes(&self, check: &Check) -> bool {
+    fn takes(&self, check: &CheckRequest) -> bool {
         self.takes_size(check) && self.takes_tags(check) && self.takes_name(check)
     }
 
-    fn takes_size(&self, check: &Check) -> bool {
+    fn takes_size(&self, check: &CheckRequest) -> bool {
         self.profile.sizes.as_deref().unwrap_or(&[Size::Small]).contains(&check.size)
     }
 
-    fn takes_tags(&self, check: &Check) -> bool {
-        let has_one = |tags: &Vec<String>| tags.iter().any(|tag| check.plain_tags().contains(tag));
+    fn takes_tags(&self, check: &CheckRequest) -> bool {
+        let has_one = |tags: &Vec<String>| tags.iter().any(|tag| check.tags.contains(tag));
         self.profile.tags.as_ref().is_none_or(has_one) && !self.profile.skip_tags.as_ref().is_some_and(has_one)
     }
 
-    fn takes_name(&self, check: &Check) -> bool {
+    fn takes_name(&self, check: &CheckRequest) -> bool {
         self.names.is_empty() || self.names.iter().any(|pattern| check.is_named(pattern))
     }
 
-    fn nothing_selected(&self, checks: &[Check]) -> String {
-        let number = |takes: fn(&Self, &Check) -> bool| checks.iter().filter(|check| takes(self, check)).count();
+    fn nothing_selected(&self, checks: &[CheckRequest]) -> String {
+        let number = |takes: fn(&Self, &CheckRequest) -> bool| checks.iter().filter(|check| takes(self, check)).count();
         let (of_size, of_name) = (number(Self::takes_size), number(Self::takes_name));
         let of_tags = match number(Self::takes_tags) {
             number if number < checks.len() => format!("{number} the tags, "),
@@ -286,12 +283,15 @@ impl Wanted<'_> {
     }
 
     /// A hint for an empty selection.
-    fn hint(&self, checks: &[Check]) -> Option<String> {
+    fn hint(&self, checks: &[CheckRequest]) -> Option<String> {
         let near_name = || nearest(self.names.first()?, checks.iter().map(|check| check.name.as_str()));
         let near_tag = || {
-            nearest(self.profile.tags.as_ref()?.first()?, checks.iter().flat_map(Check::plain_tags).map(String::as_str))
+            nearest(
+                self.profile.tags.as_ref()?.first()?,
+                checks.iter().flat_map(|check| &check.tags).map(String::as_str),
+            )
         };
-        let otherwise = |check: &&Check| self.takes_name(check) && self.takes_tags(check);
+        let otherwise = |check: &&CheckRequest| self.takes_name(check) && self.takes_tags(check);
         match checks.iter().find(otherwise) {
             Some(check) => {
                 Some(format!("\n  `{}` is of size {}: `--size all` selects all", check.name, check.size.word()))

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::engine::{Ended, Method, StopReason, Verdict};
 use crate::model::Reductions;
-use crate::spec::{Checked, Outcome};
+use crate::run::{CheckOutcome, CheckResult};
 use crate::system::{ActionKind, Observation};
 use crate::trace;
 
@@ -22,8 +22,8 @@ pub(super) struct Assurance<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     observation: Option<Observation>,
     /// The behaviour of the checked code that no search explores.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    not_explored: Vec<&'a str>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    not_explored: &'a [String],
     /// The probability that two different states were treated as one.
     collision_probability: f64,
     /// The model of time, in words.
@@ -47,7 +47,7 @@ pub(super) struct Assurance<'a> {
 }
 
 /// Describes the reductions in use.
-fn reductions(checked: &Checked) -> Vec<&'static str> {
+fn reductions(checked: &CheckResult) -> Vec<&'static str> {
     let Reductions { symmetry, stale_messages } = checked.check.reductions;
     let waits = !checked.check.instance.environment.consumes_no_ops();
     let reductions = [(waits, "no-op deliveries are skipped"), (symmetry, SYMMETRY), (stale_messages, STALE_MESSAGES)];
@@ -55,24 +55,24 @@ fn reductions(checked: &Checked) -> Vec<&'static str> {
 }
 
 impl<'a> Assurance<'a> {
-    pub(super) fn of(checked: &'a Checked, outcome: &'a Outcome) -> Self {
+    pub(super) fn of(checked: &'a CheckResult, outcome: &'a CheckOutcome) -> Self {
         let environment = &checked.check.instance.environment;
-        let exploration = &outcome.exploration;
-        let second = exploration.future.as_ref().filter(|second| second.exploration.method() == Method::Full);
+        let decisions = &outcome.decisions;
+        let second = decisions.second();
         // Only the full search counts steps by kind.
-        let kinds = ActionKind::ALL.into_iter().zip(exploration.statistics.actions);
-        let kinds = kinds.filter(|_| exploration.method() == Method::Full);
+        let kinds = ActionKind::ALL.into_iter().zip(decisions.statistics().actions);
+        let kinds = kinds.filter(|_| decisions.first().method == Method::Full);
         let witnesses = outcome.properties.iter().enumerate().filter(|(_, card)| card.kind.is_witness());
         Self {
-            states: if outcome.observation().is_some() { "observed" } else { "exact" },
-            observation: outcome.observation(),
-            not_explored: outcome.not_explored(),
+            states: if outcome.observation.is_some() { "observed" } else { "exact" },
+            observation: outcome.observation,
+            not_explored: &outcome.not_explored,
             collision_probability: 0.0,
             time: trace::time(environment),
-            future_states: second.map(|second| second.exploration.statistics.distinct),
+            future_states: second.map(|second| second.statistics.distinct),
             reductions: reductions(checked),
             assumptions: environment.reported_assumptions(),
-            cut_by: match exploration.ended {
+            cut_by: match decisions.first().ended {
                 Ended::Complete => None,
                 Ended::Stopped => Some(StopReason::Stopped.word()),
                 Ended::Cut(cut) => Some(cut.word()),
@@ -88,12 +88,12 @@ impl<'a> Assurance<'a> {
 }
 
 /// What the verdicts of this check rest on, unlike those of most checks; `None` if there is nothing.
-pub(super) fn footer(checked: &Checked, outcome: &Outcome) -> Option<String> {
+pub(super) fn footer(checked: &CheckResult, outcome: &CheckOutcome) -> Option<String> {
     let environment = &checked.check.instance.environment;
     let Reductions { symmetry, stale_messages } = checked.check.reductions;
     let assumptions = environment.reported_assumptions();
     let parts = [
-        outcome.observation().map(|observation| observation.clause().to_owned()),
+        outcome.observation.map(|observation| observation.clause().to_owned()),
         environment.timing().map(|_| trace::time(environment)),
         symmetry.then(|| SYMMETRY.to_owned()),
         stale_messages.then(|| STALE_MESSAGES.to_owned()),
@@ -104,15 +104,15 @@ pub(super) fn footer(checked: &Checked, outcome: &Outcome) -> Option<String> {
 }
 
 /// An indented line for each behaviour that is not explored.
-fn omissions(outcome: &Outcome) -> String {
-    outcome.not_explored().iter().map(|phrase| format!("\n  {}{phrase}", Outcome::NOT_EXPLORED)).collect()
+fn omissions(outcome: &CheckOutcome) -> String {
+    outcome.not_explored.iter().map(|phrase| format!("\n  not explored: {phrase}")).collect()
 }
 
 /// For a report of several checks: a note for each protocol that has real nodes or behaviour that is not explored.
-pub(super) fn observation_notes(checks: &[Checked]) -> BTreeSet<String> {
-    let note = |checked: &Checked| {
+pub(super) fn observation_notes(checks: &[CheckResult]) -> BTreeSet<String> {
+    let note = |checked: &CheckResult| {
         let outcome = checked.outcome()?;
-        let clause = outcome.observation().map(|observation| format!(" {}", observation.clause()));
+        let clause = outcome.observation.map(|observation| format!(" {}", observation.clause()));
         let note = clause.unwrap_or_default() + &omissions(outcome);
         (!note.is_empty()).then(|| format!("{}:{note}", checked.check.instance.protocol))
     };

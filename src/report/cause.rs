@@ -11,7 +11,7 @@ use super::text::visible::{cut, visible};
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::model::{Environment, WithinSteps};
 use crate::running::places_of_panic;
-use crate::system::Action;
+use crate::system::{Action, Breakdown};
 use crate::trace::{Contrast, Ending, Labels, NoReturn, Outcome, Replay, Step, Trace, replay};
 
 /// Faults that are named; the others are counted.
@@ -34,12 +34,21 @@ impl Cause {
         if trace.verdict != Outcome::Violated {
             return None;
         }
-        let places = Some(places_of_panic(&trace.evidence)).filter(|places| !places.is_empty());
+        let places = match labels.breakdown() {
+            Some(Breakdown::Refusal(_)) => {
+                let sentence = "a limit of quorate, and no violation of the protocol.".to_owned();
+                return Some(Self { sentence, diverges: None, unavoidable: None });
+            }
+            Some(Breakdown::Panic(message)) => Some(places_of_panic(message)).filter(|places| !places.is_empty()),
+            None => None,
+        };
         let panic = places.map(|places| format!("the code panics at {}", quote(&places.join(" or "))));
         let clauses = [panic, deviation(trace, labels, catalogue), faults(&trace.steps, labels)];
         let mut clauses: Vec<String> = clauses.into_iter().flatten().collect();
         let is_schedule_only = clauses.is_empty();
-        if is_schedule_only {
+        if is_schedule_only && labels.breakdown().is_some() {
+            clauses.push("the model's own code fails, with no injected fault".to_owned());
+        } else if is_schedule_only {
             clauses.push("the protocol itself allows this run, with no injected fault".to_owned());
         }
         let unavoidable = match trace.no_return {

@@ -7,7 +7,8 @@ use super::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use super::text::visible::{cut, padded, visible, width as width_of};
 use crate::engine::Verdict;
 use crate::exit::Exit;
-use crate::spec::{Axis, Cell, Checked, Conclusion, Outcome};
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult};
+use crate::spec::{Axis, Cell};
 
 /// The results of a sweep.
 pub(super) struct Grid<'a> {
@@ -16,14 +17,14 @@ pub(super) struct Grid<'a> {
     /// The headings: the axes of the rows, then each column.
     pub(super) head: Vec<String>,
     /// The values of a row, and its cells; `None` where there is none.
-    pub(super) rows: Vec<(Vec<&'a str>, Vec<Option<&'a Checked>>)>,
+    pub(super) rows: Vec<(Vec<&'a str>, Vec<Option<&'a CheckResult>>)>,
 }
 
 /// A check with its position in the sweep.
-type Placed<'a> = (&'a Cell, &'a Checked);
+type Placed<'a> = (&'a Cell, &'a CheckResult);
 
 /// The sweeps of a run, in its order.
-pub(super) fn grids(checks: &[Checked]) -> Vec<Grid<'_>> {
+pub(super) fn grids(checks: &[CheckResult]) -> Vec<Grid<'_>> {
     // By file and name of the sweep.
     let mut sweeps: IndexMap<(Option<&str>, &str), Vec<Placed<'_>>> = IndexMap::new();
     for checked in checks {
@@ -36,7 +37,7 @@ pub(super) fn grids(checks: &[Checked]) -> Vec<Grid<'_>> {
 
 fn grid<'a>(name: &str, cells: &[Placed<'a>]) -> Grid<'a> {
     let mut columns: Vec<&Axis> = Vec::new();
-    let mut rows: Vec<(Vec<&str>, Vec<Option<&Checked>>)> = Vec::new();
+    let mut rows: Vec<(Vec<&str>, Vec<Option<&CheckResult>>)> = Vec::new();
     for (cell, checked) in cells {
         let (last, others) = cell.axes.split_last().expect("a sweep has an axis");
         let column = columns.iter().position(|axis| *axis == last).unwrap_or_else(|| {
@@ -65,14 +66,15 @@ fn grid<'a>(name: &str, cells: &[Placed<'a>]) -> Grid<'a> {
 }
 
 /// The result of a cell, in a few words.
-pub(super) fn words(cell: Option<&Checked>) -> String {
+pub(super) fn words(cell: Option<&CheckResult>) -> String {
     let Some(checked) = cell else { return "-".to_owned() };
     let found = match &checked.conclusion {
-        Conclusion::Searched(_) if checked.tests_nothing() => "not tested".to_owned(),
-        Conclusion::Searched(outcome) => found(outcome),
-        panic if panic.is_panic() => "panicked".to_owned(),
-        Conclusion::Refused(_) => "refused".to_owned(),
-        Conclusion::Skipped | Conclusion::OutOfTime => "not run".to_owned(),
+        CheckConclusion::Searched(_) if checked.tests_nothing() => "not tested".to_owned(),
+        CheckConclusion::Searched(outcome) => found(outcome),
+        CheckConclusion::Unsupported(_) => "cannot be checked".to_owned(),
+        CheckConclusion::Panicked(_) => "panicked".to_owned(),
+        CheckConclusion::Rejected(_) => "refused".to_owned(),
+        CheckConclusion::Skipped | CheckConclusion::OutOfTime => "not run".to_owned(),
     };
     match checked.exit() {
         Exit::Differs => format!("FAILED: {found}"),
@@ -82,7 +84,7 @@ pub(super) fn words(cell: Option<&Checked>) -> String {
     }
 }
 
-fn found(outcome: &Outcome) -> String {
+fn found(outcome: &CheckOutcome) -> String {
     let of = |wanted: fn(Verdict) -> bool| (0..outcome.properties.len()).filter(move |ix| wanted(outcome.verdict(*ix)));
     let violated: Vec<usize> = of(|verdict| verdict == Verdict::Violated).collect();
     let Some(first) = violated.first() else {
@@ -94,13 +96,8 @@ fn found(outcome: &Outcome) -> String {
     format!("{} violated{}{more}", outcome.properties[*first].name, steps.unwrap_or_default())
 }
 
-/// All sweeps as text tables.
-pub fn sweeps(checks: &[Checked]) -> String {
-    sweeps_within(checks, usize::MAX, &|_| true)
-}
-
 /// The sweeps that have a `wanted` cell, in at most `width` columns.
-pub(crate) fn sweeps_within(checks: &[Checked], width: usize, wanted: &dyn Fn(&Checked) -> bool) -> String {
+pub(crate) fn sweeps_within(checks: &[CheckResult], width: usize, wanted: &dyn Fn(&CheckResult) -> bool) -> String {
     let is_wanted = |grid: &&Grid<'_>| grid.rows.iter().flat_map(|(_, cells)| cells).flatten().any(|cell| wanted(cell));
     grids(checks).iter().filter(is_wanted).map(|grid| table(grid, width)).collect()
 }
@@ -129,7 +126,7 @@ fn list(grid: &Grid<'_>, width: usize) -> String {
 }
 
 fn table(grid: &Grid<'_>, width_max: usize) -> String {
-    let plain = |(values, across): &(Vec<&str>, Vec<Option<&Checked>>)| -> Vec<String> {
+    let plain = |(values, across): &(Vec<&str>, Vec<Option<&CheckResult>>)| -> Vec<String> {
         values.iter().map(|value| visible(value).into_owned()).chain(across.iter().map(|cell| words(*cell))).collect()
     };
     let head: Vec<String> = grid.head.iter().map(|head| visible(head).into_owned()).collect();
@@ -159,7 +156,7 @@ fn table(grid: &Grid<'_>, width_max: usize) -> String {
     table
 }
 
-fn style(checked: &Checked) -> anstyle::Style {
+fn style(checked: &CheckResult) -> anstyle::Style {
     match checked.exit() {
         Exit::Expected => GOOD,
         Exit::Undecided | Exit::Interrupted => DOUBTFUL,

@@ -5,16 +5,17 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::numbers::counted;
-use super::run::Run;
+use super::run::RunResult;
 use super::style::{DOUBTFUL, FAINT, GOOD, NAME, STRONG, paint};
 use super::terminal::detail::Layout;
-use super::terminal::table::status;
+use super::terminal::table::status_word;
 use super::text::visible::visible;
 use super::text::wrap::wrapped;
 use crate::engine::Verdict;
 use crate::exit::Exit;
-use crate::project::find::Spec;
-use crate::spec::{Check, Checked, Expected, Incident, Outcome};
+use crate::run::{CheckOutcome, CheckResult};
+use crate::spec::ParsedSpec;
+use crate::spec::{CheckRequest, Expected, Incident};
 
 /// An incident with its name and protocol.
 #[derive(Serialize)]
@@ -27,8 +28,8 @@ pub(crate) struct Summary {
 
 impl Summary {
     /// `None` unless the spec is an incident.
-    pub(crate) fn of(spec: &Spec) -> Option<Self> {
-        let protocol = spec.manifest.checks.first()?.instance.protocol.clone();
+    pub(crate) fn of(spec: &ParsedSpec) -> Option<Self> {
+        let protocol = spec.checks.first()?.instance.protocol.clone();
         Some(Self { name: spec.name(), protocol, incident: spec.incident.clone()? })
     }
 
@@ -55,7 +56,7 @@ pub(crate) fn json(summaries: &[Summary]) -> String {
 }
 
 /// The checks of one incident. The reasons for a failed check are printed elsewhere.
-pub(crate) fn story(summary: &Summary, run: &Run<'_>, layout: Layout<'_>) -> String {
+pub(crate) fn story(summary: &Summary, run: &RunResult<'_>, layout: Layout<'_>) -> String {
     let prefix = format!("{}: ", summary.name);
     let broken: Vec<&str> = run.checks.iter().flat_map(expected_violations).collect();
     let mut text = summary.heading();
@@ -70,7 +71,7 @@ pub(crate) fn story(summary: &Summary, run: &Run<'_>, layout: Layout<'_>) -> Str
         text.push('\n');
         let shown: Vec<_> = checked.traces().filter(|trace| broken.contains(&trace.property.as_str())).collect();
         text += &match checked.outcome().filter(|_| checked.exit() == Exit::Expected) {
-            None => format!("  {}\n", status(checked)),
+            None => format!("  {}\n", status_word(checked)),
             Some(_) if name == "bug" && !shown.is_empty() => {
                 parameters(&checked.check) + &layout.stories(&shown).join("\n")
             }
@@ -85,7 +86,7 @@ pub(crate) fn story(summary: &Summary, run: &Run<'_>, layout: Layout<'_>) -> Str
 }
 
 /// The parameters of a check: an incident may be a mistake of configuration, and have no deviation.
-fn parameters(check: &Check) -> String {
+fn parameters(check: &CheckRequest) -> String {
     let parameters: Vec<String> = check.instance.params.iter().map(|(name, value)| format!("{name}={value}")).collect();
     if parameters.is_empty() {
         return String::new();
@@ -98,13 +99,13 @@ fn paragraph(label: &str, text: &str) -> String {
     wrapped(&paint(STRONG, format!("{label}:")), width, width + 1, &visible(text))
 }
 
-fn expected_violations(checked: &Checked) -> impl Iterator<Item = &str> {
+fn expected_violations(checked: &CheckResult) -> impl Iterator<Item = &str> {
     let violated = checked.check.expect.iter().filter(|(_, expected)| matches!(expected, Expected::Violated { .. }));
     violated.map(|(name, _)| name.as_str())
 }
 
 /// The verdicts of the `broken` properties and of all that are violated, then the extent of the search.
-fn verdicts(outcome: &Outcome, broken: &[&str]) -> String {
+fn verdicts(outcome: &CheckOutcome, broken: &[&str]) -> String {
     let mut text = String::new();
     for (ix, card) in outcome.properties.iter().enumerate() {
         let verdict = match outcome.verdict(ix) {
@@ -116,5 +117,5 @@ fn verdicts(outcome: &Outcome, broken: &[&str]) -> String {
         text += &format!("  {} {verdict}\n", card.name);
     }
     let extent = super::searches::extent(outcome);
-    text + &format!("  {}; {extent}\n", counted(outcome.exploration.statistics.distinct, "state"))
+    text + &format!("  {}; {extent}\n", counted(outcome.decisions.statistics().distinct, "state"))
 }

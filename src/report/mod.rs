@@ -46,32 +46,32 @@ mod warnings;
 
 #[cfg(feature = "cli")]
 pub(crate) use catalogue::site;
-pub use catalogue::starter::{starter, starter_of};
+pub use catalogue::starter::starter;
+pub(crate) use catalogue::starter::starter_from;
 pub use catalogue::{pages, protocols};
 pub use comparison::comparison;
-pub use formats::format::{FORMATS, Format, format};
+pub(crate) use formats::format::{REPORT_FORMATS, ReportFormat, find_format};
 pub use formats::json;
 pub use formats::markdown::page;
-pub use grid::sweeps;
+pub(crate) use grid::sweeps_within;
 pub use mistakes::mistakes;
-pub use run::Run;
+pub(crate) use run::RunResult;
 pub(crate) use terminal::detail::Layout;
 pub use terminal::detail::{Detail, counterexample};
-pub(crate) use terminal::failures::{failure_report, notes};
-pub use terminal::failures::{failures, failures_in, unused_faults};
-pub use terminal::single::{single, single_in};
-pub use terminal::table::{Table, status, total};
-pub use warnings::warnings;
+pub(crate) use terminal::failures::{failure_report, notes, unused_fault_notes};
+pub(crate) use terminal::single::single_report;
+pub use terminal::table::Table;
+pub(crate) use terminal::table::{status_word, total_line};
+pub(crate) use warnings::warning_lines;
 #[cfg(feature = "commands")]
 pub(crate) use {
     formats::html::trace_page,
     formats::markdown::{Artifact, labelled_page, report_with_artifacts},
-    grid::sweeps_within,
     problem::failing_traces,
-    terminal::single::single_report,
     terminal::summary::summary,
 };
 
+pub use crate::compat::report::root::*;
 use crate::text;
 pub use crate::text::shell::command_line;
 pub use crate::text::visible::{cut, padded, visible, width};

@@ -1,11 +1,14 @@
 //! What every format says about a check that did not pass.
 
+use serde::Serialize;
+
 use super::cause::Cause;
 use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::program;
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, Unsupported};
 use crate::sort::Arrange;
-use crate::spec::{Checked, Conclusion, Failure, Outcome};
+use crate::text::visible::visible;
 use crate::trace::{Code, Labels, Trace};
 
 pub(super) const OUT_OF_TIME: &str = "the time limit of the whole run was reached";
@@ -17,9 +20,28 @@ pub(super) struct Reason {
     pub(super) text: String,
 }
 
+/// A limit of the tool, in JSON.
+#[derive(Serialize)]
+pub(super) struct UnsupportedRow<'a> {
+    reason: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    file: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    line: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    trace: Option<&'a Trace>,
+}
+
+impl<'a> UnsupportedRow<'a> {
+    pub(super) fn of(Unsupported { refusal, trace }: &'a Unsupported) -> Self {
+        let (file, line) = refusal.place().unzip();
+        Self { reason: refusal.reason(), file, line, trace: trace.as_ref() }
+    }
+}
+
 /// The checks by severity: failed, undecided, interrupted, passed. Each group keeps its order.
-pub(super) fn failures_first(checks: &[Checked]) -> Vec<&Checked> {
-    let mut sorted: Vec<&Checked> = checks.iter().collect();
+pub(super) fn failures_first(checks: &[CheckResult]) -> Vec<&CheckResult> {
+    let mut sorted: Vec<&CheckResult> = checks.iter().collect();
     sorted.arrange_by_key(|checked| match checked.exit() {
         Exit::Differs | Exit::Usage | Exit::NothingSelected | Exit::Internal => 0,
         Exit::Undecided => 1,
@@ -30,13 +52,13 @@ pub(super) fn failures_first(checks: &[Checked]) -> Vec<&Checked> {
 }
 
 /// The reasons why a check did not pass, wrong verdicts first.
-pub(super) fn reasons(checked: &Checked) -> Vec<Reason> {
+pub(super) fn reasons(checked: &CheckResult) -> Vec<Reason> {
     let only = |word, text: &str| vec![Reason { word, text: text.to_owned() }];
-    let outcome = match &checked.conclusion {
-        Conclusion::Refused(message) => return only("refused", message),
-        Conclusion::Skipped => return only("not-run", "the run was interrupted"),
-        Conclusion::OutOfTime => return only("out-of-time", OUT_OF_TIME),
-        Conclusion::Searched(outcome) => outcome,
+    let outcome = match (&checked.conclusion, checked.conclusion.error()) {
+        (_, Some((word, sentence))) => return only(word, &sentence),
+        (CheckConclusion::Searched(outcome), _) => outcome,
+        (CheckConclusion::OutOfTime, _) => return only("out-of-time", OUT_OF_TIME),
+        _ => return only("not-run", "the run was interrupted"),
     };
     let reason = |failure: &Failure| {
         let name = failure.property_ix().map(|ix| format!("{}: ", outcome.properties[ix].name)).unwrap_or_default();
@@ -46,15 +68,21 @@ pub(super) fn reasons(checked: &Checked) -> Vec<Reason> {
     wrong.into_iter().chain(others).map(reason).collect()
 }
 
+/// Why a check has no verdicts, for a terminal. A refusal quotes the model's code.
+pub(super) fn error_text(checked: &CheckResult) -> String {
+    let sentence = checked.conclusion.error().map(|(_, sentence)| sentence).unwrap_or_default();
+    if checked.unsupported().is_some() { visible(&sentence).into_owned() } else { sentence }
+}
+
 /// The traces that show why a check failed, each once.
-pub(crate) fn failing_traces(checked: &Checked) -> Vec<&Trace> {
-    let Some(outcome) = checked.outcome() else { return Vec::new() };
+pub(crate) fn failing_traces(checked: &CheckResult) -> Vec<&Trace> {
+    let Some(outcome) = checked.outcome() else { return checked.traces().collect() };
     let shown: Vec<&Trace> = outcome.failures.iter().filter_map(|failure| trace_of(outcome, failure)).collect();
     checked.traces().filter(|trace| shown.iter().any(|other| other.property == trace.property)).collect()
 }
 
 /// The trace that shows a failure.
-pub(super) fn trace_of<'a>(outcome: &'a Outcome, failure: &Failure) -> Option<&'a Trace> {
+pub(super) fn trace_of<'a>(outcome: &'a CheckOutcome, failure: &Failure) -> Option<&'a Trace> {
     let property_ix = match failure {
         Failure::Violated { property_ix, .. }
         | Failure::TooLong { property_ix, .. }
@@ -83,7 +111,9 @@ pub(super) fn open_command(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<St
 
 /// The evidence of a trace, its cause, and the command that opens it: a line each.
 pub(super) fn explanation(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Vec<String> {
+    // The reason of such a check is its evidence.
+    let is_refused = labels.breakdown().is_some_and(|breakdown| breakdown.refusal().is_some());
     let cause = Cause::of(trace, labels, catalogue).map(|cause| format!("Cause: {}", cause.sentence));
     let open = open_command(trace, catalogue).map(|command| format!("Open: {command}"));
-    [Some(trace.evidence.clone()), cause, open].into_iter().flatten().collect()
+    [(!is_refused).then(|| trace.evidence.clone()), cause, open].into_iter().flatten().collect()
 }

@@ -2,19 +2,19 @@
 
 use crate::cluster::Entry;
 use crate::exit::Exit;
-use crate::spec::Checked;
+use crate::run::CheckResult;
 
 /// A run that has ended.
 #[derive(Clone, Copy)]
-pub struct Run<'a> {
+pub(crate) struct RunResult<'a> {
     /// The checks, in their order.
-    pub checks: &'a [Checked],
+    pub(crate) checks: &'a [CheckResult],
     /// How the run ended.
-    pub exit: Exit,
+    pub(crate) exit: Exit,
     /// The command line that was run.
-    pub command: &'a str,
+    pub(crate) command: &'a str,
     /// Microseconds from start to end.
-    pub elapsed_us: u64,
+    pub(crate) elapsed_us: u64,
     /// The protocols, for replaying traces.
-    pub catalogue: &'a [&'a dyn Entry],
+    pub(crate) catalogue: &'a [&'a dyn Entry],
 }

@@ -1,26 +1,26 @@
 //! Which search decided a property, and how far each search has come.
 
-use crate::engine::{Ended, Exploration, Method, Statistics, StopReason, Verdict};
+use crate::engine::{Ended, Method, SearchRun, Statistics, StopReason, Verdict};
 use crate::report::numbers::{bytes, count, counted, elapsed};
-use crate::spec::Outcome;
+use crate::run::CheckOutcome;
 
 /// What follows a verdict that the full search did not give, or a path that may not be a shortest one.
-pub(super) fn origin(outcome: &Outcome, property_ix: usize) -> &'static str {
-    let is_shortest = outcome.exploration.is_shortest(property_ix, outcome.properties[property_ix].kind);
-    match (outcome.verdict(property_ix), outcome.exploration.method_of(property_ix)) {
+pub(super) fn origin(outcome: &CheckOutcome, property_ix: usize) -> &'static str {
+    let is_shortest = outcome.decisions.is_shortest(property_ix, outcome.properties[property_ix].kind);
+    match (outcome.verdict(property_ix), outcome.decisions.deciding(property_ix).method) {
         (Verdict::Undecided(_), _) => "",
         (Verdict::Holds | Verdict::Unreachable, Method::Reduced) => ", by the reduced search",
         (Verdict::Holds | Verdict::Unreachable, _) => "",
         (_, Method::Reduced) => ", found by the reduced search; a shorter run may exist",
         (_, Method::Walks) => ", found by a walk; a shorter run may exist",
-        _ if is_shortest || outcome.exploration.refused.is_some() => "",
+        _ if is_shortest || outcome.decisions.first().unsound.is_some() => "",
         _ => "; a shorter run may exist",
     }
 }
 
 /// Why a property is undecided.
-pub(super) fn undecided(outcome: &Outcome, reason: StopReason) -> String {
-    match (reason, outcome.exploration.method()) {
+pub(super) fn undecided(outcome: &CheckOutcome, reason: StopReason) -> String {
+    match (reason, outcome.decisions.first().method) {
         (StopReason::Reduced, Method::Reduced) => "the reduced search cannot decide it".to_owned(),
         (StopReason::States | StopReason::Time, Method::Walks) => {
             "no walk found anything, which proves nothing".to_owned()
@@ -29,13 +29,13 @@ pub(super) fn undecided(outcome: &Outcome, reason: StopReason) -> String {
     }
 }
 
-fn is_any_violated(outcome: &Outcome) -> bool {
+fn is_any_violated(outcome: &CheckOutcome) -> bool {
     (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Violated)
 }
 
 /// How the first search ended.
-pub(super) fn extent(outcome: &Outcome) -> String {
-    match (outcome.exploration.ended, outcome.exploration.method()) {
+pub(super) fn extent(outcome: &CheckOutcome) -> String {
+    match (outcome.decisions.first().ended, outcome.decisions.first().method) {
         (Ended::Complete, Method::Reduced) => "the search is complete".to_owned(),
         (Ended::Complete, _) => "every reachable state was seen".to_owned(),
         (Ended::Stopped, _) if !is_any_violated(outcome) => "stopped when every property was decided".to_owned(),
@@ -46,24 +46,22 @@ pub(super) fn extent(outcome: &Outcome) -> String {
 }
 
 /// The counts of the first search, and of each other one that has decided something, a line each.
-pub(super) fn numbers(outcome: &Outcome) -> String {
-    let first = &outcome.exploration;
+pub(super) fn numbers(outcome: &CheckOutcome) -> String {
+    let first = outcome.decisions.first();
     let Statistics { distinct, generated, depth, peak_bytes, elapsed_us, .. } = &first.statistics;
     let ended = extent(outcome);
     let counts = counts(first).unwrap_or_else(|| {
         format!("{}, {} generated, depth {depth}", counted(*distinct, "distinct state"), count(*generated))
     });
-    let others = std::iter::successors(first.future.as_ref(), |search| search.exploration.future.as_ref());
-    let others =
-        others.filter(|_| first.method() == Method::Full).filter_map(|search| self::counts(&search.exploration));
+    let others = outcome.decisions.searches()[1..].iter().filter_map(self::counts);
     let others: String = others.map(|counts| format!("  {counts}\n")).collect();
     format!("  {counts}, {}, {}; {ended}\n{others}", elapsed(*elapsed_us), bytes(*peak_bytes))
 }
 
 /// The counts of a search that is not the full one.
-fn counts(search: &Exploration) -> Option<String> {
+fn counts(search: &SearchRun) -> Option<String> {
     let Statistics { distinct, generated, .. } = search.statistics;
-    match search.method() {
+    match search.method {
         Method::Reduced => {
             Some(format!("reduced search: {}, {} generated", counted(distinct, "maximal state"), count(generated)))
         }

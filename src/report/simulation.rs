@@ -8,15 +8,17 @@ use indexmap::IndexMap;
 use serde::Serialize;
 
 use super::numbers::{count, counted};
+use super::problem::UnsupportedRow;
 use super::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
-use super::terminal::detail::{Detail, Layout};
+use super::terminal::detail::Layout;
 use super::text::document::text;
 use super::verdicts::kind_width;
 use crate::cluster::Instance;
+pub use crate::compat::report::simulation_reports::*;
 use crate::exit::Exit;
 use crate::program;
-use crate::simulate::{Bound, Covered, Estimate, Freshness, Settings, Simulation, Stopped};
-use crate::spec::{Simulated, WalkFinding, Walked};
+use crate::run::{NotWalked, WalkFinding, WalkResult, Walked};
+use crate::simulate::{Bound, Covered, Estimate, Freshness, Simulation, Stopped, WalkSettings};
 use crate::system::{ActionKind, PropertyCard, PropertyKind, ShowsIn};
 use crate::trace::{Labels, Trace, story_labelled};
 
@@ -26,15 +28,13 @@ pub const FORMAT: &str = "quorate-simulation";
 pub const VERSION: u32 = 1;
 
 /// The walks of one check, as text.
-pub fn people(simulated: &Simulated, settings: &Settings) -> String {
-    walks_report(simulated, settings, Layout::of(Detail::Full))
-}
-
-/// Like [`people`], with labels and short commands.
-pub(crate) fn walks_report(simulated: &Simulated, settings: &Settings, layout: Layout<'_>) -> String {
+pub(crate) fn walks_report(simulated: &WalkResult, settings: &WalkSettings, layout: Layout<'_>) -> String {
     let title = format!("{}  {}", paint(STRONG, &simulated.check.instance.protocol), simulated.check.name);
     match &simulated.walked {
-        Err(sentence) => format!("{title}\n{}: {sentence}\n", paint(BAD, "error")),
+        Err(NotWalked::Unsupported(unsupported)) if unsupported.trace.is_some() => {
+            format!("{title}\n\n{}", layout.stories(&unsupported.trace.iter().collect::<Vec<_>>()).concat())
+        }
+        Err(reason) => format!("{title}\n{}: {reason}\n", paint(BAD, "error")),
         Ok(walked) => {
             let stories: String = walked.told.iter().map(|found| finding(found, walked, layout)).collect();
             format!(
@@ -141,7 +141,7 @@ fn figure(number: f64) -> String {
     }
 }
 
-fn numbers(simulation: &Simulation, settings: &Settings) -> String {
+fn numbers(simulation: &Simulation, settings: &WalkSettings) -> String {
     let Simulation { walks, steps, covered, fresh, .. } = simulation;
     let ended = match simulation.stopped {
         Stopped::Count => "all walks were taken",
@@ -225,7 +225,9 @@ struct Row<'a> {
     #[serde(flatten)]
     walked: Option<WalkedRow<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    refused: Option<&'a str>,
+    refused: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cannot_be_checked: Option<UnsupportedRow<'a>>,
 }
 
 #[derive(Serialize)]
@@ -273,7 +275,7 @@ struct FindingRow<'a> {
 }
 
 /// The report of a run that ends with `exit`.
-pub fn json(simulated: &[Simulated], settings: &Settings, exit: Exit) -> String {
+pub(crate) fn as_json(simulated: &[WalkResult], settings: &WalkSettings, exit: Exit) -> String {
     text(&Report {
         format: FORMAT,
         version: VERSION,
@@ -286,14 +288,18 @@ pub fn json(simulated: &[Simulated], settings: &Settings, exit: Exit) -> String 
     })
 }
 
-fn row(simulated: &Simulated) -> Row<'_> {
+fn row(simulated: &WalkResult) -> Row<'_> {
     Row {
         name: &simulated.check.name,
         file: simulated.check.place.as_ref().map(|(file, _)| file.as_str()),
         instance: &simulated.check.instance,
         exit: simulated.exit(),
         walked: simulated.walked.as_ref().ok().map(walked_row),
-        refused: simulated.walked.as_ref().err().map(String::as_str),
+        refused: simulated.walked.as_ref().err().map(ToString::to_string),
+        cannot_be_checked: match &simulated.walked {
+            Err(NotWalked::Unsupported(unsupported)) => Some(UnsupportedRow::of(unsupported)),
+            Ok(_) | Err(NotWalked::Rejected(_)) => None,
+        },
     }
 }
 

@@ -5,25 +5,26 @@ use serde::Serialize;
 use super::json::Numbers;
 use super::numbers::{bytes, count, elapsed};
 use super::style::{FAINT, STRONG, paint};
-use crate::engine::{Effort, Exploration};
-use crate::spec::{Checked, Outcome};
+pub use crate::compat::report::statistics_reports::*;
+use crate::engine::{Effort, SearchRun};
+use crate::run::{CheckOutcome, CheckResult};
 use crate::system::{ActionKind, Census};
 
 /// The length of the bar of the widest level.
 const BARS_MAX: u64 = 40;
 
 /// The statistics of each search, as text.
-pub fn text(checks: &[Checked]) -> String {
-    let of_check = |checked: &Checked| {
+pub(crate) fn as_text(checks: &[CheckResult]) -> String {
+    let of_check = |checked: &CheckResult| {
         let title = format!("{}: {}", checked.check.instance.protocol, checked.check.name);
-        let census = checked.census().map(|census| super::terminal::census::lines(&census)).unwrap_or_default();
+        let census = checked.census().map(super::terminal::census::lines).unwrap_or_default();
         checked.outcome().map(|outcome| format!("\n{}\n{}{census}", paint(STRONG, title), numbers(outcome)))
     };
     checks.iter().filter_map(of_check).collect()
 }
 
-fn numbers(outcome: &Outcome) -> String {
-    let statistics = &outcome.exploration.statistics;
+fn numbers(outcome: &CheckOutcome) -> String {
+    let statistics = outcome.decisions.statistics();
     let seconds = (statistics.elapsed_us as f64 / 1e6).max(1e-6);
     let rate = (statistics.distinct as f64 / seconds) as u64;
     let line = |name: &str, value: &str| format!("  {} {value}\n", paint(FAINT, format!("{name:11}")));
@@ -64,13 +65,13 @@ struct Row<'a> {
     /// The kinds of step that were never taken.
     never_taken: Vec<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    census: Option<Census>,
+    census: Option<&'a Census>,
 }
 
 /// The statistics of each search, as JSON.
-pub fn json(checks: &[Checked]) -> String {
+pub(crate) fn as_json(checks: &[CheckResult]) -> String {
     let rows = checks.iter().filter_map(|checked| {
-        let Exploration { statistics, effort, .. } = &checked.outcome()?.exploration;
+        let SearchRun { statistics, effort, .. } = checked.outcome()?.decisions.first();
         let kinds = ActionKind::ALL.into_iter().zip(statistics.actions);
         Some(Row {
             protocol: &checked.check.instance.protocol,

@@ -4,11 +4,14 @@ use serde::Serialize;
 
 use super::numbers::counted;
 use super::style::{BAD, DOUBTFUL, FAINT, GOOD, NAME, paint};
+use super::text::visible::visible;
 use super::text::wrap::wrapped;
+pub use crate::compat::report::variant_reports::*;
 use crate::engine::Verdict;
 use crate::exit::Exit;
-pub use crate::run::variants::{Caught, Variant};
-use crate::spec::Outcome;
+use crate::run::CheckOutcome;
+pub use crate::run::variants::Caught;
+use crate::run::variants::Trial;
 
 /// A verdict that differs.
 #[derive(Debug, Serialize)]
@@ -21,7 +24,7 @@ struct Flip<'a> {
 }
 
 /// The verdicts that differ, as far as they are known.
-fn flips<'a>(variant: &Variant<'a>) -> Vec<Flip<'a>> {
+fn flips<'a>(variant: &Trial<'a>) -> Vec<Flip<'a>> {
     let (Some(plain), Some(deviant)) = (variant.plain.outcome(), variant.deviant.outcome()) else { return Vec::new() };
     let flip = |ix: usize| {
         let (from, to) = (plain.verdict(ix), deviant.verdict(ix));
@@ -33,12 +36,12 @@ fn flips<'a>(variant: &Variant<'a>) -> Vec<Flip<'a>> {
 }
 
 /// Where it was run: the name of a check, or options.
-fn checked_in<'a>(variant: &Variant<'a>) -> &'a str {
+fn checked_in<'a>(variant: &Trial<'a>) -> &'a str {
     &variant.deviant.check.name
 }
 
 /// The report as text.
-pub fn text(variants: &[Variant<'_>]) -> String {
+pub(crate) fn as_text(variants: &[Trial<'_>]) -> String {
     let mut text: String = variants.iter().map(one).collect();
     if variants.iter().any(|variant| variant.plain_depth().is_some()) {
         let note = "the correct protocol may fail beyond the searched depth; raise the limits (`--max-states`)";
@@ -47,9 +50,10 @@ pub fn text(variants: &[Variant<'_>]) -> String {
     text
 }
 
-fn one(variant: &Variant<'_>) -> String {
+fn one(variant: &Trial<'_>) -> String {
     let (style, word) = match (variant.caught(), variant.card.breaks) {
         _ if variant.exit() == Exit::Internal => (BAD, "PANICKED".to_owned()),
+        _ if variant.unsupported().is_some() => (BAD, visible(&limit(variant).unwrap_or_default()).into_owned()),
         (Caught::AsNamed, Some(_)) => match variant.plain_depth() {
             None => (GOOD, "caught".to_owned()),
             Some(depth) => (DOUBTFUL, format!("violated, but the correct protocol was searched only to depth {depth}")),
@@ -73,8 +77,12 @@ fn one(variant: &Variant<'_>) -> String {
     text + "\n"
 }
 
-fn states(outcome: &Outcome) -> String {
-    format!(", {}", counted(outcome.exploration.statistics.distinct, "state"))
+fn limit(variant: &Trial<'_>) -> Option<String> {
+    variant.unsupported().map(ToString::to_string)
+}
+
+fn states(outcome: &CheckOutcome) -> String {
+    format!(", {}", counted(outcome.decisions.statistics().distinct, "state"))
 }
 
 #[derive(Serialize)]
@@ -92,12 +100,14 @@ struct Row<'a> {
     caught: Caught,
     #[serde(skip_serializing_if = "Option::is_none")]
     correct_only_to_depth: Option<u32>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refused: Option<String>,
     checked: &'a str,
     flips: Vec<Flip<'a>>,
 }
 
 /// The report as JSON.
-pub fn json(variants: &[Variant<'_>]) -> String {
+pub(crate) fn as_json(variants: &[Trial<'_>]) -> String {
     super::text::document::text(&Document {
         format: "quorate-variants",
         version: 1,
@@ -106,12 +116,13 @@ pub fn json(variants: &[Variant<'_>]) -> String {
     })
 }
 
-fn row<'a>(variant: &'a Variant<'_>) -> Row<'a> {
+fn row<'a>(variant: &'a Trial<'_>) -> Row<'a> {
     Row {
         deviation: variant.card.name,
         breaks: variant.card.breaks,
         caught: variant.caught(),
         correct_only_to_depth: variant.plain_depth(),
+        refused: limit(variant),
         checked: checked_in(variant),
         flips: flips(variant),
     }

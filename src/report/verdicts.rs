@@ -3,7 +3,8 @@
 use super::numbers::counted;
 use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::Verdict;
-use crate::spec::{Check, Checked, Expected, Outcome};
+use crate::run::{CheckOutcome, CheckResult};
+use crate::spec::{CheckRequest, Expected};
 use crate::system::PropertyCard;
 
 /// The violated properties by name, and the number of each other verdict.
@@ -20,7 +21,7 @@ struct Words {
 /// The verdicts: `agreement violated in 12 (+1)`, `4 hold, 2 reachable`.
 ///
 /// Properties without an expectation, and `handlers-behave`, appear only if they are violated.
-pub(super) fn found(checked: &Checked) -> String {
+pub(super) fn found(checked: &CheckResult) -> String {
     let Some(outcome) = checked.outcome() else { return String::new() };
     let mut words = Words::default();
     for (ix, card) in outcome.properties.iter().enumerate() {
@@ -36,7 +37,7 @@ pub(super) fn found(checked: &Checked) -> String {
 }
 
 /// The expected verdicts in the same words, to size the column.
-pub(super) fn expected(check: &Check, properties: &[PropertyCard]) -> String {
+pub(super) fn expected(check: &CheckRequest, properties: &[PropertyCard]) -> String {
     let mut words = Words::default();
     for card in properties {
         match check.expected(card) {
@@ -55,10 +56,10 @@ pub(super) fn expected(check: &Check, properties: &[PropertyCard]) -> String {
 }
 
 /// How deep the search for an undecided property was complete. The text starts with a semicolon.
-pub(super) fn clear(outcome: &Outcome, property_ix: usize) -> String {
+pub(super) fn clear(outcome: &CheckOutcome, property_ix: usize) -> String {
     let kind = outcome.properties[property_ix].kind;
     let found = if kind.is_witness() { "not reached" } else { "no violation" };
-    let steps = outcome.exploration.clear_steps(property_ix, kind);
+    let steps = outcome.decisions.clear_steps(property_ix, kind);
     steps.map(|steps| format!("; {found} in the first {}", counted(steps.into(), "step"))).unwrap_or_default()
 }
 

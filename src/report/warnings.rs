@@ -2,7 +2,8 @@
 
 use super::style::{DOUBTFUL, paint};
 use super::text::visible::visible;
-use crate::spec::{Check, Checked, Warning};
+use crate::run::{CheckResult, Warning};
+use crate::spec::CheckRequest;
 use crate::system::Oversight;
 
 /// Checks that are named in a line; the others are counted.
@@ -12,21 +13,21 @@ const CHECKS_MAX: usize = 3;
 pub(super) struct Shared<'a> {
     pub(super) warning: Warning,
     /// At least one.
-    pub(super) checks: Vec<&'a Check>,
+    pub(super) checks: Vec<&'a CheckRequest>,
 }
 
 /// The distinct warnings of some checks, and then their notes.
-pub(super) fn shared(checks: &[Checked]) -> Vec<Shared<'_>> {
+pub(super) fn shared(checks: &[CheckResult]) -> Vec<Shared<'_>> {
     let mut all: Vec<Shared<'_>> = Vec::new();
     for checked in checks {
         let check = &checked.check;
         for warning in checked.warnings() {
             let is_same = |other: &&mut Shared<'_>| {
-                other.warning == warning && other.checks[0].instance.protocol == check.instance.protocol
+                other.warning == *warning && other.checks[0].instance.protocol == check.instance.protocol
             };
             match all.iter_mut().find(is_same) {
                 Some(same) => same.checks.push(check),
-                None => all.push(Shared { warning, checks: vec![check] }),
+                None => all.push(Shared { warning: warning.clone(), checks: vec![check] }),
             }
         }
     }
@@ -37,13 +38,13 @@ pub(super) fn shared(checks: &[Checked]) -> Vec<Shared<'_>> {
 
 /// Whether a note on what never happened holds for each complete check of the correct protocol. A small instance
 /// need not use every message and timer.
-fn is_general(shared: &Shared<'_>, checks: &[Checked]) -> bool {
+fn is_general(shared: &Shared<'_>, checks: &[CheckResult]) -> bool {
     use Oversight::{IdleTimer, IgnoredMessage};
-    let can_refute = |checked: &&Checked| {
+    let can_refute = |checked: &&CheckResult| {
         let instance = &checked.check.instance;
         instance.protocol == shared.checks[0].instance.protocol
             && instance.deviations.is_empty()
-            && checked.outcome().is_some_and(|outcome| outcome.exploration.has_seen_all())
+            && checked.outcome().is_some_and(|outcome| outcome.decisions.has_seen_all())
     };
     !matches!(shared.warning, Warning::Oversight(IgnoredMessage { .. } | IdleTimer { .. }))
         || checks.iter().filter(can_refute).count() == shared.checks.len()
@@ -65,6 +66,6 @@ impl Shared<'_> {
 }
 
 /// A line for each distinct warning and note of these checks.
-pub fn warnings(checks: &[Checked]) -> String {
+pub(crate) fn warning_lines(checks: &[CheckResult]) -> String {
     shared(checks).iter().map(Shared::line).collect()
 }

@@ -7,15 +7,15 @@ use std::time::{Duration, Instant};
 use super::interrupt::Interrupt;
 use crate::cluster::Entry;
 use crate::engine::{Checkpoints, Frontier, Phase, Progress, Statistics};
-use crate::project::Selected;
+use crate::project::CheckPlan;
 use crate::running::{self, Call};
-use crate::spec::Check;
+use crate::spec::CheckRequest;
 use crate::text::numbers::{counted, elapsed};
 use crate::text::visible::visible;
 
 /// A check and its protocol.
 pub struct Job<'c> {
-    pub(super) check: Check,
+    pub(super) check: CheckRequest,
     pub(super) entry: &'c dyn Entry,
     pub(super) checkpoints: Option<Checkpoints>,
     /// The properties that were selected by name.
@@ -24,17 +24,19 @@ pub struct Job<'c> {
 
 impl<'c> Job<'c> {
     /// A check of the protocol of `entry`.
-    pub fn new(check: Check, entry: &'c dyn Entry) -> Self {
+    pub(crate) fn of(check: CheckRequest, entry: &'c dyn Entry) -> Self {
         Self { check, entry, checkpoints: None, named: &[] }
     }
 
-    /// A job for each selected check.
-    pub fn all(selected: &'c Selected<'_>) -> Vec<Self> {
-        let job = |check: &Check| Self {
-            named: selected.named_properties(check),
-            ..Self::new(check.clone(), selected.entry(check))
-        };
-        selected.checks.iter().map(job).collect()
+    /// A job for each check of a plan.
+    pub(crate) fn of_plan(plan: &'c CheckPlan<'_>) -> Vec<Self> {
+        plan.checks.iter().map(|check| Self::in_plan(plan, check.clone())).collect()
+    }
+
+    /// A check of one of the plan's protocols, with the properties that it selects.
+    pub(crate) fn in_plan(plan: &'c CheckPlan<'_>, check: CheckRequest) -> Self {
+        let (named, entry) = (plan.named_properties(&check), plan.entry(&check));
+        Self { named, ..Self::of(check, entry) }
     }
 
     /// Writes or resumes checkpoints. Their identity is derived from the check.

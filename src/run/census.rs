@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use super::checked::{Checked, Outcome};
+use super::checked::CheckOutcome;
 use super::warning::Warning;
 use crate::cluster::Entry;
-use crate::engine::{Ended, Exploration, Limits, Method, Paths, Progress, Settings, StopReason, StopWhen, explore};
-use crate::spec::Check;
+use crate::engine::{Decisions, Ended, Limits, Method, Paths, Progress, Settings, StopReason, StopWhen, decide};
+use crate::spec::CheckRequest;
 use crate::system::{Census, Explain};
 
 /// The search that gives a census if the check itself has not: on workers, or without the full search.
@@ -23,61 +23,54 @@ pub(crate) enum CensusOf {
     All,
 }
 
-impl Checked {
-    /// The values that its search has produced. [`Runner::of`](super::Runner::of) counts them if a limit is reached.
-    pub fn census(&self) -> Option<Census> {
-        self.check.census()
-    }
-}
-
-impl Outcome {
+impl CheckOutcome {
     /// Whether a limit on states, depth, time or memory has ended the search.
     pub(crate) fn has_reached_limit(&self) -> bool {
-        has_reached_limit(&self.exploration)
+        has_reached_limit(&self.decisions)
     }
 }
 
-fn has_reached_limit(exploration: &Exploration) -> bool {
+fn has_reached_limit(decisions: &Decisions) -> bool {
     use StopReason::{Depth, Memory, States, Time};
-    matches!(exploration.ended, Ended::Cut(States | Depth | Time | Memory))
+    matches!(decisions.first().ended, Ended::Cut(States | Depth | Time | Memory))
 }
 
 impl CensusOf {
-    /// Adds the census and the notes to a check whose search of `system` has ended.
-    pub(super) fn add(
+    /// The notes on oversights, after a search of `system`.
+    pub(super) fn notes(self, check: &CheckRequest, system: &dyn Explain, found: &Decisions) -> Vec<Warning> {
+        if self == Self::None {
+            return Vec::new();
+        }
+        // A deviation may well leave a message without effect.
+        let oversights = system.oversights(found.has_seen_all() && check.instance.deviations.is_empty());
+        oversights.into_iter().map(Warning::Oversight).collect()
+    }
+
+    /// The census after a search of `system`, if the check gets one.
+    pub(super) fn take(
         self,
-        check: &mut Check,
+        check: &CheckRequest,
         entry: &dyn Entry,
         system: &dyn Explain,
-        found: &Exploration,
+        found: &Decisions,
         progress: &dyn Progress,
-    ) {
-        if self == Self::None {
-            return;
-        }
-        let is_complete = found.has_seen_all() && found.method() == Method::Full;
-        // A deviation may well leave a message without effect.
-        let oversights = system.oversights(is_complete && check.instance.deviations.is_empty());
-        let warnings: Vec<Warning> =
-            check.warnings().into_iter().chain(oversights.into_iter().map(Warning::Oversight)).collect();
-        check.set_warnings(&warnings);
+    ) -> Option<Census> {
         let is_read = has_reached_limit(found) && !(check.undecided_allowed && check.place.is_some());
-        if self == Self::All || is_read {
-            let census = system.census(is_complete.then_some(found.statistics.distinct));
-            let is_probed =
-                found.method() != Method::Full || found.statistics.distinct > PROBE.states.unwrap_or_default();
-            if let Some(census) = census.or_else(|| is_probed.then(|| probe(check, entry, progress))?) {
-                check.set_census(&census);
-            }
+        if self == Self::None || self == Self::Limited && !is_read {
+            return None;
         }
+        let distinct = found.statistics().distinct;
+        let is_probed = found.first().method != Method::Full || distinct > PROBE.states.unwrap_or_default();
+        let census = system.census(found.has_seen_all().then_some(distinct));
+        census.or_else(|| is_probed.then(|| probe(check, entry, progress))?)
     }
 }
 
-fn probe(check: &Check, entry: &dyn Entry, progress: &dyn Progress) -> Option<Census> {
+fn probe(check: &CheckRequest, entry: &dyn Entry, progress: &dyn Progress) -> Option<Census> {
     let system = entry.build_for(&[], &check.instance, check.reductions).ok()?;
     let limits = Limits { memory_bytes: check.limits.memory_bytes, ..PROBE };
     let settings =
         Settings { threads: 1, limits, paths: Paths::None, stop_when: StopWhen::Never, ..Settings::default() };
-    let found = explore(&*system, &settings, progress);
-    system.census(found.has_seen_all().then_some(found.statistics.distinct))
+    let found = decide(&*system, &settings, progress);
+    system.census(found.has_seen_all().then_some(found.statistics().distinct))
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::remote::{StopReasonDef, VerdictDef};
-use crate::engine::{Ended, Exploration, Method, StopReason, Verdict};
+use crate::engine::{Decisions, Ended, Method, StopReason, Verdict};
 use crate::exit::Exit;
 use crate::spec::{Expected, Lock, is_like};
 use crate::system::PropertyCard;
@@ -194,21 +194,21 @@ fn counted(steps: u32) -> String {
 /// Compares a finished search with what was expected. Empty if all is as expected.
 ///
 /// `expect` and `properties` are indexed by property.
-pub fn judge(
+pub(crate) fn failures_of(
     properties: &[PropertyCard],
     expect: &[Expected],
     lock: Option<Lock>,
-    exploration: &Exploration,
+    decisions: &Decisions,
 ) -> Vec<Failure> {
-    let is_violated = |ix: &usize| exploration.verdict(*ix, properties[*ix].kind) == Verdict::Violated;
+    let is_violated = |ix: &usize| decisions.verdict(*ix, properties[*ix].kind) == Verdict::Violated;
     let violated: Vec<String> =
         (0..properties.len()).filter(is_violated).map(|ix| properties[ix].name.clone()).collect();
     let of_properties = properties.iter().enumerate().filter_map(|(property_ix, card)| {
-        let steps = exploration.findings[property_ix].as_ref().map_or(0, |finding| finding.depth);
-        let verdict = exploration.verdict(property_ix, card.kind);
+        let steps = decisions.findings()[property_ix].as_ref().map_or(0, |finding| finding.depth);
+        let verdict = decisions.verdict(property_ix, card.kind);
         difference(property_ix, expect[property_ix], verdict, steps, &violated)
     });
-    of_properties.chain(count_moved(lock, exploration)).collect()
+    of_properties.chain(count_moved(lock, decisions)).collect()
 }
 
 fn difference(
@@ -255,17 +255,17 @@ fn step_matches(step: &str, wanted: &str) -> bool {
     if wanted.contains(' ') { is_like(step, wanted) } else { is_like(kind, wanted) }
 }
 
-fn count_moved(lock: Option<Lock>, exploration: &Exploration) -> Option<Failure> {
-    let (locked, found) = (lock?, counts(exploration)?);
+fn count_moved(lock: Option<Lock>, decisions: &Decisions) -> Option<Failure> {
+    let (locked, found) = (lock?, lockable_counts(decisions)?);
     (locked != found).then_some(Failure::CountMoved { locked, found })
 }
 
 /// The counts of a search, if they are reproducible: it completed, stopped early at the end of a level, or reached its
 /// depth limit. Other limits stop it in the middle of a level.
-pub fn counts(exploration: &Exploration) -> Option<Lock> {
-    let statistics = &exploration.statistics;
-    match exploration.ended {
-        _ if exploration.method() != Method::Full => None,
+pub(crate) fn lockable_counts(decisions: &Decisions) -> Option<Lock> {
+    let statistics = decisions.statistics();
+    match decisions.first().ended {
+        _ if decisions.first().method != Method::Full => None,
         Ended::Complete | Ended::Stopped | Ended::Cut(StopReason::Depth) => {
             Some(Lock { states: statistics.distinct, depth: statistics.depth })
         }
@@ -276,7 +276,7 @@ pub fn counts(exploration: &Exploration) -> Option<Lock> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::{Effort, Finding, Statistics};
+    use crate::engine::{Finding, SearchRun, Statistics};
     use crate::system::{PropertyKind, PropertySet};
 
     const HOLDS: Expected = Expected::Holds;
@@ -293,17 +293,8 @@ mod tests {
         ];
         let statistics = Statistics { distinct: 100, depth: 7, ..Statistics::default() };
         let findings = found.map(|depth| depth.map(|depth| Finding { depth, path: None })).to_vec();
-        let exploration = Exploration {
-            ended,
-            findings,
-            graph_cut: None,
-            unpreserved: PropertySet::EMPTY,
-            future: None,
-            refused: None,
-            statistics,
-            effort: Effort::default(),
-        };
-        let failures = judge(&properties, &expect, lock, &exploration);
+        let decisions = Decisions::new(SearchRun::new(Method::Full, ended, PropertySet::ALL, statistics), findings);
+        let failures = failures_of(&properties, &expect, lock, &decisions);
         let name = |ix: usize| format!("{}: ", properties[ix].name);
         failures.iter().map(|f| f.property_ix().map(name).unwrap_or_default() + &f.to_string()).collect()
     }

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::io::Write;
 use std::path::Path;
 
-use super::checked::Checked;
+use super::checked::CheckResult;
 use crate::project::{Error, Workspace, files};
 use crate::spec::{self, Counted};
 use crate::text::visible::visible;
 
 /// Writes the counts of the checks that are as expected into their specs.
-pub(crate) fn write(workspace: Workspace<'_>, checked: &[Checked], log: &mut dyn Write) -> Result<(), Error> {
-    let file_of = |checked: &Checked| checked.check.place.as_ref().map(|(file, _)| file.clone());
+pub(crate) fn write(workspace: Workspace<'_>, checked: &[CheckResult], log: &mut dyn Write) -> Result<(), Error> {
+    let file_of = |checked: &CheckResult| checked.check.place.as_ref().map(|(file, _)| file.clone());
     let files: BTreeSet<String> = checked.iter().filter_map(file_of).collect();
     for file in files {
         let of_file = || checked.iter().filter(|checked| file_of(checked).as_ref() == Some(&file));
@@ -27,9 +27,9 @@ pub(crate) fn write(workspace: Workspace<'_>, checked: &[Checked], log: &mut dyn
     Ok(())
 }
 
-fn counts(checked: &Checked) -> Option<Counted> {
+fn counts(checked: &CheckResult) -> Option<Counted> {
     let outcome = checked.outcome().filter(|outcome| outcome.failures.is_empty())?;
-    let lock = super::counts(&outcome.exploration)?;
+    let lock = super::judge::lockable_counts(&outcome.decisions)?;
     let (name, cell) = match &checked.check.cell {
         Some(cell) => (cell.sweep.clone(), Some(cell.label())),
         None => (checked.check.name.clone(), None),

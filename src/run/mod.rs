@@ -6,7 +6,7 @@
 //! use quorate::run::{Job, Runner};
 //!
 //! let selected = Selection::default().load(Workspace::new(CATALOGUE, ".".as_ref()), &mut |note| eprintln!("{note}"))?;
-//! for checked in Runner::of(&selected).run(&Job::all(&selected), &mut |_, _| {}) {
+//! for checked in Runner::for_plan(&selected).check_all(&Job::of_plan(&selected), &mut |_, _| {}) {
 //!     print!("{}", quorate::report::failures(&checked));
 //! }
 //! # Ok::<(), quorate::project::Error>(())
@@ -15,7 +15,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `runner`, `board`, `interrupt`, `memory` | many checks at once; their progress; ending them; their default memory limit |
-//! | `search`, `walks`, `checked` | one check by exhaustive search or by random walks; its result |
+//! | `search`, `walks`, `checked`, `unsupported` | one check by exhaustive search or by random walks; its result; a limit of the tool |
 //! | `judge`, `warning`, `untested`, `restrictions` | comparing results with expectations; what a check has not tested |
 //! | `census` | why a check is large, and what its model may have overlooked |
 //! | `variants`, `audit` | whether deviations break what they should; how much a green spec proves |
@@ -36,6 +36,7 @@ mod restrictions;
 mod runner;
 mod search;
 pub mod share;
+mod unsupported;
 mod untested;
 pub mod variants;
 mod walks;
@@ -44,13 +45,19 @@ pub(crate) mod worker;
 
 pub(crate) use board::Live;
 pub use board::{Board, Job};
-pub use checked::{Checked, Conclusion, Outcome};
+pub(crate) use checked::{CheckConclusion, CheckOutcome, CheckResult};
 pub(crate) use interrupt::Hurry;
-pub use judge::{Failure, counts, judge};
-pub use restrictions::restrictions;
-pub use runner::{Listener, Runner, Update};
-pub(crate) use search::{Hardware, Policy, search_with};
-pub use search::{RunOptions, left_behind, search};
-pub(crate) use walks::{PCT_DEPTH, take_walks};
-pub use walks::{ReportOptions, Simulated, WalkFinding, Walked, run_walks};
+pub use judge::Failure;
+pub(crate) use judge::{failures_of, lockable_counts};
+pub(crate) use restrictions::restrictions_of;
+pub use runner::Runner;
+pub(crate) use runner::{EventListener, RunEvent};
+pub use search::RunOptions;
+pub(crate) use search::{Hardware, Policy, abandoned, search_with};
+pub(crate) use unsupported::Unsupported;
+pub(crate) use walks::{NotWalked, PCT_DEPTH, WalkResult, take_walks, walk_check};
+pub use walks::{ReportOptions, WalkFinding, Walked};
 pub use warning::Warning;
+
+pub use crate::compat::results::{Checked, Conclusion, Outcome, Simulated};
+pub use crate::compat::run::*;

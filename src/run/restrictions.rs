@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use super::checked::{Checked, Conclusion};
+use super::checked::{CheckConclusion, CheckResult};
 use super::search::unfinished;
 use crate::auto::Searches;
 use crate::cluster::Entry;
 use crate::engine::{Method, Statistics, StopReason};
-use crate::spec::Check;
+use crate::spec::CheckRequest;
 use crate::system::{ActionKind, Explain, Snapshot, Successors};
 
 /// Number of states sampled to see how the protocol uses timers and storage.
@@ -16,7 +16,7 @@ const STATES_MAX: usize = 300;
 /// Describes what limits the verdicts of a check, one sentence each.
 ///
 /// Only states near the start are sampled, so timers and saves that first occur later are missed.
-pub fn restrictions(check: &Check, entry: &dyn Entry) -> Vec<String> {
+pub(crate) fn restrictions_of(check: &CheckRequest, entry: &dyn Entry) -> Vec<String> {
     let mut found = Vec::new();
     if !check.reductions.is_none()
         && let Ok(system) = entry.build_reduced(&check.instance, check.reductions)
@@ -50,8 +50,8 @@ pub fn restrictions(check: &Check, entry: &dyn Entry) -> Vec<String> {
 
 /// The result of a check without a search, if properties are `named` and its reductions or its search can decide none of
 /// them.
-pub(super) fn undecidable(check: &Check, entry: &dyn Entry, named: &[String]) -> Option<Checked> {
-    let method = check.method().unwrap_or(Method::Full);
+pub(super) fn undecidable(check: &CheckRequest, entry: &dyn Entry, named: &[String]) -> Option<CheckResult> {
+    let method = check.method.unwrap_or(Method::Full);
     if named.is_empty() || check.reductions.is_none() && method != Method::Reduced {
         return None;
     }
@@ -65,7 +65,7 @@ pub(super) fn undecidable(check: &Check, entry: &dyn Entry, named: &[String]) ->
     let cards = cards().map(|(_, card)| card.clone()).collect();
     let mut outcome = unfinished(check, cards, Statistics::default(), StopReason::Reduced);
     outcome.failures.retain(|_| !check.undecided_allowed);
-    Some(Checked { check: check.clone(), conclusion: Conclusion::Searched(Box::new(outcome)) })
+    Some(CheckResult { check: check.clone(), conclusion: CheckConclusion::Searched(Box::new(outcome)) })
 }
 
 /// The features used in states near the start.

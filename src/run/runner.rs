@@ -8,16 +8,16 @@ use std::time::{Duration, Instant};
 
 use super::board::{Board, Job};
 use super::census::CensusOf;
-use super::checked::{Checked, Conclusion};
+use super::checked::{CheckConclusion, CheckResult};
 use super::interrupt::{Hurry, Interrupt};
 use super::memory::memory_share;
 use super::restrictions::undecidable;
-use super::search::{Hardware, Policy, RunOptions, left_behind, search_with};
+use super::search::{self, Hardware, Policy, RunOptions, search_with};
 use super::untested::Repetition;
 use crate::engine::{Allowance, Limits, Method, Paths, Progress, Statistics, StopReason, StopWhen};
-use crate::project::Selected;
+use crate::project::{CheckPlan, ModelOptions};
 use crate::running;
-use crate::spec::{Check, Size};
+use crate::spec::{CheckRequest, Profile, Size};
 
 /// The interval between tick events.
 const TICK: Duration = Duration::from_millis(100);
@@ -27,21 +27,20 @@ const PATIENCE: Duration = Duration::from_secs(1);
 
 /// What a [`Runner`] reports while it runs.
 #[derive(Clone, Copy)]
-#[non_exhaustive]
-pub enum Update<'a> {
+pub(crate) enum RunEvent<'a> {
     /// Time has passed.
     Tick,
     /// A remark for the user.
     Note(&'a str),
     /// A check has ended. Checks are reported in the order of the jobs.
-    Finished(&'a Checked),
+    Finished(&'a CheckResult),
     /// All checks have ended, some of them in a handler that does not return. The run cannot return either, so the
     /// listener must end the process. Only the command line abandons checks.
-    Abandoned(&'a [Checked]),
+    Abandoned(&'a [CheckResult]),
 }
 
 /// Receives the updates of a run, on the thread that started it.
-pub type Listener<'l> = &'l mut dyn FnMut(Update<'_>, &Board<'_>);
+pub(crate) type EventListener<'l> = &'l mut dyn FnMut(RunEvent<'_>, &Board<'_>);
 
 /// How checks are run. By default they use all cores and three quarters of the free memory, and trace violations.
 #[derive(Clone, Copy)]
@@ -82,13 +81,18 @@ impl Default for Runner<'_> {
 
 impl<'a> Runner<'a> {
     /// Runs checks as `quorate check` does: by their profile, with the search `auto`, and with warnings about what they do not test.
-    pub fn of(selected: &Selected<'_>) -> Self {
-        let runner = Self::default().threads(selected.profile.threads).total_time(selected.profile.time_in_all);
+    pub(crate) fn for_plan(plan: &CheckPlan<'_>) -> Self {
+        Self::for_profile(&plan.profile, plan.model.as_ref(), plan.are_properties_named())
+    }
+
+    /// `model` is set for a check without a spec.
+    pub(crate) fn for_profile(profile: &Profile, model: Option<&ModelOptions>, are_properties_named: bool) -> Self {
+        let runner = Self::default().threads(profile.threads).total_time(profile.time_in_all);
         let policy = Policy { method: Method::Auto, census: CensusOf::Limited };
         let runner = Self { finds_unused: true, policy, ..runner };
-        let Some(model) = &selected.model else { return runner };
+        let Some(model) = model else { return runner };
         let stop_when = if model.keeps_going() { StopWhen::Never } else { StopWhen::Violated };
-        Self { requires_tests: Some(selected.are_properties_named()), ..runner.stop_when(stop_when) }
+        Self { requires_tests: Some(are_properties_named), ..runner.stop_when(stop_when) }
     }
 
     /// Sets the number of threads, if one is given.
@@ -122,7 +126,7 @@ impl<'a> Runner<'a> {
         Self { options: RunOptions { audit, ..self.options }, ..self }
     }
 
-    /// Gives each check a [census](Checked::census), also one that reaches no limit.
+    /// Gives each check a [census](crate::run::Checked::census), also one that reaches no limit.
     pub fn census_of_all(self) -> Self {
         Self { policy: Policy { census: CensusOf::All, ..self.policy }, ..self }
     }
@@ -168,31 +172,31 @@ impl<'a> Runner<'a> {
     }
 
     /// Runs one check on this thread, which only `progress` can interrupt. A panic fails only this check.
-    pub fn run_one(self, job: &Job<'_>, progress: &dyn Progress) -> Checked {
+    pub(crate) fn check_one(self, job: &Job<'_>, progress: &dyn Progress) -> CheckResult {
         let (Self { options, hardware, .. }, entry) = (self, job.entry);
         if !self.has_time() {
-            return Checked { check: job.check.clone(), conclusion: Conclusion::OutOfTime };
+            return CheckResult { check: job.check.clone(), conclusion: CheckConclusion::OutOfTime };
         }
-        let check = Check { limits: self.limits(job.check.limits), ..job.check.clone() };
+        let check = CheckRequest { limits: self.limits(job.check.limits), ..job.check.clone() };
         let run = || {
             let mut checked =
                 search_with(check.clone(), entry, options, self.policy, job.checkpoints.clone(), hardware, progress);
             if self.finds_unused && self.has_time() {
                 let (limits, started) = (self.limits(check.limits), Instant::now());
                 Repetition { entry, threads: options.threads, limits, hardware, progress }.warn_of_unused(&mut checked);
-                if let Conclusion::Searched(outcome) = &mut checked.conclusion {
-                    outcome.exploration.statistics.elapsed_us += started.elapsed().as_micros() as u64;
+                if let CheckConclusion::Searched(outcome) = &mut checked.conclusion {
+                    outcome.decisions.first_mut().statistics.elapsed_us += started.elapsed().as_micros() as u64;
                 }
             }
             self.requires_tests.into_iter().for_each(|are_named| checked.require_tests(are_named));
             checked
         };
-        let caught = running::caught(|| undecidable(&check, entry, job.named).unwrap_or_else(run));
-        caught.unwrap_or_else(|panic| Checked { check, conclusion: Conclusion::of_panic(&panic) })
+        let caught = running::attempt(|| undecidable(&check, entry, job.named).unwrap_or_else(run));
+        caught.unwrap_or_else(|panic| CheckResult { check, conclusion: CheckConclusion::of_breakdown(panic) })
     }
 
     /// Runs the checks, and returns their results in order.
-    pub fn run(self, jobs: &[Job<'_>], listen: Listener<'_>) -> Vec<Checked> {
+    pub(crate) fn check_all(self, jobs: &[Job<'_>], listen: EventListener<'_>) -> Vec<CheckResult> {
         let (small, large): (Vec<usize>, Vec<usize>) =
             (0..jobs.len()).partition(|ix| jobs[*ix].check.size == Size::Small);
         let beside = if self.hardware.link.is_some() { 1 } else { self.options.threads.min(small.len()) };
@@ -208,7 +212,7 @@ impl<'a> Runner<'a> {
         let mut results = Results { board, listen, ordered: Vec::new(), early: BTreeMap::new() };
         std::thread::scope(|scope| {
             if groups.iter().fold(0, |abandoned, group| abandoned + group.run(scope, &mut results)) > 0 {
-                (results.listen)(Update::Abandoned(&results.ordered), board);
+                (results.listen)(RunEvent::Abandoned(&results.ordered), board);
             }
         });
         results.ordered
@@ -231,24 +235,24 @@ impl<'a> Runner<'a> {
 /// Passes results on in the order of the jobs.
 struct Results<'a, 'l> {
     board: &'a Board<'a>,
-    listen: Listener<'l>,
-    ordered: Vec<Checked>,
+    listen: EventListener<'l>,
+    ordered: Vec<CheckResult>,
     /// Results that wait for an earlier one.
-    early: BTreeMap<usize, Checked>,
+    early: BTreeMap<usize, CheckResult>,
 }
 
 impl Results<'_, '_> {
     fn tick(&mut self) {
-        self.board.take_notes().iter().for_each(|note| (self.listen)(Update::Note(note), self.board));
-        (self.listen)(Update::Tick, self.board);
+        self.board.take_notes().iter().for_each(|note| (self.listen)(RunEvent::Note(note), self.board));
+        (self.listen)(RunEvent::Tick, self.board);
     }
 
-    fn add(&mut self, ix: usize, checked: Checked) {
+    fn add(&mut self, ix: usize, checked: CheckResult) {
         self.board.ended.fetch_add(1, Ordering::Relaxed);
         self.tick();
         self.early.insert(ix, checked);
         while let Some(checked) = self.early.remove(&self.ordered.len()) {
-            (self.listen)(Update::Finished(&checked), self.board);
+            (self.listen)(RunEvent::Finished(&checked), self.board);
             self.ordered.push(checked);
         }
     }
@@ -298,17 +302,17 @@ impl Group<'_> {
                 abandoned += 1;
                 let Job { check, entry, .. } = &self.jobs[ix];
                 let cut = if board.is_interrupted() { StopReason::Interrupted } else { StopReason::Time };
-                results.add(ix, left_behind(check.clone(), *entry, statistics, cut, sentence));
+                results.add(ix, search::abandoned(check.clone(), *entry, statistics, cut, sentence));
                 workers.push(worker());
             }
         }
         abandoned
     }
 
-    fn work(&self, done: &Sender<(usize, Checked)>) {
+    fn work(&self, done: &Sender<(usize, CheckResult)>) {
         while let Some(&ix) = self.job_ixs.get(self.next.fetch_add(1, Ordering::Relaxed)) {
             let job = &self.jobs[ix];
-            let checked = self.runner.run_one(job, &self.board.watch(ix, self.runner.limits(job.check.limits).time));
+            let checked = self.runner.check_one(job, &self.board.watch(ix, self.runner.limits(job.check.limits).time));
             // The receiver is gone if the check was abandoned.
             let _ = done.send((ix, checked));
         }

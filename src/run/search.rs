@@ -5,22 +5,23 @@ use std::time::Instant;
 use serde_json::{Value as Json, json};
 
 use super::census::CensusOf;
-use super::checked::{Checked, Conclusion, Outcome};
-use super::judge::{Failure, another_shape, judge};
+use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
+use super::judge::{Failure, another_shape, failures_of};
+use super::unsupported::Unsupported;
 use super::warning::warnings_of;
 use super::worker;
-use crate::auto::{Searched, Searches};
+use crate::auto::{Decided, Searches};
 use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance, handlers_behave, original_name};
 use crate::engine::{
-    Checkpoints, Effort, Ended, Exploration, Finding, Link, Method, Path, Paths, Phase, Progress, Resources, Settings,
-    Statistics, StopReason, StopWhen, Workers, explore_with,
+    Checkpoints, Decisions, Ended, Finding, Link, Method, Path, Paths, Phase, Progress, Resources, SearchRun, Settings,
+    Statistics, StopReason, StopWhen, Workers, decide_with,
 };
 use crate::exit::Exit;
 use crate::memory::{Meter, Resident};
 use crate::model::{Environment, NoOpDelivery};
-use crate::spec::{Check, Expected};
-use crate::system::{Evidence, Explain, Observation, PropertyCard, PropertyKind, PropertySet};
-use crate::trace::{Bounds, NO_RETURN_STATES_MAX, Trace, analysed_within, in_whole, until_stuck};
+use crate::spec::{CheckRequest, Expected};
+use crate::system::{Explain, PropertyCard, PropertyKind, PropertySet};
+use crate::trace::{Bounds, NO_RETURN_STATES_MAX, Trace, analysed_within, breakdown, in_whole, until_stuck};
 
 /// Options for running a check. They do not affect verdicts or counts.
 #[derive(Clone, Copy, Debug)]
@@ -35,11 +36,6 @@ pub struct RunOptions {
     pub audit: bool,
 }
 
-/// Runs a check of the protocol of `entry`, by the full search unless the check [names another](Check::method).
-pub fn search(check: Check, entry: &dyn Entry, options: RunOptions, progress: &dyn Progress) -> Checked {
-    search_with(check, entry, options, Policy::PLAIN, None, Hardware::default(), progress)
-}
-
 /// What checks may use besides the memory and the threads of this process.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Hardware<'a> {
@@ -48,7 +44,7 @@ pub(crate) struct Hardware<'a> {
     pub(crate) link: Option<&'a dyn Link>,
 }
 
-/// The options that [`RunOptions`] has no fields for.
+/// The defaults of a run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Policy {
     /// The search of a check that names none.
@@ -60,30 +56,30 @@ impl Policy {
     pub(crate) const PLAIN: Self = Self { method: Method::Full, census: CensusOf::None };
 }
 
-/// Like [`search`], with checkpoints, a disk and workers. The identity of the checkpoints is derived from the check.
+/// Runs a check of the protocol of `entry`. The identity of the checkpoints is derived from the check.
 pub(crate) fn search_with(
-    mut check: Check,
+    check: CheckRequest,
     entry: &dyn Entry,
     options: RunOptions,
     policy: Policy,
     checkpoints: Option<Checkpoints>,
     hardware: Hardware<'_>,
     progress: &dyn Progress,
-) -> Checked {
+) -> CheckResult {
     if progress.interrupted() {
-        return Checked { check, conclusion: Conclusion::Skipped };
+        return CheckResult { check, conclusion: CheckConclusion::Skipped };
     }
     let (started, resident) = (Instant::now(), Resident::now());
     let system = match entry.build_reduced(&check.instance, check.reductions) {
         Ok(system) => system,
-        Err(sentence) => return Checked { check, conclusion: Conclusion::Refused(sentence) },
+        Err(sentence) => return CheckResult { check, conclusion: CheckConclusion::Rejected(sentence) },
     };
     let has_equipment = checkpoints.is_some() || hardware.disk.is_some() || hardware.link.is_some() || options.audit;
-    let method = match check.method().unwrap_or(policy.method) {
+    let method = match check.method.unwrap_or(policy.method) {
         Method::Auto if has_equipment || check.needs_full_search() => Method::Full,
         method @ (Method::Reduced | Method::Walks) if has_equipment => {
             let sentence = format!("the search `{}` cannot use checkpoints, a disk, workers or --audit", method.word());
-            return Checked { check, conclusion: Conclusion::Refused(sentence) };
+            return CheckResult { check, conclusion: CheckConclusion::Rejected(sentence) };
         }
         method => method,
     };
@@ -97,7 +93,7 @@ pub(crate) fn search_with(
     let settings = Settings {
         threads: options.threads,
         limits: check.limits,
-        stop_when: options.stop_when.unwrap_or_else(|| Check::stop_when(&properties, &expected)),
+        stop_when: options.stop_when.unwrap_or_else(|| CheckRequest::stop_when(&properties, &expected)),
         paths: options.paths,
         fairness: check.fairness,
         remember_all: options.audit,
@@ -108,28 +104,26 @@ pub(crate) fn search_with(
     let job = worker::describe(&check, entry, &properties);
     let resources = Resources { disk: hardware.disk, workers: hardware.link.map(|link| Workers { link, job: &job }) };
     let searched = match method {
-        Method::Full => {
-            explore_with(&*system, &settings, progress, checkpoints.as_ref(), resources).map(Searched::from)
-        }
-        _ => searches.explore(&*system, &settings, progress),
+        Method::Full => decide_with(&*system, &settings, progress, checkpoints.as_ref(), resources).map(Decided::from),
+        _ => searches.decide(&*system, &settings, progress),
     };
     let searched = match searched {
         Ok(searched) => searched,
-        Err(sentence) => return Checked { check, conclusion: Conclusion::Refused(sentence) },
+        Err(sentence) => return CheckResult { check, conclusion: CheckConclusion::Rejected(sentence) },
     };
     let searched_at = Instant::now();
-    let warnings = warnings_of(&check, entry, &*system, &searched, progress);
-    let mut exploration = searched.into_exploration();
+    let mut warnings = warnings_of(&check, entry, &*system, &searched, progress);
+    let mut decisions = searched.into_decisions();
     progress.phase(Phase::Explaining);
-    check.set_warnings(&warnings);
-    policy.census.add(&mut check, entry, &*system, &exploration, progress);
-    let is_violated = |ix: usize| !properties[ix].kind.is_witness() && exploration.findings[ix].is_some();
-    let is_clean = exploration.has_seen_all() && !(0..properties.len()).any(is_violated);
+    warnings.extend(policy.census.notes(&check, &*system, &decisions));
+    let census = policy.census.take(&check, entry, &*system, &decisions, progress);
+    let is_violated = |ix: usize| !properties[ix].kind.is_witness() && decisions.findings()[ix].is_some();
+    let is_clean = decisions.has_seen_all() && !(0..properties.len()).any(is_violated);
     let fingerprint = is_clean.then(|| system.fingerprint()).flatten();
-    let properties = with_limits(properties, &entry.not_explored(), system.observation());
-    let complaints = if options.audit { system.complaints() } else { Vec::new() };
-    let complaints: Vec<String> = complaints.into_iter().map(|sentence| format!("audit: {sentence}")).collect();
-    let found = exploration.findings.iter().map(|finding| finding.as_ref()?.path.clone());
+    let not_explored = entry.not_explored().into_iter().map(str::to_owned).collect();
+    let (observation, refusal) = (system.observation(), system.refusal());
+    let problems = if options.audit { system.audit() } else { Vec::new() };
+    let found = decisions.findings().iter().map(|finding| finding.as_ref()?.path.clone());
     // Traces are reported for the unreduced system.
     let (whole, reduced) = match entry.build(&check.instance) {
         Ok(whole) if !check.reductions.is_none() => (whole, Some(system)),
@@ -137,9 +131,10 @@ pub(crate) fn search_with(
     };
     let consuming = consuming(&check.instance);
     let system_for = |property_ix: usize| -> (&dyn Explain, &Instance) {
-        match exploration.deciding(property_ix) {
-            Some(second) if second.exploration.method() == Method::Full => (&*second.system, &consuming),
-            Some(other) => (&*other.system, &check.instance),
+        let search = decisions.deciding(property_ix);
+        match &search.system {
+            Some(second) if search.method == Method::Full => (&**second, &consuming),
+            Some(other) => (&**other, &check.instance),
             None => (&*whole, &check.instance),
         }
     };
@@ -152,21 +147,33 @@ pub(crate) fn search_with(
         Some(_) | None => path,
     };
     let paths: Vec<Option<Path>> = found.enumerate().map(path_of).collect();
+    let violations = || (0..properties.len()).filter(|ix| is_violated(*ix));
+    let refused = violations().filter_map(|ix| match (system_for(ix), &paths[ix]) {
+        ((system, instance), Some(path)) => Unsupported::at_end(system, path, instance, ix),
+        // Without a path, any refusal may be the finding.
+        ((system, _), None) => {
+            Some(Unsupported { refusal: refusal.clone().or_else(|| system.refusal())?, trace: None })
+        }
+    });
+    if let Some(first) = refused.min_by_key(|one| one.trace.as_ref().map_or(usize::MAX, |trace| trace.steps.len())) {
+        return CheckResult { check, conclusion: CheckConclusion::Unsupported(Box::new(first)) };
+    }
     let trace_of = |(property_ix, path): (usize, &Option<Path>)| {
         let (system, instance) = system_for(property_ix);
         Some(Trace::of(system, path.as_ref()?, instance, property_ix))
     };
     let mut traces: Vec<Option<Trace>> = paths.iter().enumerate().map(trace_of).collect();
-    let mut failures = judge(&properties, &expected, check.lock, &exploration);
+    let mut failures = failures_of(&properties, &expected, check.lock, &decisions);
     for (property_ix, trace) in traces.iter().enumerate() {
         let shape = check.shapes.get(&properties[property_ix].name);
         failures.extend(trace.iter().zip(shape).filter_map(|(trace, shape)| another_shape(property_ix, shape, trace)));
     }
     // A panic is never the violation that a check expects.
-    for (property_ix, trace) in traces.iter().enumerate() {
-        let panicked = trace.as_ref().filter(|trace| Evidence::is_of_panic(&trace.evidence));
-        if let (Some(trace), Expected::Violated { .. }) = (panicked, expected[property_ix]) {
-            failures.push(Failure::Violated { property_ix, steps: trace.steps.len() as u32 });
+    for (property_ix, path) in paths.iter().enumerate() {
+        let is_expected = matches!(expected[property_ix], Expected::Violated { .. });
+        let path = path.as_ref().filter(|_| is_expected && properties[property_ix].name != HANDLERS_BEHAVE);
+        if let Some(path) = path.filter(|path| breakdown(system_for(property_ix).0, path, property_ix).is_some()) {
+            failures.push(Failure::Violated { property_ix, steps: path.steps.len() as u32 });
         }
     }
     // Analysing a violation needs more searches, so do it only for failures, and within the limits.
@@ -175,7 +182,7 @@ pub(crate) fn search_with(
     let should_continue = || is_in_time() && !memory.is_exhausted() && !progress.interrupted();
     let bounds = Bounds::new(&should_continue, check.limits.memory_bytes);
     let is_read = |property_ix: usize| {
-        exploration.refused.is_none() && failures.iter().any(|failure| failure.property_ix() == Some(property_ix))
+        decisions.first().unsound.is_none() && failures.iter().any(|failure| failure.property_ix() == Some(property_ix))
     };
     for (property_ix, (trace, path)) in traces.iter_mut().zip(&paths).enumerate() {
         if let (Some(path), true) = (path, is_read(property_ix)) {
@@ -184,59 +191,74 @@ pub(crate) fn search_with(
             });
         }
     }
-    if let Some(refused) = &exploration.refused {
+    if let Some(refused) = &decisions.first().unsound {
         // Confirmed findings stand. The other failures are only consequences of this one.
         failures.retain(|failure| matches!(failure, Failure::Violated { .. } | Failure::WitnessReached { .. }));
         failures.push(Failure::Unsound { sentence: refused.clone() });
     }
-    failures.extend(complaints.into_iter().map(|sentence| Failure::Unsound { sentence }));
+    failures.extend(problems.iter().map(|problem| Failure::Unsound { sentence: format!("audit: {problem}") }));
     if check.undecided_allowed {
         failures.retain(|failure| failure.exit() != Exit::Undecided);
     }
-    for (finding, path) in exploration.findings.iter_mut().zip(&paths) {
+    for (finding, path) in decisions.findings_mut().iter_mut().zip(&paths) {
         if let (Some(Finding { depth, path: Some(_) }), Some(path)) = (finding, path) {
             *depth = path.steps.len() as u32;
         }
     }
-    exploration.statistics.elapsed_us += (building + searched_at.elapsed()).as_micros() as u64;
-    let outcome = Outcome { properties, expected, exploration, traces, failures, fingerprint };
-    Checked { check, conclusion: Conclusion::Searched(Box::new(outcome)) }
+    decisions.first_mut().statistics.elapsed_us += (building + searched_at.elapsed()).as_micros() as u64;
+    let outcome = CheckOutcome {
+        properties,
+        expected,
+        decisions,
+        traces,
+        failures,
+        fingerprint,
+        warnings,
+        census,
+        not_explored,
+        observation,
+    };
+    CheckResult { check, conclusion: CheckConclusion::Searched(Box::new(outcome)) }
 }
 
 /// The result of an abandoned search: its statistics so far and, if known, why it did not finish.
-pub fn left_behind(
-    check: Check,
+pub(crate) fn abandoned(
+    check: CheckRequest,
     entry: &dyn Entry,
     statistics: Statistics,
     cut: StopReason,
     sentence: Option<String>,
-) -> Checked {
+) -> CheckResult {
     let properties = entry.properties().into_iter().chain([handlers_behave()]).collect();
     let mut outcome = unfinished(&check, properties, statistics, cut);
     outcome.failures.splice(..0, sentence.map(|sentence| Failure::NoReturn { cut, sentence }));
-    Checked { check, conclusion: Conclusion::Searched(Box::new(outcome)) }
+    CheckResult { check, conclusion: CheckConclusion::Searched(Box::new(outcome)) }
 }
 
 /// The outcome of a search that has decided nothing.
 pub(super) fn unfinished(
-    check: &Check,
+    check: &CheckRequest,
     properties: Vec<PropertyCard>,
     statistics: Statistics,
     cut: StopReason,
-) -> Outcome {
+) -> CheckOutcome {
     let expected: Vec<Expected> = properties.iter().map(|property| check.expected(property)).collect();
-    let exploration = Exploration {
-        ended: Ended::Cut(cut),
-        findings: vec![None; properties.len()],
-        graph_cut: None,
-        future: None,
-        unpreserved: PropertySet::EMPTY,
-        refused: None,
-        statistics,
-        effort: Effort::default(),
-    };
-    let (failures, traces) = (judge(&properties, &expected, None, &exploration), vec![None; properties.len()]);
-    Outcome { properties, expected, exploration, traces, failures, fingerprint: None }
+    let search = SearchRun::new(Method::Full, Ended::Cut(cut), PropertySet::ALL, statistics);
+    let decisions = Decisions::new(search, vec![None; properties.len()]);
+    let (failures, traces) = (failures_of(&properties, &expected, None, &decisions), vec![None; properties.len()]);
+    let (fingerprint, warnings, census, not_explored, observation) = Default::default();
+    CheckOutcome {
+        properties,
+        expected,
+        decisions,
+        traces,
+        failures,
+        fingerprint,
+        warnings,
+        census,
+        not_explored,
+        observation,
+    }
 }
 
 /// The same instance with ignored messages consumed. Deadlock and liveness traces use it.
@@ -245,25 +267,8 @@ fn consuming(instance: &Instance) -> Instance {
     Instance { environment, ..instance.clone() }
 }
 
-/// Adds what is not explored, and what is known about the observation of real nodes, to the claim of `handlers-behave`.
-/// [`Outcome`] cannot get fields for them: [`Outcome::not_explored`] and [`Outcome::observation`] read them from there.
-fn with_limits(
-    mut properties: Vec<PropertyCard>,
-    not_explored: &[&str],
-    observation: Option<Observation>,
-) -> Vec<PropertyCard> {
-    if let Some(card) = properties.iter_mut().find(|card| card.name == HANDLERS_BEHAVE) {
-        let omitted =
-            not_explored.iter().map(|phrase| format!("{}{}", Outcome::NOT_EXPLORED, phrase.replace(';', ",")));
-        for clause in omitted.chain(observation.map(|observation| observation.clause().to_owned())) {
-            card.about = format!("{}; {clause}", card.about);
-        }
-    }
-    properties
-}
-
 /// The settings that must match for a checkpoint to be resumed.
-fn identity(check: &Check, entry: &dyn Entry, properties: &[PropertyCard]) -> Json {
+fn identity(check: &CheckRequest, entry: &dyn Entry, properties: &[PropertyCard]) -> Json {
     let properties: Vec<String> = properties.iter().map(|card| format!("{} ({:?})", card.name, card.kind)).collect();
     let mut identity = json!({ "instance": check.instance, "properties": properties });
     identity["instance"]["protocol"] = original_name(entry).into();

@@ -7,33 +7,27 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::checked::{Checked, Conclusion, Outcome};
+use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use super::judge::Failure;
 use super::search::{Hardware, Policy, RunOptions, search_with};
 use super::warning::{Warning, may_be_the_claim};
 use crate::auto::Searches;
 use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
 use crate::engine::{
-    Ended, Frontier, Limits, Method, Paths, Progress, Settings, Statistics, StopReason, StopWhen, Verdict, explore,
+    Ended, Frontier, Limits, Method, Paths, Progress, Settings, Statistics, StopReason, StopWhen, Verdict, decide,
 };
-use crate::spec::Check;
+use crate::spec::CheckRequest;
 
 /// The calls of handlers are compared in the first levels, up to this many states, because all must be kept in memory.
 const COMPARED_STATES: u64 = 1 << 20;
 
-impl Checked {
-    /// What the check has not tested. [`search`](super::search) finds the properties that had nothing to judge.
-    /// [`Runner::of`](super::Runner::of) also finds unused deviations and assumptions.
-    pub fn warnings(&self) -> Vec<Warning> {
-        self.check.warnings()
-    }
-
+impl CheckResult {
     /// Why a property that holds is not tested, if it is not.
-    pub fn not_tested(&self, property_ix: usize) -> Option<String> {
+    pub(crate) fn not_tested(&self, property_ix: usize) -> Option<String> {
         let outcome = self.outcome().filter(|outcome| outcome.verdict(property_ix) == Verdict::Holds)?;
-        self.warnings().into_iter().find_map(|warning| match warning {
+        self.warnings().iter().find_map(|warning| match warning {
             Warning::NotTested { property, reason } => {
-                (property == outcome.properties[property_ix].name).then(|| reason.to_string())
+                (*property == outcome.properties[property_ix].name).then(|| reason.to_string())
             }
             Warning::NeverActed { .. } => Some("the deviation never acted".to_owned()),
             _ => None,
@@ -50,8 +44,8 @@ impl Checked {
     /// Makes a check without a spec undecided if it has not tested what the user asked for: its deviations, a property
     /// that was selected by name, or any property.
     pub(crate) fn require_tests(&mut self, are_selected: bool) {
-        let (warnings, tests_nothing) = (self.warnings(), self.tests_nothing());
-        let (Conclusion::Searched(outcome), false) = (&mut self.conclusion, self.check.undecided_allowed) else {
+        let (warnings, tests_nothing) = (self.warnings().to_vec(), self.tests_nothing());
+        let (CheckConclusion::Searched(outcome), false) = (&mut self.conclusion, self.check.undecided_allowed) else {
             return;
         };
         let failure = |warning| match warning {
@@ -80,19 +74,19 @@ pub(super) struct Repetition<'a> {
 
 impl Repetition<'_> {
     /// Adds a warning if the deviations of a check never acted, and one for each assumption that removed nothing.
-    pub(crate) fn warn_of_unused(&self, checked: &mut Checked) {
-        let Checked { check, conclusion: Conclusion::Searched(outcome) } = checked else { return };
-        let (mut warnings, deviations) = (check.warnings(), check.instance.deviations.clone());
-        if !outcome.exploration.has_seen_all() || outcome.exploration.refused.is_some() {
-            warnings.extend(self.of_proved_deviations(check, outcome));
-            check.set_warnings(&warnings);
+    pub(crate) fn warn_of_unused(&self, checked: &mut CheckResult) {
+        let CheckResult { check, conclusion: CheckConclusion::Searched(outcome) } = checked else { return };
+        let (mut warnings, deviations) = (Vec::new(), check.instance.deviations.clone());
+        if !outcome.decisions.has_seen_all() || outcome.decisions.first().unsound.is_some() {
+            let warning = self.of_proved_deviations(check, outcome);
+            outcome.warnings.extend(warning);
             return;
         }
         if !deviations.is_empty() && outcome.fingerprint.is_some() {
             let correct = Instance { deviations: Vec::new(), ..check.instance.clone() };
             let looks_same =
                 self.search(check, correct.clone(), outcome).is_some_and(|other| other.is_same_run(outcome));
-            let totals = outcome.exploration.statistics.widths.iter().scan(0, |total, width| {
+            let totals = outcome.decisions.statistics().widths.iter().scan(0, |total, width| {
                 *total += width;
                 Some(*total)
             });
@@ -102,24 +96,24 @@ impl Repetition<'_> {
             }
         }
         let assumptions = check.instance.environment.protocol_assumptions();
-        let none_acted = outcome.exploration.statistics.ruled_out.iter().all(|steps| *steps == 0);
+        let none_acted = outcome.decisions.statistics().ruled_out.iter().all(|steps| *steps == 0);
         for assumption in &assumptions {
             // The statistics do not say which of several assumptions ruled out a step.
             if none_acted || assumptions.len() > 1 && self.is_same_without(assumption, check, outcome) {
                 warnings.push(Warning::UnusedAssumption { assumption: assumption.clone() });
             }
         }
-        check.set_warnings(&warnings);
+        outcome.warnings.extend(warnings);
     }
 
     /// Whether no handler gives another result in the `correct` instance. Equal values and counts do not show that: a
     /// deviation may send a message twice that is ignored the second time.
-    fn calls_agree(&self, check: &Check, correct: &Instance, limits: Limits) -> bool {
+    fn calls_agree(&self, check: &CheckRequest, correct: &Instance, limits: Limits) -> bool {
         let settings =
             Settings { threads: self.threads, limits, paths: Paths::None, remember_all: true, ..Settings::default() };
         let calls = |instance: &Instance| {
             let system = self.entry.build_reduced(instance, check.reductions).ok()?;
-            let ended = explore(&*system, &settings, self.progress).ended;
+            let ended = decide(&*system, &settings, self.progress).first().ended;
             matches!(ended, Ended::Complete | Ended::Cut(StopReason::Depth | StopReason::States))
                 .then(|| system.hashed_calls())
         };
@@ -132,11 +126,11 @@ impl Repetition<'_> {
     /// If the reduced search has proved something without a violation: whether the deviations act. Most do so early,
     /// which a short full search shows. Otherwise the reduced search is compared with that of the correct protocol. A
     /// difference there is no proof, because it also calls handlers as no real run does.
-    fn of_proved_deviations(&self, check: &Check, outcome: &Outcome) -> Option<Warning> {
+    fn of_proved_deviations(&self, check: &CheckRequest, outcome: &CheckOutcome) -> Option<Warning> {
         let deviations = Some(check.instance.deviations.clone()).filter(|names| !names.is_empty())?;
         let verdicts = || (0..outcome.properties.len()).map(|ix| (ix, outcome.verdict(ix)));
         let is_proved = |(ix, verdict): &(usize, Verdict)| {
-            *verdict == Verdict::Holds && outcome.exploration.method_of(*ix) == Method::Reduced
+            *verdict == Verdict::Holds && outcome.decisions.deciding(*ix).method == Method::Reduced
         };
         if !verdicts().any(|it| is_proved(&it)) || verdicts().any(|(_, verdict)| verdict == Verdict::Violated) {
             return None;
@@ -148,7 +142,7 @@ impl Repetition<'_> {
         let fingerprint = |instance: &Instance| {
             let system = self.entry.build_for(&[], instance, check.reductions).ok()?;
             let searches = Searches::new(self.entry, instance).by(Method::Reduced).with(check.reductions).compared();
-            searches.explore(&*system, &settings, self.progress).ok()?.fingerprint()
+            searches.decide(&*system, &settings, self.progress).ok()?.fingerprint()
         };
         self.calls_agree(check, &correct, Limits { states: Some(COMPARED_STATES / 8), ..self.limits }).then(|| {
             match fingerprint(&check.instance).is_some_and(|deviant| fingerprint(&correct) == Some(deviant)) {
@@ -159,20 +153,21 @@ impl Repetition<'_> {
     }
 
     /// Without an assumption the graph can only grow, so it is the same if it has the same size.
-    fn is_same_without(&self, assumption: &str, check: &Check, outcome: &Outcome) -> bool {
+    fn is_same_without(&self, assumption: &str, check: &CheckRequest, outcome: &CheckOutcome) -> bool {
         let mut instance = check.instance.clone();
         instance.environment.assume.retain(|name| name != assumption);
-        let size = |outcome: &Outcome| {
-            let Statistics { distinct, generated, .. } = outcome.exploration.statistics;
-            (outcome.exploration.ended, distinct, generated)
+        let size = |outcome: &CheckOutcome| {
+            let Statistics { distinct, generated, .. } = *outcome.decisions.statistics();
+            (outcome.decisions.first().ended, distinct, generated)
         };
         self.search(check, instance, outcome).is_some_and(|other| size(&other) == size(outcome))
     }
 
     /// Searches another instance for as long as its levels have the sizes of those of `first`.
-    fn search(&self, check: &Check, instance: Instance, first: &Outcome) -> Option<Box<Outcome>> {
-        let Statistics { depth, widths, .. } = &first.exploration.statistics;
-        let check = Check { instance, limits: Limits { depth: Some(depth + 1), ..self.limits }, ..check.clone() };
+    fn search(&self, check: &CheckRequest, instance: Instance, first: &CheckOutcome) -> Option<Box<CheckOutcome>> {
+        let Statistics { depth, widths, .. } = first.decisions.statistics();
+        let check =
+            CheckRequest { instance, limits: Limits { depth: Some(depth + 1), ..self.limits }, ..check.clone() };
         let options =
             RunOptions { threads: self.threads, paths: Paths::None, stop_when: Some(StopWhen::Never), audit: false };
         let watch = LevelWatch {
@@ -182,8 +177,8 @@ impl Repetition<'_> {
             is_over: AtomicBool::new(false),
         };
         match search_with(check, self.entry, options, Policy::PLAIN, None, self.hardware, &watch).conclusion {
-            Conclusion::Searched(outcome) => Some(outcome),
-            Conclusion::Refused(_) | Conclusion::Skipped | Conclusion::OutOfTime => None,
+            CheckConclusion::Searched(outcome) => Some(outcome),
+            _ => None,
         }
     }
 }

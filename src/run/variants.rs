@@ -3,29 +3,31 @@
 use serde::Serialize;
 
 use super::board::Job;
-use super::checked::{Checked, Outcome};
-use super::runner::{Listener, Runner};
+use super::checked::{CheckOutcome, CheckResult};
+use super::runner::{EventListener, Runner};
+use super::unsupported::Unsupported;
 use crate::cluster::Entry;
+pub use crate::compat::variants::*;
 use crate::engine::{Limits, Paths, StopWhen, Verdict};
 use crate::exit::Exit;
 use crate::memory::Ceiling;
 use crate::model::DeviationCard;
 use crate::project::recipes::Recipes;
 use crate::project::{Error, ModelOptions, Workspace};
-use crate::spec::{Check, Size};
+use crate::spec::{CheckRequest, Size};
 
 /// Number of instances to try for a deviation, looking for one in which the correct protocol holds.
 const INSTANCES_MAX: usize = 3;
 
 /// The runs without and with a deviation.
-type Pair = [Checked; 2];
+type Pair = [CheckResult; 2];
 
 /// Each deviation of a protocol, with its runs.
-pub struct Variants(Vec<(DeviationCard, Pair)>);
+pub(crate) struct Trials(Vec<(DeviationCard, Pair)>);
 
-impl Variants {
+impl Trials {
     /// The pairs among the checks of a run that was abandoned.
-    pub(crate) fn among(entry: &dyn Entry, checked: &[Checked]) -> Self {
+    pub(crate) fn among(entry: &dyn Entry, checked: &[CheckResult]) -> Self {
         let with_card = |pair: &Pair| {
             let card = entry.deviations().iter().find(|card| pair[1].check.instance.deviations == [card.name])?;
             Some((*card, pair.clone()))
@@ -34,15 +36,15 @@ impl Variants {
     }
 
     /// The deviations, in the protocol's order.
-    pub fn list(&self) -> Vec<Variant<'_>> {
-        self.0.iter().map(|(card, [plain, deviant])| Variant { card: *card, plain, deviant }).collect()
+    pub(crate) fn list(&self) -> Vec<Trial<'_>> {
+        self.0.iter().map(|(card, [plain, deviant])| Trial { card: *card, plain, deviant }).collect()
     }
 
     /// The exit code for all deviations.
-    pub fn exit(&self, undecided_allowed: bool) -> Exit {
+    pub(crate) fn exit(&self, undecided_allowed: bool) -> Exit {
         let interrupted = self.0.iter().map(|(_, [_, deviant])| deviant.exit()).find(|exit| *exit == Exit::Interrupted);
         let counts = |exit: &Exit| *exit != Exit::Undecided || !undecided_allowed;
-        self.list().iter().map(Variant::exit).filter(counts).fold(interrupted.unwrap_or(Exit::Expected), Exit::and)
+        self.list().iter().map(Trial::exit).filter(counts).fold(interrupted.unwrap_or(Exit::Expected), Exit::and)
     }
 }
 
@@ -51,14 +53,14 @@ impl Variants {
 ///
 /// # Errors
 /// If the protocol is unknown or has no deviations, or if `model` or a spec is invalid.
-pub fn compare(
+pub(crate) fn try_each(
     workspace: Workspace<'_>,
     protocol: &str,
     model: &ModelOptions,
     limits: Limits,
     runner: Runner<'_>,
-    listen: Listener<'_>,
-) -> Result<Variants, Error> {
+    listen: EventListener<'_>,
+) -> Result<Trials, Error> {
     let entry = workspace.protocol(protocol)?;
     if !model.deviations().is_empty() {
         return Err(Error::Usage("`variants` runs each deviation in turn; remove --deviation".to_owned()));
@@ -74,19 +76,19 @@ pub fn compare(
             none if none.is_empty() => vec![&given],
             some => some,
         };
-    let instances: Vec<Vec<&Check>> = cards.iter().map(instances).collect();
+    let instances: Vec<Vec<&CheckRequest>> = cards.iter().map(instances).collect();
     let mut found: Vec<Option<Pair>> = cards.iter().map(|_| None).collect();
     let _ceiling = Ceiling::new(limits.memory_bytes);
     let runner = runner.paths(Paths::None).stop_when(StopWhen::Never);
     for round in 0..INSTANCES_MAX {
         let is_open = |ix: usize| found[ix].as_ref().is_none_or(|pair| is_unfair(&cards[ix], pair));
-        let open: Vec<(usize, &Check)> = (0..cards.len())
+        let open: Vec<(usize, &CheckRequest)> = (0..cards.len())
             .filter(|ix| is_open(*ix))
             .filter_map(|ix| Some((ix, *instances[ix].get(round)?)))
             .collect();
         let pairs = open.iter().flat_map(|(ix, check)| pair(&cards[*ix], check, limits));
-        let jobs: Vec<Job<'_>> = pairs.map(|check| Job::new(check, entry)).collect();
-        let mut checked = runner.run(&jobs, listen).into_iter();
+        let jobs: Vec<Job<'_>> = pairs.map(|check| Job::of(check, entry)).collect();
+        let mut checked = runner.check_all(&jobs, listen).into_iter();
         for (ix, _) in &open {
             let (Some(plain), Some(deviant)) = (checked.next(), checked.next()) else { break };
             let pair = [plain, deviant];
@@ -96,16 +98,16 @@ pub fn compare(
             }
         }
     }
-    Ok(Variants(cards.iter().copied().zip(found).filter_map(|(card, pair)| Some((card, pair?))).collect()))
+    Ok(Trials(cards.iter().copied().zip(found).filter_map(|(card, pair)| Some((card, pair?))).collect()))
 }
 
 /// Whether the instance fails to test the deviation: the protocol fails there without it, or it never acts.
 fn is_unfair(card: &DeviationCard, [plain, deviant]: &Pair) -> bool {
-    matches!(Variant { card: *card, plain, deviant }.caught(), Caught::FailsWithout | Caught::NeverActed)
+    matches!(Trial { card: *card, plain, deviant }.caught(), Caught::FailsWithout | Caught::NeverActed)
 }
 
 /// The instance of a check without the deviation and with it.
-fn pair(card: &DeviationCard, check: &Check, given: Limits) -> [Check; 2] {
+fn pair(card: &DeviationCard, check: &CheckRequest, given: Limits) -> [CheckRequest; 2] {
     let mut check = check.clone();
     // Ignore the expectations and check every property.
     check.expect.clear();
@@ -128,13 +130,13 @@ fn pair(card: &DeviationCard, check: &Check, given: Limits) -> [Check; 2] {
 
 /// A deviation, and the same instance without it and with it.
 #[derive(Debug)]
-pub struct Variant<'a> {
+pub(crate) struct Trial<'a> {
     /// The deviation.
-    pub card: DeviationCard,
+    pub(crate) card: DeviationCard,
     /// Without it.
-    pub plain: &'a Checked,
+    pub(crate) plain: &'a CheckResult,
     /// With it.
-    pub deviant: &'a Checked,
+    pub(crate) deviant: &'a CheckResult,
 }
 
 /// How a deviation came out.
@@ -154,9 +156,9 @@ pub enum Caught {
     Undecided,
 }
 
-impl Variant<'_> {
+impl Trial<'_> {
     /// Whether it breaks what it names, and the protocol without it does not.
-    pub fn caught(&self) -> Caught {
+    pub(crate) fn caught(&self) -> Caught {
         let (Some(plain), Some(deviant)) = (self.plain.outcome(), self.deviant.outcome()) else {
             return Caught::Undecided;
         };
@@ -180,16 +182,22 @@ impl Variant<'_> {
 
     /// If the deviation breaks its property, but a limit ended the search of the correct protocol: the depth up to
     /// which the correct protocol has no violation.
-    pub fn plain_depth(&self) -> Option<u32> {
+    pub(crate) fn plain_depth(&self) -> Option<u32> {
         let plain = self.plain.outcome().filter(|_| self.caught() == Caught::AsNamed)?;
         let ix = plain.properties.iter().position(|card| Some(card.name.as_str()) == self.card.breaks)?;
-        plain.exploration.clear_steps(ix, plain.properties[ix].kind)
+        plain.decisions.clear_steps(ix, plain.properties[ix].kind)
+    }
+
+    /// The limit of the tool that the model has hit, with the deviation or without it.
+    pub(crate) fn unsupported(&self) -> Option<&Unsupported> {
+        self.plain.unsupported().or(self.deviant.unsupported())
     }
 
     /// The exit code for this deviation.
-    pub fn exit(&self) -> Exit {
+    pub(crate) fn exit(&self) -> Exit {
         match (self.caught(), self.card.breaks) {
-            _ if self.plain.conclusion.is_panic() || self.deviant.conclusion.is_panic() => Exit::Internal,
+            _ if [self.plain, self.deviant].iter().any(|one| one.exit() == Exit::Internal) => Exit::Internal,
+            _ if self.unsupported().is_some() => Exit::Usage,
             (Caught::AsNamed, _) => Exit::Expected,
             (Caught::NeverActed, None) | (Caught::Undecided, _) => Exit::Undecided,
             (Caught::NotAsNamed | Caught::FailsWithout | Caught::NeverActed, _) => Exit::Differs,
@@ -198,11 +206,11 @@ impl Variant<'_> {
 }
 
 /// Whether the deviation breaks a property. The correct protocol must be clear for at least as many steps.
-fn broken(plain: &Outcome, deviant: &Outcome, ix: usize) -> Caught {
+fn broken(plain: &CheckOutcome, deviant: &CheckOutcome, ix: usize) -> Caught {
     let kind = plain.properties[ix].kind;
     match (deviant.verdict(ix), plain.verdict(ix)) {
         (Verdict::Violated, Verdict::Violated) => Caught::FailsWithout,
-        (Verdict::Violated, Verdict::Undecided(_)) if plain.exploration.clear_steps(ix, kind) < deviant.steps(ix) => {
+        (Verdict::Violated, Verdict::Undecided(_)) if plain.decisions.clear_steps(ix, kind) < deviant.steps(ix) => {
             Caught::Undecided
         }
         (Verdict::Violated, _) => Caught::AsNamed,

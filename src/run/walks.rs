@@ -4,13 +4,14 @@ use std::time::Instant;
 
 use serde::{Deserialize, Serialize};
 
+use super::unsupported::Unsupported;
 use crate::cluster::{Entry, Instance};
 use crate::engine::{Limits, Path};
 use crate::exit::Exit;
 use crate::simulate::tally::{self, Tally};
-use crate::simulate::{Meeting, Progress, Quantity, Settings, Simulation, Stopped, Strategy, Walks};
+use crate::simulate::{Hit, Progress, Quantity, Simulation, Stopped, WalkPlan, WalkSettings, WalkStrategy};
 use crate::sort::Arrange;
-use crate::spec::{Check, Expected, nearest};
+use crate::spec::{CheckRequest, Expected, nearest};
 use crate::system::{ActionKind, Explain, PropertyCard, PropertySet, ShowsIn};
 use crate::trace::{Code, Trace, analysed, canonical, minimise};
 
@@ -33,11 +34,22 @@ pub struct ReportOptions {
 
 /// A check and the result of its walks.
 #[derive(Clone, Debug)]
-pub struct Simulated {
+pub(crate) struct WalkResult {
     /// The check.
-    pub check: Check,
-    /// The result, or the reason why the instance cannot be built.
-    pub walked: Result<Walked, String>,
+    pub(crate) check: CheckRequest,
+    /// The result, or why there is none.
+    pub(crate) walked: Result<Walked, NotWalked>,
+}
+
+/// Why the walks of a check have no result.
+#[derive(Clone, Debug, thiserror::Error, Serialize, Deserialize)]
+#[serde(untagged)]
+pub(crate) enum NotWalked {
+    /// The instance cannot be built, or a walk cannot be repeated.
+    #[error("{0}")]
+    Rejected(String),
+    #[error("{0}")]
+    Unsupported(Box<Unsupported>),
 }
 
 /// The result of the walks of a check. Lists are indexed by property.
@@ -76,30 +88,30 @@ pub struct WalkFinding {
 ///
 /// # Errors
 /// If there is no quantity of that name; the message has the known names.
-pub fn run_walks(
-    check: Check,
+pub(crate) fn walk_check(
+    check: CheckRequest,
     entry: &dyn Entry,
-    settings: &Settings,
+    settings: &WalkSettings,
     quantities: &[String],
     reporting: ReportOptions,
     progress: &dyn Progress,
-) -> Result<Simulated, String> {
+) -> Result<WalkResult, String> {
     let system = match entry.build(&check.instance) {
         Ok(system) => system,
-        Err(sentence) => return Ok(Simulated { check, walked: Err(sentence) }),
+        Err(sentence) => return Ok(WalkResult { check, walked: Err(NotWalked::Rejected(sentence)) }),
     };
     let read = quantities.iter().map(|name| quantity(&*system, name)).collect::<Result<_, _>>()?;
-    let settings = Settings { quantities: read, ..settings.clone() };
+    let settings = WalkSettings { quantities: read, ..settings.clone() };
     Ok(match take_walks(&check, entry, system, &settings, progress) {
         Ok((system, simulation)) => conclude_walks(check, entry, &*system, simulation, quantities, reporting),
-        Err(sentence) => Simulated { check, walked: Err(sentence) },
+        Err(sentence) => WalkResult { check, walked: Err(NotWalked::Rejected(sentence)) },
     })
 }
 
 /// The walks of a check. Those that estimate evaluate no liveness, because they must not end early.
-pub(crate) fn walks_of<'a>(check: &Check, settings: &'a Settings) -> Walks<'a> {
+pub(crate) fn walks_of<'a>(check: &CheckRequest, settings: &'a WalkSettings) -> WalkPlan<'a> {
     let judged = if settings.walk_on { PropertySet::EMPTY } else { PropertySet::ALL };
-    Walks::new(settings).within(check.limits).judging(judged, check.fairness)
+    WalkPlan::new(settings).within(check.limits).judging(judged, check.fairness)
 }
 
 /// Takes the walks of a check, and returns the system that their paths belong to.
@@ -107,14 +119,14 @@ pub(crate) fn walks_of<'a>(check: &Check, settings: &'a Settings) -> Walks<'a> {
 /// Walks fill the tables of a system without end. If they depend on nothing but their numbers, they continue in a new
 /// system whenever the tables reach half of the memory.
 pub(crate) fn take_walks(
-    check: &Check,
+    check: &CheckRequest,
     entry: &dyn Entry,
     mut system: Box<dyn Explain>,
-    settings: &Settings,
+    settings: &WalkSettings,
     progress: &dyn Progress,
 ) -> Result<(Box<dyn Explain>, Simulation), String> {
     let is_divisible =
-        settings.quantities.is_empty() && settings.strategy != Strategy::Coverage && check.limits.states.is_none();
+        settings.quantities.is_empty() && settings.strategy != WalkStrategy::Coverage && check.limits.states.is_none();
     let memory_bytes = check.limits.memory_bytes.map(|bytes| if is_divisible { bytes / 2 } else { bytes });
     let (started, mut left, mut tallies) = (Instant::now(), settings.clone(), Vec::new());
     loop {
@@ -139,17 +151,22 @@ pub(crate) fn take_walks(
 
 /// Turns the findings of walks through `system` into counterexamples.
 pub(crate) fn conclude_walks(
-    check: Check,
+    check: CheckRequest,
     entry: &dyn Entry,
     system: &dyn Explain,
     simulation: Simulation,
     quantities: &[String],
     reporting: ReportOptions,
-) -> Simulated {
+) -> WalkResult {
     let properties = system.properties().to_vec();
     let found = report_violations(system, &simulation, &check.instance, reporting);
     if let Some(sentence) = found.iter().find_map(|(_, path)| system.confirm_path(&path.states, &path.steps).err()) {
-        return Simulated { check, walked: Err(sentence) };
+        return WalkResult { check, walked: Err(NotWalked::Rejected(sentence)) };
+    }
+    let refused =
+        |(found, path): &(WalkFinding, Path)| Unsupported::at_end(system, path, &check.instance, found.property_ix);
+    if let Some(unsupported) = found.iter().find_map(refused) {
+        return WalkResult { check, walked: Err(NotWalked::Unsupported(Box::new(unsupported))) };
     }
     let analysed_finding = |(found, path): (WalkFinding, Path)| {
         let trace = analysed(found.trace, system, &path, Some(entry), NO_RETURN_STATES_MAX);
@@ -162,7 +179,7 @@ pub(crate) fn conclude_walks(
         simulation,
         properties,
     };
-    Simulated { check, walked: Ok(walked) }
+    WalkResult { check, walked: Ok(walked) }
 }
 
 /// The quantity of this name: `steps`, a kind of action, an observable or a property.
@@ -201,12 +218,12 @@ fn report_violations(
 ) -> Vec<(WalkFinding, Path)> {
     let is_violation = |property_ix: usize| !system.properties()[property_ix].kind.is_witness();
     let mut reported: Vec<(WalkFinding, Path)> = Vec::new();
-    for meeting in simulation.meetings.iter().filter(|meeting| is_violation(meeting.property_ix)) {
-        let is_first = reported.iter().all(|(other, _)| other.property_ix != meeting.property_ix);
+    for hit in simulation.meetings.iter().filter(|hit| is_violation(hit.property_ix)) {
+        let is_first = reported.iter().all(|(other, _)| other.property_ix != hit.property_ix);
         if !is_first && !reporting.all {
             continue;
         }
-        let one = report_violation(system, meeting, instance, reporting.minimise);
+        let one = report_violation(system, hit, instance, reporting.minimise);
         let same = |(other, _): &&mut (WalkFinding, Path)| {
             let actions = |reported: &WalkFinding| {
                 reported.trace.steps.iter().map(|step| step.action.clone()).collect::<Vec<_>>()
@@ -222,8 +239,8 @@ fn report_violations(
     reported
 }
 
-fn report_violation(system: &dyn Explain, meeting: &Meeting, instance: &Instance, small: bool) -> (WalkFinding, Path) {
-    let Meeting { property_ix, walk, ref path } = *meeting;
+fn report_violation(system: &dyn Explain, hit: &Hit, instance: &Instance, small: bool) -> (WalkFinding, Path) {
+    let Hit { property_ix, walk, ref path } = *hit;
     let shown = if small {
         minimise(system, path, instance, property_ix)
     } else {
@@ -241,13 +258,13 @@ fn report_violation(system: &dyn Explain, meeting: &Meeting, instance: &Instance
     (reported, shown)
 }
 
-impl Simulated {
+impl WalkResult {
     /// The exit code for this check. Walks cannot prove absence: an expected finding that no walk hit is undecided, and
     /// an expected absence passes.
     ///
     /// Reaching a state or memory limit makes the run undecided, as in a search, because fewer walks ran than
     /// requested. A time limit is the usual way to size a simulation, so it counts only if no walk ran.
-    pub fn exit(&self) -> Exit {
+    pub(crate) fn exit(&self) -> Exit {
         match self.walked.as_ref().map(Walked::exit) {
             Err(_) => Exit::Usage,
             Ok(Exit::Undecided) if self.check.undecided_allowed => Exit::Expected,

@@ -4,10 +4,10 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::auto::Searched;
+use crate::auto::Decided;
 use crate::cluster::Entry;
-use crate::engine::{Limits, Method, Paths, Progress, Settings, StopWhen, Verdict, explore};
-use crate::spec::Check;
+use crate::engine::{Limits, Method, Paths, Progress, Settings, StopWhen, Verdict, decide};
+use crate::spec::CheckRequest;
 use crate::system::{Explain, Oversight, PropertyKind, PropertySet, ShowsIn, Vacuity};
 
 /// If the search with a deviation needs more states than this, the property counts as tested.
@@ -120,21 +120,21 @@ pub(super) fn may_be_the_claim(reason: Vacuity, kind: PropertyKind) -> bool {
 
 /// The warnings about the properties that hold in a search of `system`.
 pub(super) fn warnings_of(
-    check: &Check,
+    check: &CheckRequest,
     entry: &dyn Entry,
     system: &dyn Explain,
-    searched: &Searched,
+    searched: &Decided,
     progress: &dyn Progress,
 ) -> Vec<Warning> {
     let retransmission = entry.retransmission().filter(|_| check.instance.environment.keeps_delivered());
-    let (exploration, mut warnings) = (searched.exploration(), Vec::new());
+    let (decisions, mut warnings) = (searched.decisions(), Vec::new());
     let cards = system.properties().iter().enumerate();
-    for (ix, card) in cards.filter(|(ix, card)| exploration.verdict(*ix, card.kind) == Verdict::Holds) {
+    for (ix, card) in cards.filter(|(ix, card)| decisions.verdict(*ix, card.kind) == Verdict::Holds) {
         let is_certain = |reason: &Vacuity| {
             !may_be_the_claim(*reason, card.kind) || no_deviation_breaks(check, &card.name, entry, progress)
         };
         let vacuity =
-            if exploration.method_of(ix) == Method::Reduced { searched.vacuity(ix) } else { system.vacuity(ix) };
+            if decisions.deciding(ix).method == Method::Reduced { searched.vacuity(ix) } else { system.vacuity(ix) };
         if let Some(reason) = vacuity.filter(is_certain) {
             warnings.push(Warning::NotTested { property: card.name.clone(), reason });
         } else if let (Some(about), ShowsIn::Deadlock | ShowsIn::Graph) = (retransmission, card.kind.shows_in()) {
@@ -146,7 +146,7 @@ pub(super) fn warnings_of(
 }
 
 /// Whether a property holds in this instance with each of the deviations that are meant to break it.
-fn no_deviation_breaks(check: &Check, property: &str, entry: &dyn Entry, progress: &dyn Progress) -> bool {
+fn no_deviation_breaks(check: &CheckRequest, property: &str, entry: &dyn Entry, progress: &dyn Progress) -> bool {
     let aimed = entry.deviations().iter().filter(|card| card.breaks == Some(property));
     aimed.filter(|card| check.instance.deviations.iter().all(|name| name != card.name)).all(|card| {
         let mut instance = check.instance.clone();
@@ -163,6 +163,6 @@ fn no_deviation_breaks(check: &Check, property: &str, entry: &dyn Entry, progres
             fairness: check.fairness,
             remember_all: false,
         };
-        explore(&*system, &settings, progress).verdict(ix, cards[ix].kind) == Verdict::Holds
+        decide(&*system, &settings, progress).verdict(ix, cards[ix].kind) == Verdict::Holds
     })
 }

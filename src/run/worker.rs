@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::model::Reductions;
 use crate::project::SelectedProperties;
-use crate::spec::Check;
+use crate::spec::CheckRequest;
 use crate::system::{Explain, PropertyCard};
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -16,7 +16,7 @@ struct Job {
     revision: Option<String>,
 }
 
-pub(super) fn describe(check: &Check, entry: &dyn Entry, properties: &[PropertyCard]) -> String {
+pub(super) fn describe(check: &CheckRequest, entry: &dyn Entry, properties: &[PropertyCard]) -> String {
     let properties = properties.iter().map(|card| card.name.clone()).collect();
     let revision = entry.revision(&check.instance);
     let job = Job { instance: check.instance.clone(), reductions: check.reductions, properties, revision };

@@ -1,65 +1,110 @@
 //! The contents of a spec, as typed data.
 
+use std::path::Path;
+
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use super::Cell;
+use super::{Cell, Incident, is_like};
 use crate::cluster::Instance;
-use crate::engine::{Limits, StopWhen};
+use crate::engine::{Limits, Method, StopWhen};
 use crate::model::Reductions;
 use crate::system::{FairnessOverride, PropertyCard, PropertyKind, PropertySet, ShowsIn};
 
 /// A spec: one file of checks, usually for one protocol.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Manifest {
+pub(crate) struct ParsedSpec {
     /// The file name, as the user gave it.
-    pub file: String,
+    pub(crate) file: String,
     /// The default protocol of the checks.
-    pub protocol: Option<String>,
+    pub(crate) protocol: Option<String>,
     /// The checks, in file order. A sweep contributes its cells in the order of its axes.
-    pub checks: Vec<Check>,
+    pub(crate) checks: Vec<CheckRequest>,
+    /// The bug report that it reproduces.
+    pub(crate) incident: Option<Incident>,
+}
+
+impl ParsedSpec {
+    /// The name of its file, such as `etcd-22082`.
+    pub(crate) fn name(&self) -> String {
+        Path::new(&self.file).file_stem().unwrap_or_default().to_string_lossy().into_owned()
+    }
+
+    /// The default sizes for a single incident: they include its bug and its fix.
+    pub(crate) fn incident_sizes(&self) -> Vec<Size> {
+        let needed = self.checks.iter().filter(|check| ["bug", "fix"].contains(&check.name.as_str()));
+        needed.map(|check| check.size).chain([Size::Small]).collect()
+    }
+
+    /// The checks, with names for reports. Every incident has a `bug`, so its own name is added: `etcd-22082: bug`.
+    pub(crate) fn qualified(mut self) -> Self {
+        if self.incident.is_some() {
+            let name = self.name();
+            self.checks.iter_mut().for_each(|check| check.name = format!("{name}: {}", check.name));
+        }
+        self
+    }
 }
 
 /// One instance of a protocol, with the expected verdicts.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Check {
+pub(crate) struct CheckRequest {
     /// The name, unique in its file. For a cell, the name of the sweep followed by the cell's label.
-    pub name: String,
+    pub(crate) name: String,
     /// The file and line that define it. `None` if it was built from command-line options.
-    pub place: Option<(String, usize)>,
+    pub(crate) place: Option<(String, usize)>,
     /// Its position in a sweep, if it is a cell of one.
-    pub cell: Option<Cell>,
+    pub(crate) cell: Option<Cell>,
     /// How long it may take.
-    pub size: Size,
-    /// Tags for selecting it, followed by `alias:NAME` for each of its [aliases](Self::aliases), and by `search:WORD` if it
-    /// names a [method](Self::method). After a search,
-    /// entries for its [warnings](crate::run::Checked::warnings) follow.
-    pub tags: Vec<String>,
+    pub(crate) size: Size,
+    /// Tags for selecting it.
+    pub(crate) tags: Vec<String>,
+    /// Its former names, oldest first. They keep command lines and checkpoints working after a rename.
+    pub(crate) aliases: Vec<String>,
+    /// The kind of search that it asks for, if any.
+    pub(crate) method: Option<Method>,
     /// The instance to search.
-    pub instance: Instance,
+    pub(crate) instance: Instance,
     /// The limits of the search.
-    pub limits: Limits,
+    pub(crate) limits: Limits,
     /// Overrides the fairness that the properties declare.
-    pub fairness: FairnessOverride,
+    pub(crate) fairness: FairnessOverride,
     /// The reductions to apply.
-    pub reductions: Reductions,
+    pub(crate) reductions: Reductions,
     /// Whether the check passes if a limit leaves a property undecided.
-    pub undecided_allowed: bool,
+    pub(crate) undecided_allowed: bool,
     /// The expected verdicts, by property name.
-    pub expect: IndexMap<String, Expected>,
+    pub(crate) expect: IndexMap<String, Expected>,
     /// For expected violations: the steps that the counterexample must contain, in this order. Other steps may come
     /// between them. Each is a pattern for the text of an [`Action`](crate::system::Action), such as `crash acceptor*`
     /// or `deliver *Promise*`.
-    pub shapes: IndexMap<String, Vec<String>>,
+    pub(crate) shapes: IndexMap<String, Vec<String>>,
     /// The counts recorded by an earlier run.
-    pub lock: Option<Lock>,
+    pub(crate) lock: Option<Lock>,
     /// The source of a published count or trace length.
-    pub source: Option<String>,
+    pub(crate) source: Option<String>,
 }
 
-impl Check {
+impl CheckRequest {
+    /// Its oldest name, which names its checkpoint folder.
+    pub(crate) fn original_name(&self) -> &str {
+        self.aliases.first().unwrap_or(&self.name)
+    }
+
+    /// Whether its name or an alias matches a [pattern](is_like).
+    pub(crate) fn is_named(&self, pattern: &str) -> bool {
+        is_like(&self.name, pattern) || self.aliases.iter().any(|alias| is_like(alias, pattern))
+    }
+
+    /// Adds aliases. For a cell they end with its label, as its name does.
+    pub(super) fn with_aliases(mut self, aliases: &[&str]) -> Self {
+        let suffix = self.cell.as_ref().map(Cell::label).map_or_else(String::new, |label| format!(": {label}"));
+        self.aliases.extend(aliases.iter().map(|alias| format!("{alias}{suffix}")));
+        self
+    }
+
     /// The expected verdict of a property.
-    pub fn expected(&self, property: &PropertyCard) -> Expected {
+    pub(crate) fn expected(&self, property: &PropertyCard) -> Expected {
         self.expect.get(&property.name).copied().unwrap_or(Expected::of_kind(property.kind))
     }
 
@@ -70,7 +115,7 @@ impl Check {
 
     /// The expected verdict of a property that a reduction does not preserve. Any verdict passes unless the check names
     /// one.
-    pub fn expected_of_unpreserved(&self, property: &PropertyCard) -> Expected {
+    pub(crate) fn expected_of_unpreserved(&self, property: &PropertyCard) -> Expected {
         self.expect.get(&property.name).copied().unwrap_or(Expected::Anything)
     }
 
@@ -91,7 +136,7 @@ impl Check {
 
     /// When the search may stop early: once it has every expected finding, provided that one is a violation and no
     /// other expectation needs a complete search.
-    pub fn stop_when(properties: &[PropertyCard], expect: &[Expected]) -> StopWhen {
+    pub(crate) fn stop_when(properties: &[PropertyCard], expect: &[Expected]) -> StopWhen {
         let violation = expect.iter().any(|expected| matches!(expected, Expected::Violated { .. }));
         // Liveness is decided only after a complete search.
         let needs_all = |(expected, card): (&Expected, &PropertyCard)| {

@@ -5,11 +5,13 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
-use super::incident::{self, Incident};
+use super::incident;
 use super::names::Names;
 use super::reader::{Node, Reader, Words};
 use super::sweep::{self, Cell};
-use super::{Check, Lock, Manifest, Mistakes, Size, Source, environment, expect, fairness, instance, named, quantity};
+use super::{
+    CheckRequest, Lock, Mistakes, ParsedSpec, Size, Source, environment, expect, fairness, instance, named, quantity,
+};
 use crate::cluster::{Entry, Instance, accepted_names, find_entry};
 use crate::engine::{Limits, Method};
 use crate::model::{NetworkKind, Reductions};
@@ -53,15 +55,7 @@ type Seen = IndexMap<String, Range<usize>>;
 /// # Errors
 /// Returns all errors at once: an invalid value is treated as absent, and reading continues. Names in the checks of an
 /// unknown protocol are not validated.
-pub fn read(source: Source, catalogue: &[&dyn Entry]) -> Result<Manifest, Mistakes> {
-    read_with_incident(source, catalogue).map(|(manifest, _)| manifest)
-}
-
-/// Reads a spec and its `[incident]` table.
-///
-/// # Errors
-/// As [`read`].
-pub fn read_with_incident(source: Source, catalogue: &[&dyn Entry]) -> Result<(Manifest, Option<Incident>), Mistakes> {
+pub(crate) fn parse(source: Source, catalogue: &[&dyn Entry]) -> Result<ParsedSpec, Mistakes> {
     let file = source.name.clone();
     let place_known = !source.from_options;
     let (mut reader, root) = Reader::new(source)?;
@@ -75,7 +69,7 @@ fn manifest(
     file: &str,
     place_known: bool,
     catalogue: &[&dyn Entry],
-) -> Option<(Manifest, Option<Incident>)> {
+) -> Option<ParsedSpec> {
     let section = reader.section(root, MANIFEST_KEYS)?;
     let nodes = match section.get("check") {
         Some(node) => reader.list(node),
@@ -100,7 +94,7 @@ fn manifest(
     let protocol = protocol.map(|entry| entry.card().name.to_owned());
     let incident =
         section.get("incident").and_then(|node| incident::read(reader, node, &|name| seen.contains_key(name)));
-    Some((Manifest { file: file.to_owned(), protocol, checks }, incident))
+    Some(ParsedSpec { file: file.to_owned(), protocol, checks, incident })
 }
 
 /// Whether a check names its protocol, or sweeps over several.
@@ -133,7 +127,13 @@ impl<'c> SpecContext<'_, 'c> {
     }
 
     /// The check at `node`, or the cells of its sweep.
-    fn checks(&self, reader: &mut Reader, node: &Node, seen: &mut Seen, place: Option<(String, usize)>) -> Vec<Check> {
+    fn checks(
+        &self,
+        reader: &mut Reader,
+        node: &Node,
+        seen: &mut Seen,
+        place: Option<(String, usize)>,
+    ) -> Vec<CheckRequest> {
         let Some(section) = reader.section(node, CHECK_KEYS) else { return Vec::new() };
         let name = section.required(reader, "name", "this check").and_then(|node| unique(reader, node, seen));
         let aliases = section.get("aliases").map(|node| reader.list(node)).unwrap_or_default();
@@ -160,7 +160,7 @@ impl<'c> SpecContext<'_, 'c> {
         name: Option<&str>,
         cell: Option<Cell>,
         place: Option<(String, usize)>,
-    ) -> Option<Check> {
+    ) -> Option<CheckRequest> {
         let section = reader.section(node, CHECK_KEYS)?;
         let names = self.names(reader, node);
         let names = names.as_ref();
@@ -189,12 +189,14 @@ impl<'c> SpecContext<'_, 'c> {
             None => name?.to_owned(),
             Some(cell) => format!("{}: {}", name?, cell.label()),
         };
-        let mut check = Check {
+        let mut check = CheckRequest {
             name,
             place,
             cell,
             size: size.unwrap_or_default(),
             tags,
+            aliases: Vec::new(),
+            method: None,
             instance: Instance { protocol, params, deviations, environment },
             limits,
             fairness,
@@ -212,7 +214,7 @@ impl<'c> SpecContext<'_, 'c> {
                 let mistake = format!("the search `{}` has no exact counts and no shortest runs", method.word());
                 reader.wrong(&node.span, mistake, "remove `lock`, `at_most_steps` and `shape`, or use `full`");
             }
-            check.set_method(method);
+            check.method = Some(method);
         }
         Some(check)
     }

@@ -6,7 +6,6 @@
 //! | file | contains |
 //! |---|---|
 //! | `check` | checks as typed data |
-//! | `tags` | former names and warnings, which are stored among the tags |
 //! | `manifest` | the spec parser |
 //! | `sweep`, `condition` | sweeps, and conditions on their cells |
 //! | `incident` | the bug report that a spec reproduces |
@@ -37,15 +36,15 @@ mod project;
 mod quantity;
 mod reader;
 mod sweep;
-mod tags;
 #[cfg(test)]
 mod tests;
 
-pub use check::{Check, Expected, Lock, Manifest, Size};
+pub(crate) use check::{CheckRequest, ParsedSpec};
+pub use check::{Expected, Lock, Size};
 pub(crate) use environment::FAULT_KEYS;
 pub use incident::Incident;
 pub use lock::{Counted, lock};
-pub use manifest::{read, read_with_incident};
+pub(crate) use manifest::parse;
 pub use mapping::read_mapping;
 pub(crate) use mistake::Lines;
 pub use mistake::{Mistake, Mistakes, Place, Source};
@@ -56,10 +55,4 @@ pub use quantity::{duration, size};
 pub use quorate_core::nearest::{named, nearest};
 pub use sweep::{Axis, Cell};
 
-#[allow(deprecated)]
-pub use crate::deprecated::{Manner, Telling, Told, run_keeping};
-pub use crate::project::SelectedProperties;
-pub use crate::run::{
-    Checked, Conclusion, Failure, Outcome, ReportOptions, RunOptions, Simulated, WalkFinding, Walked, Warning, counts,
-    judge, left_behind, restrictions, run_walks, search as run,
-};
+pub use crate::compat::spec::*;

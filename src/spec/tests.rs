@@ -95,7 +95,7 @@ proptest! {
         let locked = lock(&text, &names.iter().map(counted).collect::<Vec<_>>()).unwrap();
         let read = read(Source::file("a.toml", locked.clone()), CATALOGUE).unwrap();
         prop_assert!(read.checks.iter().map(|check| &check.name).eq(&names));
-        let is_locked = |check: &Check| check.lock == Some(Lock { states: 7, depth: 3 });
+        let is_locked = |check: &CheckRequest| check.lock == Some(Lock { states: 7, depth: 3 });
         prop_assert!(read.checks.iter().all(is_locked));
         let without: String = locked.split_inclusive(ends).filter(|line| !line.starts_with("lock = ")).collect();
         prop_assert_eq!(without, text);

@@ -9,8 +9,7 @@ use rustc_hash::FxBuildHasher;
 
 use crate::cluster::{Entry, Instance};
 use crate::engine::{
-    Effort, Ended, Exploration, Finding, FutureSearch, Path, Phase, Progress, Settings, Statistics, StopReason,
-    StopWhen,
+    Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason, StopWhen,
 };
 use crate::model::Reductions;
 use crate::system::{Explain, PropertyCard, PropertySet, Successors, Vacuity};
@@ -195,11 +194,12 @@ impl<'a> Task<'a> {
     /// The result of a search that is responsible for the `decided` properties, with its findings minimised.
     pub(super) fn result(
         &self,
+        method: Method,
         ended: Ended,
         statistics: Statistics,
         decided: PropertySet,
         found: &Found,
-    ) -> FutureSearch {
+    ) -> Decisions {
         self.progress.phase(Phase::Explaining);
         let mut findings = vec![None; self.cards().len()];
         for (ix, path) in found.0.iter().filter(|(ix, _)| decided.contains(*ix)) {
@@ -215,22 +215,8 @@ impl<'a> Task<'a> {
                 path: self.settings.paths.include(kind).then_some(path),
             });
         }
-        let exploration = Exploration {
-            ended,
-            findings,
-            graph_cut: None,
-            unpreserved: self.all().without(decided),
-            future: None,
-            refused: None,
-            statistics: Statistics { elapsed_us: self.elapsed_us(), ..statistics },
-            effort: Effort::default(),
-        };
-        FutureSearch { exploration: Box::new(exploration), system: Arc::clone(self.shown()) }
-    }
-
-    /// The result of a check that only one of these searches has worked on.
-    pub(super) fn alone(&self, search: FutureSearch) -> Exploration {
-        Exploration { unpreserved: self.all(), future: Some(search.clone()), ..*search.exploration }
+        let search = SearchRun::new(method, ended, decided, Statistics { elapsed_us: self.elapsed_us(), ..statistics });
+        Decisions::new(SearchRun { system: Some(Arc::clone(self.shown())), ..search }, findings)
     }
 }
 

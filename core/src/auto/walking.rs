@@ -1,16 +1,16 @@
 //! The walks of a check, in batches.
 //!
-//! Most are [`Bursts`] on the steps of nodes. The others are [mixed walks](Strategy::MIXED) of the whole system, which
+//! Most are [`Bursts`] on the steps of nodes. The others are [mixed walks](WalkStrategy::Mixed) of the whole system, which
 //! are slower but have every fault, time, and every kind of property.
 
 use std::sync::Mutex;
 
 use super::task::{Found, Part, Task};
-use crate::engine::{Ended, Exploration, FutureSearch, Phase, Silent, Statistics, StopReason};
+use crate::engine::{Decisions, Ended, Method, Phase, Silent, Statistics, StopReason};
 use crate::parallel;
 use crate::reduced::{Bursts, Cache};
 use crate::running;
-use crate::simulate::{self, Strategy, Walks};
+use crate::simulate::{WalkPlan, WalkSettings, WalkStrategy};
 use crate::sort::Arrange;
 use crate::system::PropertySet;
 
@@ -158,22 +158,23 @@ impl<'a> Walking<'a> {
     }
 
     fn walk_mixed(&mut self, part: &Part, open: PropertySet) {
-        let settings = simulate::Settings {
+        let settings = WalkSettings {
             threads: self.task.settings().threads,
-            strategy: Strategy::MIXED,
+            strategy: WalkStrategy::Mixed,
             steps_max: MIXED_STEPS_MAX,
             first_walk: self.mixed.walk_count,
             walks_max: MIXED_PER_BATCH,
             stop_at_violation: false,
             states_max: 0,
-            ..simulate::Settings::default()
+            ..WalkSettings::default()
         };
         let own = part.own(open);
-        let mut walked = Walks::new(&settings).judging(own, self.task.settings().fairness).take(part.system(), &Silent);
-        walked.meetings.arrange_by_key(|meeting| meeting.path.steps.len());
-        for meeting in walked.meetings.iter().filter(|meeting| own.contains(meeting.property_ix)) {
-            let ix = meeting.property_ix;
-            let _ = part.own(self.found()).contains(ix) || self.task.confirm(part, ix, &meeting.path, &mut self.found);
+        let mut walked =
+            WalkPlan::new(&settings).judging(own, self.task.settings().fairness).take(part.system(), &Silent);
+        walked.meetings.arrange_by_key(|hit| hit.path.steps.len());
+        for hit in walked.meetings.iter().filter(|hit| own.contains(hit.property_ix)) {
+            let ix = hit.property_ix;
+            let _ = part.own(self.found()).contains(ix) || self.task.confirm(part, ix, &hit.path, &mut self.found);
         }
         self.mixed.spend(MIXED_PER_BATCH, walked.steps * MIXED_STEP_WORK);
         self.count(MIXED_PER_BATCH, walked.steps);
@@ -187,8 +188,8 @@ impl<'a> Walking<'a> {
     }
 
     /// Their result for these properties.
-    pub(super) fn result(self, ended: Ended, decided: PropertySet) -> FutureSearch {
-        self.task.result(ended, self.statistics, decided, &self.found)
+    pub(super) fn result(self, ended: Ended, decided: PropertySet) -> Decisions {
+        self.task.result(Method::Walks, ended, self.statistics, decided, &self.found)
     }
 }
 
@@ -208,7 +209,7 @@ impl Series {
 }
 
 /// Walks alone.
-pub(super) fn explore(task: &Task<'_>) -> Exploration {
+pub(super) fn explore(task: &Task<'_>) -> Decisions {
     task.progress().phase(Phase::Walks);
     let (limits, mut walking) = (task.settings().limits, Walking::new(task));
     let steps_max = limits.states.or(limits.time.is_none().then_some(STEPS_BY_DEFAULT)).unwrap_or(u64::MAX);
@@ -225,5 +226,5 @@ pub(super) fn explore(task: &Task<'_>) -> Exploration {
         }
         Ended::Stopped
     });
-    task.alone(walking.result(ended, task.all()))
+    walking.result(ended, task.all())
 }

@@ -7,10 +7,11 @@ use super::any::AnyCluster;
 use super::forward::forward;
 use crate::behaviour::Erase;
 use crate::model::{Environment, Protocol, Reductions};
+use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, Batch, Census, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, NodeSystem,
-    ObservableCard, Observation, Oversight, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity,
-    Word,
+    Action, Batch, Census, Evidence, Explain, FairInstances, Label, Labeller, Linearization, NodeSystem,
+    ObservableCard, Observation, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, Successors,
+    TransitionSystem, Vacuity, Word,
 };
 
 /// The transition system of a protocol in an environment. [The module documentation](super) defines the rules.
@@ -50,6 +51,8 @@ impl<P: Protocol> Cluster<P> {
 }
 
 impl<P: Protocol> TransitionSystem for Cluster<P> {
+    crate::compat::former_methods!(impl TransitionSystem);
+
     forward! {
         fn word_count(&self) -> usize;
         fn initial(&self) -> Vec<Box<[Word]>>;
@@ -71,7 +74,7 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn is_urgent(&self, state: &[Word]) -> bool;
         fn is_quotient(&self) -> bool;
         fn represent(&self, state: &mut [Word]);
-        fn take_stock(&self, distinct: u64);
+        fn end_level(&self, distinct: u64);
         fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String>;
         fn confirm_so_far(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool;
         fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String>;
@@ -85,21 +88,26 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn vacuity(&self, property_ix: usize) -> Option<Vacuity>;
         fn census(&self, complete: Option<u64>) -> Option<Census>;
         fn oversights(&self, is_complete: bool) -> Vec<Oversight>;
-        fn complaints(&self) -> Vec<String>;
-        fn put_away(&self) -> Option<Vec<u32>>;
-        fn take_back(&self, saved: &[u32]) -> Result<(), String>;
-        fn can_take_back(&self, saved: &[u32]) -> bool;
+        fn audit(&self) -> Vec<String>;
+        fn save_tables(&self) -> Option<Vec<u32>>;
+        fn restore_tables(&self, saved: &[u32]) -> Result<(), String>;
+        fn can_restore_tables(&self, saved: &[u32]) -> bool;
         fn table_bytes(&self) -> usize;
     }
 }
 
 impl<P: Protocol> Explain for Cluster<P> {
+    crate::compat::former_methods!(impl Explain);
+
     forward! {
         fn action(&self, state: &[Word], index: usize) -> Action;
         fn snapshot(&self, state: &[Word]) -> Snapshot;
         fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence>;
         fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence>;
-        fn future(&self) -> Option<Box<dyn Future + '_>>;
+        fn breakdown(&self, before: Option<&[Word]>, state: &[Word], property: usize) -> Option<Breakdown>;
+        fn has_failed_node(&self, state: &[Word]) -> bool;
+        fn refusal(&self) -> Option<Refusal>;
+        fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>>;
         fn linearization(&self, state: &[Word]) -> Option<Linearization>;
         fn labeller(&self) -> Option<Box<dyn Labeller + '_>>;
         fn observables(&self) -> &[ObservableCard];

@@ -9,13 +9,16 @@ use super::judge::vacuity;
 use super::missed::Missed;
 use super::unlinked::Unlinked;
 use super::verify::{audit, confirm_reductions};
+use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, Batch, Census, Evidence, Explain, FairInstances, Future, Label, Labeller, Linearization, NodeSystem,
-    ObservableCard, Observation, Oversight, PropertyCard, PropertySet, Snapshot, Successors, TransitionSystem, Vacuity,
-    Word,
+    Action, Batch, Census, Evidence, Explain, FairInstances, Label, Labeller, Linearization, NodeSystem,
+    ObservableCard, Observation, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, Successors,
+    TransitionSystem, Vacuity, Word,
 };
 
 impl TransitionSystem for AnyCluster {
+    crate::compat::former_methods!(impl TransitionSystem);
+
     forward! { |cluster| cluster.steps;
         fn successors(&self, state: &[Word], out: &mut Successors);
         fn expand_batch(&self, batch: &mut Batch) -> bool;
@@ -80,7 +83,7 @@ impl TransitionSystem for AnyCluster {
         }
     }
 
-    fn take_stock(&self, distinct: u64) {
+    fn end_level(&self, distinct: u64) {
         self.steps.words().update_caching(distinct);
         self.levels.add(self.steps.words(), distinct);
     }
@@ -131,25 +134,27 @@ impl TransitionSystem for AnyCluster {
         oversights(self.steps.words(), &self.levels, is_complete)
     }
 
-    fn complaints(&self) -> Vec<String> {
+    fn audit(&self) -> Vec<String> {
         audit(self.steps.graphs())
     }
 
-    fn put_away(&self) -> Option<Vec<u32>> {
+    fn save_tables(&self) -> Option<Vec<u32>> {
         // A checkpoint would lose the recorded asymmetry.
         self.steps.graphs().asymmetry().is_none().then(|| save(self.steps.words(), self.steps.judge().orbits()))
     }
 
-    fn take_back(&self, saved: &[u32]) -> Result<(), String> {
+    fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
         restore(self.steps.words(), self.steps.judge().orbits(), saved)
     }
 
-    fn can_take_back(&self, saved: &[u32]) -> bool {
+    fn can_restore_tables(&self, saved: &[u32]) -> bool {
         follows_rules_of(self.steps.rules(), saved)
     }
 }
 
 impl Explain for AnyCluster {
+    crate::compat::former_methods!(impl Explain);
+
     fn action(&self, state: &[Word], index: usize) -> Action {
         action(&self.steps, state, index)
     }
@@ -167,7 +172,19 @@ impl Explain for AnyCluster {
         Some(found.with_names(|id| self.steps.graphs().name_of(id)))
     }
 
-    fn future(&self) -> Option<Box<dyn Future + '_>> {
+    fn breakdown(&self, before: Option<&[Word]>, state: &[Word], property: usize) -> Option<Breakdown> {
+        self.steps.judge().breakdown(before, state, property)
+    }
+
+    fn has_failed_node(&self, state: &[Word]) -> bool {
+        (0..self.steps.rules().node_count()).any(|node| self.steps.words().state(node, state[node]).has_failed())
+    }
+
+    fn refusal(&self) -> Option<Refusal> {
+        self.steps.graphs().refusal()
+    }
+
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
         Some(Box::new(Missed::of(self)?))
     }
 

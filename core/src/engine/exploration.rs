@@ -1,13 +1,11 @@
-//! The settings and results of a search.
+//! The settings of a search, and the parts of its result.
 
 use std::fmt;
-use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::method::Method;
-use crate::system::{ActionKind, Explain, Fairness, FairnessOverride, PropertyKind, PropertySet, ShowsIn, Word};
+use crate::system::{ActionKind, Fairness, FairnessOverride, PropertyKind, PropertySet, Word};
 
 /// The settings of a search.
 #[derive(Clone, Debug)]
@@ -23,7 +21,7 @@ pub struct Settings {
     /// Overrides the fairness that the properties declare.
     pub fairness: FairnessOverride,
     /// Whether the system must cache every call, even those that never recur. An
-    /// [audit](crate::system::TransitionSystem::complaints) needs this.
+    /// [audit](crate::system::TransitionSystem::audit) needs this.
     pub remember_all: bool,
 }
 
@@ -172,137 +170,6 @@ impl Verdict {
             Self::Unreachable => "unreachable",
             Self::Undecided(_) => "undecided",
         }
-    }
-}
-
-/// The result of a search.
-#[derive(Clone, Debug)]
-pub struct Exploration {
-    /// How it ended.
-    pub ended: Ended,
-    /// The shortest finding of each property, by index.
-    pub findings: Vec<Option<Finding>>,
-    /// Why [liveness checking](ShowsIn::Graph) or the verification of a reduction did not finish after a complete
-    /// search.
-    pub graph_cut: Option<StopReason>,
-    /// The properties left undecided because [the system does not preserve
-    /// them](crate::system::TransitionSystem::preserves).
-    pub unpreserved: PropertySet,
-    /// Another search, which decided properties that are in `unpreserved`. After a complete search, it is the second
-    /// search for deadlocks and liveness. Otherwise it has another [`Method`], and may have a `future` itself. What it
-    /// found is in `findings`.
-    pub future: Option<FutureSearch>,
-    /// Why the search proves nothing: a reduction or an observation [was
-    /// unsound](crate::system::TransitionSystem::confirm), or there is no initial state. `findings` then has only those
-    /// that live nodes confirm, and they need not be the shortest.
-    pub refused: Option<String>,
-    /// The counts.
-    pub statistics: Statistics,
-    /// The resources used.
-    pub effort: Effort,
-}
-
-impl Exploration {
-    /// The answer for a property of the given kind.
-    pub fn verdict(&self, property_ix: usize, kind: PropertyKind) -> Verdict {
-        if self.refused.is_some() && self.findings[property_ix].is_none() {
-            return Verdict::Undecided(StopReason::Refused);
-        }
-        if self.unpreserved.contains(property_ix) {
-            let future = self.future.as_ref();
-            return future.map_or(Verdict::Undecided(self.graph_cut.unwrap_or(StopReason::Reduced)), |future| {
-                future.exploration.verdict(property_ix, kind)
-            });
-        }
-        let found = self.findings[property_ix].is_some();
-        let by_graph = kind.shows_in() == ShowsIn::Graph;
-        match (found, self.ended, self.graph_cut.filter(|_| by_graph)) {
-            (true, _, _) if kind.is_witness() => Verdict::Reachable,
-            (true, _, _) => Verdict::Violated,
-            (false, Ended::Complete, Some(cut)) | (false, Ended::Cut(cut), _) => Verdict::Undecided(cut),
-            (false, Ended::Complete, None) if kind.is_witness() => Verdict::Unreachable,
-            (false, Ended::Complete, None) => Verdict::Holds,
-            (false, Ended::Stopped, _) => Verdict::Undecided(StopReason::Stopped),
-        }
-    }
-
-    /// The kind of this search.
-    pub fn method(&self) -> Method {
-        match self.statistics {
-            // Only the full search has levels, and walks store no states.
-            Statistics { distinct: 1.., depth: 0, .. } if self.statistics.widths.is_empty() => Method::Reduced,
-            Statistics { generated: 1.., depth: 0, .. } if self.statistics.widths.is_empty() => Method::Walks,
-            _ => Method::Full,
-        }
-    }
-
-    /// Whether it is a full search that has visited every reachable state.
-    pub fn has_seen_all(&self) -> bool {
-        self.ended == Ended::Complete && self.method() == Method::Full
-    }
-
-    /// The search that this one has left a property to, if there is one.
-    pub fn deciding(&self, property_ix: usize) -> Option<&FutureSearch> {
-        self.future
-            .as_ref()
-            .filter(|_| self.unpreserved.contains(property_ix))
-            .map(|future| future.deciding(property_ix))
-    }
-
-    /// The kind of the search that is responsible for a property.
-    pub fn method_of(&self, property_ix: usize) -> Method {
-        self.deciding(property_ix).map_or(self, |search| &search.exploration).method()
-    }
-
-    /// Whether no path to a finding of the property is shorter than the one that was found.
-    pub fn is_shortest(&self, property_ix: usize, kind: PropertyKind) -> bool {
-        let Some(Finding { depth, .. }) = self.findings[property_ix] else { return false };
-        // The levels before the last have every shorter run. But a nearer state may turn out to be a trap too.
-        let is_inside =
-            self.ended == Ended::Stopped && depth <= self.statistics.depth && kind != PropertyKind::AlwaysPossible;
-        let is_whole = self.ended == Ended::Complete && self.graph_cut.is_none();
-        let is_exact = kind.shows_in() != ShowsIn::Graph || is_whole || is_inside;
-        // Also a second search for missed messages may stop early, or track only some of them.
-        self.deciding(property_ix).is_none() && self.refused.is_none() && is_exact
-    }
-
-    /// For a property that a limit left undecided: the number of steps from the start within which nothing was found.
-    /// `None` if nothing is known.
-    pub fn clear_steps(&self, property_ix: usize, kind: PropertyKind) -> Option<u32> {
-        let is_cut = matches!((self.ended, self.graph_cut), (Ended::Cut(_), None));
-        let is_open = matches!(self.verdict(property_ix, kind), Verdict::Undecided(_));
-        if !is_cut || !is_open || self.refused.is_some() || self.unpreserved.contains(property_ix) {
-            return None;
-        }
-        let steps = match kind.shows_in() {
-            ShowsIn::State | ShowsIn::Step => self.statistics.depth,
-            // The last level was not expanded, so it may contain deadlocks.
-            ShowsIn::Deadlock => self.statistics.depth.saturating_sub(1),
-            ShowsIn::Graph => 0,
-        };
-        (steps > 0).then_some(steps)
-    }
-}
-
-/// Another search: of [another system](Explain::future) for deadlocks and liveness, or by another [`Method`].
-#[derive(Clone)]
-pub struct FutureSearch {
-    /// How it ended, and its numbers.
-    pub exploration: Box<Exploration>,
-    /// The system that its paths belong to.
-    pub system: Arc<dyn Explain>,
-}
-
-impl FutureSearch {
-    /// This search, or the one that it has left a property to.
-    pub fn deciding(&self, property_ix: usize) -> &Self {
-        self.exploration.deciding(property_ix).unwrap_or(self)
-    }
-}
-
-impl fmt::Debug for FutureSearch {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("FutureSearch").field("exploration", &self.exploration).finish_non_exhaustive()
     }
 }
 

@@ -1,9 +1,9 @@
 //! The kinds of search.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// A kind of search. [`Searches`](crate::auto::Searches) runs them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Method {

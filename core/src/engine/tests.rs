@@ -91,11 +91,11 @@ impl TransitionSystem for Numbers {
         &self.cards
     }
 
-    fn put_away(&self) -> Option<Vec<u32>> {
+    fn save_tables(&self) -> Option<Vec<u32>> {
         Some(vec![self.size])
     }
 
-    fn take_back(&self, saved: &[u32]) -> Result<(), String> {
+    fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
         if *saved == [self.size] { Ok(()) } else { Err("of another size".to_owned()) }
     }
 

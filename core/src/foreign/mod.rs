@@ -111,8 +111,7 @@ where
     is_restored_exactly: AtomicBool,
 }
 
-#[allow(deprecated)]
-pub use crate::deprecated::Foreign;
+pub use crate::compat::foreign::*;
 
 impl<M: Model> fmt::Debug for StaterightModel<M>
 where
@@ -232,6 +231,8 @@ impl<M> TransitionSystem for StaterightModel<M>
 where
     M: Model<State: Clone + Debug + Eq + Hash + Send + Sync, Action: Debug> + Send + Sync,
 {
+    crate::compat::former_methods!(impl checkpoints);
+
     fn word_count(&self) -> usize {
         1
     }
@@ -285,11 +286,11 @@ where
         self.calls.load(Ordering::Relaxed)
     }
 
-    fn put_away(&self) -> Option<Vec<u32>> {
+    fn save_tables(&self) -> Option<Vec<u32>> {
         Some(saved::save(&self.states))
     }
 
-    fn take_back(&self, saved: &[u32]) -> Result<(), String> {
+    fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
         self.is_restored_exactly.store(saved::restore(&self.states, saved)?, Ordering::Relaxed);
         Ok(())
     }

@@ -73,9 +73,4 @@ pub use values::rename::{Rename, Renaming};
 
 pub use crate::refusal::Refusal;
 
-#[allow(deprecated)]
-pub use crate::deprecated::{
-    Card,
-    adversary::{Adversary, Alphabet, Knowledge, Utterance},
-    claim::{Claim, StepClaim},
-};
+pub use crate::compat::model::*;

@@ -6,7 +6,7 @@ use rustc_hash::FxBuildHasher;
 use super::coverage::Coverage;
 use super::endless::Endless;
 use super::rng::WalkRng;
-use super::settings::{Quantity, Settings};
+use super::settings::{Quantity, WalkSettings};
 use super::strategy::Chooser;
 use crate::engine::{Ending, Path};
 use crate::system::{
@@ -61,7 +61,7 @@ pub(super) enum End {
     AtRest,
     /// It found a violation.
     Violation,
-    /// It reached [`Settings::steps_max`].
+    /// It reached [`WalkSettings::steps_max`].
     Cut,
 }
 
@@ -79,7 +79,7 @@ pub(super) struct Course {
     pub(super) threads: HashSet<u32, FxBuildHasher>,
     /// The properties that were evaluated at least once.
     pub(super) evaluated: PropertySet,
-    /// Indexed like [`Settings::quantities`]; `None` for a property that was not evaluated.
+    /// Indexed like [`WalkSettings::quantities`]; `None` for a property that was not evaluated.
     pub(super) values: Vec<Option<f64>>,
 }
 
@@ -87,7 +87,7 @@ pub(super) struct Course {
 #[derive(Clone, Copy)]
 pub(super) struct WalkContext<'a> {
     pub(super) system: &'a dyn Explain,
-    pub(super) settings: &'a Settings,
+    pub(super) settings: &'a WalkSettings,
     pub(super) groups: PropertyGroups,
     /// What earlier rounds have seen.
     pub(super) seen: &'a Coverage,
@@ -101,7 +101,7 @@ struct Walker<'a> {
     state: Box<[Word]>,
     course: Course,
     found: PropertySet,
-    /// The running total of each observable, indexed like [`Settings::quantities`].
+    /// The running total of each observable, indexed like [`WalkSettings::quantities`].
     counted: Vec<f64>,
 }
 

@@ -46,7 +46,11 @@ pub(crate) use burst::Burst;
 pub use estimate::{Estimate, Interval, Quantile};
 pub use priority::Bound;
 pub(crate) use rng::WalkRng;
-pub use rounds::{Walks, simulate, simulate_within};
-pub use settings::{
-    Covered, Freshness, Meeting, Precision, Progress, Quantity, Settings, Simulation, Stopped, Strategy, Weights,
+pub use settings::{Covered, Freshness, Hit, Precision, Progress, Quantity, Simulation, Stopped, Weights};
+#[doc(hidden)]
+pub use {
+    rounds::WalkPlan,
+    settings::{WalkSettings, WalkStrategy},
 };
+
+pub use crate::compat::simulate::*;

@@ -14,7 +14,7 @@ use super::coverage::Coverage;
 use super::estimate::Estimate;
 use super::priority::Bound;
 use super::rng::{PILOTS, WalkRng};
-use super::settings::{Freshness, Meeting, Precision, Progress, Quantity, Settings, Simulation, Stopped, Strategy};
+use super::settings::{Freshness, Hit, Precision, Progress, Quantity, Simulation, Stopped, WalkSettings, WalkStrategy};
 use crate::engine::{Limits, Path};
 use crate::memory::Meter;
 use crate::parallel;
@@ -31,39 +31,18 @@ pub(super) const VIOLATIONS_MAX: usize = 1_000;
 /// Minimum sample size of a precise estimate, because the intervals are large-sample approximations.
 const ESTIMATE_WALKS_MIN: u64 = 200;
 
-/// Takes random walks through `system`.
-///
-/// A violation that no walk found may still exist, however many walks there were.
-///
-/// # Panics
-/// If the threads cannot be started.
-pub fn simulate(system: &dyn Explain, settings: &Settings, progress: &dyn Progress) -> Simulation {
-    simulate_within(system, settings, Limits::default(), progress)
-}
-
-/// [`simulate`] within the limits on states and memory. Depth and time are limited by `settings`.
-#[doc(hidden)]
-pub fn simulate_within(
-    system: &dyn Explain,
-    settings: &Settings,
-    limits: Limits,
-    progress: &dyn Progress,
-) -> Simulation {
-    Walks::new(settings).within(limits).take(system, progress)
-}
-
-/// A simulation with more options than its [`Settings`] have.
+/// The walks of a simulation: its settings, its limits and what it evaluates.
 #[derive(Clone, Copy, Debug)]
-pub struct Walks<'a> {
-    settings: &'a Settings,
+pub struct WalkPlan<'a> {
+    settings: &'a WalkSettings,
     limits: Limits,
     judged: PropertySet,
     fairness: FairnessOverride,
 }
 
-impl<'a> Walks<'a> {
-    /// The walks of [`simulate`].
-    pub fn new(settings: &'a Settings) -> Self {
+impl<'a> WalkPlan<'a> {
+    /// Walks without limits, which evaluate no liveness.
+    pub fn new(settings: &'a WalkSettings) -> Self {
         Self { settings, limits: Limits::default(), judged: PropertySet::EMPTY, fairness: FairnessOverride::default() }
     }
 
@@ -90,13 +69,13 @@ impl<'a> Walks<'a> {
 
     /// Repeats walks, to get the paths of findings that are given as property and walk. `None` if a walk lacks its
     /// finding.
-    pub(super) fn repeat(self, system: &dyn Explain, findings: &[(usize, u64)]) -> Option<Vec<Meeting>> {
+    pub(super) fn repeat(self, system: &dyn Explain, findings: &[(usize, u64)]) -> Option<Vec<Hit>> {
         let run = Run::new(system, self.within(Limits::default()));
         let repeat = |&(property_ix, walk): &(usize, u64)| {
             let rng = WalkRng::of(self.settings.seed, walk);
             let course = run.context().walk(rng.clone());
             let (_, length, ending) = course.met.iter().find(|(ix, ..)| *ix == property_ix)?;
-            Some(Meeting { property_ix, walk, path: path(system, rng, &course.steps[..*length as usize], *ending) })
+            Some(Hit { property_ix, walk, path: path(system, rng, &course.steps[..*length as usize], *ending) })
         };
         findings.iter().map(repeat).collect()
     }
@@ -104,7 +83,7 @@ impl<'a> Walks<'a> {
 
 struct Run<'a> {
     system: &'a dyn Explain,
-    settings: &'a Settings,
+    settings: &'a WalkSettings,
     limits: Limits,
     fairness: FairnessOverride,
     memory: Meter,
@@ -121,7 +100,7 @@ struct Run<'a> {
 }
 
 impl<'a> Run<'a> {
-    fn new(system: &'a dyn Explain, Walks { settings, limits, judged, fairness }: Walks<'a>) -> Self {
+    fn new(system: &'a dyn Explain, WalkPlan { settings, limits, judged, fairness }: WalkPlan<'a>) -> Self {
         let result = Simulation {
             stopped: Stopped::Count,
             walks: 0,
@@ -154,7 +133,7 @@ impl<'a> Run<'a> {
             values: vec![Vec::new(); settings.quantities.len()],
             result,
         };
-        if matches!(settings.strategy, Strategy::Pct { .. }) && settings.strategy != Strategy::BURSTS {
+        if matches!(settings.strategy, WalkStrategy::Pct { .. } | WalkStrategy::Mixed) {
             run.steps_expected = run.expected_length();
         }
         run
@@ -162,7 +141,8 @@ impl<'a> Run<'a> {
 
     /// The length of the longest pilot walk.
     fn expected_length(&mut self) -> u32 {
-        let settings = Settings { strategy: Strategy::Uniform, quantities: Vec::new(), ..self.settings.clone() };
+        let settings =
+            WalkSettings { strategy: WalkStrategy::Uniform, quantities: Vec::new(), ..self.settings.clone() };
         let context = WalkContext { settings: &settings, ..self.context() };
         let pilots =
             parallel::map(0..PILOT_WALKS, |ix| context.walk(WalkRng::of(settings.seed, PILOTS + u64::from(ix))));
@@ -228,7 +208,7 @@ impl<'a> Run<'a> {
     /// A lower bound on the memory used, in bytes.
     fn bytes(&self) -> usize {
         let of_path = |path: &Path| path.states.iter().map(|state| size_of_val(&**state)).sum::<usize>();
-        let paths: usize = self.result.meetings.iter().map(|meeting| of_path(&meeting.path)).sum();
+        let paths: usize = self.result.meetings.iter().map(|hit| of_path(&hit.path)).sum();
         let values = self.result.walks as usize * size_of::<f64>() * (1 + self.values.len());
         self.system.table_bytes() + self.seen.bytes() + paths + values
     }
@@ -245,7 +225,7 @@ impl<'a> Run<'a> {
             if is_first || (is_violation && self.result.meetings.len() < VIOLATIONS_MAX) {
                 let rng = WalkRng::of(self.settings.seed, walk);
                 let path = path(self.system, rng, &course.steps[..length as usize], ending);
-                self.result.meetings.push(Meeting { property_ix, walk, path });
+                self.result.meetings.push(Hit { property_ix, walk, path });
             }
         }
         course.evaluated.iter().for_each(|property_ix| self.result.evaluated[property_ix] += 1);
@@ -305,7 +285,7 @@ impl<'a> Run<'a> {
             states: last.iter().map(|(states, _)| u64::from(*states)).sum(),
             local_transitions: last.iter().map(|(_, taken)| u64::from(*taken)).sum(),
         };
-        if let (Strategy::Pct { depth }, "pct") = (&self.settings.strategy, self.settings.strategy.word()) {
+        if let WalkStrategy::Pct { depth } = &self.settings.strategy {
             self.result.bound = Some(Bound::new(self.threads.len() as u32, self.steps_expected, *depth));
         }
         self.result.estimates = self.estimates();

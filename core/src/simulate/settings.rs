@@ -11,16 +11,16 @@ use crate::system::ActionKind;
 
 /// The settings of a simulation.
 #[derive(Clone, Debug)]
-pub struct Settings {
+pub struct WalkSettings {
     /// The seed. A walk is determined by the seed and its number.
     pub seed: u64,
     /// Threads, at least 1. The result does not depend on their number.
     pub threads: usize,
     /// How steps are chosen.
-    pub strategy: Strategy,
+    pub strategy: WalkStrategy,
     /// Step limit of one walk. A longer walk is truncated.
     pub steps_max: u32,
-    /// Number of the first walk; those before it are not taken. With [`Coverage`](Strategy::Coverage), which learns
+    /// Number of the first walk; those before it are not taken. With [`Coverage`](WalkStrategy::Coverage), which learns
     /// from earlier walks, it is then a different walk.
     pub first_walk: u64,
     /// Maximum number of walks.
@@ -39,12 +39,12 @@ pub struct Settings {
     pub states_max: usize,
 }
 
-impl Default for Settings {
+impl Default for WalkSettings {
     fn default() -> Self {
         Self {
             seed: 0,
             threads: std::thread::available_parallelism().map_or(1, usize::from),
-            strategy: Strategy::Uniform,
+            strategy: WalkStrategy::Uniform,
             steps_max: 1_000,
             first_walk: 0,
             walks_max: 10_000,
@@ -60,7 +60,7 @@ impl Default for Settings {
 
 /// How steps are chosen.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum Strategy {
+pub enum WalkStrategy {
     /// Every possible step is equally likely.
     Uniform,
     /// First the kind of the action, by weight, then a step of that kind, by the odds that the protocol gives.
@@ -72,23 +72,19 @@ pub enum Strategy {
     },
     /// Prefers local transitions that were seldom taken.
     Coverage,
-}
-
-impl Strategy {
     /// One step of one node, and then what it causes among some of the nodes; and so on. It finds bugs that need
     /// several rounds of a protocol.
-    ///
-    /// This and [`MIXED`](Self::MIXED) are depths that no walk can have, because a new variant would break programs that
-    /// match on a strategy.
-    pub const BURSTS: Self = Self::Pct { depth: u32::MAX };
+    Bursts,
     /// Each walk draws its strategy: bursts for half of them, and otherwise uniform, weighted, or PCT.
-    pub const MIXED: Self = Self::Pct { depth: u32::MAX - 1 };
+    Mixed,
+}
 
+impl WalkStrategy {
     /// The keyword used in reports.
     pub fn word(&self) -> &'static str {
         match self {
-            &Self::BURSTS => "bursts",
-            &Self::MIXED => "mixed",
+            Self::Bursts => "bursts",
+            Self::Mixed => "mixed",
             Self::Uniform => "uniform",
             Self::Weighted(_) => "weighted",
             Self::Pct { .. } => "pct",
@@ -151,7 +147,7 @@ pub enum Precision {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Stopped {
-    /// It took [`Settings::walks_max`] walks.
+    /// It took [`WalkSettings::walks_max`] walks.
     Count,
     /// The limit on time was reached.
     Time,
@@ -169,7 +165,7 @@ pub enum Stopped {
 
 /// A violation, or a witness, that a walk found.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Meeting {
+pub struct Hit {
     /// Which property, by its index.
     pub property_ix: usize,
     /// The number of the walk, from 0.
@@ -209,7 +205,7 @@ pub struct Simulation {
     pub walks: u64,
     /// Walks that ended with only faults enabled.
     pub walks_at_rest: u64,
-    /// Walks that were truncated at [`Settings::steps_max`].
+    /// Walks that were truncated at [`WalkSettings::steps_max`].
     pub walks_cut: u64,
     /// Steps of all walks together.
     pub steps: u64,
@@ -224,13 +220,13 @@ pub struct Simulation {
     /// Number of walks with a finding, indexed by property.
     pub met: Vec<u64>,
     /// Number of walks that evaluated each property. A truncated walk does not evaluate deadlock properties. Liveness
-    /// is evaluated [on request](super::Walks::judging), by a walk that comes to rest or repeats a state.
+    /// is evaluated [on request](super::WalkPlan::judging), by a walk that comes to rest or repeats a state.
     pub evaluated: Vec<u64>,
     /// The findings in walk order: the first of each property, and further violations up to a limit.
-    pub meetings: Vec<Meeting>,
+    pub meetings: Vec<Hit>,
     /// The bound of probabilistic concurrency testing, if that is the strategy.
     pub bound: Option<Bound>,
-    /// Indexed like [`Settings::quantities`]. `None` if no walk has a value, as for a property that was never
+    /// Indexed like [`WalkSettings::quantities`]. `None` if no walk has a value, as for a property that was never
     /// evaluated.
     pub estimates: Vec<Option<Estimate>>,
     /// Microseconds from start to end.
@@ -239,8 +235,8 @@ pub struct Simulation {
 
 impl Simulation {
     /// The first finding of a property.
-    pub fn first(&self, property_ix: usize) -> Option<&Meeting> {
-        self.meetings.iter().find(|meeting| meeting.property_ix == property_ix)
+    pub fn first(&self, property_ix: usize) -> Option<&Hit> {
+        self.meetings.iter().find(|hit| hit.property_ix == property_ix)
     }
 }
 

@@ -4,7 +4,7 @@ use super::burst::Bursting;
 use super::coverage::Coverage;
 use super::priority::Priorities;
 use super::rng::WalkRng;
-use super::settings::{Strategy, Weights};
+use super::settings::{WalkStrategy, Weights};
 use crate::system::{ActionKind, Label, Successors};
 
 /// The choices of one walk.
@@ -19,19 +19,19 @@ pub(super) enum Chooser<'a> {
 
 impl<'a> Chooser<'a> {
     /// `steps` is the expected length of a run.
-    pub(super) fn new(strategy: &'a Strategy, steps: u32, seen: &'a Coverage, rng: &mut WalkRng) -> Self {
+    pub(super) fn new(strategy: &'a WalkStrategy, steps: u32, seen: &'a Coverage, rng: &mut WalkRng) -> Self {
         match strategy {
-            &Strategy::BURSTS => Self::Bursts(Bursting::default()),
-            &Strategy::MIXED => match rng.below(6) {
+            WalkStrategy::Bursts => Self::Bursts(Bursting::default()),
+            WalkStrategy::Mixed => match rng.below(6) {
                 0 => Self::Uniform,
                 1 => Self::Weighted(Weights::default()),
                 2 => Self::Priority(Priorities::new(2 + rng.below(3) as u32, steps, rng)),
                 _ => Self::Bursts(Bursting::default()),
             },
-            Strategy::Uniform => Self::Uniform,
-            Strategy::Weighted(weights) => Self::Weighted(*weights),
-            Strategy::Pct { depth } => Self::Priority(Priorities::new(*depth, steps, rng)),
-            Strategy::Coverage => Self::Coverage(seen),
+            WalkStrategy::Uniform => Self::Uniform,
+            WalkStrategy::Weighted(weights) => Self::Weighted(*weights),
+            WalkStrategy::Pct { depth } => Self::Priority(Priorities::new(*depth, steps, rng)),
+            WalkStrategy::Coverage => Self::Coverage(seen),
         }
     }
 

@@ -8,17 +8,17 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::rounds::{VIOLATIONS_MAX, Walks};
-use super::settings::{Covered, Freshness, Precision, Quantity, Settings, Simulation, Stopped, Strategy};
+use super::rounds::{VIOLATIONS_MAX, WalkPlan};
+use super::settings::{Covered, Freshness, Precision, Quantity, Simulation, Stopped, WalkSettings, WalkStrategy};
 use crate::system::{ActionKind, Explain};
 
 /// Settings without estimates, for `#[serde(with)]`.
 #[derive(Serialize, Deserialize)]
-#[serde(remote = "Settings")]
+#[serde(remote = "WalkSettings")]
 pub struct SettingsDef {
     seed: u64,
     threads: usize,
-    strategy: Strategy,
+    strategy: WalkStrategy,
     steps_max: u32,
     first_walk: u64,
     walks_max: u64,
@@ -33,9 +33,13 @@ pub struct SettingsDef {
 }
 
 /// The settings for range `ix`, from 0, of `count` equal ranges of the walks.
-pub fn range(settings: &Settings, ix: u16, count: u16) -> Settings {
+pub fn range(settings: &WalkSettings, ix: u16, count: u16) -> WalkSettings {
     let start = |ix: u16| (u128::from(settings.walks_max) * u128::from(ix) / u128::from(count)) as u64;
-    Settings { first_walk: settings.first_walk + start(ix), walks_max: start(ix + 1) - start(ix), ..settings.clone() }
+    WalkSettings {
+        first_walk: settings.first_walk + start(ix),
+        walks_max: start(ix + 1) - start(ix),
+        ..settings.clone()
+    }
 }
 
 /// The [`Simulation`] of one range, without paths.
@@ -61,7 +65,7 @@ impl Tally {
         let Simulation { stopped, walks, walks_at_rest, walks_cut, steps, steps_max, actions, covered, fresh, .. } =
             *simulation;
         let (met, evaluated) = (simulation.met.clone(), simulation.evaluated.clone());
-        let findings = simulation.meetings.iter().map(|meeting| (meeting.property_ix, meeting.walk)).collect();
+        let findings = simulation.meetings.iter().map(|hit| (hit.property_ix, hit.walk)).collect();
         Self {
             stopped,
             walks,
@@ -82,7 +86,7 @@ impl Tally {
 /// Combines the ranges of a simulation, given in order. `None` if they are not walks through `system`.
 ///
 /// Processes do not exchange states, so the coverage is that of the range with the most states: a lower bound.
-pub fn combine(system: &dyn Explain, walks: Walks<'_>, tallies: &[Tally]) -> Option<Simulation> {
+pub fn combine(system: &dyn Explain, walks: WalkPlan<'_>, tallies: &[Tally]) -> Option<Simulation> {
     let end = tallies.iter().position(|tally| tally.stopped == Stopped::Violation);
     let tallies = end.map_or(tallies, |end| &tallies[..=end]);
     let cards = system.properties();

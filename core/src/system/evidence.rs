@@ -10,21 +10,7 @@ pub struct Evidence {
     pub sentence: String,
 }
 
-/// The prefix of evidence for a panic.
-const PANICKED: &str = "the property panicked: ";
-
 impl Evidence {
-    /// Evidence that a property's code panicked.
-    pub(crate) fn of_panic(message: &str) -> Self {
-        Self::new(format!("{PANICKED}{message}"))
-    }
-
-    /// Whether a sentence reports a panic rather than a real finding.
-    #[doc(hidden)]
-    pub fn is_of_panic(sentence: &str) -> bool {
-        sentence.starts_with(PANICKED)
-    }
-
     /// Evidence in one sentence.
     pub fn new(sentence: impl Into<String>) -> Self {
         Self { sentence: sentence.into() }

@@ -28,6 +28,8 @@ mod value;
 
 use std::sync::Arc;
 
+use crate::refusal::Refusal;
+
 pub use action::{Action, ActionKind};
 pub use batch::Batch;
 pub(crate) use batch::{BATCH_STATES, BatchStep, Change, Column, Edit};
@@ -53,6 +55,9 @@ pub(crate) use value::present;
 pub(crate) use value::{Difference, difference};
 pub use value::{Payload, Value};
 
+pub use crate::compat::system::*;
+#[doc(hidden)]
+pub use crate::refusal::Breakdown;
 pub use crate::store::{Interner, PairInterner, memo, table};
 
 /// One integer of a state vector.
@@ -64,6 +69,8 @@ pub type Word = u32;
 /// once. Equal values have equal numbers within one instance, and the numbers are meaningless outside it.
 #[allow(unused_variables, reason = "the defaults ignore their arguments")]
 pub trait TransitionSystem: Send + Sync {
+    crate::compat::former_methods!(trait TransitionSystem);
+
     /// Length of every state vector.
     fn word_count(&self) -> usize;
 
@@ -183,7 +190,9 @@ pub trait TransitionSystem: Send + Sync {
     fn represent(&self, state: &mut [Word]) {}
 
     /// Called between search levels with the number of states so far. It may affect caching, but never results.
-    fn take_stock(&self, distinct: u64) {}
+    fn end_level(&self, distinct: u64) {
+        crate::compat::defer!(self.end_level(distinct));
+    }
 
     /// Verifies after a search that the reductions were sound. Returns `false` if `should_continue` cancelled the check. Once
     /// `should_continue` returns `false`, it must keep doing so.
@@ -226,7 +235,7 @@ pub trait TransitionSystem: Send + Sync {
     }
 
     /// A number that changes whenever the system records something that [`confirm`](Self::confirm) or
-    /// [`future`](Explain::future) will read. In a distributed search the leader repeats whatever changed it.
+    /// [`second_search`](Explain::second_search) will read. In a distributed search the leader repeats whatever changed it.
     fn learned(&self) -> u64 {
         self.calls()
     }
@@ -254,7 +263,7 @@ pub trait TransitionSystem: Send + Sync {
     }
 
     /// After a search: which values it has produced. `complete` is the number of states if it has seen all. `None` if the
-    /// system counts nothing, or [`take_stock`](Self::take_stock) was never called.
+    /// system counts nothing, or [`end_level`](Self::end_level) was never called.
     fn census(&self, complete: Option<u64>) -> Option<Census> {
         None
     }
@@ -266,30 +275,34 @@ pub trait TransitionSystem: Send + Sync {
 
     /// Audits the model's code after a search by running it again, and returns a message for each problem. A system
     /// that caches nothing has nothing to compare.
-    fn complaints(&self) -> Vec<String> {
+    fn audit(&self) -> Vec<String> {
+        crate::compat::defer!(self.audit());
         Vec::new()
     }
 
     /// Serialises the interning tables, so that a later system of the same kind, possibly in another process, can
     /// resume. `None` if the system does not support checkpoints.
-    fn put_away(&self) -> Option<Vec<u32>> {
+    fn save_tables(&self) -> Option<Vec<u32>> {
+        crate::compat::defer!(self.save_tables());
         None
     }
 
-    /// Restores the output of [`put_away`](Self::put_away) into a new system, so that words keep their meaning.
+    /// Restores the output of [`save_tables`](Self::save_tables) into a new system, so that words keep their meaning.
     ///
     /// # Errors
     /// If the data does not match this system. The system is then unusable.
-    fn take_back(&self, saved: &[u32]) -> Result<(), String> {
+    fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
+        crate::compat::defer!(self.restore_tables(saved));
         Err("this model does not support checkpoints".to_owned())
     }
 
     /// Whether tables saved by another build can be restored. If not, the search starts over.
-    fn can_take_back(&self, saved: &[u32]) -> bool {
+    fn can_restore_tables(&self, saved: &[u32]) -> bool {
+        crate::compat::defer!(self.can_restore_tables(saved));
         true
     }
 
-    /// Whether [`take_back`](Self::take_back) has certainly given each word the meaning that it had in the same build.
+    /// Whether [`restore_tables`](Self::restore_tables) has certainly given each word the meaning that it had in the same build.
     /// If not, the saved levels are searched again and compared.
     #[doc(hidden)]
     fn is_restored_exactly(&self) -> bool {
@@ -302,16 +315,16 @@ pub trait TransitionSystem: Send + Sync {
     }
 }
 
-/// Delegates deadlock and liveness checking to other systems. See [`Explain::future`].
+/// Delegates deadlock and liveness checking to other systems. See [`Explain::second_search`].
 #[allow(unused_variables, reason = "the defaults ignore their arguments")]
-pub trait Future: Sync {
+pub trait SecondSearch: Sync {
     /// The same states and steps, without fairness for steps whose cause may have been missed. A property with no
     /// finding here has none in any run.
     fn cautious(&self) -> &dyn Explain;
 
     /// The view for properties that assume this fairness, if it is another one. What it [suspects](Self::suspect) counts
     /// for this one too.
-    fn under(&self, fairness: Fairness) -> Option<Box<dyn Future + '_>> {
+    fn under(&self, fairness: Fairness) -> Option<Box<dyn SecondSearch + '_>> {
         None
     }
 
@@ -330,11 +343,7 @@ pub trait Future: Sync {
         false
     }
 
-    /// No search calls this.
-    #[deprecated(note = "there is only one second search, and `systems` must make it exact")]
-    fn refine(&self, state: &[Word]) -> bool {
-        false
-    }
+    crate::compat::former_methods!(trait SecondSearch);
 
     /// Those of these deadlock properties that may be violated, by a test that is cheaper than a search of
     /// [`systems`](Self::systems). It must end soon after `has_room`, given its bytes, returns `false`.
@@ -348,11 +357,11 @@ pub trait Future: Sync {
     }
 
     /// The systems that confirm or refute the findings of these properties.
-    fn systems(&self, properties: PropertySet) -> FutureSystems;
+    fn systems(&self, properties: PropertySet) -> SecondSystems;
 }
 
 /// The systems that decide deadlocks and liveness.
-pub struct FutureSystems {
+pub struct SecondSystems {
     /// The system to search.
     pub searched: Arc<dyn Explain>,
     /// The system used for traces. It has every run of `searched`.
@@ -362,6 +371,8 @@ pub struct FutureSystems {
 /// A [`TransitionSystem`] that can decode its states and steps into plain data.
 #[allow(unused_variables, reason = "the defaults ignore their arguments")]
 pub trait Explain: TransitionSystem {
+    crate::compat::former_methods!(trait Explain);
+
     /// The transition with the given index in the order of [`TransitionSystem::successors`].
     ///
     /// # Panics
@@ -379,10 +390,29 @@ pub trait Explain: TransitionSystem {
         None
     }
 
+    /// The failure of the model's code that is the property's finding in `state`, or in the step to it from `before`.
+    #[doc(hidden)]
+    fn breakdown(&self, before: Option<&[Word]>, state: &[Word], property: usize) -> Option<Breakdown> {
+        None
+    }
+
+    /// Whether the handler of some node has failed on the way to `state`.
+    #[doc(hidden)]
+    fn has_failed_node(&self, state: &[Word]) -> bool {
+        false
+    }
+
+    /// The least of the refusals that the model's code has raised so far.
+    #[doc(hidden)]
+    fn refusal(&self) -> Option<Refusal> {
+        None
+    }
+
     /// How to decide deadlocks and [liveness properties](ShowsIn::Graph) if this system omits runs that could violate
     /// them. Violations found in this system are still real, but their absence proves nothing. Called after a complete
     /// search.
-    fn future(&self) -> Option<Box<dyn Future + '_>> {
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        crate::compat::defer!(self.second_search());
         None
     }
 

@@ -1,10 +1,10 @@
 //! How far it is shown that the observations of real nodes are complete.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// What is known about the observations by which a search compares [real nodes](crate::machine). Every "holds" of
 /// that search rests on it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Observation {

@@ -8,11 +8,27 @@ use rustc_hash::FxHashSet;
 
 use super::{Ending, How, Kept};
 use crate::engine::{self, Path};
+use crate::refusal::Breakdown;
 use crate::sort::Arrange;
 use crate::system::{
     Action, ActionKind, Evidence, Explain, FairClass, FairInstance, FairInstances, Fairness, Level, PropertyKind,
     PropertySet, ShowsIn, Successors, Word, is_deadlock,
 };
+
+/// The failure of the model's code that is the finding of a path. The goal or the trigger of a liveness property may fail
+/// anywhere on it.
+#[doc(hidden)]
+pub fn breakdown(system: &dyn Explain, path: &Path, property_ix: usize) -> Option<Breakdown> {
+    let (cards, last) = (system.properties(), path.states.len() - 1);
+    let first = if cards[property_ix].kind.shows_in() == ShowsIn::Graph { 0 } else { last };
+    (first..=last).rev().find_map(|at| {
+        let (before, state) = (at.checked_sub(1).map(|before| &*path.states[before]), &path.states[at]);
+        // A system that has not been searched learns of failures when it evaluates the properties.
+        let evaluated = PropertySet::of(cards.len(), |ix| ix == property_ix || at == last);
+        let _ = (system.findings(state, evaluated), system.asks(state, evaluated));
+        system.breakdown(before, state, property_ix)
+    })
+}
 
 /// State limit of the search that confirms a trap.
 const TRAP_STATES_MAX: usize = 100_000;

@@ -40,8 +40,6 @@ mod whole;
 mod written;
 
 pub use analysis::analyse::{NO_RETURN_STATES_MAX, analysed, analysed_within};
-#[allow(deprecated)]
-pub use analysis::analyse::{understood, understood_within};
 pub use analysis::bounds::Bounds;
 pub use analysis::contrast::{contrast, contrast_of, contrast_within};
 pub use analysis::no_return::{NoReturn, no_return, no_return_within};
@@ -50,7 +48,7 @@ pub use analysis::shrink::{minimise, minimise_within};
 pub use causes::{causes, causes_of};
 pub use code::{Astray, Code, CodeError, PREFIX as CODE_PREFIX};
 pub use confirm::{confirm, test_source};
-pub use endless::settled;
+pub use endless::{breakdown, settled};
 pub use format::{Change, Contrast, Ending, FORMAT, How, Kept, Outcome, Part, Step, Trace, VERSION, as_written};
 pub use labels::Labels;
 pub use lenient::{Detour, Lenient, lenient};
@@ -62,3 +60,5 @@ pub use text::setting::{setting, time};
 pub use text::story::{outcome, outline, story, story_labelled};
 pub use whole::{in_whole, until_stuck};
 pub use written::Written;
+
+pub use crate::compat::trace::*;

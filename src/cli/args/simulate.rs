@@ -11,7 +11,7 @@ use super::share::WalkShareArgs;
 use super::values::expected;
 use crate::project::{Error, Purpose, Selection};
 use crate::run::PCT_DEPTH;
-use crate::simulate::{Precision, Settings, Strategy, Weights};
+use crate::simulate::{Precision, WalkSettings, WalkStrategy, Weights};
 use crate::spec::{self, Profile};
 use crate::system::ActionKind;
 
@@ -52,16 +52,16 @@ impl SimulateArgs {
             .purpose(Purpose::Walks)
     }
 
-    pub(crate) fn settings(&self, profile: &Profile) -> Result<Settings, Error> {
+    pub(crate) fn settings(&self, profile: &Profile) -> Result<WalkSettings, Error> {
         let WalkArgs { seed, walks, max_steps, all, .. } = &self.walk;
         let is_divided = self.share.partition.is_some() || self.share.workers.is_some();
         if is_divided && self.walk.strategy == Some(StrategyArg::Coverage) {
             let message = "--strategy coverage learns from all earlier walks, so only --threads can divide them";
             return Err(Error::Usage(message.to_owned()));
         }
-        let usual = Settings::default();
+        let usual = WalkSettings::default();
         let estimating = !self.estimate.estimate.is_empty();
-        Ok(Settings {
+        Ok(WalkSettings {
             seed: seed.unwrap_or(usual.seed),
             threads: profile.threads.unwrap_or(usual.threads),
             strategy: strategy(&self.walk, estimating)?,
@@ -156,7 +156,7 @@ pub(crate) enum StrategyArg {
 
 /// Estimates are about the distribution that weights describe. All other runs look for violations, and each strategy
 /// finds some that the others miss.
-fn strategy(args: &WalkArgs, estimating: bool) -> Result<Strategy, Error> {
+fn strategy(args: &WalkArgs, estimating: bool) -> Result<WalkStrategy, Error> {
     let usual = match args.pct_depth {
         _ if estimating || !args.weights.is_empty() => StrategyArg::Weighted,
         Some(_) => StrategyArg::Pct,
@@ -171,12 +171,12 @@ fn strategy(args: &WalkArgs, estimating: bool) -> Result<Strategy, Error> {
         return usage("--pct-depth requires --strategy pct");
     }
     Ok(match strategy {
-        StrategyArg::Uniform => Strategy::Uniform,
-        StrategyArg::Weighted => Strategy::Weighted(weights(&args.weights)?),
-        StrategyArg::Pct => Strategy::Pct { depth: args.pct_depth.unwrap_or(PCT_DEPTH) },
-        StrategyArg::Coverage => Strategy::Coverage,
-        StrategyArg::Bursts => Strategy::BURSTS,
-        StrategyArg::Mixed => Strategy::MIXED,
+        StrategyArg::Uniform => WalkStrategy::Uniform,
+        StrategyArg::Weighted => WalkStrategy::Weighted(weights(&args.weights)?),
+        StrategyArg::Pct => WalkStrategy::Pct { depth: args.pct_depth.unwrap_or(PCT_DEPTH) },
+        StrategyArg::Coverage => WalkStrategy::Coverage,
+        StrategyArg::Bursts => WalkStrategy::Bursts,
+        StrategyArg::Mixed => WalkStrategy::Mixed,
     })
 }
 

@@ -12,16 +12,16 @@ use crate::cli::terminal::progress::shown;
 use crate::cli::{Session, Streams};
 use crate::engine::Paths;
 use crate::exit::Exit;
-use crate::project::{Error, Selected};
+use crate::project::{CheckPlan, Error};
 use crate::report::Table;
 use crate::report::numbers::counted;
 use crate::run::share::Assignment;
-use crate::run::{Job, Listener, Runner, Update, checkpoints, restrictions};
+use crate::run::{EventListener, Job, RunEvent, Runner, checkpoints, restrictions_of};
 
 pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let mut selected = session.load(args.selection(), streams)?;
     let assignment = take_share(session, args, &mut selected, streams)?;
-    let Selected { profile, inputs, .. } = &selected;
+    let CheckPlan { profile, inputs, .. } = &selected;
     let mut outputs =
         Outputs::open(session, profile.outputs.as_deref().unwrap_or_default(), &args.report.stats, inputs)?;
     outputs.assignment = assignment;
@@ -31,27 +31,27 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     }
     let (started, is_ad_hoc) = (Instant::now(), selected.model.is_some());
     let paths = if args.report.trace_dir.is_some() { Paths::All } else { Paths::Violations };
-    let mut runner = session.attach(Runner::of(&selected)).paths(paths).audit(args.search.audit);
+    let mut runner = session.attach(Runner::for_plan(&selected)).paths(paths).audit(args.search.audit);
     if !args.report.stats.is_empty() {
         runner = runner.census_of_all();
     }
     for check in selected.checks.iter().filter(|_| is_ad_hoc) {
-        restrictions(check, selected.entry(check)).iter().for_each(|sentence| streams.note(sentence));
+        restrictions_of(check, selected.entry(check)).iter().for_each(|sentence| streams.note(sentence));
     }
-    let mut jobs = Job::all(&selected);
+    let mut jobs = Job::of_plan(&selected);
     let folders = [args.search.checkpoint.as_ref(), args.search.resume.as_ref()];
     checkpoints::assign(session.workspace(), &mut jobs, folders, args.search.every, streams.err)?;
     let acquired = Acquired::new(session, &args.hardware, &mut runner, profile.memory_bytes, streams)?;
     let report = Report { session, args, artifacts, local: Some((&selected, &acquired)), started, earlier_us: 0 };
     let mut table = (args.verbose && !is_ad_hoc).then(|| {
         let cards: Vec<_> = selected.checks.iter().map(|check| selected.entry(check).properties()).collect();
-        Table::of(report.width(), selected.checks.iter().zip(cards.iter().map(Vec::as_slice)))
+        Table::for_checks(report.width(), selected.checks.iter().zip(cards.iter().map(Vec::as_slice)))
     });
-    let run = |listen: Listener<'_>| runner.hardware(acquired.hardware()).run(&jobs, listen);
+    let run = |listen: EventListener<'_>| runner.hardware(acquired.hardware()).check_all(&jobs, listen);
     let checked = shown(session, streams, run, |update, board, streams| match update {
-        Update::Finished(checked) => {
+        RunEvent::Finished(checked) => {
             if let Some(table) = &mut table {
-                outputs.text(streams, &table.row(checked));
+                outputs.text(streams, &table.row_of(checked));
             } else if !is_ad_hoc {
                 print_failure(session, checked, &mut outputs, streams);
             }
@@ -60,11 +60,11 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
                 board.cancel();
             }
         }
-        Update::Abandoned(checked) => {
+        RunEvent::Abandoned(checked) => {
             let exit = report.finish(checked.to_vec(), &mut outputs, streams);
             streams.leave(exit);
         }
-        Update::Tick | Update::Note(_) => {}
+        RunEvent::Tick | RunEvent::Note(_) => {}
     });
     Ok(report.finish(checked, &mut outputs, streams))
 }
@@ -73,7 +73,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
 fn take_share(
     session: &Session<'_>,
     args: &CheckArgs,
-    selected: &mut Selected<'_>,
+    selected: &mut CheckPlan<'_>,
     streams: &mut Streams<'_>,
 ) -> Result<Option<Assignment>, Error> {
     let Some(partition) = args.share.partition else { return Ok(None) };
@@ -83,7 +83,7 @@ fn take_share(
     let timings = args.share.timings.as_ref().map(|file| timings(session.workspace(), file)).transpose()?;
     selected.inputs.extend(args.share.timings.clone());
     let (all, options) = (selected.checks.len() as u64, format!("check {:?} {}", args.properties, args.search.audit));
-    let assignment = Assignment::take(&mut selected.checks, partition, &timings.unwrap_or_default(), &options);
+    let assignment = Assignment::retain(&mut selected.checks, partition, &timings.unwrap_or_default(), &options);
     let _ = writeln!(streams.err, "share {partition}: {} of {}", selected.checks.len(), counted(all, "check"));
     Ok(Some(assignment))
 }

@@ -6,28 +6,28 @@ use crate::cli::args::ExploreArgs;
 use crate::cli::saved::{Saved, is_run, load_one};
 use crate::cli::{Session, Streams};
 use crate::exit::Exit;
-use crate::explorer::{Contents, Server, token};
+use crate::explorer::{Explorer, Offered, token};
 use crate::project::{Error, find, recipes};
 use crate::report::style::{FAINT, STRONG, paint};
-use crate::spec::{Check, Expected};
+use crate::spec::{CheckRequest, Expected};
 use crate::trace::Code;
 
 /// What the page opens with.
 struct Opened {
     /// The fragment of the address; empty for the home page.
     code: String,
-    checks: Vec<Check>,
+    checks: Vec<CheckRequest>,
 }
 
 pub(super) fn explore(session: &Session<'_>, args: &ExploreArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let Opened { code, checks } = open(session, args, streams)?;
-    show(session, &Contents { catalogue: session.catalogue, checks }, &code, args, streams)
+    show(session, &Offered { catalogue: session.catalogue, checks }, &code, args, streams)
 }
 
 /// Serves the page until the user stops it. It opens with `code`.
 pub(super) fn show(
     session: &Session<'_>,
-    contents: &Contents<'_>,
+    contents: &Offered<'_>,
     code: &str,
     args: &ExploreArgs,
     streams: &mut Streams<'_>,
@@ -47,7 +47,7 @@ pub(super) fn show(
         paint(FAINT, "open this address in a browser on this machine; Ctrl-C stops the explorer")
     )?;
     streams.out.flush()?;
-    Server::new(contents).memory(args.memory).serve(listener, &token, &session.interrupted)?;
+    Explorer::new(contents).memory(args.memory).serve(listener, &token, &session.interrupted)?;
     writeln!(streams.err, "{}", paint(STRONG, "the explorer has stopped"))?;
     Ok(Exit::Expected)
 }
@@ -89,7 +89,7 @@ fn ad_hoc_check(
     protocol: &str,
     args: &ExploreArgs,
     streams: &mut Streams<'_>,
-) -> Result<Check, Error> {
+) -> Result<CheckRequest, Error> {
     let given = args.instance.options();
     let recipe = recipes::complete(session.workspace(), protocol, (&given, &[]), &mut |note| streams.note(note));
     let (options, broken) = recipe.unwrap_or((given, Vec::new()));

@@ -11,9 +11,9 @@ use crate::exit::Exit;
 use crate::program;
 use crate::project::recipes::Recipes;
 use crate::project::{Error, ModelOptions, models};
-use crate::report::{starter, starter_of};
-use crate::run::{Checked, Conclusion, Job, Outcome};
-use crate::spec::Check;
+use crate::report::{starter, starter_from};
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Job};
+use crate::spec::CheckRequest;
 
 /// A small check takes less than ten seconds, even on a slow machine.
 const LIMITS: Limits =
@@ -55,7 +55,7 @@ fn manifest(session: &Session<'_>, entry: &dyn Entry) -> Result<String, Error> {
     for args in [ModelOptions::default()].into_iter().chain(others.into_iter().take(INSTANCES_MAX)) {
         let checked = search(session, entry, &args)?;
         let Some(outcome) = checked.outcome() else { continue };
-        let text = starter_of(entry, &args.keys()?, outcome);
+        let text = starter_from(entry, &args.keys()?, outcome);
         if is_calm(outcome) {
             return Ok(text);
         }
@@ -64,17 +64,19 @@ fn manifest(session: &Session<'_>, entry: &dyn Entry) -> Result<String, Error> {
     Ok(first.unwrap_or_else(|| starter(entry)))
 }
 
-fn is_calm(outcome: &Outcome) -> bool {
+fn is_calm(outcome: &CheckOutcome) -> bool {
     (0..outcome.properties.len()).all(|ix| !matches!(outcome.verdict(ix), Verdict::Violated | Verdict::Undecided(_)))
 }
 
-fn search(session: &Session<'_>, entry: &dyn Entry, args: &ModelOptions) -> Result<Checked, Error> {
-    let job = Job::new(Check { limits: LIMITS, ..args.check(session.workspace(), entry.card().name)? }, entry);
+fn search(session: &Session<'_>, entry: &dyn Entry, args: &ModelOptions) -> Result<CheckResult, Error> {
+    let job = Job::of(CheckRequest { limits: LIMITS, ..args.check(session.workspace(), entry.card().name)? }, entry);
     let runner = session.runner().paths(Paths::None).stop_when(StopWhen::Never);
-    let checked = runner.run_one(&job, &runner.interrupt());
+    let checked = runner.check_one(&job, &runner.interrupt());
     match &checked.conclusion {
-        Conclusion::Refused(reason) if checked.conclusion.is_panic() => {
-            Err(Error::Internal(format!("{}: {reason}", entry.card().name)))
+        CheckConclusion::Panicked(_) | CheckConclusion::Unsupported(_) => {
+            let (_, reason) = checked.conclusion.error().unwrap_or_default();
+            let sentence = format!("{}: {reason}", entry.card().name);
+            Err(if checked.exit() == Exit::Internal { Error::Internal(sentence) } else { Error::Usage(sentence) })
         }
         _ => Ok(checked),
     }

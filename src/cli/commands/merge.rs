@@ -8,9 +8,9 @@ use crate::cli::output::{Documents, Outputs, artifacts};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::report::{Detail, simulation};
-use crate::run::Simulated;
-use crate::run::share::{self, Merged};
-use crate::simulate::Settings;
+use crate::run::WalkResult;
+use crate::run::share::{self, MergedShares};
+use crate::simulate::WalkSettings;
 
 pub(super) fn merge(
     session: &Session<'_>,
@@ -18,9 +18,9 @@ pub(super) fn merge(
     command: String,
     streams: &mut Streams<'_>,
 ) -> Result<Exit, Error> {
-    let (simulated, steps_max, is_complete) = match share::merge(session.workspace(), &args.files)? {
-        Merged::Walks { simulated, steps_max, is_complete } => (simulated, steps_max, is_complete),
-        Merged::Searches(checked, earlier_us) => {
+    let (simulated, steps_max, is_complete) = match share::merge_shares(session.workspace(), &args.files)? {
+        MergedShares::Walks { simulated, steps_max, is_complete } => (simulated, steps_max, is_complete),
+        MergedShares::Searches(checked, earlier_us) => {
             let mut outputs = Outputs::open(session, &args.output, &[], &args.files)?;
             for checked in &checked {
                 print_failure(session, checked, &mut outputs, streams);
@@ -41,11 +41,11 @@ pub(super) fn merge(
         writeln!(streams.err, "a share was interrupted, so some walks are missing")?;
     }
     let (all, mut settings): (Vec<_>, Vec<_>) = simulated.into_iter().unzip();
-    let settings = settings.pop().map(|last| Settings { steps_max, ..last }).unwrap_or_default();
+    let settings = settings.pop().map(|last| WalkSettings { steps_max, ..last }).unwrap_or_default();
     let exit =
-        all.iter().map(Simulated::exit).fold(if is_complete { Exit::Expected } else { Exit::Interrupted }, Exit::and);
+        all.iter().map(WalkResult::exit).fold(if is_complete { Exit::Expected } else { Exit::Interrupted }, Exit::and);
     for destination in &mut outputs.json {
-        destination.write(streams, &simulation::json(&all, &settings, exit))?;
+        destination.write(streams, &simulation::as_json(&all, &settings, exit))?;
     }
     if let Some(folder) = &args.artifacts {
         artifacts::write_traces(session, folder, artifacts::traces_of_walks(&all), streams)?;

@@ -16,7 +16,7 @@ pub(super) fn show(session: &Session<'_>, args: &ShowArgs, streams: &mut Streams
             match find::checks(session.workspace()) {
                 Ok(mut checks) => {
                     checks.retain(|check| check.instance.protocol == entry.card().name);
-                    write!(streams.out, "{}", protocols::checks(entry, &checks))?;
+                    write!(streams.out, "{}", protocols::check_list(entry, &checks))?;
                 }
                 // An invalid spec must not hide the names needed to fix it.
                 Err(_) => streams.note("the specs have errors, so no checks are listed; see `quorate check`"),

@@ -7,8 +7,8 @@ use crate::exit::Exit;
 use crate::report::{Detail, simulation};
 use crate::run::share::WalkJob;
 use crate::run::share::file::{Header, Results, Share, Walks};
-use crate::run::{ReportOptions, Runner, run_walks};
-use crate::simulate::Settings;
+use crate::run::{ReportOptions, Runner, walk_check};
+use crate::simulate::WalkSettings;
 use crate::simulate::tally::{self, Tally};
 
 pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
@@ -17,10 +17,10 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
         return walkers::serve(session, &progress, streams);
     }
     let selected = session.load(args.selection(), streams)?;
-    let (mut settings, runner) = (args.settings(&selected.profile)?, Runner::of(&selected));
+    let (mut settings, runner) = (args.settings(&selected.profile)?, Runner::for_plan(&selected));
     let reporting = ReportOptions { minimise: !args.walk.no_minimise, all: args.walk.all };
     let header = args.share.partition.map(|partition| {
-        let options = format!("simulate {:?} {reporting:?}", Settings { threads: 1, ..settings.clone() });
+        let options = format!("simulate {:?} {reporting:?}", WalkSettings { threads: 1, ..settings.clone() });
         Header::new(partition, &selected.checks, &options)
     });
     if let Some(partition) = args.share.partition {
@@ -32,7 +32,7 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
         let (entry, job) = (selected.entry(check), WalkJob::new(check.clone(), &settings, runner));
         let simulated = match args.share.workers {
             Some(count @ 2..) => job.conclude(entry, walkers::run(session, &job, count)?, reporting),
-            _ => run_walks(job.check.clone(), entry, &job.settings, &args.estimate.estimate, reporting, &progress)
+            _ => walk_check(job.check.clone(), entry, &job.settings, &args.estimate.estimate, reporting, &progress)
                 .map_err(Error::Usage)?,
         };
         let gap = if all.is_empty() { "" } else { "\n" };
@@ -41,7 +41,7 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
             &format!("{gap}{}", simulation::walks_report(&simulated, &job.settings, session.layout(Detail::Full))),
         )?;
         let tally = simulated.walked.as_ref().map(|walked| Tally::of(&walked.simulation));
-        results.push((job, tally.map_err(String::clone)));
+        results.push((job, tally.map_err(Clone::clone)));
         all.push(simulated);
     }
     let start = if progress.is_set() { Exit::Interrupted } else { Exit::Expected };
@@ -49,7 +49,7 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
     let results = Results::Walks(Walks { results, steps_max: settings.steps_max, reporting });
     let share = header.map(|header| Share { header, results });
     for destination in &mut outputs.json {
-        let json = simulation::json(&all, &settings, exit);
+        let json = simulation::as_json(&all, &settings, exit);
         destination.write(streams, &share.as_ref().map(|share| share.add_to(&json)).unwrap_or(json))?;
     }
     if let Some(folder) = &args.trace_dir {

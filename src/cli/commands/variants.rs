@@ -6,9 +6,9 @@ use crate::cli::{Error, Session, Streams};
 use crate::engine::Limits;
 use crate::exit::Exit;
 use crate::project::unknown_target;
-use crate::report::variants::{json, text};
-use crate::run::variants::{Variants, compare};
-use crate::run::{Listener, Update};
+use crate::report::variants::{as_json, as_text};
+use crate::run::variants::{Trials, try_each};
+use crate::run::{EventListener, RunEvent};
 
 pub(super) fn variants(session: &Session<'_>, args: &VariantsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let (workspace, model) = (session.workspace(), args.instance.options());
@@ -19,20 +19,20 @@ pub(super) fn variants(session: &Session<'_>, args: &VariantsArgs, streams: &mut
     let limits =
         Limits { states: Some(args.max_states), depth: args.max_depth, time: args.time, memory_bytes: args.memory };
     let runner = session.runner().threads(args.threads).total_time(args.time_in_all);
-    let run = |listen: Listener<'_>| compare(workspace, &args.protocol, &model, limits, runner, listen);
+    let run = |listen: EventListener<'_>| try_each(workspace, &args.protocol, &model, limits, runner, listen);
     let found = shown(session, streams, run, |update, _, streams| {
-        if let Update::Abandoned(checked) = update {
-            let exit = print(&Variants::among(entry, checked), args, streams).unwrap_or_else(|error| error.exit());
+        if let RunEvent::Abandoned(checked) = update {
+            let exit = print(&Trials::among(entry, checked), args, streams).unwrap_or_else(|error| error.exit());
             streams.leave(exit);
         }
     });
     print(&found?, args, streams)
 }
 
-fn print(found: &Variants, args: &VariantsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+fn print(found: &Trials, args: &VariantsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     match args.output {
-        FormatArg::Text => write!(streams.out, "{}", text(&found.list()))?,
-        FormatArg::Json => write!(streams.out, "{}", json(&found.list()))?,
+        FormatArg::Text => write!(streams.out, "{}", as_text(&found.list()))?,
+        FormatArg::Json => write!(streams.out, "{}", as_json(&found.list()))?,
     }
     Ok(found.exit(args.undecided.is_some_and(UndecidedArg::is_allowed)))
 }

@@ -6,16 +6,16 @@ use std::path::Path;
 use crate::cli::{Error, Session, Streams};
 use crate::project::files::{self, free_name, slug};
 use crate::report::style::{FAINT, paint};
-use crate::report::{Artifact, Run, failing_traces, labelled_page, trace_page};
-use crate::run::{Checked, Simulated};
-use crate::spec::Check;
+use crate::report::{Artifact, RunResult, failing_traces, labelled_page, trace_page};
+use crate::run::{CheckResult, WalkResult};
+use crate::spec::CheckRequest;
 use crate::trace::{Outcome, Trace};
 
 /// Writes a file for each trace that was made.
 pub(crate) fn write_traces<'t>(
     session: &Session<'_>,
     folder: &Path,
-    traces: impl Iterator<Item = (&'t Check, &'t Trace)>,
+    traces: impl Iterator<Item = (&'t CheckRequest, &'t Trace)>,
     streams: &mut Streams<'_>,
 ) -> Result<(), Error> {
     let mut folder = Folder::make(session, folder)?;
@@ -31,7 +31,7 @@ pub(crate) fn write_traces<'t>(
 pub(crate) fn write_artifacts<'r>(
     session: &Session<'_>,
     folder: &Path,
-    run: &Run<'r>,
+    run: &RunResult<'r>,
     pages: &mut Vec<Artifact<'r>>,
 ) -> Result<(), Error> {
     let mut folder = Folder::make(session, folder)?;
@@ -50,11 +50,11 @@ pub(crate) fn write_artifacts<'r>(
     Ok(())
 }
 
-pub(crate) fn traces(checked: &[Checked]) -> impl Iterator<Item = (&Check, &Trace)> {
+pub(crate) fn traces(checked: &[CheckResult]) -> impl Iterator<Item = (&CheckRequest, &Trace)> {
     checked.iter().flat_map(|checked| checked.traces().map(move |trace| (&checked.check, trace)))
 }
 
-pub(crate) fn traces_of_walks(all: &[Simulated]) -> impl Iterator<Item = (&Check, &Trace)> {
+pub(crate) fn traces_of_walks(all: &[WalkResult]) -> impl Iterator<Item = (&CheckRequest, &Trace)> {
     all.iter().flat_map(|one| one.walked.iter().flat_map(|walked| &walked.told).map(|found| (&one.check, &found.trace)))
 }
 
@@ -78,7 +78,7 @@ impl<'s> Folder<'s> {
     }
 
     /// Writes a file, and returns its name.
-    fn write(&mut self, check: &Check, trace: &Trace, ending: &str, text: &str) -> Result<String, Error> {
+    fn write(&mut self, check: &CheckRequest, trace: &Trace, ending: &str, text: &str) -> Result<String, Error> {
         let words = [&check.instance.protocol, &check.name, &trace.property];
         let stem = words.map(|word| slug(word)).join(".");
         let file = self.path.join(free_name(&stem, ending, &mut self.taken));

@@ -8,10 +8,10 @@ use crate::cli::args::CheckArgs;
 use crate::cli::hardware::Acquired;
 use crate::cli::{Session, Streams};
 use crate::exit::Exit;
-use crate::project::Selected;
+use crate::project::CheckPlan;
 use crate::report::incidents::{Summary, story};
-use crate::report::{self, Detail, Format, Run, statistics};
-use crate::run::{Checked, locks};
+use crate::report::{self, Detail, ReportFormat, RunResult, statistics};
+use crate::run::{CheckResult, locks};
 
 /// The width of tables when there is no terminal.
 const TABLE_WIDTH: usize = 124;
@@ -23,7 +23,7 @@ pub(crate) struct Report<'a> {
     /// The folder for artifacts.
     pub(crate) artifacts: Option<&'a Path>,
     /// `None` if the checks ran elsewhere.
-    pub(crate) local: Option<(&'a Selected<'a>, &'a Acquired)>,
+    pub(crate) local: Option<(&'a CheckPlan<'a>, &'a Acquired)>,
     pub(crate) started: Instant,
     /// The time that the run took before this process started.
     pub(crate) earlier_us: u64,
@@ -52,7 +52,12 @@ impl Report<'_> {
     }
 
     /// Writes all outputs. A write error is reported last, and does not stop the other outputs.
-    pub(crate) fn finish(&self, mut checked: Vec<Checked>, outputs: &mut Outputs, streams: &mut Streams<'_>) -> Exit {
+    pub(crate) fn finish(
+        &self,
+        mut checked: Vec<CheckResult>,
+        outputs: &mut Outputs,
+        streams: &mut Streams<'_>,
+    ) -> Exit {
         let Self { session, args, .. } = self;
         let of_workers = if self.local.is_some_and(|(_, acquired)| acquired.has_panicked()) {
             Exit::Internal
@@ -62,10 +67,10 @@ impl Report<'_> {
         let exit = checked.iter().fold(of_workers, |exit, checked| exit.and(checked.exit()));
         let (command, catalogue) = (args.command.as_str(), session.catalogue);
         let elapsed_us = self.earlier_us + self.started.elapsed().as_micros() as u64;
-        let run = Run { checks: &checked, exit, command, elapsed_us, catalogue };
+        let run = RunResult { checks: &checked, exit, command, elapsed_us, catalogue };
         outputs.text(streams, &self.text(&run, outputs));
         outputs.end(streams, &run, |format| !names_files_from_root(format));
-        outputs.statistics(streams, &statistics::json(&checked));
+        outputs.statistics(streams, &statistics::as_json(&checked));
         if let Some(folder) = &args.report.trace_dir {
             outputs.errors.record(artifacts::write_traces(session, folder, artifacts::traces(&checked), streams));
         }
@@ -80,7 +85,7 @@ impl Report<'_> {
             outputs.errors.record(locks::write(session.workspace(), &checked, streams.err));
         }
         repository::name_from_root(session, &mut checked);
-        let run = Run { checks: &checked, exit, command, elapsed_us, catalogue };
+        let run = RunResult { checks: &checked, exit, command, elapsed_us, catalogue };
         outputs.end(streams, &run, names_files_from_root);
         if github::is_here(session) {
             github::annotate(&run, outputs, streams);
@@ -93,36 +98,36 @@ impl Report<'_> {
         outputs.errors.report(exit, streams)
     }
 
-    fn text(&self, run: &Run<'_>, outputs: &Outputs) -> String {
+    fn text(&self, run: &RunResult<'_>, outputs: &Outputs) -> String {
         let layout = self.session.layout(if self.args.verbose { Detail::Full } else { Detail::Brief });
         let selected = self.local.map(|(selected, _)| selected);
         let incident = selected.and_then(|selected| Summary::of(selected.incident.as_ref()?));
         let text = match run.checks {
             [one] if selected.is_some_and(|selected| selected.model.is_some()) => {
-                report::single_report(one, layout) + &report::unused_faults(run.checks)
+                report::single_report(one, layout) + &report::unused_fault_notes(run.checks)
             }
             checks if self.args.verbose => {
-                let mut text = report::total(checks, run.elapsed_us);
+                let mut text = report::total_line(checks, run.elapsed_us);
                 text.extend(checks.iter().map(|checked| report::failure_report(checked, layout)));
                 text + &report::sweeps_within(checks, self.width(), &|_| true) + &report::notes(checks)
             }
-            checks if incident.is_some() => report::total(checks, run.elapsed_us) + &report::notes(checks),
+            checks if incident.is_some() => report::total_line(checks, run.elapsed_us) + &report::notes(checks),
             _ => report::summary(run, self.width()),
         };
-        let statistics = if outputs.statistics_text { statistics::text(run.checks) } else { String::new() };
+        let statistics = if outputs.statistics_text { statistics::as_text(run.checks) } else { String::new() };
         let story = incident.map(|incident| story(&incident, run, layout)).unwrap_or_default();
         format!("{story}{text}{statistics}")
     }
 }
 
 /// Whether a format needs paths relative to the root of the repository.
-fn names_files_from_root(format: &Format) -> bool {
+fn names_files_from_root(format: &ReportFormat) -> bool {
     ["github", "sarif"].contains(&format.name)
 }
 
 pub(crate) fn print_failure(
     session: &Session<'_>,
-    checked: &Checked,
+    checked: &CheckResult,
     outputs: &mut Outputs,
     streams: &mut Streams<'_>,
 ) {

@@ -5,7 +5,7 @@ use std::io::Write;
 
 use super::{Destination, Outputs};
 use crate::cli::{Error, Session, Streams};
-use crate::report::{Artifact, Run, format, report_with_artifacts};
+use crate::report::{Artifact, RunResult, find_format, report_with_artifacts};
 
 /// GitHub accepts at most 1 MiB from each step. Earlier commands of the step count too.
 const SUMMARY_BYTES_MAX: usize = 1 << 20;
@@ -16,8 +16,8 @@ pub(crate) fn is_here(session: &Session<'_>) -> bool {
 }
 
 /// Writes the annotations of a run, unless they are an output anyway.
-pub(crate) fn annotate(run: &Run<'_>, outputs: &mut Outputs, streams: &mut Streams<'_>) {
-    let github = format("github").expect("it is one of the formats");
+pub(crate) fn annotate(run: &RunResult<'_>, outputs: &mut Outputs, streams: &mut Streams<'_>) {
+    let github = find_format("github").expect("it is one of the formats");
     if outputs.formats.iter().any(|(format, _)| format.name == github.name) {
         return;
     }
@@ -28,7 +28,7 @@ pub(crate) fn annotate(run: &Run<'_>, outputs: &mut Outputs, streams: &mut Strea
 }
 
 /// Appends to the summary of the step.
-pub(crate) fn summarise(session: &Session<'_>, run: &Run<'_>, pages: &[Artifact<'_>]) -> Result<(), Error> {
+pub(crate) fn summarise(session: &Session<'_>, run: &RunResult<'_>, pages: &[Artifact<'_>]) -> Result<(), Error> {
     let Some(file) = session.variable("GITHUB_STEP_SUMMARY") else { return Ok(()) };
     let markdown = report_with_artifacts(run, pages, artifacts_url(session).as_deref());
     let path = session.folder.join(file);

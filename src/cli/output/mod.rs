@@ -15,8 +15,8 @@ use std::path::{Path, PathBuf};
 use crate::cli::{Session, Streams};
 use crate::exit::Exit;
 use crate::project::{Error, files};
-use crate::report::{self, FORMATS, Format, Run};
-use crate::run::Checked;
+use crate::report::{self, REPORT_FORMATS, ReportFormat, RunResult};
+use crate::run::CheckResult;
 use crate::run::share::Assignment;
 use crate::spec::{named, suggestion};
 
@@ -99,7 +99,7 @@ impl WriteErrors {
 /// The outputs of `check`. Files are checked for write access before the run starts.
 pub(crate) struct Outputs {
     pub(crate) texts: Vec<Destination>,
-    pub(crate) formats: Vec<(&'static Format, Destination)>,
+    pub(crate) formats: Vec<(&'static ReportFormat, Destination)>,
     pub(crate) statistics_text: bool,
     pub(crate) statistics_json: Vec<Destination>,
     pub(crate) errors: WriteErrors,
@@ -121,7 +121,8 @@ impl Outputs {
             match split(output) {
                 ("text", file) => texts.push(opened.open("--output", output, file)?),
                 (name, file) => {
-                    let known = named(name, FORMATS.iter().map(|format| format.name)).and_then(report::format);
+                    let known =
+                        named(name, REPORT_FORMATS.iter().map(|format| format.name)).and_then(report::find_format);
                     let format = known.ok_or_else(|| unknown(output, name))?;
                     formats.push((format, opened.open("--output", output, file)?));
                 }
@@ -147,7 +148,7 @@ impl Outputs {
     }
 
     /// Writes a finished check to the streaming formats.
-    pub(crate) fn row(&mut self, streams: &mut Streams<'_>, checked: &Checked) {
+    pub(crate) fn row(&mut self, streams: &mut Streams<'_>, checked: &CheckResult) {
         for (format, to) in &mut self.formats {
             if let Some(row) = format.row {
                 to.try_write(streams, &row(checked), &mut self.errors);
@@ -156,13 +157,18 @@ impl Outputs {
     }
 
     /// Writes the final report in the selected formats.
-    pub(crate) fn end(&mut self, streams: &mut Streams<'_>, run: &Run<'_>, is_selected: impl Fn(&Format) -> bool) {
+    pub(crate) fn end(
+        &mut self,
+        streams: &mut Streams<'_>,
+        run: &RunResult<'_>,
+        is_selected: impl Fn(&ReportFormat) -> bool,
+    ) {
         for (format, to) in self.formats.iter_mut().filter(|(format, _)| is_selected(format)) {
             // Some formats are expensive to render.
             if !matches!(to, Destination::Nowhere) {
                 let text = match (&self.assignment, (format.end)(run)) {
                     (Some(assignment), text) if format.name == "json" => {
-                        assignment.add_to(&text, run.checks, run.elapsed_us)
+                        assignment.with_results(&text, run.checks, run.elapsed_us)
                     }
                     (_, text) => text,
                 };
@@ -215,7 +221,7 @@ impl Documents {
 }
 
 fn unknown(output: &str, name: &str) -> Error {
-    let known: Vec<&str> = ["text"].into_iter().chain(FORMATS.iter().map(|format| format.name)).collect();
+    let known: Vec<&str> = ["text"].into_iter().chain(REPORT_FORMATS.iter().map(|format| format.name)).collect();
     let near = suggestion(name, known.iter().copied());
     Error::Usage(format!("`--output {output}`: unknown format `{name}`{near}\n  formats: {}", known.join(", ")))
 }

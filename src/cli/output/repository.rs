@@ -5,11 +5,11 @@
 use std::path::{Path, PathBuf};
 
 use crate::cli::Session;
-use crate::run::Checked;
+use crate::run::CheckResult;
 
 /// Names the specs of these checks from the root of the repository, with `/` between folders. Where there is no
 /// root, or a file is not below it, its name stays.
-pub(crate) fn name_from_root(session: &Session<'_>, checked: &mut [Checked]) {
+pub(crate) fn name_from_root(session: &Session<'_>, checked: &mut [CheckResult]) {
     let Some(root) = root(session) else { return };
     for (file, _) in checked.iter_mut().filter_map(|checked| checked.check.place.as_mut()) {
         if let Some(name) = from(&root, &session.folder.join(&*file)) {

@@ -8,7 +8,7 @@ use crate::cli::{Session, Streams};
 use crate::engine::{Phase, Statistics};
 use crate::report::numbers::{bytes, count};
 use crate::report::{cut, width as width_of};
-use crate::run::{Board, Listener, Live, Update};
+use crate::run::{Board, EventListener, Live, RunEvent};
 
 /// The interval between lines without a terminal.
 const LINE_EVERY: Duration = Duration::from_secs(10);
@@ -32,8 +32,8 @@ fn speed_note(opt_level: &str) -> Option<String> {
 pub(crate) fn shown<'w, T>(
     session: &Session<'_>,
     streams: &mut Streams<'w>,
-    run: impl FnOnce(Listener<'_>) -> T,
-    mut print: impl FnMut(Update<'_>, &Board<'_>, &mut Streams<'w>),
+    run: impl FnOnce(EventListener<'_>) -> T,
+    mut print: impl FnMut(RunEvent<'_>, &Board<'_>, &mut Streams<'w>),
 ) -> T {
     let mut line = Line { live_width: session.live_width, started: Instant::now(), last: None, on_screen: 0 };
     let mut speed_note = speed_note(quorate_core::OPT_LEVEL);
@@ -42,11 +42,11 @@ pub(crate) fn shown<'w, T>(
             line.clear(streams.err);
             streams.note(&note);
         }
-        if !matches!(update, Update::Tick) {
+        if !matches!(update, RunEvent::Tick) {
             line.clear(streams.err);
         }
         match update {
-            Update::Note(note) => streams.note(note),
+            RunEvent::Note(note) => streams.note(note),
             update => print(update, board, streams),
         }
         line.show(board, streams.err);
@@ -168,10 +168,10 @@ mod tests {
     fn job(protocol: &str, name: &str) -> Job<'static> {
         let entries = crate::cli::CATALOGUE_OF_TESTS;
         let text = "protocol = \"counters\"\n[[check]]\nname = \"a\"\n";
-        let manifest = crate::spec::read(crate::spec::Source::file("a.toml", text), entries).unwrap();
+        let manifest = crate::spec::parse(crate::spec::Source::file("a.toml", text), entries).unwrap();
         let mut check = manifest.checks.into_iter().next().unwrap();
         (check.instance.protocol, check.name) = (protocol.to_owned(), name.to_owned());
-        Job::new(check, entries[0])
+        Job::of(check, entries[0])
     }
 
     fn reported(board: &Board<'_>, width: usize) -> String {

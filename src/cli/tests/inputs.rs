@@ -126,7 +126,7 @@ fn spec_parsing_time_is_linear() {
         let checks: String = (0..count).map(|ix| format!("[[check]]\nname = \"{ix}\"\n")).collect();
         let source = crate::spec::Source::file("a.toml", format!("protocol = \"counters\"\n{checks}"));
         let started = ran_ns();
-        assert_eq!(crate::spec::read(source, CATALOGUE).unwrap().checks.len(), count);
+        assert_eq!(crate::spec::parse(source, CATALOGUE).unwrap().checks.len(), count);
         ran_ns() - started
     };
     time(100);

@@ -6,19 +6,18 @@
 use std::fmt::Write;
 
 use crate::cluster::Entry;
-#[allow(deprecated)]
-pub use crate::deprecated::told;
+pub use crate::compat::pages::*;
 use crate::model::{Domain, Parameter};
 use crate::report::numbers::count;
 use crate::sort::Arrange;
-use crate::spec::{Check, Expected, Size};
+use crate::spec::{CheckRequest, Expected, Size};
 use crate::system::{PropertyCard, ShowsIn};
 use crate::text::visible::visible;
 use crate::text::wrap::WIDTH;
 use crate::trace::{Labels, Trace, outline_labelled, setting};
 
 /// A protocol and its checks.
-pub type Documented<'a> = (&'a dyn Entry, Vec<Check>);
+pub(crate) type ProtocolChecks<'a> = (&'a dyn Entry, Vec<CheckRequest>);
 
 /// A line of Markdown in which web addresses are links.
 fn with_links(text: &str) -> String {
@@ -31,7 +30,7 @@ fn with_links(text: &str) -> String {
 }
 
 /// Everything about one protocol: source, model, properties, parameters, deviations, and the verdict of each check.
-pub fn protocol(entry: &dyn Entry, checks: &[Check]) -> String {
+pub(crate) fn protocol_page(entry: &dyn Entry, checks: &[CheckRequest]) -> String {
     let card = entry.card();
     let mut page = format!("# {}\n\n{}\n\n", line(card.title), code(card.name));
     for (label, text) in [("Source", card.source), ("Modelled", card.modelled), ("Not modelled", card.left_out)] {
@@ -49,7 +48,7 @@ pub fn protocol(entry: &dyn Entry, checks: &[Check]) -> String {
     page += &table("Deviations", ["deviation", "breaks", "mistake"], deviations);
     let verdicts = checks.iter().map(|check| {
         let found = check.lock.map_or_else(|| "not explored completely".to_owned(), |lock| count(lock.states));
-        let name = if shown_property(entry, check).is_some() { linked(check, "..") } else { line(&check.name) };
+        let name = if property_to_show(entry, check).is_some() { linked(check, "..") } else { line(&check.name) };
         [name, line(&setting(&check.instance)), verdict(check, &properties), found]
     });
     page += &table("Checks", ["check", "model", "verdict", "states"], verdicts);
@@ -61,7 +60,7 @@ pub fn protocol(entry: &dyn Entry, checks: &[Check]) -> String {
 }
 
 /// The path of a protocol's spec in its project. It may be in a subfolder of `specs`.
-fn spec_file(protocol: &str, check: Option<&Check>) -> String {
+fn spec_file(protocol: &str, check: Option<&CheckRequest>) -> String {
     let below_specs = check.and_then(|check| Some(check.place.as_ref()?.0.rsplit_once("specs/")?.1));
     // The path is printed between backticks.
     let is_plain = |path: &&str| path.chars().all(|char| char.is_alphanumeric() || "-_./".contains(char));
@@ -70,7 +69,7 @@ fn spec_file(protocol: &str, check: Option<&Check>) -> String {
 
 /// The property whose counterexample the pages show for this check: the one that its deviation breaks, or else the first
 /// that is violated. `None` for a check that finds no violation, is not small, or belongs to a sweep.
-pub fn shown_property(entry: &dyn Entry, check: &Check) -> Option<PropertyCard> {
+pub(crate) fn property_to_show(entry: &dyn Entry, check: &CheckRequest) -> Option<PropertyCard> {
     if check.size != Size::Small || check.cell.is_some() {
         return None;
     }
@@ -83,8 +82,8 @@ pub fn shown_property(entry: &dyn Entry, check: &Check) -> Option<PropertyCard> 
     named.or(fallen.first()).map(|card| (*card).clone())
 }
 
-/// The shortest counterexample of each check, with the trace of the property that [`shown_property`] names.
-pub fn counterexamples(entry: &dyn Entry, found: &[(&Check, &Trace)]) -> String {
+/// The shortest counterexample of each check, with the trace of the property that [`property_to_show`] names.
+pub(crate) fn counterexample_page(entry: &dyn Entry, found: &[(&CheckRequest, &Trace)]) -> String {
     let card = entry.card();
     let mut page = format!("# {}: counterexamples\n\n", line(card.title));
     let name = card.name;
@@ -108,7 +107,7 @@ pub fn counterexamples(entry: &dyn Entry, found: &[(&Check, &Trace)]) -> String 
 }
 
 /// A link to the counterexample of a check, from a page in the folder `docs` or in one below it.
-fn linked(check: &Check, docs: &str) -> String {
+fn linked(check: &CheckRequest, docs: &str) -> String {
     let page = &check.instance.protocol;
     format!("[{}]({docs}/counterexamples/{page}.md#{})", line(&check.name), anchor(&check.name))
 }
@@ -121,12 +120,12 @@ pub(in crate::report) fn anchor(heading: &str) -> String {
 }
 
 /// A table with a row for each protocol: how many checks hold, what is violated, how many deviations are caught.
-pub fn overview(documented: &[Documented<'_>]) -> String {
+pub(crate) fn overview_page(documented: &[ProtocolChecks<'_>]) -> String {
     let rows = documented.iter().map(|(entry, checks)| {
         let card = entry.card();
         let properties = entry.properties();
         let plain = checks.iter().filter(|check| check.instance.deviations.is_empty());
-        let (broken, whole): (Vec<&Check>, Vec<&Check>) =
+        let (broken, whole): (Vec<&CheckRequest>, Vec<&CheckRequest>) =
             plain.filter(|check| ends(check)).partition(|check| !violated(check, &properties).is_empty());
         let caught = entry.deviations().iter().filter(|card| card.breaks.is_some()).count();
         let largest = checks.iter().filter_map(|check| check.lock).map(|lock| lock.states).max().unwrap_or_default();
@@ -163,9 +162,9 @@ pub struct FaultGrid<'a> {
 
 /// Schemes against faults, from the checks that have the tag of the family, one `scheme/NAME` and one `fault/NAME` or
 /// more. Of several checks in a cell the worst counts.
-pub fn faults(grid: FaultGrid<'_>, documented: &[Documented<'_>]) -> String {
+pub(crate) fn fault_table(grid: FaultGrid<'_>, documented: &[ProtocolChecks<'_>]) -> String {
     let FaultGrid { family, columns, .. } = grid;
-    let tagged: Vec<(&dyn Entry, &Check)> = documented
+    let tagged: Vec<(&dyn Entry, &CheckRequest)> = documented
         .iter()
         .flat_map(|(entry, checks)| checks.iter().map(|check| (*entry, check)))
         .filter(|(_, check)| check.tags.iter().any(|tag| tag == family))
@@ -187,7 +186,7 @@ pub fn faults(grid: FaultGrid<'_>, documented: &[Documented<'_>]) -> String {
             let cell = worst.map_or_else(
                 || "—".to_owned(),
                 |((badness, word), entry, check)| {
-                    let is_shown = badness > 0 && shown_property(entry, check).is_some();
+                    let is_shown = badness > 0 && property_to_show(entry, check).is_some();
                     format!("{word}: {}", if is_shown { linked(check, ".") } else { line(&check.name) })
                 },
             );
@@ -199,7 +198,7 @@ pub fn faults(grid: FaultGrid<'_>, documented: &[Documented<'_>]) -> String {
 }
 
 /// The severity of a result, and its description.
-fn outcome(grid: FaultGrid<'_>, check: &Check, properties: &[PropertyCard]) -> (u8, String) {
+fn outcome(grid: FaultGrid<'_>, check: &CheckRequest, properties: &[PropertyCard]) -> (u8, String) {
     let mut fallen = violated(check, properties);
     fallen.retain(|card| !grid.aside.contains(&card.name.as_str()));
     let names = || fallen.iter().map(|card| code(&card.name)).collect::<Vec<_>>().join(", ");
@@ -221,17 +220,17 @@ fn outcome(grid: FaultGrid<'_>, check: &Check, properties: &[PropertyCard]) -> (
 }
 
 /// Whether the check is known to explore every state: only then its counts are locked.
-fn ends(check: &Check) -> bool {
+fn ends(check: &CheckRequest) -> bool {
     check.lock.is_some()
 }
 
-fn violated<'p>(check: &Check, properties: &'p [PropertyCard]) -> Vec<&'p PropertyCard> {
+fn violated<'p>(check: &CheckRequest, properties: &'p [PropertyCard]) -> Vec<&'p PropertyCard> {
     let is_violated = |card: &&PropertyCard| matches!(check.expected(card), Expected::Violated { .. });
     properties.iter().filter(is_violated).collect()
 }
 
 /// The verdict that a check expects.
-pub(in crate::report) fn verdict(check: &Check, properties: &[PropertyCard]) -> String {
+pub(in crate::report) fn verdict(check: &CheckRequest, properties: &[PropertyCard]) -> String {
     let fallen = violated(check, properties);
     let size = Some(check.size).filter(|size| *size != Size::Small).map(Size::word);
     let reductions = check.reductions.words().into_iter().map(|word| format!("reduced by {}", word.replace('-', " ")));

@@ -4,10 +4,11 @@ use serde::Serialize;
 
 use super::pages::verdict;
 use crate::cluster::{Entry, Instance};
+pub use crate::compat::report::protocol_reports::*;
 use crate::model::{DeviationCard, Domain, Environment, NetworkKind, ParamValue, Parameter};
 use crate::report::numbers::count;
 use crate::report::style::{BAD, FAINT, NAME, STRONG, paint};
-use crate::spec::Check;
+use crate::spec::CheckRequest;
 use crate::system::{PropertyCard, PropertyKind};
 use crate::text::visible::visible;
 use crate::text::wrap::wrapped;
@@ -60,9 +61,9 @@ pub fn show_with(entry: &dyn Entry, revealing: &dyn Fn(&DeviationCard) -> Option
 }
 
 /// The checks of a protocol, each with the verdict that it expects.
-pub fn checks(entry: &dyn Entry, checks: &[Check]) -> String {
+pub(crate) fn check_list(entry: &dyn Entry, checks: &[CheckRequest]) -> String {
     let properties = entry.properties();
-    let line = |check: &Check| {
+    let line = |check: &CheckRequest| {
         let states = check.lock.map(|lock| format!("; {} states", count(lock.states))).unwrap_or_default();
         (visible(&check.name).into_owned(), format!("{}{states}", verdict(check, &properties).replace('`', "")))
     };

@@ -5,7 +5,8 @@ use std::fmt::Write;
 use crate::cluster::Entry;
 use crate::engine::Ended;
 use crate::model::DeviationCard;
-use crate::spec::{Expected, Outcome};
+use crate::run::CheckOutcome;
+use crate::spec::Expected;
 use crate::system::PropertyCard;
 
 /// The spec of the default instance, which expects all properties to hold and all witnesses to be reached.
@@ -15,8 +16,8 @@ pub fn starter(entry: &dyn Entry) -> String {
 }
 
 /// The spec of the instance with these keys, which expects what a search of it found.
-pub fn starter_of(entry: &dyn Entry, keys: &str, outcome: &Outcome) -> String {
-    let states = matches!(outcome.exploration.ended, Ended::Cut(_)).then_some(CUT_STATES);
+pub(crate) fn starter_from(entry: &dyn Entry, keys: &str, outcome: &CheckOutcome) -> String {
+    let states = matches!(outcome.decisions.first().ended, Ended::Cut(_)).then_some(CUT_STATES);
     let expected = |card: &PropertyCard| {
         let found = outcome.properties.iter().position(|other| other.name == card.name);
         found.map_or(Expected::of_kind(card.kind).word(), |ix| outcome.verdict(ix).word())

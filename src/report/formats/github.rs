@@ -6,9 +6,10 @@ use crate::exit::Exit;
 use crate::report::numbers::counted;
 use crate::report::plain;
 use crate::report::problem::{explanation, failing_traces, failures_first, reasons};
-use crate::report::run::Run;
+use crate::report::run::RunResult;
 use crate::report::warnings::{Shared, shared};
-use crate::spec::{Check, Checked, Conclusion};
+use crate::run::{CheckConclusion, CheckResult};
+use crate::spec::CheckRequest;
 use crate::text::visible::{cut, visible};
 use crate::text::wrap::WIDTH;
 use crate::trace::{Labels, brief_labelled};
@@ -19,9 +20,10 @@ const ANNOTATIONS_MAX: usize = 10;
 const MESSAGE_BYTES_MAX: usize = 4096;
 const TRUNCATED: &str = "… (the log has the rest)";
 
-pub(in crate::report) fn annotations(run: &Run<'_>) -> String {
+pub(in crate::report) fn annotations(run: &RunResult<'_>) -> String {
     let mut checks = failures_first(run.checks);
-    checks.retain(|checked| checked.exit() != Exit::Expected && !matches!(checked.conclusion, Conclusion::Skipped));
+    checks
+        .retain(|checked| checked.exit() != Exit::Expected && !matches!(checked.conclusion, CheckConclusion::Skipped));
     let shown = if checks.len() > ANNOTATIONS_MAX { ANNOTATIONS_MAX - 1 } else { checks.len() };
     let (shown, omitted) = checks.split_at(shown);
     let mut text: String = shown.iter().map(|checked| annotation(run, checked)).collect();
@@ -42,11 +44,11 @@ pub(in crate::report) fn annotations(run: &Run<'_>) -> String {
     text
 }
 
-fn place(check: &Check) -> String {
+fn place(check: &CheckRequest) -> String {
     check.place.as_ref().map(|(file, line)| format!("file={},line={line},", property(file))).unwrap_or_default()
 }
 
-fn annotation(run: &Run<'_>, checked: &Checked) -> String {
+fn annotation(run: &RunResult<'_>, checked: &CheckResult) -> String {
     let traces = failing_traces(checked).into_iter().map(|trace| (trace, Labels::of(trace, run.catalogue)));
     let traces: Vec<_> = traces.collect();
     let mut lines: Vec<String> = reasons(checked).iter().map(|reason| cut(&reason.text, 500).into_owned()).collect();
@@ -59,11 +61,11 @@ fn annotation(run: &Run<'_>, checked: &Checked) -> String {
     format!("::{} {place}title={title}::{}\n", level(checked), message(&truncated(&lines)))
 }
 
-fn title(checked: &Checked) -> String {
+fn title(checked: &CheckResult) -> String {
     format!("{}: {}", checked.check.instance.protocol, visible(&checked.check.name))
 }
 
-fn level(checked: &Checked) -> &'static str {
+fn level(checked: &CheckResult) -> &'static str {
     if matches!(checked.exit(), Exit::Undecided | Exit::Interrupted) { "warning" } else { "error" }
 }
 

@@ -8,8 +8,8 @@ use crate::exit::Exit;
 use crate::report::problem::{failing_traces, failures_first, open_command, reasons};
 use crate::report::traces::{Retold, page_run};
 use crate::report::viewer::{Page, PageCheck, PageRun};
-use crate::report::{Run, plain, status, verdicts};
-use crate::spec::Checked;
+use crate::report::{RunResult, plain, status_word, verdicts};
+use crate::run::CheckResult;
 use crate::trace::{Bounds, Code, NO_RETURN_STATES_MAX, Outcome, Trace, analysed_within, retake};
 
 /// Traces of failures on one page. Further rows show the command that opens their trace.
@@ -17,7 +17,7 @@ const FAILURES_MAX: usize = 200;
 /// Expected violations are added while the page has fewer traces than this.
 const EXPECTED_MAX: usize = 40;
 
-pub(in crate::report) fn report(run: &Run<'_>) -> String {
+pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
     let mut page = Page { title: "quorate check".to_owned(), runs: Vec::new(), checks: Vec::new() };
     for checked in failures_first(run.checks) {
         let mut row = row(checked);
@@ -42,11 +42,11 @@ pub(in crate::report) fn report(run: &Run<'_>) -> String {
 
 /// The offline page of one trace of a check; `None` if the trace does not replay.
 #[cfg(feature = "commands")]
-pub(crate) fn trace_page(run: &Run<'_>, checked: &Checked, trace: &Trace) -> Option<String> {
+pub(crate) fn trace_page(run: &RunResult<'_>, checked: &CheckResult, trace: &Trace) -> Option<String> {
     Some(Page::of(replayed(run, checked, trace)?).html())
 }
 
-fn replayed(run: &Run<'_>, checked: &Checked, trace: &Trace) -> Option<PageRun> {
+fn replayed(run: &RunResult<'_>, checked: &CheckResult, trace: &Trace) -> Option<PageRun> {
     let entry = run.catalogue.iter().find(|entry| entry.card().name == trace.instance.protocol).copied()?;
     let system = entry.build(&trace.instance).ok()?;
     let property_ix = system.properties().iter().position(|card| card.name == trace.property)?;
@@ -65,12 +65,12 @@ fn replayed(run: &Run<'_>, checked: &Checked, trace: &Trace) -> Option<PageRun> 
     Some(page_run(Retold { trace: &trace, states: &states, code: &code, system: &*system, path: &path }, Some(entry)))
 }
 
-fn row(checked: &Checked) -> PageCheck {
+fn row(checked: &CheckResult) -> PageCheck {
     let reasons: Vec<String> = reasons(checked).into_iter().map(|reason| reason.text).collect();
     PageCheck {
         title: format!("{}: {}", checked.check.instance.protocol, checked.check.name),
         expected: checked.exit() == Exit::Expected,
-        status: plain(&status(checked)),
+        status: plain(&status_word(checked)),
         words: if reasons.is_empty() { verdicts::found(checked) } else { reasons.join("; ") },
         runs: Vec::new(),
         commands: Vec::new(),

@@ -38,10 +38,12 @@ use crate::cluster::Instance;
 use crate::engine::{Ended, Method, Statistics, Verdict};
 use crate::exit::Exit;
 use crate::report::assurance::Assurance;
-use crate::report::run::Run;
+use crate::report::problem::UnsupportedRow;
+use crate::report::run::RunResult;
 use crate::report::searches::undecided;
 use crate::report::simulation;
-use crate::spec::{Cell, Checked, Conclusion, Failure, Lock, Outcome, Size, Warning};
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, Warning};
+use crate::spec::{Cell, Lock, Size};
 use crate::system::{ActionKind, Fairness, PropertyKind};
 use crate::text::document::text;
 use crate::trace::Trace;
@@ -85,6 +87,8 @@ pub(in crate::report) struct Row<'a> {
     exit: Exit,
     ended: String,
     failures: Vec<FailureRow<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cannot_be_checked: Option<UnsupportedRow<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<WarningRow>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -193,7 +197,7 @@ impl Ending {
 }
 
 /// The report of a run.
-pub(in crate::report) fn report(run: &Run<'_>) -> String {
+pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
     text(&Report {
         format: FORMAT,
         version: VERSION,
@@ -205,14 +209,17 @@ pub(in crate::report) fn report(run: &Run<'_>) -> String {
     })
 }
 
-pub(in crate::report) fn row(checked: &Checked) -> Row<'_> {
+pub(in crate::report) fn row(checked: &CheckResult) -> Row<'_> {
     let (check, outcome) = (&checked.check, checked.outcome());
     let not_run = |word, sentence: &str| vec![FailureRow { word, property: None, sentence: sentence.to_owned() }];
     let (ended, failures) = match &checked.conclusion {
-        Conclusion::Searched(outcome) => (ended(outcome.exploration.ended), failures(outcome)),
-        Conclusion::Refused(sentence) => ("refused".to_owned(), not_run("refused", sentence)),
-        Conclusion::Skipped => ("not-run".to_owned(), Vec::new()),
-        Conclusion::OutOfTime => {
+        CheckConclusion::Searched(outcome) => (ended(outcome.decisions.first().ended), failures(outcome)),
+        CheckConclusion::Rejected(_) | CheckConclusion::Unsupported(_) | CheckConclusion::Panicked(_) => {
+            let (word, sentence) = checked.conclusion.error().unwrap_or_default();
+            ("refused".to_owned(), not_run(word, &sentence))
+        }
+        CheckConclusion::Skipped => ("not-run".to_owned(), Vec::new()),
+        CheckConclusion::OutOfTime => {
             ("not-run".to_owned(), not_run("out-of-time", "the time limit of the whole run was reached"))
         }
     };
@@ -222,18 +229,19 @@ pub(in crate::report) fn row(checked: &Checked) -> Row<'_> {
         line: check.place.as_ref().map(|(_, line)| *line),
         cell: check.cell.as_ref(),
         size: check.size,
-        tags: check.plain_tags(),
+        tags: &check.tags,
         instance: &check.instance,
         source: check.source.as_deref(),
         exit: checked.exit(),
         ended,
         failures,
+        cannot_be_checked: checked.unsupported().map(UnsupportedRow::of),
         warnings: checked.warnings().iter().map(WarningRow::of).collect(),
         properties: outcome.map(|outcome| properties(checked, outcome)).unwrap_or_default(),
         unused_faults: checked.unused_faults(),
         lock: check.lock,
         assurance: outcome.map(|outcome| Assurance::of(checked, outcome)),
-        statistics: outcome.map(|outcome| Numbers::of(&outcome.exploration.statistics)),
+        statistics: outcome.map(|outcome| Numbers::of(&outcome.decisions.statistics())),
     }
 }
 
@@ -246,7 +254,7 @@ fn ended(ended: Ended) -> String {
     }
 }
 
-fn failures(outcome: &Outcome) -> Vec<FailureRow<'_>> {
+fn failures(outcome: &CheckOutcome) -> Vec<FailureRow<'_>> {
     let row = |failure: &Failure| FailureRow {
         word: failure.word(),
         property: failure.property_ix().map(|ix| outcome.properties[ix].name.as_str()),
@@ -255,7 +263,7 @@ fn failures(outcome: &Outcome) -> Vec<FailureRow<'_>> {
     outcome.failures.iter().map(row).collect()
 }
 
-fn properties<'a>(checked: &Checked, outcome: &'a Outcome) -> Vec<PropertyRow<'a>> {
+fn properties<'a>(checked: &CheckResult, outcome: &'a CheckOutcome) -> Vec<PropertyRow<'a>> {
     let row = |ix| PropertyRow {
         fairness: checked.fairness(ix),
         not_tested: checked.not_tested(ix),
@@ -264,7 +272,7 @@ fn properties<'a>(checked: &Checked, outcome: &'a Outcome) -> Vec<PropertyRow<'a
     (0..outcome.properties.len()).map(row).collect()
 }
 
-fn property(outcome: &Outcome, ix: usize) -> PropertyRow<'_> {
+fn property(outcome: &CheckOutcome, ix: usize) -> PropertyRow<'_> {
     let (card, verdict) = (&outcome.properties[ix], outcome.verdict(ix));
     let why = match verdict {
         Verdict::Undecided(cut) => Some(undecided(outcome, cut)),
@@ -281,10 +289,10 @@ fn property(outcome: &Outcome, ix: usize) -> PropertyRow<'_> {
         why,
         not_tested: None,
         steps: outcome.steps(ix),
-        search: Some(outcome.exploration.method_of(ix)).filter(|method| *method != Method::Full),
+        search: Some(outcome.decisions.deciding(ix).method).filter(|method| *method != Method::Full),
         shortest: outcome
             .steps(ix)
-            .map(|_| outcome.exploration.is_shortest(ix, card.kind))
+            .map(|_| outcome.decisions.is_shortest(ix, card.kind))
             .filter(|is_shortest| !is_shortest),
         trace: outcome.traces[ix].as_ref(),
     }
@@ -315,7 +323,7 @@ pub fn traces_in(text: &str) -> Option<Result<Vec<(String, String)>, String>> {
     for check in members(&report, "checks") {
         let name = check.get("name").and_then(Json::as_str).unwrap_or_default().to_owned();
         let found = [members(&check, "properties"), members(&check, "counterexamples")].concat();
-        let found = found.iter().filter_map(|property| property.get("trace"));
+        let found = found.iter().chain(check.get("cannot_be_checked")).filter_map(|property| property.get("trace"));
         traces.extend(found.map(|trace| (name.clone(), trace.to_string())));
     }
     Some(Ok(traces))

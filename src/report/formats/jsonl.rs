@@ -10,8 +10,8 @@
 use serde::Serialize;
 
 use super::json::{Ending, Row, row as whole};
-use crate::report::run::Run;
-use crate::spec::Checked;
+use crate::report::run::RunResult;
+use crate::run::CheckResult;
 
 const FORMAT: &str = "quorate-lines";
 const VERSION: u32 = 1;
@@ -23,11 +23,11 @@ enum Line<'a> {
     Run { format: &'static str, version: u32, quorate: &'static str, exit: Ending, elapsed_us: u64, checks: usize },
 }
 
-pub(in crate::report) fn row(checked: &Checked) -> String {
+pub(in crate::report) fn row(checked: &CheckResult) -> String {
     text(&Line::Check { format: FORMAT, version: VERSION, check: Box::new(whole(checked)) })
 }
 
-pub(in crate::report) fn end(run: &Run<'_>) -> String {
+pub(in crate::report) fn end(run: &RunResult<'_>) -> String {
     text(&Line::Run {
         format: FORMAT,
         version: VERSION,

@@ -9,12 +9,12 @@ use std::fmt::Write;
 use crate::exit::Exit;
 use crate::report::plain;
 use crate::report::problem::{explanation, failing_traces, failures_first, reasons};
-use crate::report::run::Run;
-use crate::spec::Checked;
+use crate::report::run::RunResult;
+use crate::run::CheckResult;
 use crate::text::xml::{escaped, quoted};
 use crate::trace::{Labels, story_labelled};
 
-pub(in crate::report) fn report(run: &Run<'_>) -> String {
+pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
     let mut protocols: Vec<&str> = Vec::new();
     let checks = failures_first(run.checks);
     for checked in &checks {
@@ -38,7 +38,7 @@ pub(in crate::report) fn report(run: &Run<'_>) -> String {
     text
 }
 
-fn suite(run: &Run<'_>, protocol: &str, checks: &[&Checked], text: &mut String) {
+fn suite(run: &RunResult<'_>, protocol: &str, checks: &[&CheckResult], text: &mut String) {
     let own = || checks.iter().copied().filter(|checked| checked.check.instance.protocol == protocol);
     let (failures, errors) = counts(own());
     let elapsed_us = own().map(elapsed_us).sum();
@@ -53,7 +53,7 @@ fn suite(run: &Run<'_>, protocol: &str, checks: &[&Checked], text: &mut String) 
     *text += "  </testsuite>\n";
 }
 
-fn case(run: &Run<'_>, checked: &Checked, text: &mut String) {
+fn case(run: &RunResult<'_>, checked: &CheckResult, text: &mut String) {
     let check = &checked.check;
     let class = quoted(&format!("quorate.{}", check.instance.protocol));
     let time = seconds(elapsed_us(checked));
@@ -80,7 +80,7 @@ fn case(run: &Run<'_>, checked: &Checked, text: &mut String) {
 }
 
 /// The numbers of failures and of errors.
-fn counts<'a>(checks: impl Iterator<Item = &'a Checked>) -> (usize, usize) {
+fn counts<'a>(checks: impl Iterator<Item = &'a CheckResult>) -> (usize, usize) {
     checks.fold((0, 0), |(failures, errors), checked| match checked.exit() {
         Exit::Expected => (failures, errors),
         Exit::Differs => (failures + 1, errors),
@@ -90,8 +90,8 @@ fn counts<'a>(checks: impl Iterator<Item = &'a Checked>) -> (usize, usize) {
     })
 }
 
-fn elapsed_us(checked: &Checked) -> u64 {
-    checked.outcome().map_or(0, |outcome| outcome.exploration.statistics.elapsed_us)
+fn elapsed_us(checked: &CheckResult) -> u64 {
+    checked.outcome().map_or(0, |outcome| outcome.decisions.statistics().elapsed_us)
 }
 
 fn seconds(us: u64) -> String {

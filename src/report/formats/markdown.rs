@@ -8,11 +8,11 @@ use crate::report::cause::Cause;
 use crate::report::grid::{Grid, grids, words};
 use crate::report::numbers::{count, elapsed};
 use crate::report::problem::{failing_traces, failures_first, open_command, reasons};
-use crate::report::run::Run;
+use crate::report::run::RunResult;
 use crate::report::traces::mermaid;
 use crate::report::warnings::shared;
-use crate::report::{plain, status, verdicts};
-use crate::spec::Checked;
+use crate::report::{plain, status_word, verdicts};
+use crate::run::CheckResult;
 use crate::text::visible::visible;
 use crate::trace::{Labels, Trace, story_labelled};
 
@@ -23,12 +23,12 @@ pub(crate) struct Artifact<'a> {
     pub(crate) file: String,
 }
 
-pub(in crate::report) fn report(run: &Run<'_>) -> String {
+pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
     report_with_artifacts(run, &[], None)
 }
 
 /// The report with the page of each failure. `url` is where the artifacts can be downloaded.
-pub(crate) fn report_with_artifacts(run: &Run<'_>, artifacts: &[Artifact<'_>], url: Option<&str>) -> String {
+pub(crate) fn report_with_artifacts(run: &RunResult<'_>, artifacts: &[Artifact<'_>], url: Option<&str>) -> String {
     let links = |trace: &Trace| {
         let page = artifacts.iter().find(|page| std::ptr::eq(page.trace, trace)).map(|page| match url {
             Some(url) => format!("Offline page: [{}]({url})\n\n", cell(&page.file)),
@@ -38,7 +38,7 @@ pub(crate) fn report_with_artifacts(run: &Run<'_>, artifacts: &[Artifact<'_>], u
         page.into_iter().chain(command).collect()
     };
     let mut text = format!("# quorate: {}\n", ending(run.exit));
-    text += &plain(&crate::report::total(run.checks, run.elapsed_us));
+    text += &plain(&crate::report::total_line(run.checks, run.elapsed_us));
     for checked in failures_first(run.checks).into_iter().filter(|checked| checked.exit() != Exit::Expected) {
         text += &failure(checked, &links, run.catalogue);
     }
@@ -82,18 +82,19 @@ fn ending(exit: Exit) -> &'static str {
 }
 
 /// A row for each check.
-fn matrix(checks: &[Checked]) -> String {
+fn matrix(checks: &[CheckResult]) -> String {
     let mut text =
         "\n| protocol | check | verdict | states | depth | time | |\n|---|---|---|--:|--:|--:|---|\n".to_owned();
     for checked in failures_first(checks) {
         let (protocol, name) = (&checked.check.instance.protocol, &checked.check.name);
         let numbers = checked.outcome().map(|outcome| {
-            let statistics = &outcome.exploration.statistics;
+            let statistics = outcome.decisions.statistics();
             let (states, time) = (count(statistics.distinct), elapsed(statistics.elapsed_us));
             format!("{} | {states} | {} | {time}", cell(&verdicts::found(checked)), statistics.depth)
         });
         let numbers = numbers.unwrap_or_else(|| " | | | ".to_owned());
-        let _ = writeln!(text, "| {} | {} | {numbers} | {} |", cell(protocol), cell(name), plain(&status(checked)));
+        let _ =
+            writeln!(text, "| {} | {} | {numbers} | {} |", cell(protocol), cell(name), plain(&status_word(checked)));
     }
     text
 }
@@ -108,9 +109,9 @@ fn sweep(grid: &Grid<'_>) -> String {
     text
 }
 
-fn failure(checked: &Checked, links: &dyn Fn(&Trace) -> String, catalogue: &[&dyn Entry]) -> String {
+fn failure(checked: &CheckResult, links: &dyn Fn(&Trace) -> String, catalogue: &[&dyn Entry]) -> String {
     let check = &checked.check;
-    let status = plain(&status(checked));
+    let status = plain(&status_word(checked));
     let mut text = format!("\n## {status} {}: {}\n\n", cell(&check.instance.protocol), cell(&check.name));
     text.extend(check.place.iter().map(|(file, line)| format!("{}:{line}\n\n", code(file))));
     text.extend(reasons(checked).iter().map(|reason| format!("- {}\n", cell(&reason.text))));

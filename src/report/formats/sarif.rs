@@ -7,8 +7,9 @@ use serde_json::{Value as Json, json};
 
 use crate::exit::Exit;
 use crate::report::problem::{OUT_OF_TIME, explanation, failures_first, trace_of};
-use crate::report::run::Run;
-use crate::spec::{Check, Checked, Conclusion, Failure, Outcome, Warning};
+use crate::report::run::RunResult;
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, Warning};
+use crate::spec::CheckRequest;
 use crate::trace::{Labels, Trace};
 
 const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
@@ -39,7 +40,7 @@ impl Rules {
     }
 }
 
-pub(in crate::report) fn report(run: &Run<'_>) -> String {
+pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
     let mut rules = Rules::default();
     for outcome in run.checks.iter().filter_map(|checked| Some((checked, checked.outcome()?))) {
         let (checked, outcome) = outcome;
@@ -70,17 +71,30 @@ pub(in crate::report) fn report(run: &Run<'_>) -> String {
     crate::text::document::text(&document)
 }
 
-fn results(run: &Run<'_>, checked: &Checked, rules: &mut Rules) -> Vec<Json> {
+fn results(run: &RunResult<'_>, checked: &CheckResult, rules: &mut Rules) -> Vec<Json> {
     let check = &checked.check;
     let of_run = |rules: &mut Rules, word: &str, sentence: &str| {
         let rule = rules.ix(&format!("quorate/{word}"), "A check could not be run");
         vec![result(check, rules, rule, "error", word, sentence, None)]
     };
     match &checked.conclusion {
-        Conclusion::Refused(sentence) => of_run(rules, "refused", sentence),
-        Conclusion::Skipped => Vec::new(),
-        Conclusion::OutOfTime => of_run(rules, "out-of-time", OUT_OF_TIME),
-        Conclusion::Searched(outcome) => {
+        CheckConclusion::Unsupported(unsupported) => {
+            let (word, sentence) = checked.conclusion.error().unwrap_or_default();
+            let rule = rules.ix(&format!("quorate/{word}"), "The model does only what quorate can explore");
+            let mut result = result(check, rules, rule, "error", word, &sentence, unsupported.trace.as_ref());
+            if let Some((file, line)) = unsupported.refusal.place() {
+                let place = json!({ "artifactLocation": { "uri": uri(file) }, "region": { "startLine": line } });
+                result["relatedLocations"] = json!([{ "physicalLocation": place }]);
+            }
+            vec![result]
+        }
+        CheckConclusion::Rejected(_) | CheckConclusion::Panicked(_) => {
+            let (word, sentence) = checked.conclusion.error().unwrap_or_default();
+            of_run(rules, word, &sentence)
+        }
+        CheckConclusion::Skipped => Vec::new(),
+        CheckConclusion::OutOfTime => of_run(rules, "out-of-time", OUT_OF_TIME),
+        CheckConclusion::Searched(outcome) => {
             let failures = outcome.failures.iter().map(|failure| of_failure(run, check, outcome, failure, rules));
             let mut results: Vec<Json> = failures.collect();
             results.extend(checked.warnings().iter().map(|warning| of_warning(check, warning, rules)));
@@ -89,14 +103,20 @@ fn results(run: &Run<'_>, checked: &Checked, rules: &mut Rules) -> Vec<Json> {
     }
 }
 
-fn of_warning(check: &Check, warning: &Warning, rules: &mut Rules) -> Json {
+fn of_warning(check: &CheckRequest, warning: &Warning, rules: &mut Rules) -> Json {
     let rule = rules.ix(&format!("quorate/{}", warning.word()), "A check tests everything that it names");
     // The sentence distinguishes the warnings of one check.
     let sentence = warning.to_string();
     result(check, rules, rule, warning.level(), &sentence, &sentence, None)
 }
 
-fn of_failure(run: &Run<'_>, check: &Check, outcome: &Outcome, failure: &Failure, rules: &mut Rules) -> Json {
+fn of_failure(
+    run: &RunResult<'_>,
+    check: &CheckRequest,
+    outcome: &CheckOutcome,
+    failure: &Failure,
+    rules: &mut Rules,
+) -> Json {
     let card = failure.property_ix().map(|ix| &outcome.properties[ix]);
     let rule = match card {
         Some(card) => rules.ix(&format!("{}/{}", check.instance.protocol, card.name), &card.about),
@@ -114,7 +134,7 @@ fn of_failure(run: &Run<'_>, check: &Check, outcome: &Outcome, failure: &Failure
 }
 
 fn result(
-    check: &Check,
+    check: &CheckRequest,
     rules: &Rules,
     rule_ix: usize,
     level: &str,
@@ -149,7 +169,7 @@ fn message(text: &str) -> Json {
 }
 
 /// The `[[check]]` line in the spec. A check from the command line has none, and is reported at `Cargo.toml`.
-fn location(check: &Check) -> Json {
+fn location(check: &CheckRequest) -> Json {
     let (file, line) = check.place.as_ref().map_or(("Cargo.toml", 1), |(file, line)| (file.as_str(), *line));
     json!({ "physicalLocation": {
         "artifactLocation": { "uri": uri(file) },
@@ -158,7 +178,7 @@ fn location(check: &Check) -> Json {
 }
 
 /// A location for each step. All of them point to the check, because steps have no source position.
-fn flow(check: &Check, trace: &Trace) -> Vec<Json> {
+fn flow(check: &CheckRequest, trace: &Trace) -> Vec<Json> {
     let place = location(check);
     let at = |text: String, order: usize, importance: &str| {
         let mut location = place.clone();

@@ -2,14 +2,14 @@
 
 use crate::report::numbers::{count, counted};
 use crate::report::style::{FAINT, paint};
-use crate::spec::{Checked, Outcome};
+use crate::run::{CheckOutcome, CheckResult};
 use crate::system::{Census, Variety};
 use crate::text::visible::visible;
 
 /// The census of a check that a limit has ended.
-pub(super) fn after_limit(checked: &Checked) -> String {
-    let is_cut = checked.outcome().is_some_and(Outcome::has_reached_limit);
-    checked.census().filter(|_| is_cut).map(|census| lines(&census)).unwrap_or_default()
+pub(super) fn after_limit(checked: &CheckResult) -> String {
+    let is_cut = checked.outcome().is_some_and(CheckOutcome::has_reached_limit);
+    checked.census().filter(|_| is_cut).map(lines).unwrap_or_default()
 }
 
 pub(crate) fn lines(census: &Census) -> String {

@@ -7,6 +7,7 @@ use crate::cluster::{Entry, find_entry};
 use crate::program;
 use crate::report::cause::{Cause, deviations};
 use crate::report::style::{FAINT, paint};
+use crate::sort::Arrange;
 use crate::text::visible::visible;
 use crate::text::wrap::{WIDTH, wrapped_within};
 use crate::trace::{Code, Labels, Trace, brief_labelled, story_labelled};
@@ -22,7 +23,7 @@ pub enum Detail {
 
 /// A counterexample as `quorate check` prints it in a terminal of `columns`, with its protocol's labels and its cause.
 pub fn counterexample(trace: &Trace, detail: Detail, columns: usize, catalogue: &[&dyn Entry]) -> String {
-    Layout::new(detail, Some(columns), catalogue, None).story(trace)
+    Layout::new(detail, Some(columns), catalogue, None).story(trace, &Labels::of(trace, catalogue))
 }
 
 /// How counterexamples are printed.
@@ -49,7 +50,7 @@ impl<'a> Layout<'a> {
     }
 
     /// The layout without a terminal, a catalogue or a folder.
-    pub(in crate::report) fn of(detail: Detail) -> Self {
+    pub(crate) fn of(detail: Detail) -> Self {
         Self::new(detail, None, &[], None)
     }
 
@@ -59,26 +60,36 @@ impl<'a> Layout<'a> {
     }
 
     /// The texts of these traces. In brief, traces with the same steps and evidence are printed once.
+    ///
+    /// A failure of the model's code comes first, and once. A run that continues after it shows only its consequences.
     pub(in crate::report) fn stories(self, traces: &[&Trace]) -> Vec<String> {
-        let mut distinct: Vec<&Trace> = Vec::new();
-        for trace in traces {
-            let is_same = |other: &&Trace| (&other.steps, &other.evidence) == (&trace.steps, &trace.evidence);
-            if self.detail == Detail::Full || !distinct.iter().any(is_same) {
-                distinct.push(trace);
+        let mut labelled: Vec<_> = traces.iter().map(|trace| (*trace, Labels::of(trace, self.catalogue))).collect();
+        labelled.arrange_by_key(|(_, labels)| labels.breakdown().is_none());
+        let mut distinct: Vec<(&Trace, Labels)> = Vec::new();
+        for (trace, labels) in labelled {
+            let repeats = |(other, theirs): &(&Trace, Labels)| match theirs.breakdown() {
+                Some(breakdown) => {
+                    labels.breakdown() == Some(breakdown) || labels.has_failed_node() && theirs.has_failed_node()
+                }
+                None => {
+                    self.detail == Detail::Brief && (&other.steps, &other.evidence) == (&trace.steps, &trace.evidence)
+                }
+            };
+            if !distinct.iter().any(repeats) {
+                distinct.push((trace, labels));
             }
         }
-        let mut texts: Vec<String> = distinct.into_iter().map(|trace| self.story(trace)).collect();
+        let mut texts: Vec<String> = distinct.iter().map(|(trace, labels)| self.story(trace, labels)).collect();
         if let (Detail::Brief, Some(last)) = (self.detail, texts.last_mut()) {
             *last += &format!("{}\n", paint(FAINT, "`--verbose` shows every value and every change of state"));
         }
         texts
     }
 
-    fn story(self, trace: &Trace) -> String {
-        let labels = Labels::of(trace, self.catalogue);
+    fn story(self, trace: &Trace, labels: &Labels) -> String {
         let mut text = match self.detail {
-            Detail::Brief => brief_labelled(trace, &labels, self.width),
-            Detail::Full => story_labelled(trace, &labels),
+            Detail::Brief => brief_labelled(trace, labels, self.width),
+            Detail::Full => story_labelled(trace, labels),
         };
         let paragraph =
             |label: &str, text: &str| wrapped_within(self.width, &paint(FAINT, label), label.len(), 7, text);
@@ -86,7 +97,7 @@ impl<'a> Layout<'a> {
         for (name, about) in deviations.into_iter().filter(|(_, about)| !about.is_empty()) {
             text += &paragraph("with:", &visible(&format!("{name}: {}", about.replace('\n', " "))));
         }
-        if let Some(cause) = Cause::of(trace, &labels, self.catalogue) {
+        if let Some(cause) = Cause::of(trace, labels, self.catalogue) {
             text += &paragraph("cause:", &cause.sentence);
         }
         if let Ok(code) = Code::of_trace(trace, self.catalogue) {

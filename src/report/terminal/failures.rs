@@ -1,38 +1,36 @@
 //! The text report of a check that did not pass: reasons and counterexamples.
 
-use super::detail::{Detail, Layout};
-use super::table::status;
+use super::detail::Layout;
+use super::table::status_word;
 use crate::exit::Exit;
 use crate::program;
-use crate::report::problem::{OUT_OF_TIME, failing_traces};
+use crate::report::problem::{OUT_OF_TIME, error_text, failing_traces};
 use crate::report::searches::undecided;
 use crate::report::style::{BAD, DOUBTFUL, FAINT, STRONG, paint};
 use crate::report::verdicts::clear;
-use crate::report::warnings::warnings;
-use crate::spec::{Checked, Conclusion, Failure, Outcome, Size};
+use crate::report::warnings::warning_lines;
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure};
+use crate::spec::Size;
 use crate::text::shell::shell_word;
 use crate::text::visible::visible;
 
 /// Explains why a check did not pass; empty if it passed.
-pub fn failures(checked: &Checked) -> String {
-    failures_in(checked, Detail::Full)
-}
-
-/// Like [`failures`], at the given level of detail.
-pub fn failures_in(checked: &Checked, detail: Detail) -> String {
-    failure_report(checked, Layout::of(detail))
-}
-
-/// Like [`failures_in`], with labels and the command that opens each trace.
-pub(crate) fn failure_report(checked: &Checked, layout: Layout<'_>) -> String {
+pub(crate) fn failure_report(checked: &CheckResult, layout: Layout<'_>) -> String {
     match &checked.conclusion {
-        Conclusion::Skipped => String::new(),
-        Conclusion::OutOfTime => {
+        CheckConclusion::Skipped => String::new(),
+        CheckConclusion::OutOfTime => {
             format!("\n{}  {OUT_OF_TIME}\n{}", heading(checked), again(checked))
         }
-        Conclusion::Refused(sentence) => format!("\n{}  {sentence}\n", heading(checked)),
-        Conclusion::Searched(outcome) if outcome.failures.is_empty() => String::new(),
-        Conclusion::Searched(outcome) => {
+        CheckConclusion::Unsupported(unsupported) if unsupported.trace.is_some() => {
+            let stories: String =
+                layout.indented().stories(&failing_traces(checked)).iter().map(|it| indented(it)).collect();
+            format!("\n{}{stories}{}", heading(checked), again(checked))
+        }
+        CheckConclusion::Rejected(_) | CheckConclusion::Unsupported(_) | CheckConclusion::Panicked(_) => {
+            format!("\n{}  {}\n", heading(checked), error_text(checked))
+        }
+        CheckConclusion::Searched(outcome) if outcome.failures.is_empty() => String::new(),
+        CheckConclusion::Searched(outcome) => {
             let stories = layout.indented().stories(&failing_traces(checked));
             let stories: String = stories.iter().map(|story| format!("\n{}", indented(story))).collect();
             let reasons = reasons(outcome) + &super::census::after_limit(checked);
@@ -41,7 +39,7 @@ pub(crate) fn failure_report(checked: &Checked, layout: Layout<'_>) -> String {
     }
 }
 
-fn heading(checked: &Checked) -> String {
+fn heading(checked: &CheckResult) -> String {
     let check = &checked.check;
     let place = check
         .place
@@ -49,11 +47,11 @@ fn heading(checked: &Checked) -> String {
         .map(|(file, line)| paint(FAINT, format!("  {}:{line}", visible(file))))
         .unwrap_or_default();
     let name = paint(STRONG, format!("{}: {}", check.instance.protocol, visible(&check.name)));
-    format!("{}  {name}{place}\n", status(checked))
+    format!("{}  {name}{place}\n", status_word(checked))
 }
 
 /// A line for each failure. Properties with the same failure share a line.
-fn reasons(outcome: &Outcome) -> String {
+fn reasons(outcome: &CheckOutcome) -> String {
     let mut lines: Vec<(String, Vec<&str>, Exit)> = Vec::new();
     for failure in &outcome.failures {
         let name = failure.property_ix().map(|ix| outcome.properties[ix].name.as_str());
@@ -77,13 +75,13 @@ fn reasons(outcome: &Outcome) -> String {
 }
 
 /// The source of the locked counts, if they have changed.
-fn origin(checked: &Checked, outcome: &Outcome) -> String {
+fn origin(checked: &CheckResult, outcome: &CheckOutcome) -> String {
     let moved = outcome.failures.iter().any(|failure| matches!(failure, Failure::CountMoved { .. }));
     let source = checked.check.source.as_ref().filter(|_| moved);
     source.map(|source| format!("  {} {}\n", paint(FAINT, "source:"), visible(source))).unwrap_or_default()
 }
 
-fn again(checked: &Checked) -> String {
+fn again(checked: &CheckResult) -> String {
     let Some((file, _)) = &checked.check.place else { return String::new() };
     // A word that starts with a dash would be read as an option.
     let file = shell_word(&if file.starts_with('-') { format!("./{file}") } else { file.clone() });
@@ -101,12 +99,12 @@ fn indented(text: &str) -> String {
 }
 
 /// The warnings and notes of some checks.
-pub(crate) fn notes(checks: &[Checked]) -> String {
-    warnings(checks) + &unused_faults(checks)
+pub(crate) fn notes(checks: &[CheckResult]) -> String {
+    warning_lines(checks) + &unused_fault_notes(checks)
 }
 
 /// A note for each kind of fault that checks allowed but that never happened.
-pub fn unused_faults(checks: &[Checked]) -> String {
+pub(crate) fn unused_fault_notes(checks: &[CheckResult]) -> String {
     let mut lines: Vec<(String, Vec<String>)> = Vec::new();
     for checked in checks {
         for kind in checked.unused_faults() {

@@ -5,16 +5,16 @@ use std::cmp::Reverse;
 use indexmap::IndexMap;
 
 use super::failures::notes;
-use super::table::{Table, total};
+use super::table::{Table, total_line};
 use crate::exit::Exit;
 use crate::report::grid::sweeps_within;
 use crate::report::numbers::{counted, elapsed};
 use crate::report::problem::failures_first;
-use crate::report::run::Run;
+use crate::report::run::RunResult;
 use crate::report::style::{DOUBTFUL, FAINT, GOOD, paint};
 use crate::report::warnings::{Shared, shared};
+use crate::run::CheckResult;
 use crate::sort::Arrange;
-use crate::spec::Checked;
 use crate::text::visible::{cut, visible, width as width_of};
 
 /// The longest table that is printed without `--verbose`.
@@ -25,9 +25,9 @@ const SLOWEST: usize = 3;
 const INDENT: usize = "slowest  ".len();
 
 /// The summary in `width` columns.
-pub(crate) fn summary(run: &Run<'_>, width: usize) -> String {
+pub(crate) fn summary(run: &RunResult<'_>, width: usize) -> String {
     let checks = run.checks;
-    let total = total(checks, run.elapsed_us);
+    let total = total_line(checks, run.elapsed_us);
     let mut rows = failures_first(checks);
     if checks.len() <= ROWS_MAX {
         return Table::whole(width, &rows) + &total + &sweeps_within(checks, width, &|_| true) + &notes(checks);
@@ -52,12 +52,12 @@ pub(crate) fn summary(run: &Run<'_>, width: usize) -> String {
     text + &paint(FAINT, "`--verbose` lists every check") + "\n"
 }
 
-fn file(checked: &Checked) -> Option<&str> {
+fn file(checked: &CheckResult) -> Option<&str> {
     checked.check.place.as_ref().map(|(file, _)| file.as_str())
 }
 
 /// The number of passed checks of each protocol.
-fn passed(checks: &[Checked], width: usize) -> String {
+fn passed(checks: &[CheckResult], width: usize) -> String {
     let mut counts: IndexMap<&str, usize> = IndexMap::new();
     for checked in checks.iter().filter(|checked| checked.exit() == Exit::Expected) {
         *counts.entry(&checked.check.instance.protocol).or_default() += 1;
@@ -72,8 +72,8 @@ fn passed(checks: &[Checked], width: usize) -> String {
     labelled(GOOD, "ok", &lines)
 }
 
-fn slowest(checks: &[Checked], width: usize) -> String {
-    let timed = checks.iter().filter_map(|one| Some((one.outcome()?.exploration.statistics.elapsed_us, &one.check)));
+fn slowest(checks: &[CheckResult], width: usize) -> String {
+    let timed = checks.iter().filter_map(|one| Some((one.outcome()?.decisions.statistics().elapsed_us, &one.check)));
     let mut timed: Vec<_> = timed.collect();
     timed.arrange_by_key(|(us, _)| Reverse(*us));
     let lines = timed.iter().take(SLOWEST).map(|(us, check)| {

@@ -6,7 +6,8 @@ use crate::report::assurance::observation_notes;
 use crate::report::numbers::{count, counted, elapsed};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::report::verdicts;
-use crate::spec::{Check, Checked, Conclusion};
+use crate::run::{CheckConclusion, CheckResult};
+use crate::spec::CheckRequest;
 use crate::system::PropertyCard;
 use crate::text::visible::{cut, padded, visible, width as width_of};
 
@@ -33,19 +34,22 @@ pub struct Table {
 
 impl Table {
     /// A table of at most `width` columns for these checks, each with the properties of its protocol.
-    pub fn of<'a>(width: usize, checks: impl Iterator<Item = (&'a Check, &'a [PropertyCard])>) -> Self {
+    pub(crate) fn for_checks<'a>(
+        width: usize,
+        checks: impl Iterator<Item = (&'a CheckRequest, &'a [PropertyCard])>,
+    ) -> Self {
         Self::fit(width, &checks.map(|(check, cards)| (check, verdicts::expected(check, cards))).collect::<Vec<_>>())
     }
 
     /// The complete table of finished checks.
     #[cfg(feature = "commands")]
-    pub(in crate::report) fn whole(width: usize, checks: &[&Checked]) -> String {
+    pub(in crate::report) fn whole(width: usize, checks: &[&CheckResult]) -> String {
         let rows = checks.iter().map(|one| (&one.check, verdicts::found(one)));
         let mut table = Self::fit(width, &rows.collect::<Vec<_>>());
-        checks.iter().map(|checked| table.row(checked)).collect()
+        checks.iter().map(|checked| table.row_of(checked)).collect()
     }
 
-    fn fit(width: usize, rows: &[(&Check, String)]) -> Self {
+    fn fit(width: usize, rows: &[(&CheckRequest, String)]) -> Self {
         let is_narrow = width < NARROW_BELOW;
         let room = width.saturating_sub(FIXED_WIDTH + if is_narrow { 0 } else { OPTIONAL_WIDTH }).max(NAME_WIDTH_MIN);
         let name = rows.iter().map(|(check, _)| width_of(&visible(&check.name))).fold(NAME_WIDTH_MIN, usize::max);
@@ -56,7 +60,7 @@ impl Table {
     }
 
     /// The name of a check. The cells of a sweep differ only in their values, so those are cut last.
-    fn label(&self, check: &Check) -> String {
+    fn label(&self, check: &CheckRequest) -> String {
         let name = visible(&check.name);
         let Some(cell) = check.cell.as_ref().filter(|_| width_of(&name) > self.name) else { return name.into_owned() };
         let named: Vec<_> = cell.axes.iter().map(|axis| format!("{}={}", axis.axis, axis.value)).collect();
@@ -71,13 +75,13 @@ impl Table {
     }
 
     /// The row of a check, below a heading if it is the first of its protocol.
-    pub fn row(&mut self, checked: &Checked) -> String {
+    pub(crate) fn row_of(&mut self, checked: &CheckResult) -> String {
         let protocol = &checked.check.instance.protocol;
         let heading = if self.protocol == *protocol { String::new() } else { self.heading(protocol) };
         let line = match checked.outcome() {
             Some(outcome) => {
-                let statistics = &outcome.exploration.statistics;
-                let has_levels = outcome.exploration.method() == Method::Full;
+                let statistics = outcome.decisions.statistics();
+                let has_levels = outcome.decisions.first().method == Method::Full;
                 let depth = if has_levels { statistics.depth.to_string() } else { String::new() };
                 let states = count(statistics.distinct);
                 let numbers = [&states[..], &depth, &elapsed(statistics.elapsed_us)];
@@ -85,7 +89,7 @@ impl Table {
             }
             None => self.line(&self.label(&checked.check), "", ["", "", ""]),
         };
-        format!("{heading}  {line}  {}\n", status(checked))
+        format!("{heading}  {line}  {}\n", status_word(checked))
     }
 
     fn heading(&mut self, protocol: &str) -> String {
@@ -108,16 +112,17 @@ impl Table {
 }
 
 /// One word for how a check ended.
-pub fn status(checked: &Checked) -> String {
+pub(crate) fn status_word(checked: &CheckResult) -> String {
     let (style, word) = match (&checked.conclusion, checked.exit()) {
-        (Conclusion::Skipped, _) => (FAINT, "not run"),
-        (Conclusion::OutOfTime, _) => (DOUBTFUL, "NO TIME"),
-        (Conclusion::Refused(_), Exit::Internal) => (BAD, "PANICKED"),
-        (Conclusion::Refused(_), _) => (BAD, "REFUSED"),
-        (Conclusion::Searched(_), Exit::Expected) => (GOOD, "ok"),
-        (Conclusion::Searched(_), Exit::Undecided) => (DOUBTFUL, "UNDECIDED"),
-        (Conclusion::Searched(_), Exit::Interrupted) => (DOUBTFUL, "INTERRUPTED"),
-        (Conclusion::Searched(_), Exit::Differs | Exit::Usage | Exit::NothingSelected | Exit::Internal) => {
+        (CheckConclusion::Skipped, _) => (FAINT, "not run"),
+        (CheckConclusion::OutOfTime, _) => (DOUBTFUL, "NO TIME"),
+        (CheckConclusion::Panicked(_), _) => (BAD, "PANICKED"),
+        (CheckConclusion::Rejected(_), _) => (BAD, "REFUSED"),
+        (CheckConclusion::Unsupported(_), _) => (BAD, "NOT CHECKED"),
+        (CheckConclusion::Searched(_), Exit::Expected) => (GOOD, "ok"),
+        (CheckConclusion::Searched(_), Exit::Undecided) => (DOUBTFUL, "UNDECIDED"),
+        (CheckConclusion::Searched(_), Exit::Interrupted) => (DOUBTFUL, "INTERRUPTED"),
+        (CheckConclusion::Searched(_), Exit::Differs | Exit::Usage | Exit::NothingSelected | Exit::Internal) => {
             (BAD, "FAILED")
         }
     };
@@ -125,17 +130,19 @@ pub fn status(checked: &Checked) -> String {
 }
 
 /// The line below the table. `elapsed_us` is what the whole run took.
-pub fn total(checks: &[Checked], elapsed_us: u64) -> String {
+pub(crate) fn total_line(checks: &[CheckResult], elapsed_us: u64) -> String {
     if checks.is_empty() {
         return "\n0 checks\n".to_owned();
     }
     let ending = |exit| checks.iter().filter(|checked| checked.exit() == exit).count();
-    let skipped = checks.iter().filter(|checked| matches!(checked.conclusion, Conclusion::Skipped)).count();
-    let late = checks.iter().filter(|checked| matches!(checked.conclusion, Conclusion::OutOfTime)).count();
+    let skipped = checks.iter().filter(|checked| matches!(checked.conclusion, CheckConclusion::Skipped)).count();
+    let late = checks.iter().filter(|checked| matches!(checked.conclusion, CheckConclusion::OutOfTime)).count();
+    let unsupported = checks.iter().filter_map(CheckResult::unsupported).count();
     let groups = [
         (ending(Exit::Expected), GOOD, "as expected"),
         (ending(Exit::Differs), BAD, "FAILED"),
-        (ending(Exit::Usage), BAD, "REFUSED"),
+        (ending(Exit::Usage) - unsupported, BAD, "REFUSED"),
+        (unsupported, BAD, "cannot be checked"),
         (ending(Exit::Internal), BAD, "PANICKED"),
         (ending(Exit::Undecided) - late, DOUBTFUL, "undecided"),
         (ending(Exit::Interrupted) - skipped, DOUBTFUL, "interrupted"),
@@ -145,7 +152,7 @@ pub fn total(checks: &[Checked], elapsed_us: u64) -> String {
     let groups = groups.into_iter().filter(|(number, _, _)| *number > 0);
     let groups: Vec<String> = groups.map(|(number, style, word)| paint(style, format!("{number} {word}"))).collect();
     let states =
-        checks.iter().filter_map(Checked::outcome).map(|outcome| outcome.exploration.statistics.distinct).sum();
+        checks.iter().filter_map(CheckResult::outcome).map(|outcome| outcome.decisions.statistics().distinct).sum();
     let states = counted(states, "state");
     let (count, notes) = (counted(checks.len() as u64, "check"), observation_notes(checks));
     let notes: String = notes.iter().map(|note| format!("\n{note}\n")).collect();

@@ -25,7 +25,8 @@ pub(in crate::report) fn mermaid(trace: &Trace, labels: &Labels) -> String {
         0 | 1 => "n0".to_owned(),
         count => format!("n0,n{}", count - 1),
     };
-    let verdict = format!("{} is {}: {}", trace.property, trace.verdict.word(), trace.evidence);
+    let (verdict, evidence) = labels.verdict(trace);
+    let verdict = format!("{verdict}: {evidence}");
     lines.push(format!("    Note over {all}: {}", wrapped(&verdict)));
     lines.join("\n") + "\n"
 }

@@ -36,5 +36,4 @@ pub use options::{Impossible, Options, Possible, options};
 pub use run_view::{ChangeView, ContrastView, Goal, RunView, StateView, StepView, TELLING_VERSION};
 pub use svg::svg;
 
-#[allow(deprecated)]
-pub use crate::deprecated::viewer::*;
+pub use crate::compat::former::viewer::*;

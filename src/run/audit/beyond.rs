@@ -12,7 +12,7 @@ use crate::engine::Verdict;
 use crate::model::{FAULTS, Fault, ParamValue, Parameter, Reductions};
 use crate::parallel;
 use crate::project::ModelOptions;
-use crate::spec::{Check, FAULT_KEYS};
+use crate::spec::{CheckRequest, FAULT_KEYS};
 
 /// How a neighbour differs from its check.
 enum Change {
@@ -71,7 +71,7 @@ fn count(instance: &Instance, parameter: &Parameter) -> Option<usize> {
 }
 
 /// Tries the neighbours of the `selected` checks. `spec` has all checks of the protocol.
-pub(super) fn audit(probe: Probe<'_>, selected: &[&Check], spec: &[&Check], walks: u64) -> Beyond {
+pub(super) fn audit(probe: Probe<'_>, selected: &[&CheckRequest], spec: &[&CheckRequest], walks: u64) -> Beyond {
     let mut neighbours = Vec::new();
     for check in selected {
         let mut properties = probe.claimed(check);
@@ -98,14 +98,14 @@ pub(super) fn audit(probe: Probe<'_>, selected: &[&Check], spec: &[&Check], walk
 /// `None` if the protocol refuses the instance.
 fn try_one(
     probe: Probe<'_>,
-    check: &Check,
+    check: &CheckRequest,
     change: &Change,
     properties: &[String],
-    spec: &[&Check],
+    spec: &[&CheckRequest],
     walks: u64,
 ) -> Option<Neighbour> {
     // A reduction may be invalid under another fault.
-    let mut changed = Check { reductions: Reductions::NONE, ..check.clone() };
+    let mut changed = CheckRequest { reductions: Reductions::NONE, ..check.clone() };
     change.apply(&mut changed.instance);
     let mut answers = probe.search(&changed, properties)?;
     let undecided = answers.iter().filter(|answer| matches!(answer.verdict, Verdict::Undecided(_)));

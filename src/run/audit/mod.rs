@@ -13,6 +13,7 @@ pub(crate) mod vacuity;
 pub use self::beyond::Beyond;
 pub use self::vacuity::Vacuity;
 use std::io;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use self::probe::Probe;
@@ -21,7 +22,8 @@ use crate::memory::Ceiling;
 use crate::parallel;
 use crate::project::{Error, Workspace, find};
 use crate::run::runner::Runner;
-use crate::spec::{Check, Size};
+use crate::spec::{CheckRequest, Size};
+use crate::text::visible::visible;
 
 /// Which checks to audit, and how.
 #[derive(Clone, Debug)]
@@ -95,7 +97,7 @@ impl Audit {
     ) -> Result<Exit, Error> {
         let checks = checks(workspace, &self.targets)?;
         let sizes = if self.sizes.is_empty() { &[Size::Small][..] } else { &self.sizes };
-        let is_selected = |check: &&Check| {
+        let is_selected = |check: &&CheckRequest| {
             let is_named = self.names.is_empty() || self.names.iter().any(|pattern| check.is_named(pattern));
             check.instance.deviations.is_empty() && sizes.contains(&check.size) && is_named
         };
@@ -108,9 +110,10 @@ impl Audit {
         let mut exit = Exit::Expected;
         for &entry in workspace.catalogue {
             let name = entry.card().name;
-            let spec: Vec<&Check> = checks.iter().filter(|check| check.instance.protocol == name).collect();
-            let selected: Vec<&Check> = spec.iter().copied().filter(is_selected).collect();
-            let probe = Probe { runner, entry, max_states: self.max_states, time: self.time };
+            let spec: Vec<&CheckRequest> = checks.iter().filter(|check| check.instance.protocol == name).collect();
+            let selected: Vec<&CheckRequest> = spec.iter().copied().filter(is_selected).collect();
+            let refusal = &OnceLock::new();
+            let probe = Probe { runner, entry, max_states: self.max_states, time: self.time, refusal };
             let result = match self.walks_beyond {
                 _ if selected.is_empty() => continue,
                 None => AuditResult::Vacuity(vacuity::audit(probe, &selected, &spec)),
@@ -122,6 +125,10 @@ impl Audit {
             if runner.interrupt().is_set() {
                 return Ok(Exit::Interrupted);
             }
+            if let Some(refusal) = refusal.get() {
+                let refusal = visible(&refusal.to_string()).into_owned();
+                return Err(Error::Usage(format!("{name} cannot be checked: {refusal}")));
+            }
             exit = exit.and(result.exit());
             each(name, &result)?;
         }
@@ -130,7 +137,7 @@ impl Audit {
 }
 
 /// The checks of the targets: specs, folders and protocols; all of the project if none is named.
-fn checks(workspace: Workspace<'_>, targets: &[String]) -> Result<Vec<Check>, Error> {
+fn checks(workspace: Workspace<'_>, targets: &[String]) -> Result<Vec<CheckRequest>, Error> {
     if targets.is_empty() {
         return find::checks(workspace);
     }
@@ -138,7 +145,7 @@ fn checks(workspace: Workspace<'_>, targets: &[String]) -> Result<Vec<Check>, Er
     for target in targets {
         match workspace.entry(target) {
             Some(entry) => {
-                let of_entry = |check: &Check| check.instance.protocol == entry.card().name;
+                let of_entry = |check: &CheckRequest| check.instance.protocol == entry.card().name;
                 checks.extend(find::checks(workspace)?.into_iter().filter(of_entry));
             }
             None => checks.extend(find::read_all(workspace, &find::target(workspace, target)?)?),

@@ -11,10 +11,10 @@ use crate::engine::Verdict;
 use crate::exit::Exit;
 use crate::model::DeviationCard;
 use crate::parallel;
-use crate::spec::Check;
+use crate::spec::CheckRequest;
 
 /// Audits the `selected` checks. `spec` has all checks of the protocol.
-pub(super) fn audit(probe: Probe<'_>, selected: &[&Check], spec: &[&Check]) -> Vacuity {
+pub(super) fn audit(probe: Probe<'_>, selected: &[&CheckRequest], spec: &[&CheckRequest]) -> Vacuity {
     let checks = parallel::map(selected.iter(), |check| with_each_deviation(probe, check));
     let mut audit = Vacuity { checks, conditional: Vec::new() };
     for property in audit.unbroken() {
@@ -32,11 +32,11 @@ pub(super) fn audit(probe: Probe<'_>, selected: &[&Check], spec: &[&Check]) -> V
 }
 
 /// The answer for one property, if it is `verdict`.
-fn decide(probe: Probe<'_>, check: &Check, property: &str, verdict: Verdict) -> Option<Answer> {
+fn decide(probe: Probe<'_>, check: &CheckRequest, property: &str, verdict: Verdict) -> Option<Answer> {
     probe.search(check, &[property.to_owned()])?.pop().filter(|answer| answer.verdict == verdict)
 }
 
-fn without_its_deviations(probe: Probe<'_>, check: &Check, property: &str) -> Option<Audited> {
+fn without_its_deviations(probe: Probe<'_>, check: &CheckRequest, property: &str) -> Option<Audited> {
     let mut plain = check.clone();
     let deviation = std::mem::take(&mut plain.instance.deviations).join(" + ");
     decide(probe, &plain, property, Verdict::Holds)?;
@@ -45,7 +45,7 @@ fn without_its_deviations(probe: Probe<'_>, check: &Check, property: &str) -> Op
     Some(Audited { name: check.name.clone(), broken, ..Audited::default() })
 }
 
-fn with_each_deviation(probe: Probe<'_>, check: &Check) -> Audited {
+fn with_each_deviation(probe: Probe<'_>, check: &CheckRequest) -> Audited {
     let mut audited = Audited { name: check.name.clone(), ..Audited::default() };
     for Answer { property, verdict, .. } in probe.search(check, &probe.claimed(check)).unwrap_or_default() {
         match verdict {

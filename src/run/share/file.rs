@@ -12,12 +12,11 @@ use serde_json::{Value as Json, json};
 use sha2::{Digest, Sha256};
 
 use super::record::Record;
-use super::walks::WalkJob;
+use super::walks::{Answer, WalkJob};
 use crate::engine::Limits;
 use crate::project::{Error, Workspace};
 use crate::run::walks::ReportOptions;
-use crate::simulate::tally::Tally;
-use crate::spec::Check;
+use crate::spec::CheckRequest;
 use crate::text::visible::visible;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -68,12 +67,12 @@ pub(crate) struct Header {
 }
 
 impl Header {
-    pub(crate) fn new(partition: Partition, checks: &[Check], options: &str) -> Self {
+    pub(crate) fn new(partition: Partition, checks: &[CheckRequest], options: &str) -> Self {
         let mut hash = Sha256::new_with_prefix(options);
         for check in checks {
             // Runners may differ in their folders, their speed and their memory.
             let limits = Limits { time: None, memory_bytes: None, ..check.limits };
-            hash.update(format!("{:?}", Check { place: None, limits, ..check.clone() }));
+            hash.update(format!("{:?}", CheckRequest { place: None, limits, ..check.clone() }));
         }
         Self { partition, check_count: checks.len(), digest: format!("{:x}", hash.finalize()) }
     }
@@ -91,7 +90,7 @@ pub(crate) struct Searches {
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Walks {
     /// In the order of the checks. An interrupted share lacks the last ones.
-    pub(crate) results: Vec<(WalkJob, Result<Tally, String>)>,
+    pub(crate) results: Vec<(WalkJob, Answer)>,
     /// The value of `--max-steps`.
     pub(crate) steps_max: u32,
     #[serde(rename = "telling")]
@@ -136,8 +135,10 @@ impl Share {
         }
         let data = share["data"].as_str().filter(|data| share["crc32"] == crc32fast::hash(data.as_bytes()));
         let data = data.ok_or("the share is damaged: its checksum differs")?;
-        let share: Self = serde_json::from_str(data)
-            .map_err(|error| format!("the share is from a different build of quorate: {error}"))?;
+        let different = |error| format!("the share is from a different build of quorate: {error}");
+        let data: Json = serde_json::from_str(data).map_err(different)?;
+        let data = crate::compat::shares::upgraded(data);
+        let share: Self = serde_json::from_value(data).map_err(different)?;
         match share.results {
             // A walk is repeated from its seed, and another version takes other steps.
             Results::Walks(_) if report.quorate != VERSION => Err(other_version()),

@@ -5,23 +5,21 @@ use std::path::PathBuf;
 use super::file::{Results, Searches, Walks, read_all};
 use crate::cluster::Entry;
 use crate::project::{Error, Workspace};
-use crate::run::checked::Checked;
-use crate::run::walks::Simulated;
-use crate::simulate::Settings;
+use crate::run::checked::CheckResult;
+use crate::run::walks::WalkResult;
+use crate::simulate::WalkSettings;
 use crate::sort::Arrange;
-use crate::spec::Check;
+use crate::spec::CheckRequest;
 use crate::text::visible::visible;
 
 /// The results of all shares of a run, in its order.
-#[non_exhaustive]
-pub enum Merged {
+pub(crate) enum MergedShares {
     /// Those of searches, and the microseconds of the slowest share.
-    Searches(Vec<Checked>, u64),
+    Searches(Vec<CheckResult>, u64),
     /// Those of random walks.
-    #[non_exhaustive]
     Walks {
         /// The result of each check, with the settings of its walks.
-        simulated: Vec<(Simulated, Settings)>,
+        simulated: Vec<(WalkResult, WalkSettings)>,
         /// The limit on steps of the whole run.
         steps_max: u32,
         /// `false` if a share was interrupted.
@@ -33,7 +31,7 @@ pub enum Merged {
 ///
 /// # Errors
 /// If a share is missing, given twice, damaged, or from another run.
-pub fn merge(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Merged, Error> {
+pub(crate) fn merge_shares(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<MergedShares, Error> {
     let shares = read_all(workspace, files)?;
     let check_count = shares[0].header.check_count;
     // The shares of one run are all of one kind.
@@ -45,7 +43,7 @@ pub fn merge(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Merged, Erro
         }
     }
     if let Some(elapsed_us) = searches.iter().map(|share| share.elapsed_us).max() {
-        return Ok(Merged::Searches(restore(workspace, searches, check_count)?, elapsed_us));
+        return Ok(MergedShares::Searches(restore(workspace, searches, check_count)?, elapsed_us));
     }
     let Walks { steps_max, reporting, .. } = walks[0];
     let is_complete = walks.iter().all(|share| share.results.len() == check_count);
@@ -53,13 +51,13 @@ pub fn merge(workspace: Workspace<'_>, files: &[PathBuf]) -> Result<Merged, Erro
     let mut simulated = Vec::new();
     loop {
         let (jobs, answers): (Vec<_>, Vec<_>) = shares.iter_mut().filter_map(Iterator::next).unzip();
-        let Some(job) = jobs.first() else { return Ok(Merged::Walks { simulated, steps_max, is_complete }) };
+        let Some(job) = jobs.first() else { return Ok(MergedShares::Walks { simulated, steps_max, is_complete }) };
         simulated.push((job.conclude(entry(workspace, &job.check)?, answers, reporting), job.settings.clone()));
     }
 }
 
 /// The checks of all shares, in the order of the whole run.
-fn restore(workspace: Workspace<'_>, shares: Vec<Searches>, check_count: usize) -> Result<Vec<Checked>, Error> {
+fn restore(workspace: Workspace<'_>, shares: Vec<Searches>, check_count: usize) -> Result<Vec<CheckResult>, Error> {
     let mut records: Vec<_> = shares.into_iter().flat_map(|share| share.records).collect();
     records.arrange_by_key(|(position, _)| *position);
     if !records.iter().map(|(position, _)| *position).eq(0..check_count) {
@@ -73,7 +71,7 @@ fn restore(workspace: Workspace<'_>, shares: Vec<Searches>, check_count: usize) 
     restored.collect()
 }
 
-fn entry<'c>(workspace: Workspace<'c>, check: &Check) -> Result<&'c dyn Entry, Error> {
+fn entry<'c>(workspace: Workspace<'c>, check: &CheckRequest) -> Result<&'c dyn Entry, Error> {
     workspace.entry(&check.instance.protocol).ok_or_else(|| {
         let protocol = visible(&check.instance.protocol);
         Error::Usage(format!("unknown protocol `{protocol}`; merge with the program that ran the shares"))

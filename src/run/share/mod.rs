@@ -7,6 +7,8 @@ mod record;
 mod walks;
 
 pub use file::Partition;
-pub use merge::{Merged, merge};
+pub(crate) use merge::{MergedShares, merge_shares};
 pub use partition::{Assignment, Timings};
 pub(crate) use walks::{Answer, WalkJob};
+
+pub use crate::compat::shares::{Merged, merge};

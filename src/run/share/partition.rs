@@ -7,9 +7,9 @@ use std::path::Path;
 use super::file::{Header, Partition, Results, Searches, Share};
 use super::record::Record;
 use crate::project::find;
-use crate::run::checked::Checked;
+use crate::run::checked::CheckResult;
 use crate::sort::Arrange;
-use crate::spec::{Check, Size};
+use crate::spec::{CheckRequest, Size};
 
 /// The checks that this runner takes.
 pub struct Assignment {
@@ -20,7 +20,12 @@ pub struct Assignment {
 
 impl Assignment {
     /// Removes the checks of other runners. `options` describes all other settings that the shares must agree on.
-    pub fn take(checks: &mut Vec<Check>, partition: Partition, timings: &Timings, options: &str) -> Self {
+    pub(crate) fn retain(
+        checks: &mut Vec<CheckRequest>,
+        partition: Partition,
+        timings: &Timings,
+        options: &str,
+    ) -> Self {
         let costs: Vec<u64> = checks.iter().map(|check| cost_us(check, timings)).collect();
         let positions = divide(&costs, partition.count.into()).swap_remove(usize::from(partition.number) - 1);
         let header = Header::new(partition, checks, options);
@@ -32,7 +37,7 @@ impl Assignment {
     ///
     /// # Panics
     /// If `report` is not a JSON object.
-    pub fn add_to(&self, report: &str, checked: &[Checked], elapsed_us: u64) -> String {
+    pub(crate) fn with_results(&self, report: &str, checked: &[CheckResult], elapsed_us: u64) -> String {
         let records = self.positions.iter().copied().zip(checked.iter().map(Record::of)).collect();
         Share { header: self.header.clone(), results: Results::Searches(Searches { records, elapsed_us }) }
             .add_to(report)
@@ -43,7 +48,7 @@ impl Assignment {
 pub type Timings = BTreeMap<(String, String), u64>;
 
 /// The measured time of a check, or else a guess: a microsecond for each state.
-fn cost_us(check: &Check, timings: &Timings) -> u64 {
+fn cost_us(check: &CheckRequest, timings: &Timings) -> u64 {
     let key = check.place.as_ref().map(|(file, _)| (find::stem(Path::new(file)), check.name.clone()));
     let measured = key.and_then(|key| timings.get(&key).copied());
     measured.or(check.lock.map(|lock| lock.states)).unwrap_or(match check.size {

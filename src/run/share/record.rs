@@ -1,7 +1,6 @@
 //! Checks and their results as data for another process.
 //!
-//! A record has everything that reports read, so a merged report is written by the same code as any other. Only the
-//! version of quorate that wrote a record can read it.
+//! A record has everything that reports read, so a merged report is written by the same code as any other.
 
 use std::sync::Arc;
 
@@ -9,24 +8,28 @@ use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Entry, Instance};
-use crate::engine::{Effort, Ended, Exploration, Finding, FutureSearch, Limits, Method, Statistics, StopReason};
+use crate::engine::{Decisions, Ended, Finding, Limits, Method, SearchRun, Statistics, StopReason};
 use crate::model::{NoOpDelivery, Reductions};
-use crate::run::checked::{Checked, Conclusion, Outcome};
+use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::judge::Failure;
 use crate::run::remote::StopReasonDef;
-use crate::spec::{Cell, Check, Expected, Lock, Size};
-use crate::system::{Fairness, FairnessOverride, PropertyCard, PropertyKind, PropertySet};
+use crate::run::unsupported::Unsupported;
+use crate::run::warning::Warning;
+use crate::spec::{Cell, CheckRequest, Expected, Lock, Size};
+use crate::system::{Census, Fairness, FairnessOverride, Observation, PropertyCard, PropertyKind, PropertySet};
 use crate::trace::{Trace, analysed, retake};
 
 /// A check, for `#[serde(with)]`.
 #[derive(Serialize, Deserialize)]
-#[serde(remote = "Check")]
+#[serde(remote = "CheckRequest")]
 pub(crate) struct CheckDef {
     name: String,
     place: Option<(String, usize)>,
     cell: Option<Cell>,
     size: Size,
     tags: Vec<String>,
+    aliases: Vec<String>,
+    method: Option<Method>,
     instance: Instance,
     limits: Limits,
     /// A record has the resulting fairness of each property instead.
@@ -51,20 +54,33 @@ enum EndedDef {
 #[derive(Serialize, Deserialize)]
 struct Cut(#[serde(with = "StopReasonDef")] StopReason);
 
-/// A [`Checked`].
+/// A [`CheckResult`].
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Record {
     #[serde(with = "CheckDef")]
-    pub(crate) check: Check,
+    pub(crate) check: CheckRequest,
     conclusion: ConclusionRecord,
 }
 
 #[derive(Serialize, Deserialize)]
 enum ConclusionRecord {
-    Searched { properties: Vec<PropertyRecord>, search: Box<SearchRecord>, failures: Vec<Failure> },
-    Refused(String),
+    Searched(Box<OutcomeRecord>),
+    Rejected(String),
+    Unsupported(Box<Unsupported>),
+    Panicked(String),
     Skipped,
     OutOfTime,
+}
+
+#[derive(Serialize, Deserialize)]
+struct OutcomeRecord {
+    properties: Vec<PropertyRecord>,
+    searches: Vec<SearchRecord>,
+    failures: Vec<Failure>,
+    warnings: Vec<Warning>,
+    census: Option<Census>,
+    not_explored: Vec<String>,
+    observation: Option<Observation>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -74,74 +90,107 @@ struct PropertyRecord {
     about: String,
     fairness: Fairness,
     expected: Expected,
+    /// The depth of its finding.
+    depth: Option<u32>,
     trace: Option<Trace>,
 }
 
-/// An [`Exploration`] without its paths, whose states mean nothing in another process.
+/// A [`SearchRun`] without its system, whose states mean nothing in another process.
 #[derive(Serialize, Deserialize)]
 struct SearchRecord {
+    method: Method,
     #[serde(with = "EndedDef")]
     ended: Ended,
-    /// The depth of each property's finding.
-    depths: Vec<Option<u32>>,
+    answers: PropertySet,
     graph_cut: Option<Cut>,
-    unpreserved: PropertySet,
-    future: Option<Box<SearchRecord>>,
-    refused: Option<String>,
+    unsound: Option<String>,
     statistics: Statistics,
 }
 
 impl Record {
-    pub(crate) fn of(Checked { check, conclusion }: &Checked) -> Self {
+    pub(crate) fn of(CheckResult { check, conclusion }: &CheckResult) -> Self {
         let conclusion = match conclusion {
-            Conclusion::Searched(outcome) => {
-                let properties = outcome.properties.iter().enumerate().map(|(ix, card)| PropertyRecord {
-                    name: card.name.clone(),
-                    kind: card.kind,
-                    about: card.about.clone(),
-                    fairness: check.fairness.over(card.fairness),
-                    expected: outcome.expected[ix],
-                    trace: outcome.traces[ix].clone(),
-                });
-                let search = SearchRecord::of(&outcome.exploration);
-                ConclusionRecord::Searched {
-                    properties: properties.collect(),
-                    search,
-                    failures: outcome.failures.clone(),
-                }
+            CheckConclusion::Searched(outcome) => {
+                ConclusionRecord::Searched(Box::new(OutcomeRecord::of(check, outcome)))
             }
-            Conclusion::Refused(reason) => ConclusionRecord::Refused(reason.clone()),
-            Conclusion::Skipped => ConclusionRecord::Skipped,
-            Conclusion::OutOfTime => ConclusionRecord::OutOfTime,
+            CheckConclusion::Rejected(reason) => ConclusionRecord::Rejected(reason.clone()),
+            CheckConclusion::Unsupported(unsupported) => ConclusionRecord::Unsupported(unsupported.clone()),
+            CheckConclusion::Panicked(message) => ConclusionRecord::Panicked(message.clone()),
+            CheckConclusion::Skipped => ConclusionRecord::Skipped,
+            CheckConclusion::OutOfTime => ConclusionRecord::OutOfTime,
         };
         Self { check: check.clone(), conclusion }
     }
 
     /// # Errors
     /// If `entry` cannot build the instance.
-    pub(crate) fn restore(self, entry: &dyn Entry) -> Result<Checked, String> {
+    pub(crate) fn restore(self, entry: &dyn Entry) -> Result<CheckResult, String> {
         let conclusion = match self.conclusion {
-            ConclusionRecord::Searched { properties: records, search, failures } => {
-                let (mut properties, mut expected, mut traces) = (Vec::new(), Vec::new(), Vec::new());
-                for one in records {
-                    properties.push(PropertyCard {
-                        name: one.name,
-                        kind: one.kind,
-                        about: one.about,
-                        fairness: one.fairness,
-                    });
-                    expected.push(one.expected);
-                    traces.push(one.trace.map(|trace| replayed(&trace, entry).unwrap_or(trace)));
-                }
-                let exploration = search.restore(entry, &self.check.instance)?;
-                let outcome = Outcome { properties, expected, exploration, traces, failures, fingerprint: None };
-                Conclusion::Searched(Box::new(outcome))
+            ConclusionRecord::Searched(outcome) => {
+                CheckConclusion::Searched(Box::new(outcome.restore(entry, &self.check.instance)?))
             }
-            ConclusionRecord::Refused(reason) => Conclusion::Refused(reason),
-            ConclusionRecord::Skipped => Conclusion::Skipped,
-            ConclusionRecord::OutOfTime => Conclusion::OutOfTime,
+            ConclusionRecord::Rejected(reason) => CheckConclusion::Rejected(reason),
+            ConclusionRecord::Unsupported(mut unsupported) => {
+                unsupported.trace = unsupported.trace.map(|trace| replayed(&trace, entry).unwrap_or(trace));
+                CheckConclusion::Unsupported(unsupported)
+            }
+            ConclusionRecord::Panicked(message) => CheckConclusion::Panicked(message),
+            ConclusionRecord::Skipped => CheckConclusion::Skipped,
+            ConclusionRecord::OutOfTime => CheckConclusion::OutOfTime,
         };
-        Ok(Checked { check: self.check, conclusion })
+        Ok(CheckResult { check: self.check, conclusion })
+    }
+}
+
+impl OutcomeRecord {
+    fn of(check: &CheckRequest, outcome: &CheckOutcome) -> Self {
+        let property = |(ix, card): (usize, &PropertyCard)| PropertyRecord {
+            name: card.name.clone(),
+            kind: card.kind,
+            about: card.about.clone(),
+            fairness: check.fairness.over(card.fairness),
+            expected: outcome.expected[ix],
+            depth: outcome.steps(ix),
+            trace: outcome.traces[ix].clone(),
+        };
+        Self {
+            properties: outcome.properties.iter().enumerate().map(property).collect(),
+            searches: outcome.decisions.searches().iter().map(SearchRecord::of).collect(),
+            failures: outcome.failures.clone(),
+            warnings: outcome.warnings.clone(),
+            census: outcome.census.clone(),
+            not_explored: outcome.not_explored.clone(),
+            observation: outcome.observation,
+        }
+    }
+
+    fn restore(self, entry: &dyn Entry, instance: &Instance) -> Result<CheckOutcome, String> {
+        let Self { properties: records, searches, failures, warnings, census, not_explored, observation } = self;
+        let (mut properties, mut expected, mut findings, mut traces) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        for one in records {
+            properties.push(PropertyCard { name: one.name, kind: one.kind, about: one.about, fairness: one.fairness });
+            expected.push(one.expected);
+            findings.push(one.depth.map(|depth| Finding { depth, path: None }));
+            traces.push(one.trace.map(|trace| replayed(&trace, entry).unwrap_or(trace)));
+        }
+        let mut searches =
+            searches.into_iter().enumerate().map(|(ix, search)| search.restore(ix == 0, entry, instance));
+        let mut decisions = Decisions::new(searches.next().ok_or("the share has a check without a search")??, findings);
+        for search in searches {
+            decisions.add(search?);
+        }
+        Ok(CheckOutcome {
+            properties,
+            expected,
+            decisions,
+            traces,
+            failures,
+            fingerprint: None,
+            warnings,
+            census,
+            not_explored,
+            observation,
+        })
     }
 }
 
@@ -158,36 +207,22 @@ fn replayed(trace: &Trace, entry: &dyn Entry) -> Option<Trace> {
 }
 
 impl SearchRecord {
-    fn of(exploration: &Exploration) -> Box<Self> {
-        Box::new(Self {
-            ended: exploration.ended,
-            depths: exploration.findings.iter().map(|finding| Some(finding.as_ref()?.depth)).collect(),
-            graph_cut: exploration.graph_cut.map(Cut),
-            unpreserved: exploration.unpreserved,
-            future: exploration.future.as_ref().map(|future| Self::of(&future.exploration)),
-            refused: exploration.refused.clone(),
-            statistics: exploration.statistics.clone(),
-        })
+    fn of(search: &SearchRun) -> Self {
+        let SearchRun { method, ended, answers, graph_cut, unsound, statistics, .. } = search.clone();
+        Self { method, ended, answers, graph_cut: graph_cut.map(Cut), unsound, statistics }
     }
 
-    fn restore(self, entry: &dyn Entry, instance: &Instance) -> Result<Exploration, String> {
-        let future = self.future.map(|future| {
-            let mut instance = instance.clone();
-            let exploration = Box::new(future.restore(entry, &instance)?);
-            if exploration.method() == Method::Full {
-                instance.environment.no_op = NoOpDelivery::Consume;
-            }
-            entry.build(&instance).map(|system| FutureSearch { exploration, system: Arc::from(system) })
-        });
-        Ok(Exploration {
-            ended: self.ended,
-            findings: self.depths.into_iter().map(|depth| Some(Finding { depth: depth?, path: None })).collect(),
+    fn restore(self, is_first: bool, entry: &dyn Entry, instance: &Instance) -> Result<SearchRun, String> {
+        let mut instance = instance.clone();
+        if self.method == Method::Full {
+            instance.environment.no_op = NoOpDelivery::Consume;
+        }
+        let system = (!is_first || self.method != Method::Full).then(|| entry.build(&instance)).transpose()?;
+        Ok(SearchRun {
             graph_cut: self.graph_cut.map(|Cut(reason)| reason),
-            unpreserved: self.unpreserved,
-            future: future.transpose()?,
-            refused: self.refused,
-            statistics: self.statistics,
-            effort: Effort::default(),
+            unsound: self.unsound,
+            system: system.map(Arc::from),
+            ..SearchRun::new(self.method, self.ended, self.answers, self.statistics)
         })
     }
 }

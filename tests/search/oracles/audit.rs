@@ -129,7 +129,7 @@ fn audited<const WRONG: u8>() -> (Verdict, Vec<String>) {
     let found = explore(&cluster, &everything(1), &Silent);
     std::thread::sleep(COARSE);
     let built_in = cluster.properties().iter().position(|card| card.name == HANDLERS_BEHAVE).unwrap();
-    (found.verdict(built_in, PropertyKind::Always), cluster.complaints())
+    (found.verdict(built_in, PropertyKind::Always), cluster.audit())
 }
 
 #[test]

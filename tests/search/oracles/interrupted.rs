@@ -185,9 +185,9 @@ fn reductions_find_the_same_with_fewer_states() {
 fn a_search_with_such_crashes_can_be_continued() {
     for environment in [environment(WithinSteps::Messages, 1), environment(WithinSteps::Saves, 2)] {
         let (cluster, found) = search(false, &environment, Reductions::NONE);
-        let saved = cluster.put_away().unwrap();
+        let saved = cluster.save_tables().unwrap();
         let later = Cluster::new(Election { saves_first: false }, &environment).unwrap();
-        later.take_back(&saved).unwrap();
+        later.restore_tables(&saved).unwrap();
         assert_eq!(explore(&later, &everything(2), &Silent).findings, found.findings);
     }
 }

@@ -285,7 +285,7 @@ proptest! {
         let mut settings = everything(1);
         settings.limits.depth = Some(2);
         let widths = explore(&first, &settings, &Silent).statistics.widths;
-        later.take_back(&first.put_away().unwrap()).map_err(TestCaseError::fail)?;
+        later.restore_tables(&first.save_tables().unwrap()).map_err(TestCaseError::fail)?;
         prop_assert_eq!(explore(&later, &settings, &Silent).statistics.widths, widths);
     }
 }

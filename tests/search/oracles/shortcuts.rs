@@ -68,7 +68,7 @@ fn batches_count_the_steps_of_single_states() {
 fn a_state_that_surely_goes_on_has_a_step_that_cannot_be_missed() {
     let sure = Cell::new(0);
     each_system(|system, states| {
-        let (Some(future), mut successors) = (system.future(), Successors::default()) else { return Ok(()) };
+        let (Some(future), mut successors) = (system.second_search(), Successors::default()) else { return Ok(()) };
         for state in states.iter().filter(|state| future.surely_goes_on(state)) {
             future.cautious().successors(state, &mut successors);
             prop_assert!(successors.goes_on(), "{:?}", system.snapshot(state));

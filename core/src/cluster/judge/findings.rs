@@ -105,6 +105,17 @@ impl Judge {
 
     /// A step property's evidence, before ids are replaced by names.
     pub(crate) fn evidence_of_step(&self, before: &[Word], after: &[Word], property_ix: usize) -> Option<Evidence> {
+        self.with_step_views(before, after, property_ix, |from, to| self.evaluate_step(property_ix, from, to))
+    }
+
+    /// Calls `judge` with what a step property reads before and after a step, unless the step does not change that.
+    pub(super) fn with_step_views<T>(
+        &self,
+        before: &[Word],
+        after: &[Word],
+        property_ix: usize,
+        judge: impl FnOnce(View<'_>, View<'_>) -> Option<T>,
+    ) -> Option<T> {
         let remembered =
             self.conditions.is_of_protocol(property_ix).then(|| &self.conditions.remembered[property_ix])?;
         if !remembered.info.of_steps {
@@ -113,17 +124,17 @@ impl Judge {
         match remembered.info.reads {
             Reads::History => {
                 let [before, after] = [before, after].map(|state| self.words.history_of(state));
-                let find = || self.evaluate_step(property_ix, View::History(before), View::History(after));
+                let find = || judge(View::History(before), View::History(after));
                 (before != after).then(find).flatten()
             }
             Reads::Nodes => {
                 let [before, after] = [before, after].map(|state| self.readings(remembered, state));
-                let find = || self.evaluate_step(property_ix, View::Readings(&before), View::Readings(&after));
+                let find = || judge(View::Readings(&before), View::Readings(&after));
                 (before != after).then(find).flatten()
             }
             Reads::World => {
                 let [before, after] = [before, after].map(|state| self.words.world(state));
-                self.evaluate_step(property_ix, View::World(&before), View::World(&after))
+                judge(View::World(&before), View::World(&after))
             }
         }
     }

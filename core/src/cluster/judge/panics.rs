@@ -9,11 +9,21 @@ use std::sync::atomic::Ordering;
 use super::Judge;
 use super::conditions::CachedCondition;
 use crate::behaviour::{Reads, View};
-use crate::running::caught;
+use crate::cluster::nodes::Life;
+use crate::refusal::Breakdown;
+use crate::running::attempt;
 use crate::system::{Evidence, Word};
 
 /// The reading of a node if the reading code panics.
 const NOT_READ: u32 = u32::MAX;
+
+fn not_read() -> Breakdown {
+    Breakdown::Panic("a node cannot be read".to_owned())
+}
+
+fn evidence_of(breakdown: &Breakdown) -> Evidence {
+    Evidence::new(format!("the property {}", breakdown.predicate()))
+}
 
 impl Judge {
     /// Evaluates a state condition.
@@ -23,11 +33,14 @@ impl Judge {
 
     /// Evaluates a step condition.
     pub(super) fn evaluate_step(&self, condition_ix: usize, before: View<'_>, after: View<'_>) -> Option<Evidence> {
-        let judged = match self.has_not_read(before) || self.has_not_read(after) {
-            true => Err("a node cannot be read".to_owned()),
-            false => caught(|| self.graphs().behaviour().judge_step(condition_ix, before, after)),
-        };
-        self.found_or_panicked(condition_ix, judged)
+        self.found_or_panicked(condition_ix, self.try_evaluate_step(condition_ix, before, after))
+    }
+
+    fn try_evaluate_step(&self, ix: usize, before: View<'_>, after: View<'_>) -> Result<Option<Evidence>, Breakdown> {
+        if self.has_not_read(before) || self.has_not_read(after) {
+            return Err(not_read());
+        }
+        attempt(|| self.graphs().behaviour().judge_step(ix, before, after))
     }
 
     /// Evaluates a condition in a state. A step condition finds nothing there.
@@ -39,7 +52,7 @@ impl Judge {
         self.found_or_panicked(condition_ix, self.try_evaluate_in(state, condition_ix))
     }
 
-    fn try_evaluate_in(&self, state: &[Word], condition_ix: usize) -> Result<Option<Evidence>, String> {
+    fn try_evaluate_in(&self, state: &[Word], condition_ix: usize) -> Result<Option<Evidence>, Breakdown> {
         match self.conditions.reads(condition_ix) {
             Reads::History => self.try_evaluate(condition_ix, View::History(self.words.history_of(state))),
             Reads::Nodes => self.try_evaluate_nodes(condition_ix, state),
@@ -47,24 +60,24 @@ impl Judge {
         }
     }
 
-    fn try_evaluate_nodes(&self, condition_ix: usize, state: &[Word]) -> Result<Option<Evidence>, String> {
+    fn try_evaluate_nodes(&self, condition_ix: usize, state: &[Word]) -> Result<Option<Evidence>, Breakdown> {
         let remembered = &self.conditions.remembered[condition_ix];
         let readings = self.readings(remembered, state);
         match readings.iter().position(|reading| *reading == NOT_READ) {
             // The panic message is not cached, so read again.
             Some(node) => {
                 let view = self.words.state(node, state[node]).view();
-                caught(|| self.graphs().behaviour().read(remembered.ix, node, view)).map(|_| None)
+                attempt(|| self.graphs().behaviour().read(remembered.ix, node, view)).map(|_| None)
             }
             None => self.try_evaluate(condition_ix, View::Readings(&readings)),
         }
     }
 
-    fn try_evaluate(&self, condition_ix: usize, view: View<'_>) -> Result<Option<Evidence>, String> {
+    fn try_evaluate(&self, condition_ix: usize, view: View<'_>) -> Result<Option<Evidence>, Breakdown> {
         if self.has_not_read(view) {
-            return Err("a node cannot be read".to_owned());
+            return Err(not_read());
         }
-        caught(|| self.graphs().behaviour().judge(condition_ix, view))
+        attempt(|| self.graphs().behaviour().judge(condition_ix, view))
     }
 
     fn has_not_read(&self, view: View<'_>) -> bool {
@@ -75,18 +88,19 @@ impl Judge {
     #[cold]
     pub(super) fn read(&self, remembered: &CachedCondition, node: usize, state: u32) -> u32 {
         let view = self.graphs().state(node, state).view();
-        caught(|| self.graphs().behaviour().read(remembered.ix, node, view)).unwrap_or_else(|_| {
-            self.note_panic(remembered);
+        attempt(|| self.graphs().behaviour().read(remembered.ix, node, view)).unwrap_or_else(|panic| {
+            self.note_panic(remembered, &panic);
             NOT_READ
         })
     }
 
-    fn note_panic(&self, remembered: &CachedCondition) {
+    fn note_panic(&self, remembered: &CachedCondition, panic: &Breakdown) {
+        self.graphs().note_refusal(panic);
         remembered.has_panicked.store(true, Ordering::Relaxed);
         self.has_panicked.store(true, Ordering::Relaxed);
     }
 
-    fn found_or_panicked(&self, condition_ix: usize, judged: Result<Option<Evidence>, String>) -> Option<Evidence> {
+    fn found_or_panicked(&self, condition_ix: usize, judged: Result<Option<Evidence>, Breakdown>) -> Option<Evidence> {
         let remembered = &self.conditions.remembered[condition_ix];
         if !remembered.in_search {
             // Only the first thread writes, so the others keep the line in their caches.
@@ -96,31 +110,53 @@ impl Judge {
             }
         }
         judged.unwrap_or_else(|panic| {
-            self.note_panic(remembered);
-            self.conditions.is_claim(condition_ix).then(|| Evidence::of_panic(&panic))
+            self.note_panic(remembered, &panic);
+            self.conditions.is_claim(condition_ix).then(|| evidence_of(&panic))
         })
+    }
+
+    /// See [`Explain::breakdown`](crate::system::Explain::breakdown).
+    pub(crate) fn breakdown(&self, before: Option<&[Word]>, state: &[Word], property_ix: usize) -> Option<Breakdown> {
+        if !self.conditions.is_of_protocol(property_ix) {
+            let mut lives = (0..self.nodes.len()).map(|node| self.words.state(node, state[node]).life);
+            return match lives.find_map(|life| if let Life::Failed(how) = life { Some(how) } else { None }) {
+                Some(how) => self.graphs().lists().whole_failure(how).breakdown.clone(),
+                None => self.breakdown_elsewhere(state).map(|(_, breakdown)| breakdown),
+            };
+        }
+        let of_step = |before| {
+            self.with_step_views(before, state, property_ix, |from, to| {
+                self.try_evaluate_step(property_ix, from, to).err()
+            })
+        };
+        before.and_then(of_step).or_else(|| self.breakdown_of_property(state, property_ix))
     }
 
     /// The panic of a property's code in `state`.
     pub(crate) fn panic_of_property(&self, state: &[Word], property_ix: usize) -> Option<Evidence> {
+        self.breakdown_of_property(state, property_ix).as_ref().map(evidence_of)
+    }
+
+    fn breakdown_of_property(&self, state: &[Word], property_ix: usize) -> Option<Breakdown> {
         if !self.some_failed() || !self.conditions.is_of_protocol(property_ix) {
             return None;
         }
         let trigger = self.conditions.triggers[property_ix];
-        let panic = [Some(property_ix), trigger].into_iter().flatten().find_map(|ix| self.panic_of(state, ix))?;
-        Some(Evidence::of_panic(&panic))
+        [Some(property_ix), trigger].into_iter().flatten().find_map(|ix| self.panic_of(state, ix))
     }
 
     /// The panic of a witness or an assumption in `state`.
     pub(super) fn panic_elsewhere(&self, state: &[Word]) -> Option<Evidence> {
-        let mut others = (0..self.conditions.remembered.len()).filter(|ix| !self.conditions.is_claim(*ix));
-        others.find_map(|ix| {
-            let panic = self.panic_of(state, ix)?;
-            Some(Evidence::new(format!("{} panicked: {panic}", self.conditions.name_of(ix))))
-        })
+        let (ix, breakdown) = self.breakdown_elsewhere(state)?;
+        Some(Evidence::new(format!("{} {}", self.conditions.name_of(ix), breakdown.predicate())))
     }
 
-    fn panic_of(&self, state: &[Word], condition_ix: usize) -> Option<String> {
+    fn breakdown_elsewhere(&self, state: &[Word]) -> Option<(usize, Breakdown)> {
+        let mut others = (0..self.conditions.remembered.len()).filter(|ix| !self.conditions.is_claim(*ix));
+        others.find_map(|ix| Some((ix, self.panic_of(state, ix)?)))
+    }
+
+    fn panic_of(&self, state: &[Word], condition_ix: usize) -> Option<Breakdown> {
         let remembered = &self.conditions.remembered[condition_ix];
         if remembered.info.of_steps || !remembered.has_panicked.load(Ordering::Relaxed) {
             return None;

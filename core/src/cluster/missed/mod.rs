@@ -29,7 +29,7 @@ use self::tracked::Tracked;
 use super::any::AnyCluster;
 use super::rules::Messages;
 use crate::model::{Environment, NoOpDelivery, Reductions};
-use crate::system::{Explain, Fairness, Future, FutureSystems, PropertySet, Word};
+use crate::system::{Explain, Fairness, PropertySet, SecondSearch, SecondSystems, Word};
 
 /// The deadlock and liveness checks that a cluster cannot decide alone.
 pub(super) struct Missed<'a> {
@@ -76,12 +76,12 @@ impl<'a> Missed<'a> {
     }
 }
 
-impl Future for Missed<'_> {
+impl SecondSearch for Missed<'_> {
     fn cautious(&self) -> &dyn Explain {
         &self.cautious
     }
 
-    fn under(&self, fairness: Fairness) -> Option<Box<dyn Future + '_>> {
+    fn under(&self, fairness: Fairness) -> Option<Box<dyn SecondSearch + '_>> {
         Some(Box::new(Self::new(self.any, Arc::clone(&self.certainty), Arc::clone(&self.tracked), Some(fairness))))
     }
 
@@ -106,7 +106,7 @@ impl Future for Missed<'_> {
         Some(self.tracking(messages))
     }
 
-    fn systems(&self, properties: PropertySet) -> FutureSystems {
+    fn systems(&self, properties: PropertySet) -> SecondSystems {
         let rules = self.any.steps.rules();
         let consuming = Environment { no_op: NoOpDelivery::Consume, ..rules.environment().clone() };
         let consuming = |symmetry| self.variant(&consuming, Reductions { symmetry, stale_messages: false }, None);
@@ -115,6 +115,6 @@ impl Future for Missed<'_> {
             true => self.tracking(self.tracked().messages(self.any.steps.graphs())),
             false => consuming(rules.group().is_some()),
         };
-        FutureSystems { searched, shown: consuming(false) }
+        SecondSystems { searched, shown: consuming(false) }
     }
 }

@@ -4,6 +4,7 @@ use smallvec::SmallVec;
 
 use super::NodeGraphs;
 use super::event::NodeEvent;
+use super::state::HandlerFailure;
 use super::state::{Choices, Life, Lists, NodeState, OpenChoice, Pace, SetTimer, Timers, choose, set_timer};
 use crate::behaviour::{Command, Input, Kind, NodeView, Reaction, Reason, StepView};
 use crate::cluster::rules::{Passing, Span};
@@ -78,14 +79,17 @@ impl NodeGraphs {
         let event = interrupted.map_or(call.event, |(begun, _)| begun);
         let _running = running::enter(self.running_key, call.node, event.handler());
         // The handler has run twice for the whole step.
-        let outcome = running::caught(|| match interrupted {
+        let outcome = running::attempt(|| match interrupted {
             Some((_, place)) => self.interrupted_at(&NodeCall { event, ..*call }, place),
             None => run(),
         });
         match outcome {
             Ok(Ok(outcome)) => outcome,
-            Ok(Err(difference)) => self.failed(call, difference),
-            Err(panic) => self.failed(call, format!("panicked: {panic}")),
+            Ok(Err(difference)) => self.failed(call, HandlerFailure { how: difference, breakdown: None }),
+            Err(breakdown) => {
+                self.note_refusal(&breakdown);
+                self.failed(call, HandlerFailure { how: breakdown.predicate(), breakdown: Some(breakdown) })
+            }
         }
     }
 
@@ -105,12 +109,12 @@ impl NodeGraphs {
         if first == second { Ok(first) } else { Err(self.difference(&first, &second)) }
     }
 
-    fn failed(&self, call: &NodeCall, mut how: String) -> CallResult {
+    fn failed(&self, call: &NodeCall, mut failure: HandlerFailure) -> CallResult {
         // The text may contain a name. It would distinguish states that are equal up to a renaming of members.
         if self.rules.group().is_some() {
-            "went wrong".clone_into(&mut how);
+            failure = HandlerFailure { how: "went wrong".to_owned(), breakdown: None };
         }
-        let life = Life::Failed(self.lists.number_failure(how));
+        let life = Life::Failed(self.lists.number_failure(failure));
         let after = NodeState { life, ..NodeState::down(call.before.storage) };
         CallResult { after, sent: Vec::new(), facts: None, at_crash: None }
     }

@@ -38,7 +38,7 @@ impl NodeGraphs {
             life: match node.life {
                 Life::Up(state) => Life::Up(translate(Kind::State, state)),
                 Life::Down => Life::Down,
-                Life::Failed(how) => Life::Failed(self.lists.number_failure(from.lists.failure(how).to_owned())),
+                Life::Failed(how) => Life::Failed(self.lists.number_failure(from.lists.whole_failure(how).clone())),
             },
             pace: node.pace,
             storage: stored(node.storage),

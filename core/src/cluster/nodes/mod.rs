@@ -35,6 +35,7 @@ use self::state::Lists;
 pub(crate) use self::state::{Life, NodeState, OpenChoice, Pace};
 use super::rules::Rules;
 use crate::behaviour::{Behaviour, Input, Reaction};
+use crate::refusal::{Breakdown, Refusal};
 use crate::running;
 use crate::store::Interner;
 use crate::store::memo::PairMemo;
@@ -61,6 +62,8 @@ pub(crate) struct NodeGraphs {
     calls: AtomicU64,
     /// Whether any handler has failed.
     failed: AtomicBool,
+    /// The least refusal that a handler or a condition has raised.
+    refusal: Mutex<Option<Refusal>>,
     /// The first sign that the declared symmetry is wrong.
     asymmetry: OnceLock<String>,
     /// Whether some node is a [real one](crate::machine), once that is known.
@@ -84,6 +87,7 @@ impl NodeGraphs {
             journal: Journal::default(),
             calls: AtomicU64::new(0),
             failed: AtomicBool::new(false),
+            refusal: Mutex::default(),
             asymmetry: OnceLock::new(),
             real_nodes: OnceLock::new(),
             real_reactions: Mutex::default(),
@@ -191,6 +195,15 @@ impl NodeGraphs {
     /// Whether any handler has failed. Until one does, states need not be checked for failures.
     pub(crate) fn some_failed(&self) -> bool {
         self.failed.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn refusal(&self) -> Option<Refusal> {
+        self.refusal.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn note_refusal(&self, breakdown: &Breakdown) {
+        let mut least = self.refusal.lock().unwrap_or_else(PoisonError::into_inner);
+        *least = least.take().into_iter().chain(breakdown.refusal().cloned()).min();
     }
 
     fn note_failed(&self, failed: bool) {

@@ -6,6 +6,7 @@ use smallvec::SmallVec;
 
 use crate::behaviour::NodeView;
 use crate::cluster::rules::Span;
+use crate::refusal::Breakdown;
 use crate::store::Interner;
 use crate::store::memo::PairMemo;
 use crate::store::table::Table;
@@ -184,7 +185,16 @@ pub(crate) struct Lists {
     single_choices: PairMemo,
     /// What was stored before each save, the last save first.
     loose_saves: Interner<Box<[Option<u32>]>>,
-    failures: Interner<String>,
+    failures: Interner<HandlerFailure>,
+}
+
+/// How a handler has failed.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct HandlerFailure {
+    /// What follows "a handler" in a sentence.
+    pub(super) how: String,
+    /// `None` if it gave two results, or under symmetry.
+    pub(crate) breakdown: Option<Breakdown>,
 }
 
 impl Lists {
@@ -247,12 +257,16 @@ impl Lists {
         self.choices(node).iter().map(|choice| choice.option_count).sum()
     }
 
-    pub(super) fn number_failure(&self, how: String) -> u32 {
-        self.failures.intern(how)
+    pub(super) fn number_failure(&self, failure: HandlerFailure) -> u32 {
+        self.failures.intern(failure)
     }
 
     /// The failure message of a handler.
     pub(crate) fn failure(&self, number: u32) -> &str {
+        &self.failures.get(number).how
+    }
+
+    pub(crate) fn whole_failure(&self, number: u32) -> &HandlerFailure {
         self.failures.get(number)
     }
 

@@ -14,25 +14,25 @@ use crate::behaviour::Kind;
 use crate::cluster::nodes::{Logged, NodeCall, NodeGraphs, entries};
 
 /// A few examples are enough.
-const COMPLAINTS_MAX: usize = 8;
+const PROBLEMS_MAX: usize = 8;
 
 /// Returns a message for each problem found in the protocol's code.
 pub(crate) fn audit(graphs: &NodeGraphs) -> Vec<String> {
     let log = graphs.journal().numbers();
-    let mut complaints = Vec::new();
+    let mut problems = Vec::new();
     let confused = graphs.behaviour().data().confused(&mut || {
         let changed = entries(&log).filter_map(|entry| rerun(graphs, entry));
-        complaints = changed.take(COMPLAINTS_MAX).collect();
+        problems = changed.take(PROBLEMS_MAX).collect();
     });
-    complaints.extend(
+    problems.extend(
         confused
             .into_iter()
-            .take(COMPLAINTS_MAX)
+            .take(PROBLEMS_MAX)
             .map(|[kept, dropped]| format!("two values are equal by `Eq` but differ in `Debug`: {kept} and {dropped}")),
     );
-    complaints.extend(Kind::ALL.into_iter().filter_map(|kind| indistinct(graphs, kind)));
-    complaints.truncate(COMPLAINTS_MAX);
-    complaints
+    problems.extend(Kind::ALL.into_iter().filter_map(|kind| indistinct(graphs, kind)));
+    problems.truncate(PROBLEMS_MAX);
+    problems
 }
 
 fn rerun(graphs: &NodeGraphs, entry: Logged<'_>) -> Option<String> {

@@ -119,12 +119,12 @@ impl TransitionSystem for Flawed {
         if self.learned() == 0 { Ok(true) } else { Err("flawed".to_owned()) }
     }
 
-    fn put_away(&self) -> Option<Vec<u32>> {
+    fn save_tables(&self) -> Option<Vec<u32>> {
         assert_eq!(self.learned(), 0, "the flaw must come after the workers have joined");
         Some(Vec::new())
     }
 
-    fn take_back(&self, _: &[u32]) -> Result<(), String> {
+    fn restore_tables(&self, _: &[u32]) -> Result<(), String> {
         Ok(())
     }
 }

@@ -45,7 +45,7 @@ pub fn serve(link: &dyn Link, allowance: Allowance<'_>, build: Build<'_>) -> Res
         };
         let memory = Meter::start(allowance.memory_bytes);
         let system = build(&job).map_err(Halt::of_peer)?;
-        system.take_back(&message::decode_words(&tables)).map_err(Halt::of_peer)?;
+        system.restore_tables(&message::decode_words(&tables)).map_err(Halt::of_peer)?;
         drop(tables);
         let disk = allowance.disk.map(ScratchFile::new).transpose()?;
         let room = Room { memory: &memory, disk: disk.as_ref(), poll };

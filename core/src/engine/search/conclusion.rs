@@ -4,9 +4,11 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use super::super::confirm::{Doubt, Unconfirmed, confirm, evaluate_everywhere, keep_confirmed};
-use super::super::exploration::{Effort, Ended, Exploration, Finding, FutureSearch, Limits, Path, Paths, StopReason};
+use super::super::decisions::{Decisions, SearchRun};
+use super::super::exploration::{Effort, Ended, Finding, Limits, Path, Paths, StopReason};
 use super::super::level::Level;
 use super::super::liveness::{self, Graph, Watch};
+use super::super::method::Method;
 use super::super::progress::Phase;
 use super::super::retrace::{Target, retrace, with_step};
 use super::Search;
@@ -15,16 +17,16 @@ use crate::system::{Explain, Fairness, PropertySet, ShowsIn};
 /// The results of the analysis that follows a complete search.
 #[derive(Default)]
 struct Analysis {
-    /// The properties that found nothing and that this search does not prove. `future` decides them, unless a limit ends
+    /// The properties that found nothing and that this search does not prove. `second` decides them, unless a limit ends
     /// the analysis first.
     pending: PropertySet,
     /// Where time stands still, if it does.
     standstill: Option<String>,
-    future: Option<FutureSearch>,
+    second: Option<SearchRun>,
 }
 
 impl<'a> Search<'a> {
-    pub(super) fn conclude(mut self) -> Exploration {
+    pub(super) fn conclude(mut self) -> Decisions {
         let ended = self.run();
         self.statistics.elapsed_us = self.elapsed_us();
         match ended {
@@ -42,9 +44,9 @@ impl<'a> Search<'a> {
         self.finish(ended)
     }
 
-    fn finish(mut self, ended: Ended) -> Exploration {
+    fn finish(mut self, ended: Ended) -> Decisions {
         let cards = self.system.properties();
-        let unpreserved = PropertySet::of(cards.len(), |ix| !self.system.preserves(ix));
+        let preserved = PropertySet::of(cards.len(), |ix| self.system.preserves(ix));
         let refused =
             (self.statistics.distinct == 0).then(|| "there is no initial state, so nothing was checked".to_owned());
         self.progress.phase(if self.system.observation().is_some() { Phase::Twins } else { Phase::Confirming });
@@ -59,16 +61,10 @@ impl<'a> Search<'a> {
                 Doubt::Refused(sentence) => (ended, None, Some(sentence)),
                 Doubt::Cut(cut) => (Ended::Cut(cut), Some(cut), None),
             };
-            return Exploration {
-                ended,
+            return Decisions::new(
+                SearchRun { graph_cut, unsound: refused, ..self.into_run(ended, preserved) },
                 findings,
-                graph_cut,
-                unpreserved,
-                future: None,
-                refused,
-                effort: Effort { calls: self.system.calls(), ..self.effort },
-                statistics: self.statistics,
-            };
+            );
         }
         self.progress.phase(Phase::Explaining);
         let mut findings = self.findings(self.settings.paths);
@@ -77,28 +73,26 @@ impl<'a> Search<'a> {
             Ended::Complete => self.analyse(&mut findings, &mut analysis).err(),
             Ended::Stopped | Ended::Cut(_) => None,
         };
-        let Analysis { mut pending, standstill, future } = analysis;
-        if future.is_none() {
+        let Analysis { mut pending, standstill, second } = analysis;
+        if second.is_none() {
             // A limit may have ended the analysis just after a finding.
             pending = pending.filter(|ix| findings[ix].is_none());
         }
         let refused = refused.or(standstill).inspect(|_| findings.fill(None));
-        let refused = refused.or_else(|| self.wrong_path(&findings, future.as_ref(), pending));
+        let refused = refused.or_else(|| self.wrong_path(&findings, second.as_ref(), pending));
         if refused.is_some() {
             keep_confirmed(self.system, &mut findings);
         }
         self.statistics.elapsed_us = self.elapsed_us();
+        let first = SearchRun { graph_cut, unsound: refused, ..self.into_run(ended, preserved.without(pending)) };
+        let mut decisions = Decisions::new(first, findings);
+        second.into_iter().for_each(|second| decisions.add(second));
+        decisions
+    }
+
+    fn into_run(self, ended: Ended, answers: PropertySet) -> SearchRun {
         let effort = Effort { calls: self.system.calls(), ..self.effort };
-        Exploration {
-            ended,
-            findings,
-            graph_cut,
-            unpreserved: unpreserved.union(pending),
-            future,
-            refused,
-            statistics: self.statistics,
-            effort,
-        }
+        SearchRun { effort, ..SearchRun::new(Method::Full, ended, answers, self.statistics) }
     }
 
     /// What the search has found so far, with these paths.
@@ -136,15 +130,13 @@ impl<'a> Search<'a> {
     fn wrong_path(
         &self,
         findings: &[Option<Finding>],
-        future: Option<&FutureSearch>,
+        second: Option<&SearchRun>,
         decided_there: PropertySet,
     ) -> Option<String> {
         findings.iter().enumerate().find_map(|(property_ix, finding)| {
             let path = finding.as_ref()?.path.as_ref()?;
-            let system: &dyn Explain = match future {
-                Some(future) if decided_there.contains(property_ix) => &*future.system,
-                _ => self.system,
-            };
+            let other = second.filter(|_| decided_there.contains(property_ix)).and_then(|it| it.system.as_deref());
+            let system: &dyn Explain = other.unwrap_or(self.system);
             system.confirm_path(&path.states, &path.steps).err()
         })
     }
@@ -167,10 +159,10 @@ impl<'a> Search<'a> {
         let (deadlocks, live) = (deadlocks.filter(|ix| system.preserves(ix)), self.asked_of_graph());
         analysis.pending = if system.can_stall() { unfound(findings) } else { deadlocks.union(live) };
         self.progress.phase(Phase::Deadlocks);
-        let future = (!deadlocks.union(live).is_empty()).then(|| system.future()).flatten();
+        let second = (!deadlocks.union(live).is_empty()).then(|| system.second_search()).flatten();
         let suspected =
-            self.decide_deadlocks(&self.space.levels, future.as_deref(), usize::MAX, deadlocks, findings)?;
-        let mut suspected = future.as_deref().map_or(suspected, |future| self.still_suspected(future, suspected));
+            self.decide_deadlocks(&self.space.levels, second.as_deref(), usize::MAX, deadlocks, findings)?;
+        let mut suspected = second.as_deref().map_or(suspected, |second| self.still_suspected(second, suspected));
         analysis.pending = if system.can_stall() { unfound(findings) } else { suspected.union(live) };
         if !live.is_empty() || system.can_stall() {
             self.progress.phase(Phase::Liveness);
@@ -183,10 +175,10 @@ impl<'a> Search<'a> {
                 return Ok(());
             }
             analysis.pending = suspected.union(live);
-            let (graph, live) = match &future {
-                Some(future) => {
+            let (graph, live) = match &second {
+                Some(second) => {
                     let open = live.intersection(unfound(findings));
-                    let (graph, not_cleared) = self.not_cleared(&**future, graph, open, &watch)?;
+                    let (graph, not_cleared) = self.not_cleared(&**second, graph, open, &watch)?;
                     (graph, live.without(open).union(not_cleared))
                 }
                 None => (graph, live),
@@ -198,16 +190,16 @@ impl<'a> Search<'a> {
                     finding.map(|Finding { depth, path }| Finding { depth, path: path.filter(|_| is_wanted) });
                 analysis.pending = analysis.pending.intersection(unfound(findings));
             }
-            if let Some(future) = &future {
+            if let Some(second) = &second {
                 let open = live.intersection(unfound(findings));
-                suspected = suspected.union(self.suspect_liveness(&**future, graph, open, &watch)?);
+                suspected = suspected.union(self.suspect_liveness(&**second, graph, open, &watch)?);
             }
             self.statistics.graph_us = started.elapsed().as_micros() as u64;
         }
         analysis.pending = suspected;
-        if let Some(future) = future.filter(|_| !suspected.is_empty()) {
+        if let Some(second) = second.filter(|_| !suspected.is_empty()) {
             self.space.levels.clear();
-            analysis.future = Some(self.search_again(&*future, suspected, findings));
+            analysis.second = Some(self.search_again(&*second, suspected, findings));
         }
         Ok(())
     }

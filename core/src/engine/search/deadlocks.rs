@@ -8,7 +8,7 @@ use super::super::level::{Chunk, Level};
 use super::super::retrace::{Target, retrace};
 use super::Search;
 use crate::parallel;
-use crate::system::{Explain, Future, PropertySet, Successors, Word, deadlocked};
+use crate::system::{Explain, PropertySet, SecondSearch, Successors, Word, deadlocked};
 
 /// A deadlock, and the properties that it violates.
 type Deadlock = (PropertySet, Box<[Word]>);
@@ -19,7 +19,7 @@ impl Search<'_> {
     pub(super) fn decide_deadlocks(
         &self,
         levels: &[Arc<Level>],
-        future: Option<&dyn Future>,
+        second: Option<&dyn SecondSearch>,
         idle_max: usize,
         mut open: PropertySet,
         findings: &mut [Option<Finding>],
@@ -30,16 +30,16 @@ impl Search<'_> {
                 break;
             }
             // Every deadlock is one in the cautious system too, so one pass serves both.
-            let mut found = match future {
-                Some(future) => {
-                    deadlocks(future.cautious(), level, open, idle_max, &|state| !future.surely_goes_on(state))
+            let mut found = match second {
+                Some(second) => {
+                    deadlocks(second.cautious(), level, open, idle_max, &|state| !second.surely_goes_on(state))
                 }
                 None => deadlocks(self.system, level, open, idle_max, &|state| self.system.may_idle(state)),
             };
             for (properties, state) in &mut found {
-                let Some(future) = future else { break };
+                let Some(second) = second else { break };
                 let real = deadlocked(self.system, state, *properties, idle_max, &mut Successors::default());
-                if real != *properties && future.suspect(state) {
+                if real != *properties && second.suspect(state) {
                     suspected = suspected.union(*properties);
                 }
                 *properties = real;

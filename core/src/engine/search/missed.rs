@@ -1,39 +1,38 @@
-//! Deadlocks and liveness that the system [delegates](crate::system::Explain::future) to another one.
+//! Deadlocks and liveness that the system [delegates](crate::system::Explain::second_search) to another one.
 
-use super::super::exploration::{
-    Ended, Exploration, Finding, FutureSearch, Limits, Paths, Settings, StopReason, StopWhen,
-};
+use super::super::decisions::{Decisions, SearchRun};
+use super::super::exploration::{Ended, Finding, Limits, Paths, Settings, StopReason, StopWhen};
 use super::super::liveness::{self, Graph, Watch};
 use super::super::progress::Phase;
 use super::Search;
 use super::looks::Looks;
 use super::shown::shown_path;
-use crate::system::{Explain, Fairness, Future, FutureSystems, PropertySet, Word};
+use crate::system::{Explain, Fairness, PropertySet, SecondSearch, SecondSystems, Word};
 
-/// After a smaller search, a [sample](Future::sample) would save little, and could make the counterexample longer.
+/// After a smaller search, a [sample](SecondSearch::sample) would save little, and could make the counterexample longer.
 const SAMPLED_STATES: u64 = 1 << 11;
 
 impl<'a> Search<'a> {
     /// The deadlock properties in `suspected` that a cheaper test than a second search does not clear.
-    pub(super) fn still_suspected(&self, future: &dyn Future, suspected: PropertySet) -> PropertySet {
+    pub(super) fn still_suspected(&self, second: &dyn SecondSearch, suspected: PropertySet) -> PropertySet {
         if suspected.is_empty() {
             return suspected;
         }
         let watch = self.watch(self.space.levels.iter().map(|level| level.bytes() as u64).sum());
-        future.suspect_all();
-        future.may_deadlock(suspected, &|bytes| watch.check().and(watch.room_for(bytes)).is_ok())
+        second.suspect_all();
+        second.may_deadlock(suspected, &|bytes| watch.check().and(watch.room_for(bytes)).is_ok())
     }
 
     /// The liveness properties in `open` that a pass over the cautious system does not clear. It has every run of this
     /// one too, so most properties need no other pass.
     pub(super) fn not_cleared(
         &self,
-        future: &dyn Future,
+        second: &dyn SecondSearch,
         graph: Graph<'a>,
         open: PropertySet,
         watch: &Watch<'_>,
     ) -> Result<(Graph<'a>, PropertySet), StopReason> {
-        self.filter_cautiously(future, graph, open, |_, graph, ix, fairness| {
+        self.filter_cautiously(second, graph, open, |_, graph, ix, fairness| {
             liveness::may_be_violated(graph, ix, fairness, watch)
         })
     }
@@ -41,13 +40,13 @@ impl<'a> Search<'a> {
     /// The liveness properties in `open` that may be violated if messages are missed.
     pub(super) fn suspect_liveness(
         &self,
-        future: &dyn Future,
+        second: &dyn SecondSearch,
         graph: Graph<'a>,
         open: PropertySet,
         watch: &Watch<'_>,
     ) -> Result<PropertySet, StopReason> {
-        let filtered = self.filter_cautiously(future, graph, open, |future, graph, ix, fairness| {
-            liveness::any_end(graph, ix, fairness, watch, &|state: &[Word]| future.suspect(state))
+        let filtered = self.filter_cautiously(second, graph, open, |second, graph, ix, fairness| {
+            liveness::any_end(graph, ix, fairness, watch, &|state: &[Word]| second.suspect(state))
         });
         filtered.map(|(_, suspected)| suspected)
     }
@@ -55,20 +54,20 @@ impl<'a> Search<'a> {
     /// The properties in `open` that pass `test` in the graph of their cautious system.
     fn filter_cautiously(
         &self,
-        future: &dyn Future,
+        second: &dyn SecondSearch,
         mut graph: Graph<'a>,
         open: PropertySet,
-        test: impl Fn(&dyn Future, &Graph<'_>, usize, Fairness) -> Result<bool, StopReason>,
+        test: impl Fn(&dyn SecondSearch, &Graph<'_>, usize, Fairness) -> Result<bool, StopReason>,
     ) -> Result<(Graph<'a>, PropertySet), StopReason> {
         let mut passed = PropertySet::EMPTY;
         for property_ix in open.iter() {
             let fairness = self.fairness(property_ix);
             let is_fair = self.system.properties()[property_ix].kind.assumes_fairness();
-            let under = is_fair.then(|| future.under(fairness)).flatten();
-            let future = under.as_deref().unwrap_or(future);
-            let cautious = graph.with_system(future.cautious());
+            let under = is_fair.then(|| second.under(fairness)).flatten();
+            let second = under.as_deref().unwrap_or(second);
+            let cautious = graph.with_system(second.cautious());
             // A step that the search lacks can satisfy strong fairness.
-            if test(future, &cautious, property_ix, fairness.at_most_weak())? {
+            if test(second, &cautious, property_ix, fairness.at_most_weak())? {
                 passed = passed.with(property_ix);
             }
             graph = cautious.with_system(self.system);
@@ -79,40 +78,36 @@ impl<'a> Search<'a> {
     /// Confirms or refutes each suspected violation.
     pub(super) fn search_again(
         &self,
-        future: &dyn Future,
+        second: &dyn SecondSearch,
         suspected: PropertySet,
         findings: &mut [Option<Finding>],
-    ) -> FutureSearch {
-        future.suspect_all();
+    ) -> SearchRun {
+        second.suspect_all();
         self.progress.phase(Phase::MissedMessages);
-        let FutureSystems { searched, shown } = future.systems(suspected);
+        let SecondSystems { searched, shown } = second.systems(suspected);
         let mut search = |system: &dyn Explain| {
             let left = suspected.filter(|ix| findings[ix].is_none());
-            let exploration = self.search_for(system, left);
+            let decisions = self.search_for(system, left);
             for property_ix in left.iter() {
-                let found = exploration.findings[property_ix].as_ref();
+                let found = decisions.findings()[property_ix].as_ref();
                 let Some(found) = found.and_then(|found| found.path.as_ref()) else { continue };
                 let path = shown_path(system, found, &*shown).expect("the shown system has every searched run");
                 let (depth, is_wanted) = (path.steps.len() as u32, self.settings.paths != Paths::None);
                 findings[property_ix] = Some(Finding { depth, path: is_wanted.then_some(path) });
             }
-            (left.iter().all(|ix| findings[ix].is_some()), exploration)
+            (left.iter().all(|ix| findings[ix].is_some()), decisions)
         };
-        let sample = (self.statistics.distinct >= SAMPLED_STATES).then(|| future.sample()).flatten();
+        let sample = (self.statistics.distinct >= SAMPLED_STATES).then(|| second.sample()).flatten();
         let sampled = sample.map(|sample| search(&*sample)).filter(|(has_found_all, _)| *has_found_all);
-        let (_, mut exploration) = sampled.unwrap_or_else(|| search(&*searched));
-        exploration.findings.clone_from_slice(findings);
-        if exploration.ended == Ended::Stopped {
-            exploration.ended = Ended::Complete;
-        }
+        let (_, decisions) = sampled.unwrap_or_else(|| search(&*searched));
+        let run = decisions.first().clone();
+        let ended = if run.ended == Ended::Stopped { Ended::Complete } else { run.ended };
         // This search says nothing about the properties that it did not look for.
-        let ignored = PropertySet::of(findings.len(), |ix| !suspected.contains(ix));
-        exploration.unpreserved = exploration.unpreserved.union(ignored);
-        FutureSearch { exploration: Box::new(exploration), system: shown }
+        SearchRun { ended, answers: run.answers.intersection(suspected), system: Some(shown), ..run }
     }
 
     /// Searches another system until each of the `wanted` properties has a finding.
-    fn search_for(&self, system: &dyn Explain, wanted: PropertySet) -> Exploration {
+    fn search_for(&self, system: &dyn Explain, wanted: PropertySet) -> Decisions {
         // The first search was complete, so its depth limit does not apply here.
         let limits = Limits { depth: None, ..self.settings.limits };
         // Always compute paths, so that lengths do not depend on whether they are shown.

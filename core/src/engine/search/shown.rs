@@ -1,4 +1,4 @@
-//! Shows a path of the [second search](Explain::future) in the system that traces belong to.
+//! Shows a path of the [second search](Explain::second_search) in the system that traces belong to.
 //!
 //! That system has every step of the path. It also has steps that the searched one lacks: they send or deliver a copy
 //! of a message whose arrival was not tracked, and change nothing else. Fairness requires them too, so the end of an

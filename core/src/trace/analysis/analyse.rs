@@ -67,28 +67,3 @@ fn no_return_in_any_run(
     };
     search(&*consuming, &Path { ending: path.ending, ..follow(&*consuming, trace, bounds, &is_same)? })
 }
-
-/// The former name of [`analysed`].
-#[deprecated(note = "use `analysed`")]
-pub fn understood(
-    trace: Trace,
-    system: &dyn Explain,
-    path: &Path,
-    entry: Option<&dyn Entry>,
-    states_max: usize,
-) -> Trace {
-    analysed(trace, system, path, entry, states_max)
-}
-
-/// The former name of [`analysed_within`].
-#[deprecated(note = "use `analysed_within`")]
-pub fn understood_within(
-    trace: Trace,
-    system: &dyn Explain,
-    path: &Path,
-    entry: Option<&dyn Entry>,
-    states_max: usize,
-    bounds: &Bounds<'_>,
-) -> Trace {
-    analysed_within(trace, system, path, entry, states_max, bounds)
-}

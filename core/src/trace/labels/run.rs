@@ -8,8 +8,11 @@ use super::arrivals::arrivals;
 use super::effects::{CHANGES, Effect, PANICS, Ranking, UPDATES_STATE};
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::engine::Path;
+use crate::refusal::Breakdown;
+use crate::running::quietly;
 use crate::system::{Action, ActionKind, Explain, InFlight, Labelled, Labeller, NodeSnapshot, Snapshot, Value};
 use crate::trace::analysis::contrast::follow;
+use crate::trace::endless::breakdown;
 use crate::trace::record::{part_changes, step_between};
 use crate::trace::{Bounds, Change, Contrast, Part, Step, Trace, Written, contrast, steps};
 
@@ -27,6 +30,9 @@ pub struct Labels {
     contrast: Option<Contrast>,
     /// The initial state of the correct protocol.
     correct_start: Option<Snapshot>,
+    /// The failure of the model's code in which the run ends.
+    breakdown: Option<Breakdown>,
+    has_failed_node: bool,
 }
 
 impl std::fmt::Debug for Labels {
@@ -67,8 +73,36 @@ impl Labels {
         Self::default().with_steps(start, steps, keeps, None, None)
     }
 
-    fn with_trace(self, trace: &Trace, system: Option<&dyn Explain>) -> Self {
+    /// The failure of the model's code in which the run ends, if the trace was replayed.
+    #[doc(hidden)]
+    pub fn breakdown(&self) -> Option<&Breakdown> {
+        self.breakdown.as_ref()
+    }
+
+    /// Whether a handler has failed in the run, if the trace was replayed.
+    #[doc(hidden)]
+    pub fn has_failed_node(&self) -> bool {
+        self.has_failed_node
+    }
+
+    /// What a trace shows, as the start of a sentence, and its evidence.
+    #[doc(hidden)]
+    pub fn verdict(&self, trace: &Trace) -> (String, String) {
+        match self.breakdown().and_then(Breakdown::refusal) {
+            Some(refusal) => (format!("{} cannot be checked", trace.instance.protocol), refusal.to_string()),
+            None => (format!("{} is {}", trace.property, trace.verdict.word()), trace.evidence.clone()),
+        }
+    }
+
+    fn with_trace(mut self, trace: &Trace, system: Option<&dyn Explain>) -> Self {
         let path = system.and_then(|system| follow(system, trace, &Bounds::NONE, &|_, _| true));
+        self.breakdown = system.zip(path.as_ref()).and_then(|(system, path)| {
+            let property_ix = system.properties().iter().position(|card| card.name == trace.property)?;
+            quietly(|| breakdown(system, path, property_ix))
+        });
+        self.has_failed_node = system
+            .zip(path.as_ref())
+            .is_some_and(|(system, path)| path.states.last().is_some_and(|state| system.has_failed_node(state)));
         let keeps = trace.instance.environment.keeps_delivered();
         self.with_steps(&trace.start, &trace.steps, keeps, Some(trace), system.zip(path.as_ref()))
     }

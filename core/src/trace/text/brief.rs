@@ -23,8 +23,8 @@ pub fn brief(trace: &Trace) -> String {
 /// The verdict, the evidence and the steps of a trace. What does not fit `width` columns is wrapped, and never cut off.
 pub fn brief_labelled(trace: &Trace, labels: &Labels, width: usize) -> String {
     let mut lines = Lines::new(width);
-    let verdict = format!("{} is {} {}", trace.property, trace.verdict.word(), when(trace));
-    lines.paragraph(0, "", &format!("{verdict}: {}", trace.evidence));
+    let (verdict, evidence) = labels.verdict(trace);
+    lines.paragraph(0, "", &format!("{verdict} {}: {evidence}", when(trace)));
     lines.finish() + &outline_labelled(trace, labels, width)
 }
 

@@ -20,9 +20,11 @@ pub fn story(trace: &Trace) -> String {
 /// Like [`story`], with the protocol's own labels and notes. The full values stand below them.
 pub fn story_labelled(trace: &Trace, labels: &Labels) -> String {
     let mut lines = Lines::default();
-    let verdict = format!("{} is {}", trace.property, trace.verdict.word());
+    let (verdict, evidence) = labels.verdict(trace);
     lines.paragraph(0, "", &format!("{verdict} {}", when(trace)));
-    lines.paragraph(INDENT, "  property", &trace.claim);
+    if labels.breakdown().is_none_or(|breakdown| breakdown.refusal().is_none()) {
+        lines.paragraph(INDENT, "  property", &trace.claim);
+    }
     lines.paragraph(INDENT, "  checked", &setting(&trace.instance));
     if let Some(Ending::Loop { fairness, .. } | Ending::Stop { fairness, .. }) = &trace.ending {
         lines.paragraph(INDENT, "  fairness", &fairness.to_string());
@@ -32,7 +34,7 @@ pub fn story_labelled(trace: &Trace, labels: &Labels) -> String {
     write_steps(trace, labels, outcome, &mut lines);
     lines.gap();
     write_end(trace, &mut lines);
-    lines.paragraph(0, "", &format!("{verdict}: {}", trace.evidence));
+    lines.paragraph(0, "", &format!("{verdict}: {evidence}"));
     write_analysis(trace, &mut lines);
     lines.finish()
 }

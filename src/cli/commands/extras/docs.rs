@@ -7,10 +7,10 @@ use crate::cli::{Session, Streams};
 use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::project::{Error, find};
-use crate::report::pages::{self, Documented};
-use crate::report::{failures, site};
-use crate::run::{Checked, Job, Listener, Update};
-use crate::spec::Check;
+use crate::report::pages::{self, ProtocolChecks};
+use crate::report::{Detail, failure_report, site};
+use crate::run::{CheckResult, EventListener, Job, RunEvent};
+use crate::spec::CheckRequest;
 use crate::trace::Trace;
 
 /// The first page, before the table of protocols.
@@ -25,49 +25,49 @@ deliberate mistake: it shows which property needs the safeguard that it removes.
 pub(super) fn docs(session: &Session<'_>, args: &DocsArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let checks = find::checks(session.workspace())?;
     let of_protocol = |name: &str| checks.iter().filter(|check| check.instance.protocol == name).cloned().collect();
-    let documented: Vec<Documented<'_>> =
+    let documented: Vec<ProtocolChecks<'_>> =
         session.catalogue.iter().map(|entry| (*entry, of_protocol(entry.card().name))).collect();
     artifacts::prepare(session, &args.folder)?;
     // Only checks whose counterexamples are shown need to run.
     let jobs = documented.iter().flat_map(|(entry, checks)| {
-        let shown = checks.iter().filter(|check| pages::shown_property(*entry, check).is_some());
-        shown.map(|check| Job::new(check.clone(), *entry))
+        let shown = checks.iter().filter(|check| pages::property_to_show(*entry, check).is_some());
+        shown.map(|check| Job::of(check.clone(), *entry))
     });
     let jobs: Vec<Job<'_>> = jobs.collect();
-    let run = |listen: Listener<'_>| session.runner().threads(args.threads).run(&jobs, listen);
+    let run = |listen: EventListener<'_>| session.runner().threads(args.threads).check_all(&jobs, listen);
     let checked = shown(session, streams, run, |update, _, streams| {
-        if let Update::Abandoned(_) = update {
+        if let RunEvent::Abandoned(_) = update {
             streams.leave(Exit::Interrupted);
         }
     });
     let exit = checked.iter().fold(Exit::Expected, |exit, checked| exit.and(checked.exit()));
     for checked in &checked {
-        write!(streams.err, "{}", failures(checked))?;
+        write!(streams.err, "{}", failure_report(checked, session.layout(Detail::Full)))?;
     }
     let mut page_count = 0;
     let mut write = |name: &str, markdown: &str| {
         page_count += 1;
         session.workspace().write(&args.folder.join(format!("{name}.html")), site::html(markdown))
     };
-    write("index", &format!("{INDEX}{}", pages::overview(&documented)))?;
+    write("index", &format!("{INDEX}{}", pages::overview_page(&documented)))?;
     for (entry, checks) in &documented {
         let name = entry.card().name;
-        let page = format!("{}\n[All protocols](../index.md)\n", pages::protocol(*entry, checks));
+        let page = format!("{}\n[All protocols](../index.md)\n", pages::protocol_page(*entry, checks));
         write(&format!("protocols/{name}"), &page)?;
-        let found: Vec<(&Check, &Trace)> =
+        let found: Vec<(&CheckRequest, &Trace)> =
             checked.iter().filter_map(|checked| counterexample(*entry, checked)).collect();
-        write(&format!("counterexamples/{name}"), &pages::counterexamples(*entry, &found))?;
+        write(&format!("counterexamples/{name}"), &pages::counterexample_page(*entry, &found))?;
     }
     writeln!(streams.err, "{page_count} pages written; open {}", args.folder.join("index.html").display())?;
     Ok(exit)
 }
 
 /// The check and the trace that the pages show, if the check is of this protocol and has found one.
-fn counterexample<'c>(entry: &dyn Entry, checked: &'c Checked) -> Option<(&'c Check, &'c Trace)> {
+fn counterexample<'c>(entry: &dyn Entry, checked: &'c CheckResult) -> Option<(&'c CheckRequest, &'c Trace)> {
     if checked.check.instance.protocol != entry.card().name {
         return None;
     }
-    let wanted = pages::shown_property(entry, &checked.check)?;
+    let wanted = pages::property_to_show(entry, &checked.check)?;
     let trace = checked.traces().find(|trace| trace.property == wanted.name)?;
     Some((&checked.check, trace))
 }

@@ -8,7 +8,7 @@ use crate::cli::commands::logs::usage;
 use crate::cli::stream::Stream;
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
-use crate::explorer::Contents;
+use crate::explorer::Offered;
 use crate::logs::history::{self, History, Object};
 use crate::report;
 
@@ -35,7 +35,7 @@ pub(super) fn check(session: &Session<'_>, args: &HistoryArgs, streams: &mut Str
     }
     if let Some(unexplained) = outcome.unexplained.as_ref().filter(|_| args.explore) {
         let code = unexplained.replay.code().map_err(Error::Usage)?;
-        let contents = Contents { catalogue: &[&unexplained.replay], checks: Vec::new() };
+        let contents = Offered { catalogue: &[&unexplained.replay], checks: Vec::new() };
         explore::show(
             session,
             &contents,

@@ -1,15 +1,17 @@
 //! Former names. The modules that had them export them.
 
+use super::check::Check;
+use super::results::Checked;
 use crate::cluster::Entry;
 use crate::engine::{Checkpoints, Progress};
-use crate::run::{Checked, Hardware, Policy, ReportOptions, RunOptions, WalkFinding, search_with};
-use crate::spec::Check;
-use crate::system::PropertyCard;
+use crate::run::{Hardware, Policy, ReportOptions, RunOptions, WalkFinding, search_with};
 
-/// The former name of [`simulate`](mod@crate::simulate).
-#[deprecated(note = "use `simulate`")]
-pub mod walk {
-    pub use crate::simulate::*;
+pub(crate) mod root {
+    /// The former name of [`simulate`](mod@crate::simulate).
+    #[deprecated(note = "use `simulate`")]
+    pub mod walk {
+        pub use crate::simulate::*;
+    }
 }
 
 /// The former name of [`RunOptions`].
@@ -24,13 +26,9 @@ pub type Telling = ReportOptions;
 #[deprecated(note = "use `WalkFinding`")]
 pub type Told = WalkFinding;
 
-/// The former name of [`Contents`](crate::explorer::Contents).
-#[cfg(feature = "explorer")]
-#[deprecated(note = "use `Contents`")]
-pub type Shelf<'c> = crate::explorer::Contents<'c>;
-
 /// Like [`search`](crate::run::search), but writes or resumes `checkpoints`.
 #[deprecated(note = "use `Runner::run_one` with `Job::checkpoints`")]
+#[allow(clippy::needless_pass_by_value, reason = "it is released")]
 pub fn run_keeping(
     check: Check,
     entry: &dyn Entry,
@@ -38,13 +36,7 @@ pub fn run_keeping(
     checkpoints: Option<Checkpoints>,
     progress: &dyn Progress,
 ) -> Checked {
-    search_with(check, entry, options, Policy::PLAIN, checkpoints, Hardware::default(), progress)
-}
-
-/// The former name of [`shown_property`](crate::report::pages::shown_property).
-#[deprecated(note = "use `shown_property`")]
-pub fn told(entry: &dyn Entry, check: &Check) -> Option<PropertyCard> {
-    crate::report::pages::shown_property(entry, check)
+    search_with((&check).into(), entry, options, Policy::PLAIN, checkpoints, Hardware::default(), progress).into()
 }
 
 pub(crate) mod viewer {

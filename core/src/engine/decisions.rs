@@ -1,0 +1,176 @@
+//! The result of all searches of one check.
+
+use std::fmt;
+use std::sync::Arc;
+
+use super::exploration::{Effort, Ended, Finding, Statistics, StopReason, Verdict};
+use super::method::Method;
+use crate::system::{Explain, PropertyKind, PropertySet, ShowsIn};
+
+/// One search that has ended.
+#[derive(Clone)]
+pub struct SearchRun {
+    /// Its kind, which is never [`Method::Auto`]. The [second search](Explain::second_search) is a full one.
+    pub method: Method,
+    /// How it ended.
+    pub ended: Ended,
+    /// The properties that it gives the verdict for. It lacks those that its system does not
+    /// [preserve](crate::system::TransitionSystem::preserves), and those that it leaves to another search.
+    pub answers: PropertySet,
+    /// Why liveness checking or the verification of a reduction did not finish after a complete search.
+    pub graph_cut: Option<StopReason>,
+    /// Why it proves nothing: a reduction or an observation [was unsound](crate::system::TransitionSystem::confirm), or
+    /// there is no initial state. Its findings are then only those that live nodes confirm.
+    pub unsound: Option<String>,
+    /// Its counts.
+    pub statistics: Statistics,
+    /// The resources that it used.
+    pub effort: Effort,
+    /// The system that its paths belong to, unless that is the one which the caller has passed.
+    pub system: Option<Arc<dyn Explain>>,
+}
+
+impl SearchRun {
+    /// A sound search that answers for these properties.
+    pub fn new(method: Method, ended: Ended, answers: PropertySet, statistics: Statistics) -> Self {
+        let effort = Effort::default();
+        Self { method, ended, answers, graph_cut: None, unsound: None, statistics, effort, system: None }
+    }
+}
+
+impl fmt::Debug for SearchRun {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { method, ended, answers, statistics, .. } = self;
+        f.debug_tuple("SearchRun").field(method).field(ended).field(answers).field(statistics).finish_non_exhaustive()
+    }
+}
+
+/// The searches of a check, and what they have found. Each property is decided by the first search that answers for it.
+#[derive(Clone, Debug)]
+pub struct Decisions {
+    /// At least one.
+    searches: Vec<SearchRun>,
+    /// Indexed by property.
+    findings: Vec<Option<Finding>>,
+}
+
+impl Decisions {
+    /// The result of one search. `findings` is indexed by property.
+    pub fn new(search: SearchRun, findings: Vec<Option<Finding>>) -> Self {
+        Self { searches: vec![search], findings }
+    }
+
+    /// Leaves the properties that a further search answers for to that search.
+    pub fn add(&mut self, search: SearchRun) {
+        self.searches.iter_mut().for_each(|earlier| earlier.answers = earlier.answers.without(search.answers));
+        self.searches.push(search);
+    }
+
+    /// Like [`add`](Self::add), with the findings of the other searches.
+    pub fn merge(&mut self, mut other: Self) {
+        for search in other.searches {
+            search.answers.iter().for_each(|ix| self.findings[ix] = other.findings[ix].take());
+            self.add(search);
+        }
+    }
+
+    /// All searches, beginning with the [first](Self::first).
+    pub fn searches(&self) -> &[SearchRun] {
+        &self.searches
+    }
+
+    /// The search that was asked for. For [`Method::Auto`] it is the full one.
+    pub fn first(&self) -> &SearchRun {
+        &self.searches[0]
+    }
+
+    /// Like [`first`](Self::first).
+    pub fn first_mut(&mut self) -> &mut SearchRun {
+        &mut self.searches[0]
+    }
+
+    /// The search that followed a complete one, for deadlocks and liveness.
+    pub fn second(&self) -> Option<&SearchRun> {
+        self.searches[1..].iter().find(|search| search.method == Method::Full)
+    }
+
+    /// The counts of the first search.
+    pub fn statistics(&self) -> &Statistics {
+        &self.first().statistics
+    }
+
+    /// Indexed by property.
+    pub fn findings(&self) -> &[Option<Finding>] {
+        &self.findings
+    }
+
+    /// Like [`findings`](Self::findings).
+    pub fn findings_mut(&mut self) -> &mut [Option<Finding>] {
+        &mut self.findings
+    }
+
+    /// Whether a full search has visited every reachable state.
+    pub fn has_seen_all(&self) -> bool {
+        self.first().ended == Ended::Complete && self.first().method == Method::Full
+    }
+
+    /// The search that answers for a property, or else the last one.
+    pub fn deciding(&self, property_ix: usize) -> &SearchRun {
+        let position = self.searches.iter().position(|search| search.answers.contains(property_ix));
+        &self.searches[position.unwrap_or(self.searches.len() - 1)]
+    }
+
+    /// The answer for a property of the given kind.
+    pub fn verdict(&self, property_ix: usize, kind: PropertyKind) -> Verdict {
+        let (search, is_found) = (self.deciding(property_ix), self.findings[property_ix].is_some());
+        if !is_found && (self.first().unsound.is_some() || search.unsound.is_some()) {
+            return Verdict::Undecided(StopReason::Refused);
+        }
+        if !search.answers.contains(property_ix) {
+            return Verdict::Undecided(search.graph_cut.unwrap_or(StopReason::Reduced));
+        }
+        match (is_found, search.ended, search.graph_cut.filter(|_| kind.shows_in() == ShowsIn::Graph)) {
+            (true, _, _) if kind.is_witness() => Verdict::Reachable,
+            (true, _, _) => Verdict::Violated,
+            (false, Ended::Complete, Some(cut)) | (false, Ended::Cut(cut), _) => Verdict::Undecided(cut),
+            (false, Ended::Complete, None) if kind.is_witness() => Verdict::Unreachable,
+            (false, Ended::Complete, None) => Verdict::Holds,
+            (false, Ended::Stopped, _) => Verdict::Undecided(StopReason::Stopped),
+        }
+    }
+
+    /// The first search, if it is a sound full search and decides the property. Only its levels show lengths: also a
+    /// second search may stop early, or track only some of the missed messages.
+    fn breadth_first(&self, property_ix: usize) -> Option<&SearchRun> {
+        let first = self.first();
+        (first.method == Method::Full && first.unsound.is_none() && first.answers.contains(property_ix))
+            .then_some(first)
+    }
+
+    /// Whether no path to a finding of the property is shorter than the one that was found.
+    pub fn is_shortest(&self, property_ix: usize, kind: PropertyKind) -> bool {
+        let Some((finding, search)) = self.findings[property_ix].as_ref().zip(self.breadth_first(property_ix)) else {
+            return false;
+        };
+        // The levels before the last have every shorter run. But a nearer state may turn out to be a trap too.
+        let is_inside = search.ended == Ended::Stopped
+            && finding.depth <= search.statistics.depth
+            && kind != PropertyKind::AlwaysPossible;
+        let is_whole = search.ended == Ended::Complete && search.graph_cut.is_none();
+        kind.shows_in() != ShowsIn::Graph || is_whole || is_inside
+    }
+
+    /// For a property that a limit left undecided: the number of steps from the start within which nothing was found.
+    /// `None` if nothing is known.
+    pub fn clear_steps(&self, property_ix: usize, kind: PropertyKind) -> Option<u32> {
+        let search = self.breadth_first(property_ix)?;
+        let is_cut = matches!((search.ended, search.graph_cut), (Ended::Cut(_), None));
+        let steps = match kind.shows_in() {
+            ShowsIn::State | ShowsIn::Step => search.statistics.depth,
+            // The last level was not expanded, so it may contain deadlocks.
+            ShowsIn::Deadlock => search.statistics.depth.saturating_sub(1),
+            ShowsIn::Graph => 0,
+        };
+        (is_cut && self.findings[property_ix].is_none() && steps > 0).then_some(steps)
+    }
+}
