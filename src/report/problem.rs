@@ -111,9 +111,9 @@ pub(super) fn open_command(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<St
 
 /// The evidence of a trace, its cause, and the command that opens it: a line each.
 pub(super) fn explanation(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Vec<String> {
-    // The reason of such a check is its evidence.
-    let is_refused = labels.breakdown().is_some_and(|breakdown| breakdown.refusal().is_some());
+    // A refusal is the reason of its check already.
+    let evidence = labels.refusal().is_none().then(|| trace.evidence.clone());
     let cause = Cause::of(trace, labels, catalogue).map(|cause| format!("Cause: {}", cause.sentence));
     let open = open_command(trace, catalogue).map(|command| format!("Open: {command}"));
-    [(!is_refused).then(|| trace.evidence.clone()), cause, open].into_iter().flatten().collect()
+    [evidence, cause, open].into_iter().flatten().collect()
 }

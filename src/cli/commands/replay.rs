@@ -5,7 +5,7 @@ use crate::cli::saved::{Found, Saved, check_steps, load, system};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::report::style::{BAD, FAINT, GOOD, STRONG, paint};
-use crate::trace::{self, Code, Replay, Trace, lenient};
+use crate::trace::{self, Code, Labels, Replay, Trace, lenient};
 
 pub(super) fn replay(session: &Session<'_>, args: &ReplayArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let mut exit = Exit::Expected;
@@ -29,7 +29,11 @@ pub(super) fn replay(session: &Session<'_>, args: &ReplayArgs, streams: &mut Str
         exit = exit.and(if confirmed { Exit::Expected } else { Exit::Differs });
         let style = if confirmed { GOOD } else { BAD };
         let (first, rest) = text.split_once('\n').unwrap_or((&text, ""));
-        let title = paint(STRONG, format!("{}: {} {}", trace.instance.protocol, trace.property, trace.verdict.word()));
+        let result = match Labels::of(trace, session.catalogue).refusal() {
+            Some(_) => "cannot be checked".to_owned(),
+            None => format!("{} {}", trace.property, trace.verdict.word()),
+        };
+        let title = paint(STRONG, format!("{}: {result}", trace.instance.protocol));
         writeln!(streams.out, "{title}  {}\n  {}", paint(FAINT, place), paint(style, first))?;
         for line in rest.lines() {
             writeln!(streams.out, "  {line}")?;

@@ -24,10 +24,12 @@ fn compose(retold: Retold<'_>, labels: &Labels, diagram: Option<String>, story: 
     let trace = retold.trace;
     let steps = trace.steps.len();
     let plural = if steps == 1 { "" } else { "s" };
+    let verdict = match labels.refusal() {
+        Some(_) => prose(&labels.verdict(trace).0),
+        None => format!("`{}` is {}", trace.property, trace.verdict.word()),
+    };
     let mut text = format!(
-        "### `{}` is {} after {steps} step{plural}\n\n{}\n\n- **Claim:** {}\n- **Checked:** {}\n",
-        trace.property,
-        trace.verdict.word(),
+        "### {verdict} after {steps} step{plural}\n\n{}\n\n- **Claim:** {}\n- **Checked:** {}\n",
         prose(&trace.evidence),
         prose(&trace.claim),
         prose(&setting(&trace.instance)),

@@ -65,6 +65,9 @@ pub struct CheckLine {
 #[derive(Debug, Serialize)]
 pub(crate) struct Explanation {
     cause: Option<Cause>,
+    /// The limit of the tool in which the run ends.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refusal: Option<String>,
     /// The name and the description of each deviation of the run.
     deviations: Vec<(&'static str, &'static str)>,
     /// The notes on the start.
@@ -77,6 +80,7 @@ impl Explanation {
     pub(crate) fn of(instance: &Instance, trace: Option<&Trace>, labels: &Labels, entry: Option<&dyn Entry>) -> Self {
         Self {
             cause: trace.and_then(|trace| Cause::of(trace, labels, entry.as_slice())),
+            refusal: labels.refusal().map(ToString::to_string),
             start: labels.start_notes(),
             deviations: deviations(instance, entry),
             protocol: entry.map(|entry| (entry.card().title, entry.card().modelled)),

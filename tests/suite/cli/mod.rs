@@ -21,6 +21,7 @@ mod shares;
 mod simulate;
 mod site;
 mod specs;
+mod unsupported;
 mod variants;
 mod verdicts;
 mod warnings;

@@ -8,7 +8,7 @@ use super::arrivals::arrivals;
 use super::effects::{CHANGES, Effect, PANICS, Ranking, UPDATES_STATE};
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::engine::Path;
-use crate::refusal::Breakdown;
+use crate::refusal::{Breakdown, Refusal};
 use crate::running::quietly;
 use crate::system::{Action, ActionKind, Explain, InFlight, Labelled, Labeller, NodeSnapshot, Snapshot, Value};
 use crate::trace::analysis::contrast::follow;
@@ -79,6 +79,12 @@ impl Labels {
         self.breakdown.as_ref()
     }
 
+    /// The limit of the tool in which the run ends, if the trace was replayed.
+    #[doc(hidden)]
+    pub fn refusal(&self) -> Option<&Refusal> {
+        self.breakdown()?.refusal()
+    }
+
     /// Whether a handler has failed in the run, if the trace was replayed.
     #[doc(hidden)]
     pub fn has_failed_node(&self) -> bool {
@@ -88,7 +94,7 @@ impl Labels {
     /// What a trace shows, as the start of a sentence, and its evidence.
     #[doc(hidden)]
     pub fn verdict(&self, trace: &Trace) -> (String, String) {
-        match self.breakdown().and_then(Breakdown::refusal) {
+        match self.refusal() {
             Some(refusal) => (format!("{} cannot be checked", trace.instance.protocol), refusal.to_string()),
             None => (format!("{} is {}", trace.property, trace.verdict.word()), trace.evidence.clone()),
         }

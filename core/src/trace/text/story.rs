@@ -22,7 +22,7 @@ pub fn story_labelled(trace: &Trace, labels: &Labels) -> String {
     let mut lines = Lines::default();
     let (verdict, evidence) = labels.verdict(trace);
     lines.paragraph(0, "", &format!("{verdict} {}", when(trace)));
-    if labels.breakdown().is_none_or(|breakdown| breakdown.refusal().is_none()) {
+    if labels.refusal().is_none() {
         lines.paragraph(INDENT, "  property", &trace.claim);
     }
     lines.paragraph(INDENT, "  checked", &setting(&trace.instance));

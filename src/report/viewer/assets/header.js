@@ -40,8 +40,9 @@ if (failure.text) {
   history.replaceState(null, "", address);
 }
 
-function Verdict({ run: { code, goal, diagram } }) {
+function Verdict({ run: { code, goal, diagram, explanation } }) {
   if (failure.text && (failure.code ??= code) === code) return html`<span class="verdict bad">${failure.text}</span>`;
+  if (explanation?.refusal) return html`<span class="verdict open" title=${explanation.refusal}>cannot be checked</span>`;
   const violated = goal?.outcome === "violated" ? goal : diagram.flags.find((flag) => !flag.witness);
   if (violated) return html`<span class="verdict bad">violated <b>${violated.property}</b></span>`;
   if (goal) return html`<span class="verdict seen">reached <b>${goal.property}</b></span>`;
