@@ -100,5 +100,8 @@ fn default_instance(entry: &dyn Entry, deviations: Vec<String>) -> Result<Instan
         environment: Environment::default(),
     };
     let (network, _) = entry.shape(&plain)?;
-    Ok(Instance { environment: Environment { network, ..Environment::default() }, ..plain })
+    Ok(Instance {
+        environment: entry.defaults(&plain).applied_to(Environment { network, ..Environment::default() }),
+        ..plain
+    })
 }

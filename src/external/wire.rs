@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 use super::launch::Launcher;
 use super::pool::{CallError, Pool, VERSION, excerpt};
 use crate::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Outcome, Term};
-use crate::model::{ParamValue, SAVE_KEY};
+use crate::model::{NetworkKind, ParamValue};
 use crate::text::visible::visible;
 
 /// All instances of a model.
@@ -41,10 +41,33 @@ impl Program {
 
 impl DynamicProtocol for Program {
     fn instance(&self, params: &[(&str, ParamValue)], deviations: &[&str]) -> Result<Arc<dyn Handlers>, String> {
+        self.describe(params, deviations, None)
+    }
+
+    fn instance_on(
+        &self,
+        network: NetworkKind,
+        params: &[(&str, ParamValue)],
+        deviations: &[&str],
+    ) -> Result<Arc<dyn Handlers>, String> {
+        self.describe(params, deviations, Some(network))
+    }
+}
+
+impl Program {
+    fn describe(
+        &self,
+        params: &[(&str, ParamValue)],
+        deviations: &[&str],
+        network: Option<NetworkKind>,
+    ) -> Result<Arc<dyn Handlers>, String> {
         let params: Map<_, _> = params.iter().map(|(name, value)| ((*name).to_owned(), json!(value))).collect();
         let files = self.texts().clone();
-        let request =
+        let mut request =
             json!({ "op": "describe", "version": VERSION, "params": params, "deviations": deviations, "files": files });
+        if let Some(network) = network {
+            request["network"] = json!(network);
+        }
         let (pool, mut answer) = Pool::new(&self.launcher, request)?;
         self.texts().extend(answer["files"].as_object().cloned().unwrap_or_default());
         if let Some(interpreter) = answer["interpreter"].as_str().filter(|path| !path.is_empty()) {
@@ -123,24 +146,28 @@ impl Instance {
     fn effect(&self, effect: &Term) -> Option<Effect> {
         let [Term::Text(kind), arguments @ ..] = items(effect)? else { return None };
         let time = |ms: &i64| Some(Duration::from_millis((*ms).try_into().ok()?));
+        let node = |node: &Term| match node {
+            Term::Int(node) => usize::try_from(*node).ok().filter(|node| *node < self.description.node_count()),
+            _ => None,
+        };
         Some(match (&**kind, arguments) {
-            ("send", [Term::Int(to), message]) => Effect::Send(
-                usize::try_from(*to).ok().filter(|to| *to < self.description.node_count())?,
-                message.clone(),
-            ),
+            ("send", [to, message]) => Effect::Send(node(to)?, message.clone()),
             ("save", [disk]) => Effect::Save(record(disk)?),
             ("sync", [Term::Text(field)]) => Effect::Sync(field.to_string()),
             ("set_timer", [timer]) => Effect::SetTimer(timer.clone(), Duration::ZERO..Duration::ZERO),
             ("set_timer", [timer, Term::Int(low), Term::Int(high)]) if low <= high => {
                 Effect::SetTimer(timer.clone(), time(low)?..time(high)?)
             }
+            ("await", [timer, peers]) => {
+                Effect::Await(timer.clone(), items(peers)?.iter().map(node).collect::<Option<_>>()?)
+            }
             ("cancel_timer", [timer]) => Effect::CancelTimer(timer.clone()),
             // Keys with parentheses belong to the disk.
             ("choose", [Term::Text(key), options]) if !key.contains('(') => {
                 Effect::Choose(key.to_string(), items(options)?.to_vec())
             }
-            ("try_save", [Term::List(ends)]) if ends.len() == 4 && ends.is_sorted_by(|one, other| one < other) => {
-                Effect::Choose(SAVE_KEY.to_owned(), ends.to_vec())
+            ("try_save", [Term::List(ends)]) if ends.is_sorted_by(|one, other| one < other) => {
+                Effect::TrySave(ends.to_vec().try_into().ok()?)
             }
             ("record", [fact]) => Effect::Record(fact.clone()),
             ("invoke", [operation]) => Effect::Invoke(operation.clone()),
@@ -158,6 +185,11 @@ impl Handlers for Instance {
 
     fn start(&self, node: usize, disk: Option<&Term>) -> Result<Outcome, String> {
         self.step("start", vec![("node", number(node)), ("disk", disk.cloned().unwrap_or(Term::Null))])
+    }
+
+    fn restart(&self, node: usize, disk: Option<&Term>, restarts: u32) -> Result<Outcome, String> {
+        let (disk, restarts) = (disk.cloned().unwrap_or(Term::Null), Term::Int(restarts.into()));
+        self.step("start", vec![("node", number(node)), ("disk", disk), ("restarts", restarts)])
     }
 
     fn handle(&self, node: usize, state: &Term, event: &Event) -> Result<Outcome, String> {

@@ -11,8 +11,8 @@ use super::error::Error;
 use super::workspace::Workspace;
 use crate::cluster::{Entry, Instance};
 use crate::model::{
-    Choosing, Clocks, Crashes, Delay, Environment, FAULTS, Fault, FaultOptions, FaultSetting, Partitions, Timing,
-    WithinSteps,
+    Choosing, Clocks, Crashes, Defaults, Delay, Environment, FAULTS, Fault, FaultOptions, FaultSetting, Partitions,
+    Time, Timing, WithinSteps,
 };
 use crate::spec::{self, CheckRequest, Source};
 use crate::system::{FairClass, Fairness, FairnessOverride, Level};
@@ -52,6 +52,7 @@ impl ModelOptions {
         let Instance { params, deviations, environment, .. } = &check.instance;
         let params = params.iter().map(|(name, value)| format!("{name}={value}")).collect();
         let usual = entry.shape(&check.instance).map(|(network, _)| network).ok();
+        let defaults = entry.defaults(&check.instance);
         let reduce = match check.reductions.words()[..] {
             [] => None,
             [one] => Some(one.to_owned()),
@@ -60,9 +61,10 @@ impl ModelOptions {
         let options = Self::new(params, deviations.clone(), environment.protocol_assumptions())
             .set("network", (usual != Some(environment.network)).then(|| word(&environment.network)))
             .set("no_op", unless_default(&environment.no_op))
-            .set("time", environment.timing().map(timing));
-        let set =
-            |options: Self, fault: &Fault| options.set(&format!("faults.{}", fault.key), budget(*fault, environment));
+            .set("time", time(&environment.time, &defaults.time));
+        let set = |options: Self, fault: &Fault| {
+            options.set(&format!("faults.{}", fault.key), budget(*fault, environment, &defaults))
+        };
         FAULTS.iter().fold(options, set).set("fairness", fairness(check.fairness)).set("reduce", reduce)
     }
 
@@ -138,9 +140,13 @@ fn literal(text: &str) -> String {
 }
 
 /// The value of a fault's option.
-fn budget(fault: Fault, environment: &Environment) -> Option<String> {
+fn budget(fault: Fault, environment: &Environment, defaults: &Defaults) -> Option<String> {
     fault.read(environment, |setting| match setting {
         FaultSetting::Messages(losses) | FaultSetting::Saves(losses) => unless_default(losses),
+        FaultSetting::Timers(losses) => {
+            let is_usual = losses.total == defaults.timeouts_in(&environment.time) && losses.of_roles.is_empty();
+            (!is_usual).then(|| unless_default(losses).unwrap_or_else(|| "0".to_owned()))
+        }
         FaultSetting::Pauses(pauses) => unless_default(pauses),
         FaultSetting::Crashes(crashes) => {
             unless_default(&CrashOption { crashes: crashes.clone(), within_steps: environment.within_steps() })
@@ -215,12 +221,21 @@ fn toml(json: &serde_json::Value) -> Value {
     }
 }
 
-fn timing(Timing { tick_ms, delay, clocks, choices }: &Timing) -> String {
+/// The value of `--timing`, for a protocol whose default is `usual`.
+fn time(time: &Time, usual: &Time) -> Option<String> {
+    (time != usual).then(|| match time {
+        Time::Asynchronous => "asynchronous".to_owned(),
+        Time::Timed(bounds) => timing(bounds, *usual != Time::Asynchronous),
+    })
+}
+
+/// With `is_complete`, the table has every key that would otherwise be taken from the protocol.
+fn timing(Timing { tick_ms, delay, clocks, choices }: &Timing, is_complete: bool) -> String {
     let mut table = InlineTable::new();
     table.insert("mode", "timed".into());
     table.insert("tick_ms", i64::from(*tick_ms).into());
     match *delay {
-        Delay { at_least: 0, at_most: None } => {}
+        Delay { at_least: 0, at_most: None } if !is_complete => {}
         Delay { at_least: 0, at_most: Some(at_most) } => drop(table.insert("delay", i64::from(at_most).into())),
         Delay { at_least, at_most } => {
             let bounds = [("at_least", Some(at_least)), ("at_most", at_most)];
@@ -233,8 +248,8 @@ fn timing(Timing { tick_ms, delay, clocks, choices }: &Timing) -> String {
         Clocks::Skewed { ticks } => drop(table.insert("skew", i64::from(ticks).into())),
         Clocks::Drifting { one_tick_in } => drop(table.insert("drift_one_in", i64::from(one_tick_in).into())),
     }
-    if *choices == Choosing::AtOnce {
-        table.insert("choices", "at-once".into());
+    if *choices == Choosing::AtOnce || is_complete {
+        table.insert("choices", word(choices).into());
     }
     table.to_string()
 }

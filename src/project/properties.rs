@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::error::Error;
 use super::workspace::Workspace;
 use crate::cluster::{AssumptionCard, Entry, HANDLERS_BEHAVE, Instance, Roles};
-use crate::model::{DeviationCard, NetworkKind, Parameter, ProtocolInfo, Reductions};
+use crate::model::{Defaults, DeviationCard, NetworkKind, Parameter, ProtocolInfo, Reductions};
 use crate::spec::{CheckRequest, named, suggestion};
 use crate::system::{Explain, ObservableCard, PropertyCard};
 
@@ -148,6 +148,10 @@ impl Entry for SelectedProperties<'_> {
 
     fn observables(&self) -> Vec<ObservableCard> {
         self.entry.observables()
+    }
+
+    fn defaults(&self, instance: &Instance) -> Defaults {
+        self.entry.defaults(instance)
     }
 
     fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), String> {

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
+use super::numbers::counted;
 use crate::engine::{Ended, Method, StopReason, Verdict};
-use crate::model::Reductions;
+use crate::model::{Environment, Reductions};
 use crate::run::{CheckOutcome, CheckResult};
 use crate::system::{ActionKind, Observation};
 use crate::trace;
@@ -95,12 +96,19 @@ pub(super) fn footer(checked: &CheckResult, outcome: &CheckOutcome) -> Option<St
     let parts = [
         outcome.observation.map(|observation| observation.clause().to_owned()),
         environment.timing().map(|_| trace::time(environment)),
+        timeouts(environment),
         symmetry.then(|| SYMMETRY.to_owned()),
         stale_messages.then(|| STALE_MESSAGES.to_owned()),
         (!assumptions.is_empty()).then(|| format!("assuming {}", assumptions.join(", "))),
     ];
     let line = parts.into_iter().flatten().collect::<Vec<_>>().join("; ");
     Some((line + &omissions(outcome)).trim_start().to_owned()).filter(|lines| !lines.is_empty())
+}
+
+/// The bound on early timeouts. It may be a default of the model, which the name of the check does not show.
+fn timeouts(environment: &Environment) -> Option<String> {
+    let bound = environment.fault_options().timeouts.total.bound().filter(|_| environment.timing().is_none())?;
+    (bound > 0).then(|| format!("at most {}", counted(bound.into(), "early timeout")))
 }
 
 /// An indented line for each behaviour that is not explored.

@@ -11,7 +11,7 @@ use super::text::visible::{cut, visible};
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::model::{Environment, WithinSteps};
 use crate::running::places_of_panic;
-use crate::system::{Action, Breakdown};
+use crate::system::{Action, Breakdown, StepKind};
 use crate::trace::{Contrast, Ending, Labels, NoReturn, Outcome, Replay, Step, Trace, replay};
 
 /// Faults that are named; the others are counted.
@@ -167,21 +167,23 @@ fn difference(actual: &Step, correct: &Step, labels: &Labels) -> String {
 }
 
 fn faults(steps: &[Step], labels: &Labels) -> Option<String> {
-    let mut faults = steps.iter().zip(1..).filter(|(step, _)| step.action.kind().is_fault());
+    let kinds = steps.iter().enumerate().map(|(ix, step)| (labels.kind(ix, &step.action), step, ix + 1));
+    let mut faults = kinds.filter(|(kind, ..)| kind.is_fault());
     let named = faults.by_ref().take(FAULTS_MAX);
     let mut parts: Vec<String> =
-        named.map(|(step, at)| format!("{} at step {at}", fault(&labels.action(&step.action)))).collect();
+        named.map(|(kind, step, at)| format!("{} at step {at}", fault(kind, &labels.action(&step.action)))).collect();
     let others = faults.count() as u64;
     parts.extend((others > 0).then(|| format!("and the run has {}", counted(others, "more fault"))));
     (!parts.is_empty()).then(|| parts.join(", "))
 }
 
-fn fault(action: &Action) -> String {
+fn fault(kind: StepKind, action: &Action) -> String {
     match action {
         Action::Crash { node } | Action::CrashWithin { node, .. } => format!("{node} crashes"),
         Action::LoseSave { node } | Action::LoseSaves { node, .. } => format!("{node} crashes and loses saved data"),
         Action::TearSave { node, .. } => format!("{node} crashes and loses part of what it saved"),
-        Action::Choose { node, .. } if action.is_failed_save() => format!("a save of {node} returns an error"),
+        Action::Choose { node, .. } if kind == StepKind::FailSave => format!("a save of {node} returns an error"),
+        Action::Timeout { node, .. } => format!("{node} times out before its answer arrives"),
         Action::Pause { node } => format!("{node} pauses"),
         Action::Drift { node, .. } => format!("the clock of {node} drifts"),
         Action::Partition { .. } => "the network is partitioned".to_owned(),

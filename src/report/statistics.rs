@@ -1,5 +1,6 @@
 //! The numbers of every search.
 
+use indexmap::IndexMap;
 use serde::Serialize;
 
 use super::json::Numbers;
@@ -34,7 +35,7 @@ fn numbers(outcome: &CheckOutcome) -> String {
     text += &line("depth", &statistics.depth.to_string());
     text += &line("time", &format!("{}, {} states/s", elapsed(statistics.elapsed_us), count(rate)));
     text += &line("memory", &bytes(statistics.peak_bytes));
-    let actions = ActionKind::ALL.iter().zip(statistics.actions).filter(|(_, number)| *number > 0);
+    let actions = outcome.decisions.first().subtotals.by_kind(statistics).into_iter().filter(|(_, number)| *number > 0);
     let actions: Vec<String> = actions.map(|(kind, number)| format!("{} {}", kind.word(), count(number))).collect();
     text += &line("actions", &actions.join(", "));
     let widest = statistics.widths.iter().copied().max().unwrap_or_default();
@@ -59,6 +60,9 @@ struct Row<'a> {
     protocol: &'a str,
     name: &'a str,
     statistics: Numbers<'a>,
+    /// The transitions by kind. Unlike `statistics.actions`, it has failed saves, power failures and early timeouts by
+    /// themselves.
+    steps: IndexMap<&'static str, u64>,
     effort: Effort,
     /// Peak memory for each distinct state, in bytes.
     bytes_per_state: f64,
@@ -71,12 +75,13 @@ struct Row<'a> {
 /// The statistics of each search, as JSON.
 pub(crate) fn as_json(checks: &[CheckResult]) -> String {
     let rows = checks.iter().filter_map(|checked| {
-        let SearchRun { statistics, effort, .. } = checked.outcome()?.decisions.first();
+        let SearchRun { statistics, subtotals, effort, .. } = checked.outcome()?.decisions.first();
         let kinds = ActionKind::ALL.into_iter().zip(statistics.actions);
         Some(Row {
             protocol: &checked.check.instance.protocol,
             name: &checked.check.name,
             statistics: Numbers::of(statistics),
+            steps: subtotals.by_kind(statistics).into_iter().map(|(kind, number)| (kind.word(), number)).collect(),
             effort: *effort,
             bytes_per_state: statistics.peak_bytes as f64 / statistics.distinct.max(1) as f64,
             never_taken: kinds.filter(|(_, number)| *number == 0).map(|(kind, _)| kind.word()).collect(),

@@ -144,8 +144,10 @@ impl CheckResult {
         };
         let happened = |kind: ActionKind| outcome.decisions.statistics().actions[kind as usize] > 0;
         let clocks = environment.timing().map_or(Clocks::Perfect, |timing| timing.clocks);
-        let allowed =
-            FAULTS.iter().filter(|fault| fault.total(environment).allows_any()).filter_map(|fault| fault.action);
+        let allowed = FAULTS
+            .iter()
+            .filter(|fault| fault.total(environment).allows_any())
+            .filter_map(|fault| Some(fault.step?.action_kind()));
         let allowed: BTreeSet<ActionKind> =
             allowed.chain((clocks != Clocks::Perfect).then_some(ActionKind::Drift)).collect();
         allowed.into_iter().filter(|kind| !happened(*kind)).collect()

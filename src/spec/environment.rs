@@ -2,11 +2,13 @@
 
 use std::sync::LazyLock;
 
+use super::instance::Shape;
 use super::nearest;
 use super::reader::{Form, Node, Reader, Section, Words};
 use crate::model::{
-    Budget, Choosing, Clocks, Crashes, Delay, Environment, FAULTS, FaultOptions, FaultSetting, InFlightAcrossSides,
-    InFlightAtCrash, Losses, NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, WithinSteps,
+    Budget, Choosing, Clocks, Crashes, Defaults, Delay, Environment, FAULTS, FaultOptions, FaultSetting,
+    InFlightAcrossSides, InFlightAtCrash, Losses, NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing,
+    WithinSteps,
 };
 use crate::sort::Arrange;
 
@@ -42,23 +44,18 @@ const CHOICES: &Words<Choosing> = &[("any-time", Choosing::AnyTime), ("at-once",
 const DELAY_KEYS: &[&str] = &["at_least", "at_most"];
 const PARTITION_KEYS: &[&str] = &["total", "of", "sides", "heal", "in_flight", "one_way", "links", "cut", "longest"];
 
-/// Reads the environment of a check. `network` is the protocol's default. `roles` is `None` if the instance is invalid,
-/// and role names are then not validated.
-pub(super) fn read(
-    reader: &mut Reader,
-    check: &Section<'_>,
-    network: NetworkKind,
-    roles: Option<&[&'static str]>,
-) -> Environment {
-    let mut environment = Environment { network, ..Environment::default() };
+/// Reads the environment of a check. `shape` is `None` if the instance is invalid, and role names are then not
+/// validated.
+pub(super) fn read(reader: &mut Reader, check: &Section<'_>, shape: Option<&Shape>) -> Environment {
+    let (network, defaults) = shape.map(|shape| (shape.network, shape.defaults.clone())).unwrap_or_default();
+    let roles = shape.map(|shape| &shape.roles[..]);
+    let time = check.get("time").map_or_else(|| defaults.time.clone(), |node| time(reader, node, &defaults.time));
+    let mut environment = Defaults { time, ..defaults }.applied_to(Environment { network, ..Environment::default() });
     if let Some(network) = check.get("network").and_then(|node| reader.word(node, "network", NETWORKS)) {
         environment.network = network;
     }
     if let Some(no_op) = check.get("no_op").and_then(|node| reader.word(node, "value of `no_op`:", NO_OPS)) {
         environment.no_op = no_op;
-    }
-    if let Some(node) = check.get("time") {
-        environment.time = time(reader, node);
     }
     let Some(faults) = check.get("faults").and_then(|node| reader.section(node, &FAULT_KEYS)) else {
         return environment;
@@ -66,7 +63,7 @@ pub(super) fn read(
     for fault in FAULTS {
         let Some(node) = faults.get(fault.key) else { continue };
         fault.change(&mut environment, |setting| match setting {
-            FaultSetting::Messages(setting) | FaultSetting::Saves(setting) => {
+            FaultSetting::Messages(setting) | FaultSetting::Saves(setting) | FaultSetting::Timers(setting) => {
                 *setting = budgeted(reader, node, LOSS_KEYS, roles);
             }
             FaultSetting::Crashes(setting) => *setting = crashes(reader, node, roles),
@@ -134,21 +131,28 @@ fn cut(reader: &mut Reader, node: &Node) -> Vec<String> {
     reader.list(node).iter().filter_map(|entry| reader.text(entry).map(str::to_owned)).collect()
 }
 
-/// Reads the time mode: a keyword or a table.
-fn time(reader: &mut Reader, node: &Node) -> Time {
+/// Reads the time mode: a keyword or a table. What it leaves out is as in `usual`, the protocol's default.
+fn time(reader: &mut Reader, node: &Node, usual: &Time) -> Time {
+    let mut timing = if let Time::Timed(timing) = usual { timing.clone() } else { Timing::default() };
     if !matches!(node.form, Form::Section(_)) {
         let timed = reader.word(node, "value of `time`:", TIMES);
-        return if timed == Some(true) { Time::Timed(Timing::default()) } else { Time::Asynchronous };
+        return if timed == Some(true) { Time::Timed(timing) } else { Time::Asynchronous };
     }
     let Some(section) = reader.section(node, TIME_KEYS) else { return Time::default() };
     let mode = section.required(reader, "mode", "`time`");
     let timed = mode.and_then(|node| reader.word(node, "mode of time", TIMES));
-    let mut timing = Timing::default();
+    let usual_delay_ms = timing.delay.at_most.map(|ticks| u64::from(ticks) * u64::from(timing.tick_ms));
     if let Some(tick_ms) = section.get("tick_ms").and_then(|node| ticks(reader, node, 1, u32::MAX)) {
         timing.tick_ms = tick_ms;
     }
     if let Some(node) = section.get("delay") {
         timing.delay = delay(reader, node);
+    } else if let Some(ms) = usual_delay_ms {
+        timing.delay.at_most = ms.div_ceil(timing.tick_ms.into()).try_into().ok();
+        if timing.delay.at_most.is_none() {
+            let problem = format!("the model's delay of {ms} ms is more than {} ticks", u8::MAX);
+            reader.wrong(&node.span, problem, "a larger `tick_ms`, or a `delay`");
+        }
     }
     let skew = section.get("skew").and_then(|node| ticks(reader, node, 1, u8::MAX.into()));
     let drift = section.get("drift_one_in").and_then(|node| ticks(reader, node, 2, u16::MAX.into()));

@@ -6,7 +6,7 @@ use super::named;
 use super::names::Names;
 use super::reader::{Entry, Form, Node, Reader, Section};
 use crate::cluster::Instance;
-use crate::model::{Domain, Environment, NetworkKind, ParamValue, Parameter};
+use crate::model::{Defaults, Domain, Environment, NetworkKind, ParamValue, Parameter};
 
 type Params = IndexMap<String, ParamValue>;
 
@@ -72,14 +72,21 @@ fn listed(reader: &mut Reader, node: &Node, noun: &str, known: Option<&[&str]>) 
     }
 }
 
-/// The protocol's default network and its roles for these parameters. Reports an error if the parameters conflict.
+/// What a protocol says about one of its instances.
+pub(super) struct Shape {
+    pub(super) network: NetworkKind,
+    pub(super) defaults: Defaults,
+    pub(super) roles: Vec<&'static str>,
+}
+
+/// The shape for these parameters. Reports an error if they conflict.
 pub(super) fn shape(
     reader: &mut Reader,
     check: &Section<'_>,
     names: &Names<'_>,
     params: &Params,
     deviations: &[String],
-) -> Option<(NetworkKind, Vec<&'static str>)> {
+) -> Option<Shape> {
     let instance = Instance {
         protocol: names.entry.card().name.to_owned(),
         params: params.clone(),
@@ -87,7 +94,10 @@ pub(super) fn shape(
         environment: Environment::default(),
     };
     match names.entry.shape(&instance) {
-        Ok((network, roles)) => Some((network, roles.into_iter().map(|(role, _)| role).collect())),
+        Ok((network, roles)) => {
+            let roles = roles.into_iter().map(|(role, _)| role).collect();
+            Some(Shape { network, defaults: names.entry.defaults(&instance), roles })
+        }
         Err(sentence) => {
             let span = check.get("params").map_or(&check.span, |node| &node.span);
             reader.wrong(span, "these parameters contradict each other", sentence);

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::cluster::{Entry, Instance, accepted_names, find_entry};
 use crate::engine::{Limits, Method};
-use crate::model::{NetworkKind, Reductions};
+use crate::model::Reductions;
 
 const MANIFEST_KEYS: &[&str] = &["protocol", "incident", "check"];
 const CHECK_KEYS: &[&str] = &[
@@ -174,9 +174,7 @@ impl<'c> SpecContext<'_, 'c> {
         let deviations =
             section.get("deviations").map(|node| instance::deviations(reader, node, names)).unwrap_or_default();
         let shape = names.and_then(|names| instance::shape(reader, &section, names, &params, &deviations));
-        let roles = shape.as_ref().map(|(_, roles)| &roles[..]);
-        let network = shape.as_ref().map_or(NetworkKind::default(), |(network, _)| *network);
-        let mut environment = environment::read(reader, &section, network, roles);
+        let mut environment = environment::read(reader, &section, shape.as_ref());
         let assumptions = section.get("assume").map(|node| instance::assume(reader, node, names)).unwrap_or_default();
         environment.assume.splice(..0, assumptions);
         let fairness = section.get("fairness").map(|node| fairness::read(reader, node)).unwrap_or_default();

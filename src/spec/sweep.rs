@@ -23,7 +23,7 @@ use super::environment::FAULT_KEYS;
 use super::names::Names;
 use super::reader::{Entry, Form, Node, Reader, Section};
 use super::{Source, instance};
-use crate::model::{Domain, NetworkKind, ParamValue};
+use crate::model::{Domain, ParamValue};
 use crate::sort::Arrange;
 
 /// The top-level keys that can be swept.
@@ -340,15 +340,15 @@ impl CheckScope<'_, '_> {
         self.written(path).filter(is_total).or(short.filter(is_total)).or(long)
     }
 
-    /// The network that the protocol assumes with the parameters of this cell.
-    fn default_network(&self) -> Option<NetworkKind> {
+    /// What the protocol assumes with the parameters of this cell.
+    fn shape(&self) -> Option<instance::Shape> {
         // Errors are discarded, because `assume` may still exclude the cell.
         let (mut reader, _) = Reader::new(Source::file("", "")).ok()?;
         let section = reader.open_section(self.check)?;
         let params = section.get("params").map(|node| instance::params(&mut reader, node, self.names));
         let deviations = section.get("deviations").map(|node| instance::deviations(&mut reader, node, self.names));
         let (params, deviations) = (params.unwrap_or_default(), deviations.unwrap_or_default());
-        instance::shape(&mut reader, &section, self.names?, &params, &deviations).map(|(network, _)| network)
+        instance::shape(&mut reader, &section, self.names?, &params, &deviations)
     }
 
     fn default(&self, path: &str) -> Option<Operand> {
@@ -362,10 +362,14 @@ impl CheckScope<'_, '_> {
             }
             Some(("faults", fault)) => {
                 let fault = fault.strip_suffix(".total").unwrap_or(fault);
+                if fault == "timeouts" {
+                    let bound = self.shape()?.defaults.timeouts.bound();
+                    return Some(Operand::Number(bound.map_or(UNLIMITED, i64::from)));
+                }
                 FAULT_KEYS.contains(&fault).then_some(Operand::Number(0))
             }
             None if path == "network" => {
-                let network = serde_json::to_value(self.default_network().unwrap_or_default()).ok()?;
+                let network = serde_json::to_value(self.shape().map(|it| it.network).unwrap_or_default()).ok()?;
                 Some(Operand::Word(network.as_str()?.to_owned()))
             }
             None if path == "no_op" => Some(Operand::Word("wait".to_owned())),

@@ -69,8 +69,8 @@ impl Lookup<'_> {
             let commands = match reason {
                 Reason::Input(input) => self.behaviour.react(node, before.state?, input).commands,
                 Reason::Start => self.behaviour.start(node, before.storage).commands,
-                Reason::Restart => {
-                    crate::running::starting(true, || self.behaviour.start(node, before.storage)).commands
+                Reason::Restart(count) => {
+                    crate::running::starting(true, || self.behaviour.restart(node, before.storage, count)).commands
                 }
                 Reason::Crash => Vec::new(),
             };
@@ -87,7 +87,11 @@ impl Lookup<'_> {
             | Action::Corrupt { arrives: message, .. } => (Labelled::Message, message),
             Action::Timeout { timer, .. } => (Labelled::Timer, timer),
             Action::Choose { choice, .. } => (Labelled::Choice, choice),
-            Action::Restart { .. } => return Some(Reason::Restart),
+            // A snapshot does not show the number of a restart.
+            Action::Restart { node } => {
+                let is_counted = self.behaviour.outline().counting_restarts.contains(&self.node(node)?);
+                return Some(Reason::Restart(is_counted.into()));
+            }
             Action::Crash { .. } | Action::LoseSave { .. } | Action::LoseSaves { .. } | Action::TearSave { .. } => {
                 return Some(Reason::Crash);
             }

@@ -48,10 +48,13 @@ pub(crate) enum Command {
     Send { to: usize, message: u32 },
     /// Set a timer, or set it again.
     SetTimer { timer: u32, range: Range<Duration> },
+    /// Let a timer that is set wait for an answer from these nodes, or from none.
+    Await { timer: u32, peers: Vec<usize> },
     /// Cancel a timer.
     CancelTimer(u32),
-    /// Open a choice, replacing any with the same key; without options, close it.
-    Choose { key: u32, options: u32, option_count: u32 },
+    /// Open a choice, replacing any with the same key; without options, close it. If it ends a save, all options but
+    /// the first are failures.
+    Choose { key: u32, options: u32, option_count: u32, ends_save: bool },
     /// Replace the stored value.
     Save(u32),
     /// Sync the part of the storage with this name.
@@ -72,8 +75,8 @@ pub(crate) struct Reaction {
 pub(crate) enum Reason {
     /// The cluster starts.
     Start,
-    /// The node comes back after a crash.
-    Restart,
+    /// The node comes back after a crash. The number is that of the restart, or 0 if the node does not count them.
+    Restart(u32),
     /// The node crashes.
     Crash,
     /// Something happens to the node while it is up.
@@ -135,6 +138,10 @@ pub(crate) trait Behaviour: Send + Sync {
 
     /// Runs `on_start`.
     fn start(&self, node: usize, storage: Option<u32>) -> Reaction;
+    /// Like [`start`](Self::start), for a node that [counts](Outline::counting_restarts) its restarts.
+    fn restart(&self, node: usize, storage: Option<u32>, _restarts: u32) -> Reaction {
+        self.start(node, storage)
+    }
     /// Runs the handler for an input.
     fn react(&self, node: usize, state: u32, input: Input) -> Reaction;
     /// The state after one tick of the node's clock.

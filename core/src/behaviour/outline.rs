@@ -46,6 +46,12 @@ pub(crate) struct Outline {
     pub(crate) storage_parts: Vec<&'static str>,
     /// The pairs of nodes that have a connection, the lower id first.
     pub(crate) connections: Vec<(usize, usize)>,
+    /// The pairs of nodes whose messages keep no order, the lower id first.
+    pub(crate) pools: Vec<(usize, usize)>,
+    /// Whether timers may wait for answers.
+    pub(crate) awaits_answers: bool,
+    /// The nodes that learn the number of each restart.
+    pub(crate) counting_restarts: Vec<usize>,
     /// The reductions that the protocol supports.
     pub(crate) reductions: Reductions,
     /// Groups of interchangeable members; `None` if the instance declares no symmetry.
@@ -72,14 +78,34 @@ pub(super) enum Source {
 /// One thing that a protocol declares.
 #[derive(Clone, Copy)]
 pub(crate) enum Declaration<'a> {
-    Protocol { name: &'static str, reductions: Reductions },
-    Member { role: &'static str, name: &'a str },
-    Property { card: &'a PropertyCard, condition: ConditionInfo, trigger: Option<ConditionInfo> },
+    Protocol {
+        name: &'static str,
+        reductions: Reductions,
+    },
+    Member {
+        role: &'static str,
+        name: &'a str,
+    },
+    Property {
+        card: &'a PropertyCard,
+        condition: ConditionInfo,
+        trigger: Option<ConditionInfo>,
+    },
     Inapplicable(&'a str),
-    Assumption { name: &'static str, condition: ConditionInfo },
-    Observable { card: &'a ObservableCard, counts_steps: bool },
+    Assumption {
+        name: &'static str,
+        condition: ConditionInfo,
+    },
+    Observable {
+        card: &'a ObservableCard,
+        counts_steps: bool,
+    },
     StoragePart(&'static str),
     Connection(usize, usize),
+    Pool(usize, usize),
+    AwaitsAnswers,
+    #[cfg(feature = "dynamic")]
+    CountsRestarts(usize),
     Groups(&'a [Vec<Id>]),
 }
 
@@ -110,6 +136,10 @@ impl Outline {
                 }
                 Declaration::StoragePart(name) => outline.storage_parts.push(name),
                 Declaration::Connection(one, other) => outline.connections.push((one, other)),
+                Declaration::Pool(one, other) => outline.pools.push((one, other)),
+                Declaration::AwaitsAnswers => outline.awaits_answers = true,
+                #[cfg(feature = "dynamic")]
+                Declaration::CountsRestarts(node) => outline.counting_restarts.push(node),
                 Declaration::Groups(groups) => {
                     let of_group = |group: &Vec<Id>| group.iter().map(|id| usize::from(*id)).collect();
                     outline.groups = Some(groups.iter().map(of_group).collect());

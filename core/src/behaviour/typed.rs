@@ -17,9 +17,10 @@ use super::{
     Behaviour, Command, ConditionInfo, Erased, Input, Kind, NodeView, Outline, Reaction, Reads, Reason, StepView, View,
     WorldView,
 };
+use crate::model::encoding::with_topology;
 use crate::model::{
-    Assumption, Cause, Condition, History, Node, Observable, Property, Protocol, Reading, Renaming, Roster,
-    SYNC_PREFIX, Step, StepCondition, StoragePart, Symmetry, World,
+    Assumption, Cause, ChoiceKey, Condition, History, Node, Observable, Property, Protocol, Reading, Renaming, Roster,
+    Step, StepCondition, StoragePart, Symmetry, World,
 };
 use crate::store::{AnyValue, cast};
 use crate::system::{Evidence, Linearization};
@@ -96,17 +97,26 @@ impl<T: 'static> Stored for T {}
 
 /// The command for `choose_random`, which also carries syncs.
 fn choice(data: &Data, key: &str, options: &dyn AnyValue, option_count: usize) -> Command {
-    match key.strip_prefix(SYNC_PREFIX) {
-        Some(part) => Command::Sync(part.to_owned()),
-        None => {
-            let options = data.number(Kind::Options, options);
-            Command::Choose { key: data.number_key(key), options, option_count: option_count as u32 }
-        }
-    }
+    let ends_save = match ChoiceKey::of(key) {
+        ChoiceKey::Sync(part) => return Command::Sync(part.to_owned()),
+        decoded => decoded == ChoiceKey::Save,
+    };
+    let options = data.number(Kind::Options, options);
+    Command::Choose { key: data.number_key(key), options, option_count: option_count as u32, ends_save }
 }
 
 fn reaction(state: u32, count: usize, command: &dyn Fn(usize) -> Command) -> Reaction {
     Reaction { state, commands: (0..count).map(command).collect() }
+}
+
+/// Adds what each timer that a reaction sets waits for.
+fn add_awaited(reaction: &mut Reaction, awaited: &dyn Fn(u32) -> Vec<Id>) {
+    for ix in 0..reaction.commands.len() {
+        if let Command::SetTimer { timer, .. } = reaction.commands[ix] {
+            let peers = awaited(timer).into_iter().map(usize::from).collect();
+            reaction.commands.push(Command::Await { timer, peers });
+        }
+    }
 }
 
 /// What the methods of [`Behaviour`] have in common, in the protocol's own types.
@@ -172,7 +182,7 @@ impl<P: Protocol> Run<P> for Typed<P> {
 
     fn reaction(&self, node: usize, state: u32, out: &Out<P::Actor>) -> Reaction {
         let data = self.data();
-        reaction(state, out.len(), &|ix| match &out[ix] {
+        let mut reaction = reaction(state, out.len(), &|ix| match &out[ix] {
             ActorCommand::Send(to, msg) => {
                 let envelope = Envelope { src: Id::from(node), dst: *to, msg: msg.clone() };
                 Command::Send { to: usize::from(*to), message: data.number(Kind::Message, &envelope) }
@@ -183,14 +193,18 @@ impl<P: Protocol> Run<P> for Typed<P> {
             ActorCommand::CancelTimer(timer) => Command::CancelTimer(data.number(Kind::Timer, timer)),
             ActorCommand::ChooseRandom(key, options) => choice(data, key, options, options.len()),
             ActorCommand::Save(storage) => Command::Save(data.number(Kind::Storage, storage)),
-        })
+        });
+        if let Some(awaited) = const { P::AWAITED } {
+            add_awaited(&mut reaction, &|timer| awaited(&self.0, Id::from(node), self.timer(timer)));
+        }
+        reaction
     }
 
     #[inline(never)]
     fn cause(&self, reason: Reason) -> Cause<'_, P::Actor> {
         match reason {
             Reason::Start => Cause::Start,
-            Reason::Restart => Cause::Restart,
+            Reason::Restart(_) => Cause::Restart,
             Reason::Crash => Cause::Crash,
             Reason::Input(Input::Timer(timer)) => Cause::Timeout(self.timer(timer)),
             Reason::Input(Input::Option { options, place }) => Cause::Choose(&self.options(options)[place as usize]),
@@ -285,7 +299,13 @@ impl<P: Protocol> Behaviour for Typed<P> {
                 if self.0.closed(Id::from(one), Id::from(other)).is_some() {
                     add(Declaration::Connection(one, other));
                 }
+                if self.0.has_pool(Id::from(one), Id::from(other)) {
+                    add(Declaration::Pool(one, other));
+                }
             }
+        }
+        if const { P::AWAITED.is_some() } {
+            add(Declaration::AwaitsAnswers);
         }
         if let Some(symmetry) = &self.1.symmetry {
             add(Declaration::Groups(&symmetry.groups));
@@ -447,7 +467,7 @@ impl<P: Protocol> Behaviour for Typed<P> {
             (Condition::History(find), View::History(history)) => find(&self.0, self.history(history)),
             (Condition::Nodes(nodes), View::Readings(readings)) => nodes.judge(&self.0, readings),
             (Condition::World(find), View::World(world)) => {
-                world.topology.clone().during(|| find(&self.0, &self.world(world)))
+                with_topology(world.topology.clone(), || find(&self.0, &self.world(world)))
             }
             _ => unreachable!("{OTHER_VIEW}"),
         }

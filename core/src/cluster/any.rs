@@ -12,7 +12,7 @@ use super::steps::Steps;
 use super::verify::Twins;
 use super::words::Words;
 use crate::behaviour::Behaviour;
-use crate::model::{Environment, Reductions};
+use crate::model::{Environment, NetworkKind, Reductions};
 use crate::system::Observation;
 
 /// The transition system of any protocol in an environment. [The module documentation](super) defines the rules.
@@ -47,13 +47,29 @@ impl AnyCluster {
     ) -> Result<Self, String> {
         let rules = Rules::new(behaviour.outline(), environment, reductions, tracked)?;
         let measures = Measures::new(&behaviour.outline().observables, rules.node_count());
-        let judge = Judge::new(Words::new(NodeGraphs::new(behaviour, rules)))?;
+        let graphs = NodeGraphs::new(behaviour, rules);
+        if graphs.rules().group().is_some_and(|group| !graphs.channels().are_symmetric(&**graphs.behaviour(), group)) {
+            return Err("interchangeable nodes have different connections: remove the reduction `symmetry`".to_owned());
+        }
+        let judge = Judge::new(Words::new(graphs))?;
         let (steps, twins) = (Steps::new(judge), Twins::default());
         Ok(Self { steps, measures, twins, observation: OnceLock::new(), levels: Levels::default() })
     }
 
     pub(crate) fn behaviour(&self) -> &dyn Behaviour {
         &**self.steps.graphs().behaviour()
+    }
+
+    /// The cluster itself, if a log can be followed in it.
+    ///
+    /// # Errors
+    /// If it cannot: following a log leaves out messages, and their losses, wherever the network is unordered.
+    pub(super) fn for_logs(self) -> Result<Self, String> {
+        let rules = self.steps.rules();
+        if rules.has_connections() && rules.environment().network != NetworkKind::Fifo {
+            return Err("this protocol has connections, so its logs need the network `fifo`".to_owned());
+        }
+        Ok(self)
     }
 
     /// Single steps, for following a log.

@@ -9,14 +9,14 @@ use crate::behaviour::dynamic::erased;
 use crate::dynamic::description::{Condition, Declared};
 use crate::dynamic::memo::Memoised;
 use crate::dynamic::{DynamicProtocol, name};
-use crate::model::{DeviationCard, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions};
+use crate::model::{Defaults, DeviationCard, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions};
 use crate::system::{Explain, ObservableCard, PropertyCard};
 
 /// The instances that stay alive after their last use. Each may own processes.
 const INSTANCES_MAX: usize = 4;
 
-/// The parameters that differ from their defaults, and the deviations.
-type Settings = (Vec<(&'static str, ParamValue)>, Vec<&'static str>);
+/// The parameters that differ from their defaults, the deviations, and the network if it is not the declared one.
+type Settings = (Vec<(&'static str, ParamValue)>, Vec<&'static str>, Option<NetworkKind>);
 
 /// The catalogue's line for a [`DynamicProtocol`].
 pub struct DynamicEntry {
@@ -66,18 +66,37 @@ impl DynamicEntry {
         Self { file: Some(name(file)), aliases: if aliases.len() == 1 { &[] } else { aliases.leak() }, ..self }
     }
 
+    /// The code of an instance, on the network that it declares.
     fn instance(&self, instance: &Instance) -> Result<Arc<Memoised>, String> {
+        self.instance_on(instance, None)
+    }
+
+    /// The code of an instance, on the network of its environment.
+    fn checked_instance(&self, instance: &Instance) -> Result<Arc<Memoised>, String> {
+        let (code, network) = (self.instance(instance)?, instance.environment.network);
+        let declared = &code.code.description().0;
+        if declared.reads_network && declared.network != network {
+            self.instance_on(instance, Some(network))
+        } else {
+            Ok(code)
+        }
+    }
+
+    fn instance_on(&self, instance: &Instance, network: Option<NetworkKind>) -> Result<Arc<Memoised>, String> {
         let given = self.parameters.iter().zip(values(&self.parameters, instance)?);
         let params =
             given.filter(|(it, value)| it.domain.default_value() != *value).map(|(it, value)| (it.name, value));
         let places = places(self.deviations, instance)?;
         let deviations = (0..self.deviations.len()).filter(|ix| places.contains(ix)).map(|ix| self.deviations[ix].name);
-        let settings: Settings = (params.collect(), deviations.collect());
+        let settings: Settings = (params.collect(), deviations.collect(), network);
         let mut instances = self.instances.lock().unwrap_or_else(PoisonError::into_inner);
         let kept = instances.iter().position(|(other, _)| *other == settings).and_then(|at| instances.remove(at));
         let code = match kept {
             Some((_, code)) => code,
-            None => Arc::new(Memoised::new(self.protocol.instance(&settings.0, &settings.1)?)),
+            None => Arc::new(Memoised::new(match network {
+                None => self.protocol.instance(&settings.0, &settings.1)?,
+                Some(network) => self.protocol.instance_on(network, &settings.0, &settings.1)?,
+            })),
         };
         if code.code.description().0.shared() != self.declared.shared() {
             return Err(
@@ -97,8 +116,8 @@ impl DynamicEntry {
         with: Reductions,
     ) -> Result<AnyCluster, String> {
         let environment = &instance.environment;
-        let behaviour =
-            erased(self.name, self.instance(instance)?).select(&environment.protocol_assumptions(), properties)?;
+        let behaviour = erased(self.name, self.checked_instance(instance)?)
+            .select(&environment.protocol_assumptions(), properties)?;
         AnyCluster::new(behaviour, environment, with, None)
     }
 }
@@ -139,6 +158,14 @@ impl Entry for DynamicEntry {
         self.declared.assumptions.iter().map(card).collect()
     }
 
+    fn not_explored(&self) -> Vec<&'static str> {
+        self.declared.not_explored.iter().map(|phrase| name(phrase)).collect()
+    }
+
+    fn defaults(&self, instance: &Instance) -> Defaults {
+        self.instance(instance).map(|code| code.code.description().0.defaults()).unwrap_or_default()
+    }
+
     fn observables(&self) -> Vec<ObservableCard> {
         Vec::new()
     }
@@ -163,6 +190,6 @@ impl Entry for DynamicEntry {
     }
 
     fn build_cluster(&self, instance: &Instance) -> Result<AnyCluster, String> {
-        self.cluster(Some(&[]), instance, Reductions::NONE)
+        self.cluster(Some(&[]), instance, Reductions::NONE)?.for_logs()
     }
 }

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 use super::any::AnyCluster;
 use crate::behaviour::{Erase, Erased};
 use crate::model::{
-    Deviation, DeviationCard, Deviations, Environment, LogInvariant, NetworkKind, ParamValue, Parameter, Params,
-    Protocol, ProtocolInfo, Reductions,
+    Defaults, Deviation, DeviationCard, Deviations, Environment, LogInvariant, NetworkKind, ParamValue, Parameter,
+    Params, Protocol, ProtocolInfo, Reductions,
 };
 use crate::system::{Explain, ObservableCard, PropertyCard};
 
@@ -98,6 +98,13 @@ pub trait Entry: Sync {
     /// # Errors
     /// As [`build`](Self::build).
     fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), String>;
+
+    /// The time and the budget of early timeouts with these parameters, when a check says nothing else.
+    #[doc(hidden)]
+    fn defaults(&self, instance: &Instance) -> Defaults {
+        let _ = instance;
+        Defaults::default()
+    }
 
     /// The cluster of this instance.
     ///
@@ -307,6 +314,10 @@ impl<P: Protocol> Entry for [P; 0] {
         Ok((protocol.network(), roles))
     }
 
+    fn defaults(&self, _: &Instance) -> Defaults {
+        Defaults::of_protocol(P::AWAITED.is_some())
+    }
+
     fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
         system(P::erased_from, None, instance, reductions)
     }
@@ -321,7 +332,7 @@ impl<P: Protocol> Entry for [P; 0] {
     }
 
     fn build_cluster(&self, instance: &Instance) -> Result<AnyCluster, String> {
-        cluster(P::erased_from, Some(&[]), instance, Reductions::NONE)
+        cluster(P::erased_from, Some(&[]), instance, Reductions::NONE)?.for_logs()
     }
 
     fn cluster_builder(&self) -> Option<ClusterBuilder> {

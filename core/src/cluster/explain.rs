@@ -1,12 +1,12 @@
 //! Decodes words into plain data.
 
 use super::nodes::{Life, NodeGraphs, NodeState, OpenChoice, Pace};
-use super::rules::{FAILED_SAVE, Within, message_of, shown};
+use super::rules::{Within, message_of, shown};
 use super::steps::{GlobalStep, Move, Step, Steps, corrupted};
 use super::words::Words;
 use crate::behaviour::Kind;
 use crate::sort::Arrange;
-use crate::system::{Action, ActionKind, CutLinks, InFlight, NodeSnapshot, Snapshot, Value, Word};
+use crate::system::{Action, Cut, InFlight, NodeSnapshot, Snapshot, StepKind, Value, Word};
 
 /// See [`Explain::action`](crate::system::Explain::action).
 pub(super) fn action(steps: &Steps, state: &[Word], index: usize) -> Action {
@@ -17,7 +17,7 @@ pub(super) fn action(steps: &Steps, state: &[Word], index: usize) -> Action {
             None => action_of(steps.words(), node, state[node], step.kind, step.number),
             Some(within) => crash_within_step(steps, node, state[node], &step, within),
         },
-        Step::Global(GlobalStep::Partition(split)) => Action::Partition { sides: named_sides(graphs, split) },
+        Step::Global(GlobalStep::Partition(split)) => Action::Partition { sides: cut(graphs, split).into_sides() },
         Step::Global(GlobalStep::Heal) => Action::Heal,
         Step::Global(GlobalStep::Tick) => Action::Tick,
         Step::Global(GlobalStep::Gain(node)) => drift(node, 1),
@@ -30,9 +30,14 @@ pub(super) fn snapshot(words: &Words, state: &[Word]) -> Snapshot {
     let (graphs, rules) = (words.graphs(), words.rules());
     let mut network = Vec::new();
     for (node, &word) in state[..rules.node_count()].iter().enumerate() {
-        let flights = words.inbox(node, word).iter();
-        network
-            .extend(flights.map(|flight| (in_flight(graphs, node, message_of(*flight)), rules.inbox().ticks(*flight))));
+        let channel = |flight: &u32| graphs.channel(node, message_of(*flight));
+        for flights in words.inbox(node, word).chunk_by(|one, other| channel(one).commutes_with(channel(other))) {
+            let shown = |flight: &u32| (in_flight(graphs, node, message_of(*flight)), rules.inbox().ticks(*flight));
+            let start = network.len();
+            network.extend(flights.iter().map(shown));
+            // Their order in the inbox is that of their numbers.
+            network[start..].arrange();
+        }
     }
     if rules.has_channels() {
         // A stable sort preserves the send order within a channel.
@@ -48,60 +53,58 @@ pub(super) fn snapshot(words: &Words, state: &[Word]) -> Snapshot {
         nodes: (0..rules.node_count()).map(|node| node_snapshot(words, node, state)).collect(),
         network,
         ticks,
-        sides: named_sides(graphs, rules.layout().split_of(state)),
+        sides: cut(graphs, rules.layout().split_of(state)).into_sides(),
         history: value(graphs, Kind::History, words.history_of(state)),
         budgets: rules.layout().left(state),
     }
 }
 
 /// A step of a node in plain data, by its kind and its number.
-fn action_of(words: &Words, node: usize, word: Word, kind: ActionKind, number: u32) -> Action {
+fn action_of(words: &Words, node: usize, word: Word, kind: StepKind, number: u32) -> Action {
     let graphs = words.graphs();
     let (node_state, inbox) = (words.state(node, word), words.inbox(node, word));
     let (name, place) = (graphs.name(node).to_owned(), number as usize);
     let subject = || in_flight(graphs, node, message_of(inbox[place]));
     match kind {
-        ActionKind::Restart => Action::Restart { node: name },
-        ActionKind::Resume => Action::Resume { node: name },
-        ActionKind::Crash => Action::Crash { node: name },
-        ActionKind::LoseSave if number >= FAILED_SAVE => {
-            let (_, choice) = option(graphs, node_state, number - FAILED_SAVE);
-            Action::Choose { node: name, key: Action::FAILED_SAVE_KEY.to_owned(), choice }
+        StepKind::Restart => Action::Restart { node: name },
+        StepKind::Resume => Action::Resume { node: name },
+        StepKind::Crash => Action::Crash { node: name },
+        StepKind::FailSave => Action::failed_save(name, option(graphs, node_state, number).1),
+        StepKind::LoseSave if number == 0 => Action::LoseSave { node: name },
+        StepKind::LoseSave => Action::LoseSaves { node: name, saves: number + 1 },
+        StepKind::TearSave | StepKind::PowerFailure => {
+            let storage = graphs.damages(node, node_state)[place].storage;
+            Action::TearSave { node: name, storage: value(graphs, Kind::Storage, storage) }
         }
-        ActionKind::LoseSave if number == 0 => Action::LoseSave { node: name },
-        ActionKind::LoseSave => Action::LoseSaves { node: name, saves: number + 1 },
-        ActionKind::TearSave => {
-            Action::TearSave { node: name, storage: value(graphs, Kind::Storage, graphs.torn(node_state)[place]) }
-        }
-        ActionKind::Pause => Action::Pause { node: name },
-        ActionKind::Timeout => Action::Timeout {
+        StepKind::Pause => Action::Pause { node: name },
+        StepKind::Timeout | StepKind::EarlyTimeout => Action::Timeout {
             node: name,
             timer: value(graphs, Kind::Timer, graphs.lists().timers(node_state)[place].timer),
         },
-        ActionKind::Choose => {
+        StepKind::Choose => {
             let (key, choice) = option(graphs, node_state, number);
             Action::Choose { node: name, key, choice }
         }
-        ActionKind::Deliver => {
+        StepKind::Deliver => {
             let InFlight { from, to, message } = subject();
             Action::Deliver { from, to, message }
         }
-        ActionKind::Drop => {
+        StepKind::Drop => {
             let InFlight { from, to, message } = subject();
             Action::Drop { from, to, message }
         }
-        ActionKind::Duplicate => {
+        StepKind::Duplicate => {
             let InFlight { from, to, message } = subject();
             Action::Duplicate { from, to, message }
         }
-        ActionKind::Corrupt => {
+        StepKind::Corrupt => {
             let (place, payload) = corrupted(number);
             let sent = message_of(inbox[place]);
             let InFlight { from, to, message } = in_flight(graphs, node, sent);
             let arrives = in_flight(graphs, node, graphs.corrupted(node, sent)[payload]).message;
             Action::Corrupt { from, to, message, arrives }
         }
-        ActionKind::Heal | ActionKind::Tick | ActionKind::Partition | ActionKind::Drift => {
+        StepKind::Heal | StepKind::Tick | StepKind::Partition | StepKind::Drift => {
             unreachable!("not a step of a node")
         }
     }
@@ -122,7 +125,7 @@ fn crash_within_step(steps: &Steps, node: usize, word: Word, step: &Move<'_>, wi
         message: value(graphs, Kind::Message, sent.message),
     });
     let crash = match (step.kind, outcome.after.storage) {
-        (ActionKind::TearSave, Some(rest)) if within.place != Within::AT_ONCE => {
+        (StepKind::TearSave | StepKind::PowerFailure, Some(rest)) if within.place.is_some() => {
             Action::TearSave { node: graphs.name(node).to_owned(), storage: value(graphs, Kind::Storage, rest) }
         }
         (kind, _) => action_of(steps.words(), node, word, kind, step.number),
@@ -136,12 +139,12 @@ fn crash_within_step(steps: &Steps, node: usize, word: Word, step: &Move<'_>, wi
     }
 }
 
-fn named_sides(graphs: &NodeGraphs, split: Word) -> Vec<Vec<String>> {
-    if let Some(cut) = graphs.rules().splits().cut(split) {
-        return cut.iter().map(|(from, to)| CutLinks::entry(graphs.name(*from), graphs.name(*to))).collect();
+fn cut(graphs: &NodeGraphs, split: Word) -> Cut {
+    let (splits, name) = (graphs.rules().splits(), |node: usize| graphs.name(node).to_owned());
+    match splits.cut(split) {
+        Some(links) => Cut::Links(links.iter().map(|(from, to)| (name(*from), name(*to))).collect()),
+        None => Cut::Sides(splits.sides(split).into_iter().map(|side| side.into_iter().map(name).collect()).collect()),
     }
-    let names = |side: Vec<usize>| side.into_iter().map(|node| graphs.name(node).to_owned()).collect();
-    graphs.rules().splits().sides(split).into_iter().map(names).collect()
 }
 
 fn value(graphs: &NodeGraphs, kind: Kind, number: u32) -> Value {
@@ -182,7 +185,7 @@ fn node_snapshot(words: &Words, node: usize, state_words: &[Word]) -> NodeSnapsh
         Pace::Paused { left } => (true, left),
     };
     let choice = |open: &OpenChoice| (key(graphs, open), options_of(graphs, open.options));
-    let fallback = lists.loose_saves(state).first().filter(|_| !rules.targets().has_power_failures);
+    let fallback = lists.loose_saves(state).first();
     NodeSnapshot {
         name: graphs.name(node).to_owned(),
         state: match state.life {

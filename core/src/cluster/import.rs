@@ -60,7 +60,7 @@ impl<'a> Import<'a> {
                 with_message(*copy, left_of(*flight))
             };
             let flights = self.from.inbox(node, word).iter().map(flight).collect();
-            let inbox = to.rules().inbox().in_order(flights, |message| to.sender(node, message));
+            let inbox = to.rules().inbox().in_order(flights, |message| to.channel(node, message));
             self.to.intern(node, to.import_state(from, node, self.from.state_number(node, word)), inbox)
         })
     }

@@ -22,6 +22,7 @@
 //! |---|---|---|
 //! | deliver | a message is in flight to a node that is up; on a FIFO network, the oldest of its channel | removes the message (a duplicating network keeps it) and runs `on_msg` |
 //! | timeout | a timer is set and, in timed mode, old enough to fire | clears the timer and runs `on_timeout` |
+//! | early-timeout | a timer waits for an answer that [can still come](#timeouts), and the budget is not spent | as timeout |
 //! | choose | a choice is open | closes the choice and runs `on_random` with one of its options |
 //! | restart | a node is down, and restarts are allowed | runs `on_start` with the node's storage |
 //! | drop | a message is in flight (FIFO: the oldest of its channel), and the budget is not spent | removes it (on a duplicating network: all copies sent so far) |
@@ -30,6 +31,8 @@
 //! | crash | a node is up, and both `total` and `at_once` allow another crash | the node loses its state, timers and choices, and keeps its storage |
 //! | lose-save | as crash, the node has saved since it started, and the budget is not spent | a crash that undoes one or more of the latest saves |
 //! | tear-save | as lose-save | a crash; the storage holds what [`Protocol::tear`](crate::model::Protocol::tear) leaves of the last save |
+//! | power-failure | as crash, the node has writes that are not synced, and the budget is not spent | a crash that [loses some of them](#failed-saves-and-power-failures) |
+//! | fail-save | a save that can fail is open, and the budget is not spent | as choose, with an error |
 //! | pause | a node is up, and the budget is not spent | the node takes no steps, and keeps its state |
 //! | resume | a node is paused, and resuming is allowed | it continues |
 //! | partition | there is no partition, and the budget is not spent | the network splits into sides |
@@ -74,12 +77,13 @@
 //! # Failed saves and power failures
 //!
 //! [`try_save`](crate::model::Disk::try_save) opens a choice with four options. Success is an ordinary choose step. The
-//! others (failed, in doubt and not stored, in doubt and stored) are faults of the kind lose-save. Each costs one unit
+//! others (failed, in doubt and not stored, in doubt and stored) are faults of the kind fail-save. Each costs one unit
 //! of `failed_saves`, and the node stays up.
 //!
-//! A power failure is a crash of the kind tear-save. It leaves each [part](crate::model::StoragePart) of the storage
+//! A power failure is a crash that leaves each [part](crate::model::StoragePart) of the storage
 //! with any value that the part has had since its last [sync](crate::model::Disk::sync), and changes at least one. It
-//! costs a crash and one unit of `power_failures`. What it leaves is durable. An ordinary crash syncs nothing.
+//! costs a crash and one unit of `power_failures`. What it leaves is durable. So is what a lost or torn save
+//! leaves. An ordinary crash syncs nothing.
 //!
 //! # Crashes within a step
 //!
@@ -111,8 +115,8 @@
 //!
 //! # Connections
 //!
-//! Two nodes have a connection if [`Protocol::closed`](crate::model::Protocol::closed) gives them a *notice*. They need
-//! a FIFO network and asynchronous time. A connection is open from the start, and each notice starts the next one.
+//! Two nodes have a connection if [`Protocol::closed`](crate::model::Protocol::closed) gives them a *notice*. The
+//! network must not be duplicating. A connection is open from the start, and each notice starts the next one.
 //!
 //! - A crash loses the messages on the node's connections to it. Each peer gets a notice, after the messages that the
 //!   node has sent. A peer that is down loses these messages instead.
@@ -122,7 +126,23 @@
 //!   that equals the notice is one.
 //! - What a node sends to a peer is discarded while a notice from that peer is on its way to the node. Otherwise it
 //!   waits for a restart or a heal, whatever `in_flight` says.
-//! - Messages on a connection are never duplicated or corrupted.
+//! - Messages on a connection are never duplicated or corrupted, and a no-op delivery consumes them.
+//! - On an unordered network, and between two nodes with a [pool](crate::model::Protocol::has_pool), messages overtake
+//!   each other. None overtakes a notice, or is overtaken by one.
+//!
+//! # Timeouts
+//!
+//! In asynchronous time a timer may [wait for an answer](crate::model::Protocol::AWAITED) from some nodes, unless the
+//! budget `timeouts` of its node is unlimited. Such a timer fires as an ordinary timeout in these states:
+//!
+//! - An awaited node is down, or the partition cuts a direction between the two.
+//! - The cluster is *stalled*: no node has an ordinary timeout, a choice or a delivery that is a step and not optional.
+//!   Where delivered messages stay in flight, every further copy counts, but only steps that change a node or put a new
+//!   message in flight.
+//!
+//! In any other state it fires as an early timeout, which is a fault. The timer becomes an ordinary one when a message
+//! between its node and an awaited one is dropped, an awaited node restarts, or a partition between the two heals.
+//! Fairness treats it as enabled as long as its node takes steps, even if the budget is spent.
 //!
 //! # Time
 //!

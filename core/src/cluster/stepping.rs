@@ -4,11 +4,11 @@
 //! A log also records events that change nothing, so these are steps here.
 
 use super::nodes::{Life, NodeEvent, NodeGraphs};
-use super::rules::{Cost, FAILED_SAVE, Rules, WHOLE, message_of};
+use super::rules::{Cost, Rules, WHOLE, message_of};
 use super::steps::{Steps, read_moves};
 use super::words::Words;
 use crate::behaviour::Input;
-use crate::system::{ActionKind, Successors, Word};
+use crate::system::{ActionKind, StepKind, Successors, Word};
 
 /// What a node has besides the state of its actor.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -109,9 +109,9 @@ impl<'a> Stepper<'a> {
     /// like a delivery.
     pub(crate) fn node_steps(&self, state: &[Word], node: usize, wanted: &dyn Fn(Trigger) -> bool) -> Vec<Transition> {
         let before = self.words.state(node, state[node]);
-        let trigger = |kind, event: Option<NodeEvent>| Trigger {
+        let trigger = |kind: StepKind, event: Option<NodeEvent>| Trigger {
             // A log shows a failed save as the choice that ends it.
-            kind: if matches!(event, Some(NodeEvent::Choose(_))) { ActionKind::Choose } else { kind },
+            kind: if kind == StepKind::FailSave { ActionKind::Choose } else { kind.action_kind() },
             node: event.map(|_| node),
             input: event.and_then(|event| self.graphs.input(&self.graphs.call(node, before, event))),
         };
@@ -133,8 +133,7 @@ impl<'a> Stepper<'a> {
                 out.iter().for_each(|successor| successor.apply(&mut after));
                 sent.extend(step.sends().flat_map(|(to, bundle)| self.unbundled(to, bundle)));
             } else {
-                // A crash always changes the node, so `LoseSave` is a failed save here.
-                let cost = Cost { kind, number: FAILED_SAVE, within: None };
+                let cost = Cost { kind, number: 0, within: None };
                 if self.rules.layout().spend(cost, state, |position, _| unpaid = Some(position)).is_none() {
                     continue;
                 }

@@ -11,7 +11,7 @@ use crate::behaviour::{Kind, Reads};
 use crate::model::NetworkKind;
 use crate::sort::Arrange;
 use crate::store::memo::PairMemo;
-use crate::system::{ActionKind, Delivery, NodeStep, NodeSystem, Receipt, ShowsIn, Successors, Word};
+use crate::system::{Delivery, NodeStep, NodeSystem, Receipt, ShowsIn, StepKind, Successors, Word};
 
 /// The nodes are bits of one number.
 const NODES_MAX: usize = u64::BITS as usize;
@@ -40,8 +40,14 @@ impl<'a> Unlinked<'a> {
         let assumed = (outline.conditions.len() - outline.assumptions.len()..).zip(outline.assumptions.iter().copied());
         if steps.rules().environment().timing().is_some() {
             return Err("in timed mode, more messages can forbid a step".to_owned());
-        } else if steps.layout().has_connections {
+        } else if steps.rules().has_connections() {
             return Err("with connections, a message in flight can decide whether another one is sent".to_owned());
+        } else if steps.rules().has_timeouts() {
+            return Err(
+                "the messages in flight decide whether a timeout is a fault; use `--timeouts unlimited`".to_owned()
+            );
+        } else if steps.rules().has_channels() && !steps.rules().is_all_in_order() {
+            return Err("with pools, only some channels keep their order".to_owned());
         } else if let Some((_, name)) = assumed.clone().find(|(ix, _)| outline.conditions[*ix].reads == Reads::World) {
             return Err(format!("assumption `{name}` may read the messages in flight"));
         } else if !(1..=NODES_MAX).contains(&outline.members.len()) {
@@ -177,7 +183,7 @@ impl NodeSystem for Unlinked<'_> {
                 let moves =
                     read_moves(self.steps.moves(node, self.words.intern(node, state, inbox.into_iter().collect())));
                 let is_wanted = |step: &Move<'_>| {
-                    !matches!(step.begun().0, ActionKind::Drop | ActionKind::Duplicate | ActionKind::Pause)
+                    !matches!(step.begun().0, StepKind::Drop | StepKind::Duplicate | StepKind::Pause)
                         && step.place().is_some() == message.is_some()
                 };
                 moves.filter(is_wanted).map(|step| self.of_move(node, state, &step)).collect()
@@ -240,7 +246,7 @@ impl NodeSystem for Unlinked<'_> {
             (word, &sends, facts) == (step.word, &step.sends, step.facts)
         });
         let best = fitting.min_by_key(|(_, real)| {
-            let is_duplicate = real.kind == ActionKind::Duplicate;
+            let is_duplicate = real.kind == StepKind::Duplicate;
             (
                 self.taken(node, state[node], real) != message,
                 is_duplicate != is_needed_again,
@@ -255,7 +261,7 @@ impl NodeSystem for Unlinked<'_> {
         let is_in_flight = self.words.inbox(node, state[node]).iter().any(|flight| message_of(*flight) == message);
         let is_ahead = |other: u32| other != message && self.graphs.sender(node, other) == sender;
         let unblocks = |(_, step): &(usize, Move<'_>)| {
-            step.kind == ActionKind::Deliver && self.taken(node, state[node], step).is_some_and(is_ahead)
+            step.kind == StepKind::Deliver && self.taken(node, state[node], step).is_some_and(is_ahead)
         };
         (self.steps.rules().has_channels() && is_in_flight)
             .then(|| Some(self.real_moves(state, node).find(unblocks)?.0))?

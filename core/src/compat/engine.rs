@@ -193,6 +193,7 @@ impl From<&Exploration> for Decisions {
             graph_cut: link.graph_cut,
             unsound: link.refused.clone(),
             statistics: link.statistics.clone(),
+            subtotals: Default::default(),
             effort: link.effort,
             system,
         };

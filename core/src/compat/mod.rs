@@ -15,8 +15,10 @@ pub(crate) mod engine;
 pub(crate) mod foreign;
 pub(crate) mod model;
 pub(crate) mod simulate;
+pub(crate) mod steps;
 pub(crate) mod system;
 pub(crate) mod trace;
 mod traits;
 
+pub(crate) use steps::{former_action_items, former_topology_items};
 pub(crate) use traits::{defer, former_methods};

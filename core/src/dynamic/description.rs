@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
+use super::surroundings::{Connection, DefaultTiming, RolePair};
 use super::{Term, name};
-use crate::model::{DeviationCard, Domain, NetworkKind, ParamValue, Parameter};
+use crate::model::{Budget, Defaults, DeviationCard, Domain, NetworkKind, ParamValue, Parameter, Time};
 use crate::system::{FairClass, Fairness, Level, PropertyCard, PropertyKind, PropertySet};
 
 /// Symmetry stores the number of a node in a byte.
@@ -24,6 +25,17 @@ pub(crate) struct Declared {
     deviations: Vec<Deviation>,
     pub(crate) roles: Vec<Role>,
     pub(crate) network: NetworkKind,
+    /// Whether the code depends on the network of the check.
+    pub(crate) reads_network: bool,
+    timing: Option<DefaultTiming>,
+    /// The default budget of early timeouts, if timers wait for answers.
+    pub(crate) timeouts: Option<Budget>,
+    connections: Vec<Connection>,
+    pools: Vec<RolePair>,
+    /// The roles whose nodes learn the number of each restart.
+    pub(crate) counts_restarts: Vec<String>,
+    /// Phrases for the bounds that the model itself sets.
+    pub(crate) not_explored: Vec<String>,
     pub(crate) properties: Vec<Condition>,
     pub(crate) assumptions: Vec<Condition>,
     /// The first history.
@@ -152,6 +164,20 @@ impl Declared {
         self.roles.iter().flat_map(|role| role.members().map(|member| (name(&role.name), member))).collect()
     }
 
+    pub(crate) fn defaults(&self) -> Defaults {
+        let timing = self.timing.as_ref().and_then(|timing| timing.timing().ok());
+        Defaults { time: timing.map_or(Time::Asynchronous, Time::Timed), timeouts: self.timeouts.unwrap_or_default() }
+    }
+
+    /// The notice of a connection between nodes of these roles, if they have one.
+    pub(crate) fn notice(&self, one: &str, other: &str) -> Option<&Term> {
+        self.connections.iter().find(|it| it.between.is(one, other)).map(|it| &it.notice)
+    }
+
+    pub(crate) fn has_pool(&self, one: &str, other: &str) -> bool {
+        self.pools.iter().any(|pair| pair.is(one, other))
+    }
+
     pub(crate) fn parameters(&self) -> Vec<Parameter> {
         self.params.iter().map(Param::parameter).collect()
     }
@@ -188,6 +214,8 @@ impl Declared {
         check_names("deviation", self.deviations.iter().map(|it| &*it.name).collect())?;
         check_names("role", self.roles.iter().map(|it| &*it.name).collect())?;
         check_names("node", self.members().iter().map(|(_, name)| &**name).collect())?;
+        self.timing.as_ref().map(DefaultTiming::timing).transpose()?;
+        self.check_named_roles()?;
         for Parameter { name, domain, .. } in self.parameters() {
             if !domain.contains(&domain.default_value()) {
                 return Err(format!("the default of `{name}` is not {domain}"));
@@ -208,6 +236,17 @@ impl Declared {
             }
         }
         Ok(())
+    }
+
+    fn check_named_roles(&self) -> Result<(), String> {
+        let roles = || self.roles.iter().map(|it| &*it.name);
+        let connected = self.connections.iter().flat_map(|it| &it.between.0).map(|role| ("connections", role));
+        let pooled = self.pools.iter().flat_map(|it| &it.0).map(|role| ("pools", role));
+        let mut named =
+            connected.chain(pooled).chain(self.counts_restarts.iter().map(|role| ("counts_restarts", role)));
+        let Some((key, unknown)) = named.find(|(_, role)| roles().all(|known| known != *role)) else { return Ok(()) };
+        let near = crate::nearest::nearest(unknown, roles()).map(|near| format!("; did you mean `{near}`?"));
+        Err(format!("`{key}` names {unknown:?}, which is no role{}", near.unwrap_or_default()))
     }
 
     fn mistake(&self, condition: &Condition, is_property: bool) -> Option<&'static str> {

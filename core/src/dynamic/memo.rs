@@ -62,13 +62,24 @@ impl<K: Eq + Hash, V: Clone> Memo<K, V> {
     }
 }
 
-/// A node, its state and an event; or without an event, a node that starts with this disk.
-type Call = (usize, Option<Term>, Option<Event>);
+/// What a node's code is called for.
+#[derive(PartialEq, Eq, Hash)]
+pub(crate) enum Call {
+    /// `restarts` is 0 unless the node counts them.
+    Start {
+        disk: Option<Term>,
+        restarts: u32,
+    },
+    Handle {
+        state: Term,
+        event: Event,
+    },
+}
 
 /// An instance whose code runs once for each input.
 pub(crate) struct Memoised {
     pub(crate) code: Arc<dyn Handlers>,
-    steps: Memo<Call, Arc<Outcome>>,
+    steps: Memo<(usize, Call), Arc<Outcome>>,
     findings: Memo<(&'static str, Term, Option<Term>), Option<String>>,
     histories: Memo<[Term; 2], Term>,
     objects: Memo<[Term; 2], (Term, Term)>,
@@ -81,11 +92,12 @@ impl Memoised {
         Self { code, steps, findings, histories, objects, corruptions }
     }
 
-    pub(crate) fn step(&self, call: Call) -> Result<Arc<Outcome>, Failure> {
-        self.steps.get(call, &|(node, value, event)| {
-            let outcome = attempt(|| match value.as_ref().zip(event.as_ref()) {
-                Some((state, event)) => self.code.handle(*node, state, event),
-                None => self.code.start(*node, value.as_ref()),
+    pub(crate) fn step(&self, node: usize, call: Call) -> Result<Arc<Outcome>, Failure> {
+        self.steps.get((node, call), &|(_, call)| {
+            let outcome = attempt(|| match call {
+                Call::Start { disk, restarts: 0 } => self.code.start(node, disk.as_ref()),
+                Call::Start { disk, restarts } => self.code.restart(node, disk.as_ref(), *restarts),
+                Call::Handle { state, event } => self.code.handle(node, state, event),
             });
             outcome.map(Arc::new)
         })

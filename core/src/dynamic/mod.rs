@@ -58,6 +58,7 @@
 pub(crate) mod description;
 pub(crate) mod memo;
 mod protocol;
+mod surroundings;
 mod term;
 
 pub use description::Description;

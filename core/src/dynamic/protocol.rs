@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::{Description, Term};
-use crate::model::ParamValue;
+use crate::model::{NetworkKind, ParamValue};
 
 /// A protocol whose parameters, deviations, roles and properties are known only at run time.
 pub trait DynamicProtocol: Send + Sync {
@@ -15,6 +15,21 @@ pub trait DynamicProtocol: Send + Sync {
     /// # Errors
     /// A sentence that says why there is no such instance.
     fn instance(&self, params: &[(&str, ParamValue)], deviations: &[&str]) -> Result<Arc<dyn Handlers>, String>;
+
+    /// The same instance on another network than the one that it declares. Only a protocol whose description has
+    /// `reads_network` is asked for it.
+    ///
+    /// # Errors
+    /// As [`instance`](Self::instance).
+    fn instance_on(
+        &self,
+        network: NetworkKind,
+        params: &[(&str, ParamValue)],
+        deviations: &[&str],
+    ) -> Result<Arc<dyn Handlers>, String> {
+        let _ = network;
+        self.instance(params, deviations)
+    }
 }
 
 /// The code of one instance. Nodes are numbered from 0, in the order of the roles.
@@ -29,6 +44,11 @@ pub trait Handlers: Send + Sync {
 
     /// Starts a node, or restarts it with what it has saved.
     fn start(&self, node: usize, disk: Option<&Term>) -> Result<Outcome, String>;
+
+    /// Restarts a node whose role is in `counts_restarts`. `restarts` is 1 the first time.
+    fn restart(&self, node: usize, disk: Option<&Term>, restarts: u32) -> Result<Outcome, String> {
+        self.start(node, disk)
+    }
 
     /// Runs the handler of a node for an event.
     fn handle(&self, node: usize, state: &Term, event: &Event) -> Result<Outcome, String>;
@@ -99,6 +119,13 @@ pub enum Effect {
     Return(Term),
     /// Describes the step in reports.
     Note(String),
+    /// Opens the choice that ends a save: done, failed, in doubt and not stored, in doubt and stored. The options must
+    /// be ascending.
+    TrySave([Term; 4]),
+    /// Lets a timer that is set wait for an answer from these nodes, so that it fires freely only if the answer
+    /// [cannot come](crate::cluster#timeouts). Without nodes it is an ordinary timer again. The description must have
+    /// `timeouts`.
+    Await(Term, Vec<usize>),
 }
 
 /// The result of a handler.

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use super::exploration::{Effort, Ended, Finding, Statistics, StopReason, Verdict};
+use super::exploration::{Effort, Ended, Finding, Statistics, StopReason, Subtotals, Verdict};
 use super::method::Method;
 use crate::system::{Explain, PropertyKind, PropertySet, ShowsIn};
 
@@ -24,6 +24,8 @@ pub struct SearchRun {
     pub unsound: Option<String>,
     /// Its counts.
     pub statistics: Statistics,
+    /// Its counts of the kinds of step that `statistics` does not distinguish.
+    pub subtotals: Subtotals,
     /// The resources that it used.
     pub effort: Effort,
     /// The system that its paths belong to, unless that is the one which the caller has passed.
@@ -33,8 +35,8 @@ pub struct SearchRun {
 impl SearchRun {
     /// A sound search that answers for these properties.
     pub fn new(method: Method, ended: Ended, answers: PropertySet, statistics: Statistics) -> Self {
-        let effort = Effort::default();
-        Self { method, ended, answers, graph_cut: None, unsound: None, statistics, effort, system: None }
+        let (subtotals, effort) = Default::default();
+        Self { method, ended, answers, graph_cut: None, unsound: None, statistics, subtotals, effort, system: None }
     }
 }
 

@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use super::dictionary::{Dictionary, UNKNOWN};
 use super::packing::Packing;
-use crate::system::{ActionKind, BATCH_STATES, Batch, Change, Edit, PropertySet, Successors, TransitionSystem, Word};
+use crate::system::{
+    ActionKind, BATCH_STATES, Batch, Change, Edit, PropertySet, StepKind, Successors, TransitionSystem, Word,
+};
 
 /// The properties that have no finding yet.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -24,17 +26,15 @@ pub(super) type Found = (PropertySet, Box<[Word]>);
 pub(super) struct Counts {
     /// States expanded.
     pub(super) states: u64,
-    pub(super) actions: [u64; ActionKind::ALL.len()],
+    pub(super) steps: [u64; StepKind::COUNT],
     pub(super) ruled_out: [u64; ActionKind::ALL.len()],
 }
 
 impl Counts {
     pub(super) fn add(&mut self, other: &Self) {
         self.states += other.states;
-        for kind in 0..ActionKind::ALL.len() {
-            self.actions[kind] += other.actions[kind];
-            self.ruled_out[kind] += other.ruled_out[kind];
-        }
+        self.steps.iter_mut().zip(other.steps).for_each(|(sum, count)| *sum += count);
+        self.ruled_out.iter_mut().zip(other.ruled_out).for_each(|(sum, count)| *sum += count);
     }
 }
 
@@ -122,7 +122,7 @@ impl<'a> Expander<'a> {
         batch
             .steps
             .iter()
-            .for_each(|step| counts.actions[step.kind as usize] += u64::from(step.change != Change::Nothing));
+            .for_each(|step| counts.steps[step.kind as usize] += u64::from(step.change != Change::Nothing));
         if self.open.deadlocks.is_empty() {
             return;
         }
@@ -169,7 +169,7 @@ impl<'a> Expander<'a> {
         self.system.successors(state, &mut self.successors);
         let counts = &mut self.tally.counts;
         counts.states += 1;
-        self.successors.kinds().for_each(|kind| counts.actions[kind as usize] += 1);
+        self.successors.kinds().for_each(|kind| counts.steps[kind as usize] += 1);
         if let Some(ruled_out) = self.successors.all_ruled_out() {
             counts.ruled_out.iter_mut().zip(ruled_out).for_each(|(sum, count)| *sum += u64::from(*count));
         }

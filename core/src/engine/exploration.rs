@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::system::{ActionKind, Fairness, FairnessOverride, PropertyKind, PropertySet, Word};
+use crate::system::{ActionKind, Fairness, FairnessOverride, PropertyKind, PropertySet, StepKind, Word};
 
 /// The settings of a search.
 #[derive(Clone, Debug)]
@@ -237,6 +237,45 @@ pub struct Statistics {
     pub peak_bytes: u64,
     /// Microseconds from start to end.
     pub elapsed_us: u64,
+}
+
+/// The steps that [`Statistics::actions`] counts together with those of another kind.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Subtotals {
+    failed_saves: u64,
+    power_failures: u64,
+    early_timeouts: u64,
+}
+
+impl Subtotals {
+    pub(super) fn add(&mut self, kind: StepKind, count: u64) {
+        match kind {
+            StepKind::FailSave => self.failed_saves += count,
+            StepKind::PowerFailure => self.power_failures += count,
+            StepKind::EarlyTimeout => self.early_timeouts += count,
+            _ => {}
+        }
+    }
+
+    /// Whether there are no such steps.
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// The number of steps of each kind, in the order of reports. `statistics` are those of the same search.
+    pub fn by_kind(self, statistics: &Statistics) -> Vec<(StepKind, u64)> {
+        let parts = [
+            (StepKind::FailSave, self.failed_saves),
+            (StepKind::PowerFailure, self.power_failures),
+            (StepKind::EarlyTimeout, self.early_timeouts),
+        ];
+        let split = |(kind, total): (ActionKind, u64)| {
+            let part = parts.into_iter().find(|(part, _)| part.action_kind() == kind);
+            let rest = total.saturating_sub(part.map_or(0, |(_, count)| count));
+            std::iter::once((kind.into(), rest)).chain(part)
+        };
+        ActionKind::ALL.into_iter().zip(statistics.actions).flat_map(split).collect()
+    }
 }
 
 /// The resources that a search used. Unlike [`Statistics`], they vary with threads and scheduling.

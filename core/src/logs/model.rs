@@ -13,7 +13,7 @@ use super::pattern::{Extent, Names, Pattern, name_of};
 use crate::behaviour::{Input, Kind};
 use crate::cluster::{AnyCluster, ClusterBuilder, Entry, Instance, Surroundings, Transition, Trigger};
 use crate::engine::{Ending, Path};
-use crate::model::{Environment, LogInvariant, NetworkKind, NoOpDelivery, ParamValue, Parameter, WithinSteps};
+use crate::model::{Budget, Environment, LogInvariant, NetworkKind, NoOpDelivery, ParamValue, Parameter, WithinSteps};
 use crate::system::{ActionKind, Successors, TransitionSystem, Value, Word};
 use crate::trace::Code;
 
@@ -384,6 +384,10 @@ fn keeps_promises(Instance { deviations, environment, .. }: &Instance) -> bool {
 fn observable(mut environment: Environment) -> Environment {
     // A message that was logged as received is gone, even if its receiver ignored it.
     environment.no_op = if environment.keeps_delivered() { NoOpDelivery::Wait } else { NoOpDelivery::Consume };
+    // Nothing bounds the timeouts of a running system, and the losses that make them free are left out below.
+    if environment.fault_options().timeouts.total.allows_any() {
+        environment = environment.with_fault_options(|options| options.timeouts.total = Budget::Unlimited);
+    }
     if environment.timing().is_none() && environment.protocol_assumptions().is_empty() {
         let none = Environment::default();
         environment.pauses = none.pauses;

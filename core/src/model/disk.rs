@@ -1,20 +1,10 @@
 //! Write-ahead saves, saves that can fail, and parts of the storage that are synced separately.
-//!
-//! stateright has no commands for the last two, so they are encoded as choices with reserved keys. An actor that uses them is
-//! still a valid stateright actor: there, every save may fail and a sync does nothing.
 
 use serde::Serialize;
 use stateright::actor::{Actor, Command, Out};
 
+use super::encoding::ChoiceKey;
 use super::{Rename, Renaming};
-
-/// The key of the choice that ends a save. Its first option is success, and the others are faults.
-#[doc(hidden)]
-pub const SAVE_KEY: &str = "try_save()";
-
-/// A sync closes the choice whose key is this prefix and the name of the part.
-#[doc(hidden)]
-pub const SYNC_PREFIX: &str = "sync() ";
 
 /// Write-ahead saving for handlers that save once, at the end of a step.
 pub trait WriteAhead<A: Actor> {
@@ -48,11 +38,11 @@ pub trait Disk<A: Actor> {
 impl<A: Actor> Disk<A> for Out<A> {
     fn try_save(&mut self, value: A::Storage, event: impl Fn(SaveCompletion<A::Storage>) -> A::Random) {
         let ends = [End::Done, End::Failed, End::InDoubtNotStored, End::InDoubtStored];
-        self.choose_random(SAVE_KEY, ends.map(|end| event(SaveCompletion(end(value.clone())))).into());
+        self.choose_random(ChoiceKey::Save.text(), ends.map(|end| event(SaveCompletion(end(value.clone())))).into());
     }
 
     fn sync(&mut self, part: &str) {
-        self.remove_random([SYNC_PREFIX, part].concat());
+        self.remove_random(ChoiceKey::Sync(part).text());
     }
 }
 

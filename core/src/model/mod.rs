@@ -19,6 +19,7 @@
 //! | `observable` | quantities of a run, for estimates |
 //! | `environment` | network, time and fault budgets; the table of all faults |
 //! | `disk` | saves that can fail; parts of the storage that are synced separately |
+//! | `encoding` | how disk commands and topologies pass through types that have no place for them |
 //! | `symmetry` | members that are interchangeable |
 //! | `values` | for states and messages: a small set of members, and how values are renamed |
 //! | `reduction` | reductions of the search |
@@ -27,6 +28,7 @@ mod actor;
 mod condition;
 mod deviation;
 mod disk;
+pub(crate) mod encoding;
 mod environment;
 mod history;
 mod log_invariant;
@@ -44,13 +46,14 @@ mod values;
 pub use actor::{Datum, Node, ProtocolActor};
 pub use deviation::{Deviation, DeviationCard, Deviations, NoDeviation};
 pub use disk::{Disk, SaveCompletion, SaveOutcome, StoragePart, WriteAhead};
-pub use disk::{SAVE_KEY, SYNC_PREFIX};
+#[doc(hidden)]
+pub use encoding::ChoiceKey;
 pub use environment::{
     Budget, Choosing, Clocks, Crashes, Delay, Environment, FaultOptions, InFlightAcrossSides, InFlightAtCrash, Losses,
     NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, Topology, WithinSteps,
 };
 #[doc(hidden)]
-pub use environment::{FAULTS, Fault, FaultSetting};
+pub use environment::{Defaults, FAULTS, Fault, FaultSetting};
 pub use history::{Cause, Facts, History, Step};
 pub use log_invariant::LogInvariant;
 pub use observable::Measure;
@@ -59,8 +62,8 @@ pub use operations::{Call, CallFact, Operations, Sequential};
 pub use params::{ChoiceParam, Domain, ParamType, ParamValue, Parameter, Params};
 pub use property::{PropertyBuilder, StepPropertyBuilder};
 pub use protocol::{
-    Assumption, Condition, Nodes, NodesStep, Observable, Property, Protocol, ProtocolInfo, Reading, Retransmission,
-    StepCondition, Symmetry, World,
+    Assumption, Awaited, Condition, Nodes, NodesStep, Observable, Property, Protocol, ProtocolInfo, Reading,
+    Retransmission, StepCondition, Symmetry, World,
 };
 pub use reduction::Reductions;
 #[doc(hidden)]
@@ -71,6 +74,7 @@ pub use values::gather::Gather;
 pub use values::ids::Ids;
 pub use values::rename::{Rename, Renaming};
 
+pub use crate::compat::steps::{SAVE_KEY, SYNC_PREFIX};
 pub use crate::refusal::Refusal;
 
 pub use crate::compat::model::*;

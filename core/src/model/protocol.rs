@@ -6,8 +6,8 @@
 use stateright::actor::{Actor, Envelope, Id};
 
 use super::{
-    Cause, Deviation, Deviations, Environment, Facts, History, LogInvariant, NetworkKind, Node, Params, ProtocolActor,
-    Reductions, Renaming, Roster, Step, StoragePart,
+    Cause, Defaults, Deviation, Deviations, Environment, Facts, History, LogInvariant, NetworkKind, Node, Params,
+    ProtocolActor, Reductions, Renaming, Roster, Step, StoragePart,
 };
 use crate::system::{Evidence, Linearization, ObservableCard, PropertyCard};
 
@@ -71,18 +71,34 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// have no connection. `one` has the lower id.
     ///
     /// A crash, a partition or a lost message [closes](crate::cluster#connections) a connection. The notice is never
-    /// lost, and separates the messages of the old connection from those of the next. Connections need the
-    /// [network](Self::network) `Fifo`.
+    /// lost, and separates the messages of the old connection from those of the next. Connections cannot be checked
+    /// on the [network](Self::network) `Duplicating`.
     fn closed(&self, one: Id, other: Id) -> Option<<Self::Actor as Actor>::Msg> {
         None
     }
 
+    /// Whether two nodes talk through a pool of connections, so that their messages arrive in any order even on the
+    /// network `Fifo`. `one` has the lower id.
+    fn has_pool(&self, one: Id, other: Id) -> bool {
+        false
+    }
+
+    /// The nodes whose answer a timer waits for. It is called when a handler sets the timer, and returns none for an
+    /// ordinary timer.
+    ///
+    /// Such a timer fires freely only if the answer cannot come. Otherwise it is an
+    /// [early timeout](crate::cluster#timeouts), a fault with the budget `timeouts`, which is 1 by default. So a retry
+    /// loop needs no counter, and timeouts do not multiply the states of all nodes.
+    const AWAITED: Option<Awaited<Self>> = None;
+
     /// The messages that are retransmitted until they have an effect, if the protocol has no timers for that.
     const RETRANSMISSION: Option<Retransmission<Self>> = None;
 
-    /// The environment that the protocol assumes: its [network](Self::network), no faults, asynchronous time.
+    /// The environment that the protocol assumes: its [network](Self::network), asynchronous time, and no faults
+    /// but one early timeout if timers [wait for answers](Self::AWAITED).
     fn environment(&self) -> Environment {
-        Environment { network: self.network(), ..Environment::default() }
+        Defaults::of_protocol(Self::AWAITED.is_some())
+            .applied_to(Environment { network: self.network(), ..Environment::default() })
     }
 
     /// Refuses an environment in which the verdicts would be wrong. Checks from a catalogue call it.
@@ -225,6 +241,9 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         None
     }
 }
+
+/// The type of [`Protocol::AWAITED`]. It gets the protocol, the id of a node and one of its timers.
+pub type Awaited<P> = fn(&P, Id, &<<P as Protocol>::Actor as Actor>::Timer) -> Vec<Id>;
 
 /// The complete global state, for properties that need more than the history or the nodes.
 pub struct World<'a, P: Protocol> {

@@ -3,7 +3,7 @@
 //! Expanding one state is a chain of lookups that wait for each other, with a hard-to-predict branch between any two.
 //! A loop that does the same lookup for many states has few branches, and its cache misses overlap.
 
-use super::{ActionKind, PropertySet, Successors, Word};
+use super::{ActionKind, PropertySet, StepKind, Successors, Word};
 
 /// The maximum number of states in a [`Batch`], so that a byte indexes them.
 pub(crate) const BATCH_STATES: usize = 1 << u8::BITS;
@@ -16,7 +16,7 @@ pub(crate) type Column = [Word; BATCH_STATES];
 #[repr(align(4))]
 pub(crate) struct BatchStep {
     pub(crate) state_ix: u8,
-    pub(crate) kind: ActionKind,
+    pub(crate) kind: StepKind,
     pub(crate) visible: bool,
     pub(crate) change: Change,
 }
@@ -95,10 +95,10 @@ impl Batch {
 
     /// Adds transitions out of one state.
     pub(crate) fn add(&mut self, state_ix: u8, successors: &Successors) {
-        for successor in successors.iter() {
+        for (successor, kind) in successors.iter().zip(successors.kinds()) {
             let step_ix = self.steps.len() as u32;
             let change = if successor.optional { Change::Optional } else { Change::Something };
-            self.steps.push(BatchStep { state_ix, kind: successor.kind, visible: successor.visible, change });
+            self.steps.push(BatchStep { state_ix, kind, visible: successor.visible, change });
             for &(position, word) in successor.edits {
                 self.edits[position as usize].push(Edit { step_ix, word });
             }

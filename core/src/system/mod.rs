@@ -7,10 +7,8 @@
 //!
 //! This module does not depend on any protocol, network or search.
 
-mod action;
 mod batch;
 mod census;
-mod cut_links;
 mod deadlock;
 mod evidence;
 mod fairness;
@@ -22,6 +20,7 @@ mod observable;
 mod observation;
 mod property;
 mod snapshot;
+mod steps;
 mod successors;
 mod vacuity;
 mod value;
@@ -30,11 +29,9 @@ use std::sync::Arc;
 
 use crate::refusal::Refusal;
 
-pub use action::{Action, ActionKind};
 pub use batch::Batch;
 pub(crate) use batch::{BATCH_STATES, BatchStep, Change, Column, Edit};
 pub use census::{Census, Oversight, Variety};
-pub use cut_links::CutLinks;
 pub use deadlock::is_deadlock;
 pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked};
 pub use evidence::Evidence;
@@ -49,12 +46,16 @@ pub use observation::Observation;
 pub(crate) use property::KnownFindings;
 pub use property::{PropertyCard, PropertyKind, PropertySet, ShowsIn};
 pub use snapshot::{InFlight, NodeSnapshot, Snapshot};
+pub use steps::{Action, ActionKind};
+#[doc(hidden)]
+pub use steps::{Cut, StepKind};
 pub use successors::{Successor, Successors};
 pub use vacuity::Vacuity;
 pub(crate) use value::present;
 pub(crate) use value::{Difference, difference};
 pub use value::{Payload, Value};
 
+pub use crate::compat::steps::CutLinks;
 pub use crate::compat::system::*;
 #[doc(hidden)]
 pub use crate::refusal::Breakdown;

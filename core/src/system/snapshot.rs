@@ -63,7 +63,7 @@ pub struct Snapshot {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ticks: Vec<u8>,
     /// The node names on each side of a partition. Empty and omitted from JSON if there is no partition. For a
-    /// one-way or partial partition, its [`CutLinks`](super::CutLinks).
+    /// one-way or partial partition, `[sender, "->", receiver]` for each direction that is cut.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub sides: Vec<Vec<String>>,
     /// The observer's history, or [`Value::Unit`] if it records nothing.

@@ -1,6 +1,6 @@
 //! The transitions out of one state, as edits of its words.
 
-use super::{ActionKind, PropertySet, Word};
+use super::{ActionKind, PropertySet, StepKind, Word};
 
 /// The transitions out of one state. A reusable buffer: filled by
 /// [`TransitionSystem::successors`](super::TransitionSystem::successors), read by searches.
@@ -20,7 +20,7 @@ pub struct Successors {
 struct Entry {
     /// Where its edits end in `edits`; they start where the previous entry's end.
     end: u32,
-    kind: ActionKind,
+    kind: StepKind,
     visible: bool,
     optional: bool,
 }
@@ -34,7 +34,8 @@ pub struct Successor<'a> {
     /// properties read.
     pub visible: bool,
     /// Whether fairness never requires the step although it is not a fault: it delivers a message that is ignored or
-    /// may have been missed. A run may end if only such steps are enabled. A run that takes one is fair to its instance.
+    /// may have been missed, or it is an [early timeout](crate::cluster#timeouts). A run may end if only such steps
+    /// are enabled. A run that takes one is fair to its instance.
     pub optional: bool,
     /// `(position, new word)`. Each position occurs at most once, and each edit changes its word.
     pub edits: &'a [(u32, Word)],
@@ -100,6 +101,12 @@ impl Successors {
     /// Returns whether a successor was added.
     #[inline]
     pub fn finish_if_edited(&mut self, kind: ActionKind, visible: bool) -> bool {
+        self.finish(kind.into(), visible)
+    }
+
+    /// Like [`finish_if_edited`](Self::finish_if_edited).
+    #[inline]
+    pub(crate) fn finish(&mut self, kind: StepKind, visible: bool) -> bool {
         let edited = !self.unfinished().is_empty();
         if edited {
             self.entries.push(Entry { end: self.edits.len() as u32, kind, visible, optional: false });
@@ -187,7 +194,7 @@ impl Successors {
 
     /// Adds a successor that changes one word.
     #[inline]
-    pub(crate) fn push(&mut self, position: usize, word: Word, kind: ActionKind, visible: bool) {
+    pub(crate) fn push(&mut self, position: usize, word: Word, kind: StepKind, visible: bool) {
         self.edit(position, word);
         self.entries.push(Entry { end: self.edits.len() as u32, kind, visible, optional: false });
     }
@@ -198,9 +205,18 @@ impl Successors {
         &self.edits[..self.finished()]
     }
 
+    /// The kind of one successor.
+    ///
+    /// # Panics
+    /// If `index` is out of range.
+    #[doc(hidden)]
+    pub fn kind(&self, index: usize) -> StepKind {
+        self.entries[index].kind
+    }
+
     /// The kind of each successor.
     #[inline]
-    pub(crate) fn kinds(&self) -> impl Iterator<Item = ActionKind> {
+    pub(crate) fn kinds(&self) -> impl Iterator<Item = StepKind> {
         self.entries.iter().map(|entry| entry.kind)
     }
 
@@ -211,7 +227,7 @@ impl Successors {
         self.entries.iter().map(move |entry| {
             let edits = &self.edits[start..entry.end as usize];
             start = entry.end as usize;
-            Successor { kind: entry.kind, visible: entry.visible, optional: entry.optional, edits }
+            Successor { kind: entry.kind.action_kind(), visible: entry.visible, optional: entry.optional, edits }
         })
     }
 }

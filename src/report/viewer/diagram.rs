@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::words::cut;
 use crate::sort::Arrange;
-use crate::system::{Action, ActionKind, CutLinks, InFlight, Snapshot, Value};
+use crate::system::{Action, ActionKind, Cut, InFlight, Snapshot, StepKind, Value};
 use crate::trace::{Labels, Part, Step};
 
 /// The most characters of a label.
@@ -167,7 +167,11 @@ impl Drawing<'_> {
         let is_own = matches!(step.action.kind(), ActionKind::Timeout | ActionKind::Choose);
         let owner = step.action.place();
         self.diagram.events.push(Event {
-            kind: if step.action.is_failed_save() { "failed-save" } else { step.action.kind().word() },
+            kind: if StepKind::of(&step.action) == StepKind::FailSave {
+                "failed-save"
+            } else {
+                step.action.kind().word()
+            },
             lane,
             label: cut(&label(&self.labels.action(&step.action)), LABEL_CHARS),
             note: cut(self.labels.note(row - 1), LABEL_CHARS),
@@ -236,15 +240,17 @@ impl Drawing<'_> {
 
     fn bands(&mut self, states: &[Snapshot]) {
         for (from, to) in intervals(states, |state| !state.sides.is_empty()) {
-            if let Some(cut) = CutLinks::of(&states[from].sides) {
-                for link in cut.links() {
-                    self.arrow(*link, (from, Some(from)), "cut", None);
+            let sides = match Cut::of(&states[from].sides) {
+                Cut::Links(links) => {
+                    for (sender, receiver) in &links {
+                        self.arrow((sender, receiver), (from, Some(from)), "cut", None);
+                    }
+                    Vec::new()
                 }
-                self.diagram.bands.push(Band { from, to, sides: Vec::new() });
-                continue;
-            }
-            let side = |names: &Vec<String>| names.iter().filter_map(|name| self.lane(name)).collect();
-            let sides = states[from].sides.iter().map(side).collect();
+                Cut::Sides(sides) => {
+                    sides.iter().map(|names| names.iter().filter_map(|name| self.lane(name)).collect()).collect()
+                }
+            };
             self.diagram.bands.push(Band { from, to, sides });
         }
     }
@@ -275,7 +281,7 @@ fn label(action: &Action) -> String {
         Action::Drop { message, .. } => format!("{message} is lost"),
         Action::Corrupt { arrives, .. } => format!("arrives as {arrives}"),
         Action::Timeout { timer, .. } => format!("timeout: {timer}"),
-        Action::Choose { choice, .. } if action.is_failed_save() => format!("save error: {choice}"),
+        Action::Choose { choice, .. } if StepKind::of(action) == StepKind::FailSave => format!("save error: {choice}"),
         Action::Choose { node, .. } => action.subject().split_off(node.len() + 2),
         Action::Restart { .. } => "restarts".to_owned(),
         Action::Resume { .. } => "resumes".to_owned(),
@@ -287,7 +293,7 @@ fn label(action: &Action) -> String {
         Action::CrashWithin { step, .. } => format!("crashes during {step} {}", action.progress()),
         Action::TearSave { .. } => "crashes; part of what it saved is lost".to_owned(),
         Action::Pause { .. } => "pauses".to_owned(),
-        Action::Partition { sides } if CutLinks::of(sides).is_some() => action.subject(),
+        Action::Partition { sides } if matches!(Cut::of(sides), Cut::Links(_)) => action.subject(),
         Action::Partition { sides } => {
             let sides: Vec<String> = sides.iter().map(|side| format!("{{{}}}", side.join(", "))).collect();
             format!("partition {}", sides.join(" | "))

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use serde::Serialize;
 
 use super::words::cut;
-use crate::model::{Budget, Environment, NetworkKind, SAVE_KEY};
-use crate::system::{Action, ActionKind, CutLinks, Explain, InFlight, NodeSnapshot, Snapshot, Successors, Word};
+use crate::model::{Budget, ChoiceKey, Environment, NetworkKind};
+use crate::system::{Action, ActionKind, Cut, Explain, InFlight, NodeSnapshot, Snapshot, Successors, Word};
 use crate::trace::{Labels, Written};
 
 /// The most disabled actions that are listed.
@@ -69,7 +69,7 @@ pub(crate) fn labelled_options(
     let possible = (0..successors.len()).map(|index| {
         let action = system.action(state, index).written();
         let (kind, text) = (action.kind(), labels.action(&action).subject());
-        Possible { index, kind: kind.word(), fault: kind.is_fault(), action, text }
+        Possible { index, kind: kind.word(), fault: successors.kind(index).is_fault(), action, text }
     });
     let possible: Vec<Possible> = possible.collect();
     let taken: BTreeSet<(&str, String)> = possible.iter().map(|one| (one.kind, one.text.clone())).collect();
@@ -141,8 +141,8 @@ impl Rules<'_> {
             return Some(format!("{to} is paused: the message waits"));
         }
         let side = |name: &String| self.snapshot.sides.iter().position(|side| side.contains(name));
-        if let Some(cut) = CutLinks::of(&self.snapshot.sides) {
-            if cut.links().contains(&(&message.from, to)) {
+        if let Cut::Links(links) = Cut::of(&self.snapshot.sides) {
+            if links.contains(&(message.from.clone(), to.clone())) {
                 return Some(format!("The link from {} to {to} is cut", message.from));
             }
         } else if side(&message.from) != side(to) {
@@ -178,7 +178,9 @@ impl Rules<'_> {
             let early = node.ticks.get(ix).filter(|(earliest, _)| *earliest > 0);
             let early = || early.map(|(earliest, _)| format!("Ticks until it may fire: {earliest}"));
             let why = still().or_else(early);
-            let why = why.unwrap_or_else(|| self.otherwise("The timeout would have no effect"));
+            let spent = "The timeout would have no effect, or its answer can still come and no early timeout is left";
+            let idle = if self.is_spent("timeouts") { spent } else { "The timeout would have no effect" };
+            let why = why.unwrap_or_else(|| self.otherwise(idle));
             candidates.push((
                 ActionKind::Timeout,
                 text(Action::Timeout { node: name.clone(), timer: timer.clone() }),
@@ -187,8 +189,8 @@ impl Rules<'_> {
         }
         for (key, options) in &node.choices {
             for (place, option) in options.iter().enumerate() {
-                if key == SAVE_KEY && place > 0 {
-                    let text = choose(Action::FAILED_SAVE_KEY, option.clone());
+                if ChoiceKey::of(key) == ChoiceKey::Save && place > 0 {
+                    let text = text(Action::failed_save(name.clone(), option.clone()));
                     candidates.push((ActionKind::LoseSave, text, still().unwrap_or_else(|| self.cannot_fail(name))));
                     continue;
                 }

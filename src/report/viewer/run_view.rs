@@ -174,7 +174,7 @@ impl RunView {
             diagram,
             calls,
             orders: orders(system, path),
-            steps: taken.into_iter().map(|step| describe_step(step, labels)).collect(),
+            steps: taken.into_iter().enumerate().map(|(ix, step)| describe_step(ix, step, labels)).collect(),
             pool: pool.values,
             states,
             properties,
@@ -213,11 +213,10 @@ impl ContrastView {
     }
 }
 
-fn describe_step(step: Step, labels: &Labels) -> StepView {
-    let kind = step.action.kind();
+fn describe_step(step_ix: usize, step: Step, labels: &Labels) -> StepView {
     StepView {
-        kind: kind.word(),
-        fault: kind.is_fault(),
+        kind: step.action.kind().word(),
+        fault: labels.kind(step_ix, &step.action).is_fault(),
         subject: labels.action(&step.action).subject(),
         sentence: sentence(&step, labels),
         changes: step.changes.into_iter().map(describe_change).collect(),

@@ -1,6 +1,6 @@
 //! Descriptions of steps.
 
-use crate::system::Action;
+use crate::system::{Action, StepKind};
 use crate::trace::{Labels, Step};
 
 /// Truncates a text to one line of `chars_max` characters.
@@ -25,7 +25,7 @@ pub(super) fn sentence(step: &Step, labels: &Labels) -> String {
             format!("{message} from {from} reaches {to} as {arrives}")
         }
         Action::Timeout { node, timer } => format!("a timer of {node} fires: {timer}"),
-        Action::Choose { node, choice, .. } if step.action.is_failed_save() => {
+        Action::Choose { node, choice, .. } if StepKind::of(&step.action) == StepKind::FailSave => {
             format!("a save of {node} returns an error: {choice}")
         }
         // Byzantine models let the receiver choose a forged message under this key.

@@ -8,7 +8,7 @@ use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Entry, Instance};
-use crate::engine::{Decisions, Ended, Finding, Limits, Method, SearchRun, Statistics, StopReason};
+use crate::engine::{Decisions, Ended, Finding, Limits, Method, SearchRun, Statistics, StopReason, Subtotals};
 use crate::model::{NoOpDelivery, Reductions};
 use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::judge::Failure;
@@ -105,6 +105,8 @@ struct SearchRecord {
     graph_cut: Option<Cut>,
     unsound: Option<String>,
     statistics: Statistics,
+    #[serde(default, skip_serializing_if = "Subtotals::is_empty")]
+    subtotals: Subtotals,
 }
 
 impl Record {
@@ -208,8 +210,8 @@ fn replayed(trace: &Trace, entry: &dyn Entry) -> Option<Trace> {
 
 impl SearchRecord {
     fn of(search: &SearchRun) -> Self {
-        let SearchRun { method, ended, answers, graph_cut, unsound, statistics, .. } = search.clone();
-        Self { method, ended, answers, graph_cut: graph_cut.map(Cut), unsound, statistics }
+        let SearchRun { method, ended, answers, graph_cut, unsound, statistics, subtotals, .. } = search.clone();
+        Self { method, ended, answers, graph_cut: graph_cut.map(Cut), unsound, statistics, subtotals }
     }
 
     fn restore(self, is_first: bool, entry: &dyn Entry, instance: &Instance) -> Result<SearchRun, String> {
@@ -219,6 +221,7 @@ impl SearchRecord {
         }
         let system = (!is_first || self.method != Method::Full).then(|| entry.build(&instance)).transpose()?;
         Ok(SearchRun {
+            subtotals: self.subtotals,
             graph_cut: self.graph_cut.map(|Cut(reason)| reason),
             unsound: self.unsound,
             system: system.map(Arc::from),

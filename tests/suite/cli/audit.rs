@@ -98,5 +98,5 @@ fn every_fault_of_a_spec_is_tried_beyond_the_bounds() {
     assert!(faults.len() >= 10, "{error}");
     faults.iter().for_each(|fault| assert!(calm.contains_key(&format!("{fault}=1")), "{fault}"));
     assert_eq!(calm["power_failures=1"], "kept");
-    assert_eq!(tried("torn")["power_failures=1"], "kept", "it replaces the fault that it excludes");
+    assert_eq!(tried("torn")["power_failures=1"], "kept", "it is tried beside a torn save");
 }

@@ -14,9 +14,9 @@ use self::reader::Reader;
 use super::data::{AnyDatum, Data};
 use super::outline::{Declaration, Source};
 use super::{Behaviour, Command, Erased, Input, Kind, NodeView, Outline, Reaction, Reason, StepView, View, WorldView};
-use crate::dynamic::memo::Memoised;
+use crate::dynamic::memo::{Call, Memoised};
 use crate::dynamic::{Effect, Event, Outcome, Term, name};
-use crate::model::{Reductions, Rename, Renaming};
+use crate::model::{ChoiceKey, Reductions, Rename, Renaming};
 use crate::refusal::Refusal;
 use crate::running::caught;
 use crate::store::cast;
@@ -98,6 +98,12 @@ impl Dynamic {
         (self.data.number(Kind::Options, &options), options.len() as u32)
     }
 
+    fn choice(&self, key: &str, options: &[Term]) -> Command {
+        let ((options, option_count), ends_save) =
+            (self.number_options(options.to_vec()), ChoiceKey::of(key) == ChoiceKey::Save);
+        Command::Choose { key: self.data.number_key(key), options, option_count, ends_save }
+    }
+
     fn reader(&self, condition: usize) -> &Reader {
         match self.outline.sources[condition] {
             Source::Property(ix) => &self.properties[ix].1,
@@ -114,8 +120,8 @@ impl Dynamic {
         }
     }
 
-    fn started(&self, node: usize, storage: Option<u32>) -> Arc<Outcome> {
-        or_fail(self.code.step((node, self.disk(storage).cloned(), None)))
+    fn started(&self, node: usize, storage: Option<u32>, restarts: u32) -> Arc<Outcome> {
+        or_fail(self.code.step(node, Call::Start { disk: self.disk(storage).cloned(), restarts }))
     }
 
     fn handled(&self, node: usize, state: u32, input: Option<Input>) -> Arc<Outcome> {
@@ -124,13 +130,14 @@ impl Dynamic {
             (Input::Timer(_), timer) => Event::Timer(timer),
             (Input::Option { .. }, option) => Event::Choice(option),
         });
-        or_fail(self.code.step((node, Some(self.get::<Term>(Kind::State, state).clone()), Some(event))))
+        or_fail(self.code.step(node, Call::Handle { state: self.get::<Term>(Kind::State, state).clone(), event }))
     }
 
     /// What the handler of a step did. A crash has no handler.
     fn outcome(&self, step: &StepView<'_>) -> Option<Arc<Outcome>> {
         match step.reason {
-            Reason::Start | Reason::Restart => Some(self.started(step.node, step.before.storage)),
+            Reason::Start => Some(self.started(step.node, step.before.storage, 0)),
+            Reason::Restart(count) => Some(self.started(step.node, step.before.storage, count)),
             Reason::Input(input) => Some(self.handled(step.node, step.before.state?, Some(input))),
             Reason::Crash => None,
         }
@@ -148,10 +155,15 @@ impl Dynamic {
                 Some(Command::SetTimer { timer: data.number(Kind::Timer, timer), range: range.clone() })
             }
             Effect::CancelTimer(timer) => Some(Command::CancelTimer(data.number(Kind::Timer, timer))),
-            Effect::Choose(key, options) => {
-                let (options, option_count) = self.number_options(options.clone());
-                Some(Command::Choose { key: data.number_key(key), options, option_count })
+            Effect::Await(..) if !self.outline.awaits_answers => {
+                Refusal::new("a timer waits for an answer; add the key `timeouts` to the description of the model")
+                    .raise()
             }
+            Effect::Await(timer, peers) => {
+                Some(Command::Await { timer: data.number(Kind::Timer, timer), peers: peers.clone() })
+            }
+            Effect::Choose(key, options) => Some(self.choice(key, options)),
+            Effect::TrySave(ends) => Some(self.choice(&ChoiceKey::Save.text(), ends)),
             Effect::Record(_) | Effect::Invoke(_) | Effect::Return(_) | Effect::Note(_) => None,
         };
         let commands = outcome.effects.iter().filter_map(command).collect();
@@ -200,6 +212,23 @@ impl Behaviour for Dynamic {
         if is_symmetric {
             add(Declaration::Groups(&self.groups));
         }
+        let declared = &self.code.code.description().0;
+        if declared.timeouts.is_some() {
+            add(Declaration::AwaitsAnswers);
+        }
+        for (other, (role, _)) in self.members.iter().enumerate() {
+            if declared.counts_restarts.iter().any(|counting| counting == role) {
+                add(Declaration::CountsRestarts(other));
+            }
+            for (one, (peer_role, _)) in self.members[..other].iter().enumerate() {
+                if declared.notice(role, peer_role).is_some() {
+                    add(Declaration::Connection(one, other));
+                }
+                if declared.has_pool(role, peer_role) {
+                    add(Declaration::Pool(one, other));
+                }
+            }
+        }
     }
 
     fn data(&self) -> &Data {
@@ -207,7 +236,16 @@ impl Behaviour for Dynamic {
     }
 
     fn start(&self, node: usize, storage: Option<u32>) -> Reaction {
-        self.reaction(node, &self.started(node, storage))
+        self.restart(node, storage, 0)
+    }
+
+    fn restart(&self, node: usize, storage: Option<u32>, restarts: u32) -> Reaction {
+        self.reaction(node, &self.started(node, storage, restarts))
+    }
+
+    fn closed(&self, node: usize, peer: usize) -> Option<u32> {
+        let notice = self.code.code.description().0.notice(self.members[node].0, self.members[peer].0)?;
+        Some(self.number_message(peer, node, notice))
     }
 
     fn react(&self, node: usize, state: u32, input: Input) -> Reaction {

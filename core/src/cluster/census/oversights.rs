@@ -44,7 +44,7 @@ fn without_effect(graphs: &NodeGraphs, sizes: &Sizes) -> impl Iterator<Item = Ov
     let [mut sent, mut handled, mut set, mut fired]: [FxHashSet<u32>; 4] = Default::default();
     for (node, of_node) in sizes.nodes.iter().enumerate() {
         // Notices of closed connections have numbers even if none is sent.
-        let messages = (0..of_node.messages as u32).filter(|message| !graphs.connections().is_notice(node, *message));
+        let messages = (0..of_node.messages as u32).filter(|message| !graphs.is_notice(node, *message));
         sent.extend(messages.map(|message| graphs.message(node, message).message));
         let timers = (0..of_node.states as u32).flat_map(|state| graphs.lists().timers(graphs.state(node, state)));
         set.extend(timers.map(|set| set.timer));

@@ -10,7 +10,7 @@ use crate::cluster::rules::message_of;
 use crate::cluster::steps::read_moves;
 use crate::system::{
     Action, ActionKind, Evidence, Explain, FairInstance, FairInstances, Fairness, PropertyCard, PropertySet, Snapshot,
-    Successors, TransitionSystem, Word,
+    StepKind, Successors, TransitionSystem, Word,
 };
 
 /// With more messages in flight that may be gone, a condition that reads them is assumed to find something.
@@ -54,7 +54,7 @@ impl<'a> Cautious<'a> {
                         Some(reason) => resent(out.len() - 1, *reason),
                         None => out.mark_optional(out.len() - 1),
                     }
-                } else if step.kind == ActionKind::Choose && may_evade(node) {
+                } else if step.kind == StepKind::Choose && may_evade(node) {
                     out.mark_optional(out.len() - 1);
                 }
             }

@@ -9,7 +9,7 @@ use crate::cluster::rules::WHOLE;
 use crate::cluster::steps::{Move, Steps, read_moves};
 use crate::store::Interner;
 use crate::store::table::Table;
-use crate::system::{ActionKind, Fairness, PropertySet, ShowsIn, Successors, Word};
+use crate::system::{Fairness, PropertySet, ShowsIn, StepKind, Successors, Word};
 
 /// A node, and a message by its number among those to the node.
 pub(super) type Receipt = (usize, u32);
@@ -76,7 +76,7 @@ impl<'a> Certainty<'a> {
     /// The message of a step, if the step delivers one that may be gone.
     pub(super) fn maybe_gone(&self, node: usize, word: Word, step: &Move<'_>) -> Option<u32> {
         let words = self.steps.words();
-        let message = (step.kind == ActionKind::Deliver).then(|| words.message_at(node, word, step.number as usize))?;
+        let message = (step.kind == StepKind::Deliver).then(|| words.message_at(node, word, step.number as usize))?;
         self.is_maybe_gone(node, words.state_number(node, word), message).then_some(message)
     }
 
@@ -109,7 +109,7 @@ impl<'a> Certainty<'a> {
             let may_be_gone = |step: &Move<'_>| self.maybe_gone(node, word, step).is_some();
             OfWord {
                 may_miss: row().any(|step| may_be_gone(&step)),
-                may_evade: row().any(|step| step.kind == ActionKind::Choose && self.only_sends(word, &step)),
+                may_evade: row().any(|step| step.kind == StepKind::Choose && self.only_sends(word, &step)),
                 surely_changes: row().any(|step| self.steps.changes_for_free(node, word, &step) && !may_be_gone(&step)),
             }
         })
@@ -159,10 +159,10 @@ impl<'a> Certainty<'a> {
         let mut answers: IndexMap<Receipt, &Move<'a>, FxBuildHasher> = IndexMap::default();
         for (node, step) in &hidden {
             let (node, word) = (*node, state[*node]);
-            if step.kind == ActionKind::Timeout && timers_fire {
+            if step.kind == StepKind::Timeout && timers_fire {
                 let timer = graphs.lists().timers(words.state(node, word))[step.number as usize].timer;
                 send(&mut resent, step, self.reasons.intern(Reason::Timer(node, timer)));
-            } else if step.kind == ActionKind::Deliver {
+            } else if step.kind == StepKind::Deliver {
                 let message = words.message_at(node, word, step.number as usize);
                 answers.insert((node, message), step);
                 if self.steps.is_retransmitted(state, node, message) {

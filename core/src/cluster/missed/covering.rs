@@ -15,7 +15,7 @@ use crate::cluster::any::AnyCluster;
 use crate::cluster::rules::{message_of, with_message};
 use crate::cluster::steps::{Delivery, Move, read_moves};
 use crate::store::table::Table;
-use crate::system::{ActionKind, PropertySet, Successors, TransitionSystem, Word, deadlocked};
+use crate::system::{PropertySet, StepKind, Successors, TransitionSystem, Word, deadlocked};
 
 /// States that are expanded between two checks of the limits.
 const ROUND_STATES: usize = 1 << 12;
@@ -131,7 +131,7 @@ impl Arrivals<'_> {
 }
 
 fn is_silent(step: &Move<'_>) -> bool {
-    step.kind == ActionKind::Deliver && step.delivery == Delivery::Ignored
+    step.kind == StepKind::Deliver && step.delivery == Delivery::Ignored
 }
 
 /// The states that no other covers, and a queue of those that are not expanded yet.

@@ -94,7 +94,7 @@ impl Seen {
         for word in 0..words.count(node) as u32 {
             let (state, inbox) = (words.state_number(node, word), words.inbox(node, word));
             if words.graphs().state(node, state).is_going() {
-                let places = words.rules().inbox().deliverable(inbox, |message| words.graphs().sender(node, message));
+                let places = words.rules().inbox().deliverable(inbox, |message| words.graphs().channel(node, message));
                 for message in places.map(|place| message_of(inbox[place])).filter(|it| known.insert((state, *it))) {
                     self.add_delivery(words, node, state, message);
                 }

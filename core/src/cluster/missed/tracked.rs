@@ -11,7 +11,7 @@ use crate::cluster::nodes::NodeGraphs;
 use crate::cluster::rules::Messages;
 use crate::cluster::steps::{Move, read_moves};
 use crate::sort::Arrange;
-use crate::system::{ActionKind, Fairness, Successors, Word};
+use crate::system::{Fairness, StepKind, Successors, Word};
 
 /// The messages that matter in the states where a cautious violation ends.
 #[derive(Default)]
@@ -50,7 +50,7 @@ impl Tracked {
             if let Some(request) = in_doubt(node, &step) {
                 self.answers.extend(certainty.sent(&step).map(|answer| (request, answer)));
             }
-            if is_strong || fairness.is_some() && step.kind == ActionKind::Choose {
+            if is_strong || fairness.is_some() && step.kind == StepKind::Choose {
                 needed.extend(certainty.sent(&step));
             }
         }

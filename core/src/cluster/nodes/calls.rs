@@ -129,7 +129,7 @@ impl NodeGraphs {
         };
         match call.event {
             NodeEvent::Start | NodeEvent::Restart => {
-                let start = || self.behaviour.start(call.node, call.before.storage);
+                let start = || self.behaviour.restart(call.node, call.before.storage, call.before.restarts);
                 after.life = handled(running::starting(call.event == NodeEvent::Restart, start));
             }
             NodeEvent::Deliver(_) | NodeEvent::Timeout(_) | NodeEvent::Choose(_) => {
@@ -142,8 +142,8 @@ impl NodeGraphs {
                 after.life = handled(reaction);
                 self.take(call, &mut after);
             }
-            NodeEvent::Crash | NodeEvent::LoseSave(_) | NodeEvent::TearSave(_) => {
-                after = self.crashed(&call.before, call.event);
+            NodeEvent::Crash | NodeEvent::LoseSave(_) | NodeEvent::Damage(_) => {
+                after = self.crashed(call.node, &call.before, call.event);
             }
             NodeEvent::Interrupted(_) => unreachable!("a part of a step is carried out by itself"),
             NodeEvent::Pause => after.pace = Pace::Paused { left: self.rules.longest_pause() },
@@ -151,6 +151,7 @@ impl NodeGraphs {
                 after.pace = if self.rules.longest_pause().is_some() { Pace::Resumed } else { Pace::Going }
             }
             NodeEvent::Tick(passing) => self.tick_node(call.node, passing, &mut after),
+            NodeEvent::Unanswered(peer) => self.stop_awaiting(peer as usize, &mut after),
         }
         Act { after, commands }
     }
@@ -179,8 +180,8 @@ impl NodeGraphs {
                 }
                 after.choices = self.lists.number_choices(&choices);
             }
-            Start | Crash | LoseSave(_) | TearSave(_) | Restart | Pause | Resume | Tick(_) | Interrupted(_)
-            | Deliver(_) => {}
+            Start | Crash | LoseSave(_) | Damage(_) | Restart | Pause | Resume | Tick(_) | Interrupted(_)
+            | Unanswered(_) | Deliver(_) => {}
         }
     }
 
@@ -203,21 +204,33 @@ impl NodeGraphs {
             match *command {
                 Command::Send { message, .. } => sent.push(message),
                 Command::SetTimer { timer, ref range } => {
-                    let set = SetTimer { timer, span: Span::of(self.rules.environment().timing(), range) };
+                    let span = Span::of(self.rules.environment().timing(), range);
+                    let set = SetTimer { timer, span, awaited: Lists::EMPTY };
                     let compare = |one, other| self.behaviour.compare(Kind::Timer, one, other);
                     set_timer(timers.get_or_insert_with(|| set_before(after)), set, compare);
+                }
+                Command::Await { timer, ref peers } => {
+                    let timers = timers.get_or_insert_with(|| set_before(after));
+                    if let Some(set) = timers.iter_mut().find(|set| set.timer == timer) {
+                        // No answer comes from a node that does not exist.
+                        let waits =
+                            self.rules.targets().awaiting[node] && peers.iter().all(|it| *it < self.nodes.len());
+                        set.awaited = if waits { self.lists.number_awaited(peers.clone()) } else { Lists::EMPTY };
+                    }
                 }
                 Command::CancelTimer(timer) => {
                     timers.get_or_insert_with(|| set_before(after)).retain(|other| other.timer != timer);
                 }
-                Command::Choose { key, options, option_count: option_count @ 1.. }
+                Command::Choose { key, options, option_count: option_count @ 1.., ends_save }
                     if choices.is_none() && after.choices == Lists::EMPTY =>
                 {
-                    after.choices = self.lists.number_single(OpenChoice { key, options, option_count });
+                    after.choices = self.lists.number_single(OpenChoice { key, options, option_count, ends_save });
                 }
-                Command::Choose { key, options, option_count } => {
+                Command::Choose { key, options, option_count, ends_save } => {
                     let choices = choices.get_or_insert_with(|| open_before(after));
-                    choose(choices, OpenChoice { key, options, option_count }, |key| self.behaviour.data().key(key));
+                    choose(choices, OpenChoice { key, options, option_count, ends_save }, |key| {
+                        self.behaviour.data().key(key)
+                    });
                 }
                 Command::Save(_) | Command::Sync(_) => self.write(node, after, command),
             }
@@ -229,6 +242,14 @@ impl NodeGraphs {
             after.choices = self.lists.number_choices(&choices);
         }
         sent
+    }
+
+    fn stop_awaiting(&self, peer: usize, after: &mut NodeState) {
+        let mut timers = Timers::from_slice(self.lists.timers(after));
+        for set in timers.iter_mut().filter(|set| self.lists.awaited(set).contains(&peer)) {
+            set.awaited = Lists::EMPTY;
+        }
+        after.timers = self.lists.number_timers(&timers);
     }
 
     fn tick_node(&self, node: usize, passing: Passing, after: &mut NodeState) {
@@ -276,11 +297,11 @@ impl NodeGraphs {
     pub(crate) fn reason(&self, call: &NodeCall) -> Option<Reason> {
         match call.event {
             NodeEvent::Start => Some(Reason::Start),
-            NodeEvent::Crash | NodeEvent::LoseSave(_) | NodeEvent::TearSave(_) | NodeEvent::Interrupted(_) => {
+            NodeEvent::Crash | NodeEvent::LoseSave(_) | NodeEvent::Damage(_) | NodeEvent::Interrupted(_) => {
                 Some(Reason::Crash)
             }
-            NodeEvent::Restart => Some(Reason::Restart),
-            NodeEvent::Pause | NodeEvent::Resume | NodeEvent::Tick(_) => None,
+            NodeEvent::Restart => Some(Reason::Restart(call.before.restarts)),
+            NodeEvent::Pause | NodeEvent::Resume | NodeEvent::Tick(_) | NodeEvent::Unanswered(_) => None,
             NodeEvent::Deliver(_) | NodeEvent::Timeout(_) | NodeEvent::Choose(_) => self.input(call).map(Reason::Input),
         }
     }
@@ -294,7 +315,8 @@ impl NodeGraphs {
                 let (choice, place) = self.lists.option(&call.before, place).expect("the option index is in range");
                 Some(Input::Option { options: choice.options, place })
             }
-            Start | Crash | LoseSave(_) | TearSave(_) | Restart | Pause | Resume | Interrupted(_) | Tick(_) => None,
+            Start | Crash | LoseSave(_) | Damage(_) | Restart | Pause | Resume | Interrupted(_) | Tick(_)
+            | Unanswered(_) => None,
         }
     }
 
@@ -342,7 +364,7 @@ impl NodeGraphs {
                 format!("the choice {}", self.behaviour.text(Kind::Options, option))
             }
             Some(Reason::Start) => "the start".to_owned(),
-            Some(Reason::Restart) => "a restart".to_owned(),
+            Some(Reason::Restart(_)) => "a restart".to_owned(),
             Some(Reason::Crash) => "a crash".to_owned(),
             None => "a tick".to_owned(),
         }

@@ -72,7 +72,10 @@ impl NodeGraphs {
         let choices = self.lists.choices(node);
         let options =
             choices.iter().map(|open| (self.behaviour.data().key(open.key), self.datum(Kind::Options, open.options)));
-        sum(&Summed {
+        let unsynced = self.lists.unsynced(node).iter().copied().map(Some);
+        let at_risk: Vec<Option<u32>> = self.lists.loose_saves(node).iter().copied().chain(unsynced).collect();
+        let awaited: Vec<&[usize]> = timers.clone().map(|set| self.lists.awaited(set)).collect();
+        let summed = sum(&Summed {
             life: match node.life {
                 Life::Up(state) => SummedLife::Up(self.datum(Kind::State, state)),
                 Life::Down => SummedLife::Down,
@@ -80,14 +83,17 @@ impl NodeGraphs {
             },
             pace: node.pace,
             storage: stored(node.storage),
-            last_save: match self.lists.loose_saves(node) {
+            last_save: match &at_risk[..] {
                 [] => SummedSave::Safe,
                 [before] => SummedSave::Loose { before: stored(*before) },
                 several => SummedSave::Several(several.iter().map(|before| stored(*before)).collect()),
             },
             timers: timers.map(|set| (self.datum(Kind::Timer, set.timer), set.span)).collect(),
             choices: (!choices.is_empty()).then(|| options.collect()),
-        })
+        });
+        // A state without these parts keeps the sum that checkpoints have for it.
+        let is_plain = node.restarts == 0 && awaited.iter().all(|peers| peers.is_empty());
+        if is_plain { summed } else { sum(&(summed, node.restarts, awaited)) }
     }
 
     /// The sum over all distinct states, messages, timers, choices, saves, facts and histories. It does not depend on

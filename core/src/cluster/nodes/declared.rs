@@ -16,15 +16,23 @@ use crate::system::Word;
 impl NodeGraphs {
     /// A node state with the members renamed: `images[n]` is the new id of member `n`.
     pub(crate) fn renamed_state(&self, node: &NodeState, images: &[u8]) -> NodeState {
-        self.translated_state(self, node, &|kind, number| self.behaviour.rename(kind, number, images))
+        self.translated_state(self, node, &|kind, number| self.behaviour.rename(kind, number, images), images)
     }
 
-    /// A node state of `from` in the lists here, with `translate` applied to each of its values.
-    fn translated_state(&self, from: &Self, node: &NodeState, translate: &dyn Fn(Kind, u32) -> u32) -> NodeState {
+    /// A node state of `from` in the lists here, with `translate` applied to each of its values, and `images` to its ids.
+    fn translated_state(
+        &self,
+        from: &Self,
+        node: &NodeState,
+        translate: &dyn Fn(Kind, u32) -> u32,
+        images: &[u8],
+    ) -> NodeState {
+        let image = |peer: &usize| images.get(*peer).map_or(*peer, |image| usize::from(*image));
         let stored = |storage: Option<u32>| storage.map(|storage| translate(Kind::Storage, storage));
         let mut timers = Timers::new();
         for set in from.lists.timers(node) {
-            let set = SetTimer { timer: translate(Kind::Timer, set.timer), ..*set };
+            let awaited = self.lists.number_awaited(from.lists.awaited(set).iter().map(image).collect());
+            let set = SetTimer { timer: translate(Kind::Timer, set.timer), span: set.span, awaited };
             set_timer(&mut timers, set, |one, other| self.behaviour.compare(Kind::Timer, one, other));
         }
         let choice = |open: &OpenChoice| OpenChoice {
@@ -34,6 +42,7 @@ impl NodeGraphs {
         };
         let choices: Vec<OpenChoice> = from.lists.choices(node).iter().map(choice).collect();
         let loose_saves: Vec<Option<u32>> = from.lists.loose_saves(node).iter().map(|before| stored(*before)).collect();
+        let unsynced: Vec<u32> = from.lists.unsynced(node).iter().map(|it| translate(Kind::Storage, *it)).collect();
         NodeState {
             life: match node.life {
                 Life::Up(state) => Life::Up(translate(Kind::State, state)),
@@ -43,6 +52,8 @@ impl NodeGraphs {
             pace: node.pace,
             storage: stored(node.storage),
             loose_saves: self.lists.number_loose_saves(&loose_saves),
+            unsynced: self.lists.number_unsynced(&unsynced),
+            restarts: node.restarts,
             timers: self.lists.number_timers(&timers),
             choices: self.lists.number_choices(&choices),
         }
@@ -55,7 +66,7 @@ impl NodeGraphs {
 
     pub(crate) fn import_state(&self, from: &Self, node: usize, state: u32) -> u32 {
         let import = |kind, number| self.import_value(from, kind, number);
-        self.nodes[node].states.intern(self.translated_state(from, from.state(node, state), &import))
+        self.nodes[node].states.intern(self.translated_state(from, from.state(node, state), &import, &[]))
     }
 
     pub(crate) fn import_message(&self, from: &Self, node: usize, message: u32) -> u32 {

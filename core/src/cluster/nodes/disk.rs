@@ -1,31 +1,38 @@
 //! What a crash leaves of the storage, saves that fail, and writes that a power failure loses.
-//!
-//! A node that power failures may hit has another list in `loose_saves`: every storage that a power failure may leave,
-//! except the current one. A power failure is then a crash that tears the storage to one of them.
 
 use indexmap::IndexSet;
 use smallvec::SmallVec;
 
 use super::NodeGraphs;
 use super::calls::NodeCall;
-use super::event::NodeEvent;
+use super::event::{Crash, NodeEvent};
 use super::state::NodeState;
 use crate::behaviour::Command;
-use crate::cluster::rules::FAILED_SAVE;
-use crate::model::SAVE_KEY;
-use crate::system::ActionKind;
+use crate::model::Budget;
+use crate::system::StepKind;
 
 /// Limit on the storages that one power failure may leave.
 const UNSYNCED_MAX: usize = 1 << 10;
 
+/// With unlimited crashes, the number of a restart begins again after this one.
+const RESTARTS_MAX: u32 = 4;
+
+/// A crash that leaves something else than the last save, or an earlier one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Damage {
+    /// A torn save or a power failure.
+    pub(crate) kind: StepKind,
+    pub(crate) storage: u32,
+}
+
 impl NodeGraphs {
-    /// The kind and number of the step that takes an option. `None` if it is a failure that may not hit this node.
-    pub(crate) fn choice_step(&self, node: usize, state: &NodeState, option: u32) -> Option<(ActionKind, u32)> {
+    /// The kind of the step that takes an option. `None` if it is a failure that may not hit this node.
+    pub(crate) fn kind_of_option(&self, node: usize, state: &NodeState, option: u32) -> Option<StepKind> {
         let (choice, place) = self.lists.option(state, option)?;
-        if place > 0 && self.behaviour.data().key(choice.key) == SAVE_KEY {
-            self.rules.targets().failing_saves[node].then_some((ActionKind::LoseSave, FAILED_SAVE + option))
+        if choice.ends_save && place > 0 {
+            self.rules.targets().failing_saves[node].then_some(StepKind::FailSave)
         } else {
-            Some((ActionKind::Choose, option))
+            Some(StepKind::Choose)
         }
     }
 
@@ -38,12 +45,12 @@ impl NodeGraphs {
         match (command, state.storage) {
             (Command::Save(saved), _) => {
                 if loses_power {
-                    state.loose_saves = self.number_unsynced(&self.after_save(state, *saved));
+                    state.unsynced = self.number_unsynced(&self.after_save(state, *saved));
                 }
                 state.storage = Some(*saved);
             }
             (Command::Sync(part), Some(current)) if loses_power => {
-                state.loose_saves = self.number_unsynced(&self.after_sync(state, current, part));
+                state.unsynced = self.number_unsynced(&self.after_sync(state, current, part));
             }
             _ => {}
         }
@@ -51,7 +58,8 @@ impl NodeGraphs {
 
     /// Every combination of the values that the parts have had since their syncs, starting with `saved`.
     fn after_save(&self, before: &NodeState, saved: u32) -> IndexSet<u32> {
-        let earlier = [&[before.storage], self.lists.loose_saves(before)].concat();
+        let others = self.lists.unsynced(before).iter().copied().map(Some);
+        let earlier: Vec<Option<u32>> = std::iter::once(before.storage).chain(others).collect();
         let mut storages = IndexSet::from([saved]);
         for part in 0..self.behaviour.outline().storage_parts.len() {
             let versions: IndexSet<u32> =
@@ -74,43 +82,45 @@ impl NodeGraphs {
         let Some(part) = parts.iter().position(|part| *part == name) else {
             panic!("`sync` names unknown part `{name}`; the parts of the storage are {}", parts.join(", "));
         };
-        let others = self.lists.loose_saves(before).iter().flatten();
+        let others = self.lists.unsynced(before).iter();
         std::iter::once(current).chain(others.map(|to| self.behaviour.copy_part(part, Some(current), *to))).collect()
     }
 
     fn number_unsynced(&self, storages: &IndexSet<u32>) -> u32 {
-        let others: Vec<Option<u32>> = storages.iter().skip(1).copied().map(Some).collect();
-        self.lists.number_loose_saves(&others)
+        self.lists.number_unsynced(&storages.iter().skip(1).copied().collect::<Vec<_>>())
     }
 
-    /// The node after a crash, which may lose or tear a save.
-    pub(super) fn crashed(&self, node: &NodeState, event: NodeEvent) -> NodeState {
-        let storage = match event {
-            NodeEvent::LoseSave(earlier) => self.lists.loose_saves(node)[earlier as usize],
-            NodeEvent::TearSave(rest) => Some(self.torn(node)[rest as usize]),
+    /// The node after a crash. What a fault of the disk leaves is durable.
+    pub(super) fn crashed(&self, node: usize, state: &NodeState, event: NodeEvent) -> NodeState {
+        let down = match event {
+            NodeEvent::LoseSave(earlier) => NodeState::down(self.lists.loose_saves(state)[earlier as usize]),
+            NodeEvent::Damage(place) => NodeState::down(Some(self.damages(node, state)[place as usize].storage)),
             // Unsynced writes survive the process, and a later power failure may still lose them.
-            _ if self.rules.targets().has_power_failures => {
-                return NodeState { loose_saves: node.loose_saves, ..NodeState::down(node.storage) };
-            }
-            _ => node.storage,
+            _ => NodeState { unsynced: state.unsynced, ..NodeState::down(state.storage) },
         };
-        NodeState::down(storage)
+        let restarts = match self.rules.environment().crashes.total {
+            _ if !self.behaviour.outline().counting_restarts.contains(&node) => 0,
+            Budget::Unlimited => state.restarts % RESTARTS_MAX + 1,
+            Budget::AtMost(_) => state.restarts + 1,
+        };
+        NodeState { restarts, ..down }
     }
 
-    /// What the storage may hold after a crash that tears the last save, or after a power failure, each once.
-    pub(crate) fn torn(&self, node: &NodeState) -> Vec<u32> {
-        if self.rules.targets().has_power_failures {
-            return self.lists.loose_saves(node).iter().flatten().copied().collect();
-        }
-        let mut torn = Vec::new();
-        if let (Some(before), Some(saved)) = (self.lists.loose_saves(node).first(), node.storage) {
-            for rest in self.behaviour.tear(*before, saved) {
-                if rest != saved && !torn.contains(&rest) {
-                    torn.push(rest);
+    /// What a torn save may leave, each storage once, and then what a power failure may.
+    pub(crate) fn damages(&self, node: usize, state: &NodeState) -> Vec<Damage> {
+        let mut damages = Vec::new();
+        let last_save = self.lists.loose_saves(state).first().zip(state.storage);
+        if let Some((before, saved)) = last_save.filter(|_| self.rules.targets().tearing_saves[node]) {
+            for storage in self.behaviour.tear(*before, saved) {
+                let damage = Damage { kind: StepKind::TearSave, storage };
+                if storage != saved && !damages.contains(&damage) {
+                    damages.push(damage);
                 }
             }
         }
-        torn
+        let unsynced = self.lists.unsynced(state).iter();
+        damages.extend(unsynced.map(|&storage| Damage { kind: StepKind::PowerFailure, storage }));
+        damages
     }
 
     /// Records the previous storage after a save, if a crash may undo it.
@@ -127,14 +137,14 @@ impl NodeGraphs {
     }
 
     /// The crashes of a node in this state, with what they do to its last saves.
-    pub(crate) fn crash_events(&self, node: usize, state: &NodeState) -> SmallVec<[NodeEvent; 4]> {
-        let mut events = SmallVec::from_slice(&[NodeEvent::Crash]);
+    pub(crate) fn crashes(&self, node: usize, state: &NodeState) -> SmallVec<[Crash; 4]> {
+        let mut crashes = SmallVec::from_slice(&[Crash { kind: StepKind::Crash, number: 0 }]);
         if self.rules.targets().losing_saves[node] {
-            events.extend((0..self.lists.loose_saves(state).len() as u32).map(NodeEvent::LoseSave));
+            let lost = 0..self.lists.loose_saves(state).len() as u32;
+            crashes.extend(lost.map(|number| Crash { kind: StepKind::LoseSave, number }));
         }
-        if self.rules.targets().tearing_saves[node] {
-            events.extend((0..self.torn(state).len() as u32).map(NodeEvent::TearSave));
-        }
-        events
+        let damages = (0..).zip(self.damages(node, state));
+        crashes.extend(damages.map(|(number, damage)| Crash { kind: damage.kind, number }));
+        crashes
     }
 }

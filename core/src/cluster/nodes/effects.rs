@@ -11,7 +11,6 @@ use super::event::NodeEvent;
 use super::graph::{Effect, Sent};
 use super::journal::Logged;
 use super::state::NodeState;
-use crate::model::NetworkKind;
 use crate::system::Word;
 
 /// Without caching, running every handler twice would cost a fifth of the search, so only one state in this many is
@@ -109,7 +108,7 @@ impl NodeGraphs {
             if bundle.is_empty() {
                 continue;
             }
-            if self.rules.inbox().kind != NetworkKind::Fifo {
+            if !self.rules.has_channels() {
                 bundle.sort_unstable();
             }
             sends.push((receiver as u32, self.nodes[receiver].bundles.intern(bundle.into_boxed_slice())));
@@ -141,6 +140,7 @@ impl NodeGraphs {
     /// Whether the state records that a message has arrived, even if it has had no effect.
     pub(crate) fn is_consumed(&self, node: usize, message: u32) -> bool {
         match self.rules.tracked() {
+            _ if self.is_on_connection(node, message) => true,
             Some(tracked) => tracked[node].contains(&self.message(node, message).message),
             None => self.rules.environment().consumes_no_ops(),
         }

@@ -2,7 +2,7 @@
 
 use crate::cluster::rules::Passing;
 use crate::running::Handler;
-use crate::system::ActionKind;
+use crate::system::StepKind;
 
 /// An event at one node. A message is identified by its number among those ever sent to the node. A timer or option is
 /// identified by its index in the node state.
@@ -12,8 +12,8 @@ pub(crate) enum NodeEvent {
     Crash,
     /// A crash that loses the last save and this many before it.
     LoseSave(u32),
-    /// An index into the result of [`tear`](crate::model::Protocol::tear).
-    TearSave(u32),
+    /// A torn save or a power failure, by its index among the [damages](super::NodeGraphs::damages) of the node.
+    Damage(u32),
     Restart,
     Pause,
     Resume,
@@ -23,6 +23,8 @@ pub(crate) enum NodeEvent {
     Choose(u32),
     /// A crash within a step, by number among those of the node.
     Interrupted(u32),
+    /// The answer of this node may never come, so the timers that wait for it become ordinary ones.
+    Unanswered(u32),
 }
 
 const TAG_SHIFT: u32 = 28;
@@ -41,31 +43,15 @@ impl NodeEvent {
             Self::Crash => (4, 0),
             Self::Restart => (5, 0),
             Self::LoseSave(earlier) => (6, earlier),
-            Self::TearSave(rest) => (7, rest),
+            Self::Damage(rest) => (7, rest),
             Self::Pause => (8, 0),
             Self::Resume => (9, 0),
             Self::Tick(passing) => (10, passing.code()),
             Self::Interrupted(number) => (11, number),
+            Self::Unanswered(peer) => (12, peer),
         };
         assert!(number < 1 << TAG_SHIFT, "fewer than 2^28 distinct messages to one node");
         tag << TAG_SHIFT | number
-    }
-
-    /// Kind and number of a step that a node takes without a message.
-    pub(crate) fn own_step(self) -> (ActionKind, u32) {
-        match self {
-            Self::Timeout(timer) => (ActionKind::Timeout, timer),
-            Self::Choose(option) => (ActionKind::Choose, option),
-            Self::Crash => (ActionKind::Crash, 0),
-            Self::LoseSave(earlier) => (ActionKind::LoseSave, earlier),
-            Self::TearSave(rest) => (ActionKind::TearSave, rest),
-            Self::Restart | Self::Start => (ActionKind::Restart, 0),
-            Self::Pause => (ActionKind::Pause, 0),
-            Self::Resume => (ActionKind::Resume, 0),
-            Self::Deliver(_) => unreachable!("a delivery takes a message"),
-            Self::Tick(_) => unreachable!("a tick is a global step"),
-            Self::Interrupted(_) => unreachable!("a crash within a step is known by that step"),
-        }
     }
 
     /// Whether a handler of the protocol runs for it.
@@ -81,7 +67,9 @@ impl NodeEvent {
             Deliver(_) => Handler::OnMsg,
             Timeout(_) => Handler::OnTimeout,
             Choose(_) => Handler::OnRandom,
-            Crash | LoseSave(_) | TearSave(_) | Pause | Resume | Tick(_) | Interrupted(_) => Handler::Other,
+            Crash | LoseSave(_) | Damage(_) | Pause | Resume | Tick(_) | Interrupted(_) | Unanswered(_) => {
+                Handler::Other
+            }
         }
     }
 
@@ -96,13 +84,31 @@ impl NodeEvent {
             4 => Self::Crash,
             5 => Self::Restart,
             6 => Self::LoseSave(number),
-            7 => Self::TearSave(number),
+            7 => Self::Damage(number),
             8 => Self::Pause,
             9 => Self::Resume,
             10 => Self::Tick(Passing::from_code(number)?),
             11 => Self::Interrupted(number),
+            12 => Self::Unanswered(number),
             _ => return None,
         })
+    }
+}
+
+/// A crash of a node: the kind and the number of its step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Crash {
+    pub(crate) kind: StepKind,
+    pub(crate) number: u32,
+}
+
+impl Crash {
+    pub(crate) fn event(self) -> NodeEvent {
+        match self.kind {
+            StepKind::LoseSave => NodeEvent::LoseSave(self.number),
+            StepKind::TearSave | StepKind::PowerFailure => NodeEvent::Damage(self.number),
+            _ => NodeEvent::Crash,
+        }
     }
 }
 
@@ -118,7 +124,8 @@ mod tests {
             NodeEvent::LoseSave(0),
             NodeEvent::LoseSave(1),
             NodeEvent::Interrupted(7),
-            NodeEvent::TearSave(7),
+            NodeEvent::Damage(7),
+            NodeEvent::Unanswered(7),
             NodeEvent::Restart,
             NodeEvent::Pause,
             NodeEvent::Resume,

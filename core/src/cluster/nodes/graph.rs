@@ -2,6 +2,7 @@
 
 use std::sync::atomic::AtomicBool;
 
+use super::event::Crash;
 use super::state::NodeStates;
 use crate::cluster::rules::Inbox;
 use crate::store::memo::PairMemo;
@@ -21,7 +22,7 @@ pub(super) struct NodeGraph {
     pub(super) interrupted: PairInterner,
     /// (state, event) -> the number, in `crashes`, of the crashes that may come within the step.
     pub(super) crashes_within: PairMemo,
-    pub(super) crashes: Interner<Inbox>,
+    pub(super) crashes: Interner<Box<[Crash]>>,
     /// (state, event) -> whether a crash may come before the first effect of the step.
     pub(super) interruptible: PairMemo,
     /// (actor state of the sender, message) -> whether the sender retransmits it.

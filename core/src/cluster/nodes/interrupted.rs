@@ -14,7 +14,7 @@
 
 use super::NodeGraphs;
 use super::calls::{Act, CallResult, NodeCall};
-use super::event::NodeEvent;
+use super::event::{Crash, NodeEvent};
 use super::state::NodeState;
 use crate::behaviour::Command;
 use crate::model::WithinSteps;
@@ -31,7 +31,7 @@ struct Interruption {
     /// The messages that it has sent, in order.
     sent: Vec<u32>,
     /// The crash: it may lose or tear a save.
-    end: NodeEvent,
+    end: Crash,
 }
 
 /// A non-empty proper subset of the effects of a step.
@@ -120,7 +120,7 @@ fn choices(sends: &Sends) -> Vec<Vec<u32>> {
 impl NodeGraphs {
     /// The ways to crash within a step.
     fn interruptions(&self, call: &NodeCall) -> Vec<Interruption> {
-        let points = self.rules.environment().within_steps();
+        let points = self.rules.within_steps();
         let Act { after, commands } = self.handle(call);
         let mut interruptions = Vec::new();
         let write = |state: &mut NodeState, command: &Command| self.write(call.node, state, command);
@@ -128,10 +128,10 @@ impl NodeGraphs {
             let life = if has_saved_all || !call.before.is_up() { after.life } else { call.before.life };
             let mut at_crash = NodeState { life, ..stored };
             self.note_save(call, &mut at_crash);
-            for end in self.crash_events(call.node, &at_crash) {
-                let down = self.crashed(&at_crash, end);
+            for end in self.crashes(call.node, &at_crash) {
+                let down = self.crashed(call.node, &at_crash, end.event());
                 let has_other_unsynced =
-                    down.loose_saves != call.before.loose_saves && !self.lists.loose_saves(&down).is_empty();
+                    down.unsynced != call.before.unsynced && !self.lists.unsynced(&down).is_empty();
                 // A crash before the step would do the same.
                 let is_nothing = sent.is_empty() && down.storage == call.before.storage && !has_other_unsynced;
                 if !is_nothing {
@@ -143,7 +143,7 @@ impl NodeGraphs {
     }
 
     fn interrupt(&self, call: &NodeCall, Interruption { at_crash, sent, end }: Interruption) -> CallResult {
-        let after = self.crashed(&at_crash, end);
+        let after = self.crashed(call.node, &at_crash, end.event());
         let outcome = CallResult { after, sent, facts: None, at_crash: Some(at_crash.view()) };
         CallResult { facts: self.observe(call, &outcome), ..outcome }
     }
@@ -175,7 +175,7 @@ impl NodeGraphs {
                 let mut written = after;
                 self.write(node, &mut written, command);
                 let sends = matches!(command, Command::Send { .. });
-                written != after || sends && self.rules.environment().within_steps() == WithinSteps::Messages
+                written != after || sends && self.rules.within_steps() == WithinSteps::Messages
             })
         };
         let compute = || {
@@ -185,15 +185,15 @@ impl NodeGraphs {
         graph.interruptible.get_or_compute(state, event.code(), compute) != 0
     }
 
-    /// The crashes that may come within the step that an event of `node` begins, each by the code of its event.
-    pub(crate) fn crashes_within(&self, node: usize, state: u32, event: NodeEvent) -> Vec<u32> {
+    /// The crashes that may come within the step that an event of `node` begins.
+    pub(crate) fn crashes_within(&self, node: usize, state: u32, event: NodeEvent) -> Vec<Crash> {
         let graph = &self.nodes[node];
         let compute = || {
             let call = self.call(node, graph.states.get(state), event);
             let _running = running::enter(self.running_key, node, event.handler());
             // A panic is reported when the handler runs for the whole step.
             let interruptions = running::caught(|| self.interruptions(&call)).unwrap_or_default();
-            interruptions.into_iter().map(|one| one.end.code()).collect::<Vec<u32>>()
+            interruptions.into_iter().map(|one| one.end).collect::<Vec<_>>()
         };
         if !self.is_cached(node) {
             return compute();

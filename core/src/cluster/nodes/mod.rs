@@ -5,8 +5,8 @@
 //! States and messages are numbered separately for each node.
 
 mod calls;
+mod channels;
 mod checksums;
-mod connections;
 mod declared;
 mod disk;
 mod effects;
@@ -24,7 +24,8 @@ use hashbrown::HashMap;
 use rustc_hash::FxBuildHasher;
 
 pub(crate) use self::calls::{CallResult, NodeCall};
-use self::connections::Connections;
+use self::channels::Channels;
+pub(crate) use self::disk::Damage;
 pub(crate) use self::event::NodeEvent;
 use self::graph::NodeGraph;
 pub(crate) use self::graph::{Effect, Sent};
@@ -33,7 +34,7 @@ pub(crate) use self::journal::{Logged, Reader, Renamed, entries};
 pub(crate) use self::saved::{CHANGED, restore_lists, restore_pairs, save_lists, save_pairs};
 use self::state::Lists;
 pub(crate) use self::state::{Life, NodeState, OpenChoice, Pace};
-use super::rules::Rules;
+use super::rules::{Channel, Rules};
 use crate::behaviour::{Behaviour, Input, Reaction};
 use crate::refusal::{Breakdown, Refusal};
 use crate::running;
@@ -50,7 +51,7 @@ pub(crate) struct NodeGraphs {
     behaviour: Arc<dyn Behaviour>,
     /// By node.
     nodes: Vec<NodeGraph>,
-    connections: Connections,
+    channels: Channels,
     lists: Lists,
     /// Histories and facts by their numbers in the behaviour.
     histories: Interner<u32>,
@@ -78,7 +79,7 @@ impl NodeGraphs {
     pub(crate) fn new(behaviour: Arc<dyn Behaviour>, rules: Rules) -> Self {
         let nodes: Vec<NodeGraph> = (0..rules.node_count()).map(|_| NodeGraph::default()).collect();
         Self {
-            connections: Connections::new(&*behaviour, &nodes),
+            channels: Channels::new(&*behaviour, &rules, &nodes),
             nodes,
             lists: Lists::new(),
             histories: Interner::default(),
@@ -97,8 +98,8 @@ impl NodeGraphs {
         }
     }
 
-    pub(crate) fn connections(&self) -> &Connections {
-        &self.connections
+    pub(crate) fn channels(&self) -> &Channels {
+        &self.channels
     }
 
     pub(crate) fn rules(&self) -> &Rules {
@@ -151,6 +152,21 @@ impl NodeGraphs {
     /// The sender of a message to `node`.
     pub(crate) fn sender(&self, node: usize, message: u32) -> usize {
         self.message(node, message).from as usize
+    }
+
+    /// The channel of a message to `node`.
+    pub(crate) fn channel(&self, node: usize, message: u32) -> Channel {
+        self.channels.of(node, *self.message(node, message))
+    }
+
+    /// Whether a message to `node` is the notice of a closed connection.
+    pub(crate) fn is_notice(&self, node: usize, message: u32) -> bool {
+        self.rules.has_connections() && self.channels.is_notice(node, *self.message(node, message))
+    }
+
+    /// Whether a message to `node` is on a connection.
+    pub(crate) fn is_on_connection(&self, node: usize, message: u32) -> bool {
+        self.rules.has_connections() && self.channels.are_connected(node, self.sender(node, message))
     }
 
     /// The messages that one step sends to `node`.

@@ -21,8 +21,12 @@ pub(crate) struct NodeState {
     /// Invariant: [`Pace::Going`] unless the node is up.
     pub(crate) pace: Pace,
     pub(crate) storage: Option<u32>,
-    /// The saves that a crash may undo or tear. With power failures, see [`disk`](super::disk).
+    /// The saves that a crash may undo or tear.
     pub(crate) loose_saves: u32,
+    /// The other storages that a power failure may leave.
+    pub(crate) unsynced: u32,
+    /// How often the node has crashed, if it counts its restarts.
+    pub(crate) restarts: u32,
     /// The timers that are set.
     pub(crate) timers: u32,
     /// The choices that are open.
@@ -60,6 +64,8 @@ impl NodeState {
             pace: Pace::Going,
             storage,
             loose_saves: Lists::EMPTY,
+            unsynced: Lists::EMPTY,
+            restarts: 0,
             timers: Lists::EMPTY,
             choices: Lists::EMPTY,
         }
@@ -156,6 +162,8 @@ pub(crate) struct SetTimer {
     pub(crate) timer: u32,
     /// Its remaining time.
     pub(crate) span: Span,
+    /// The nodes whose answer it waits for. The list is empty for an ordinary timer.
+    pub(crate) awaited: u32,
 }
 
 /// A choice that is open.
@@ -166,6 +174,8 @@ pub(crate) struct OpenChoice {
     pub(crate) options: u32,
     /// Invariant: not 0 in a list of choices.
     pub(crate) option_count: u32,
+    /// Whether it ends a save. All options but the first are then failures.
+    pub(crate) ends_save: bool,
 }
 
 /// A mutable list of timers.
@@ -185,6 +195,9 @@ pub(crate) struct Lists {
     single_choices: PairMemo,
     /// What was stored before each save, the last save first.
     loose_saves: Interner<Box<[Option<u32>]>>,
+    unsynced: Interner<Box<[u32]>>,
+    /// Nodes, ascending.
+    awaited: Interner<Box<[usize]>>,
     failures: Interner<HandlerFailure>,
 }
 
@@ -206,6 +219,8 @@ impl Lists {
         lists.timers.intern(Box::default());
         lists.choices.intern(Box::default());
         lists.loose_saves.intern(Box::default());
+        lists.unsynced.intern(Box::default());
+        lists.awaited.intern(Box::default());
         lists
     }
 
@@ -239,6 +254,26 @@ impl Lists {
 
     pub(super) fn number_loose_saves(&self, before: &[Option<u32>]) -> u32 {
         self.loose_saves.intern_like(before)
+    }
+
+    /// The storages that a power failure may leave, except the current one.
+    pub(crate) fn unsynced(&self, node: &NodeState) -> &[u32] {
+        self.unsynced.get(node.unsynced)
+    }
+
+    pub(super) fn number_unsynced(&self, storages: &[u32]) -> u32 {
+        if storages.is_empty() { Self::EMPTY } else { self.unsynced.intern_like(storages) }
+    }
+
+    /// The nodes whose answer a timer waits for.
+    pub(crate) fn awaited(&self, set: &SetTimer) -> &[usize] {
+        self.awaited.get(set.awaited)
+    }
+
+    pub(super) fn number_awaited(&self, mut peers: Vec<usize>) -> u32 {
+        peers.sort_unstable();
+        peers.dedup();
+        if peers.is_empty() { Self::EMPTY } else { self.awaited.intern(peers.into()) }
     }
 
     /// Maps an index over all options of a node to its choice and the index within that choice.
@@ -275,6 +310,8 @@ impl Lists {
             + self.choices.bytes()
             + self.single_choices.bytes()
             + self.loose_saves.bytes()
+            + self.unsynced.bytes()
+            + self.awaited.bytes()
             + self.failures.bytes()
     }
 }
@@ -313,15 +350,15 @@ mod tests {
     fn an_option_is_found_by_its_place_among_all() {
         let (lists, mut choices) = (Lists::new(), Choices::new());
         let text = |key: u32| ["b", "a", "c"][key as usize];
-        choose(&mut choices, OpenChoice { key: 0, options: 7, option_count: 1 }, text);
-        choose(&mut choices, OpenChoice { key: 1, options: 8, option_count: 2 }, text);
+        choose(&mut choices, OpenChoice { key: 0, options: 7, option_count: 1, ends_save: false }, text);
+        choose(&mut choices, OpenChoice { key: 1, options: 8, option_count: 2, ends_save: false }, text);
         let open = node(&lists, &choices);
         let found = |place| lists.option(&open, place).map(|(choice, at)| (text(choice.key), choice.options, at));
         assert_eq!([0, 1, 2, 3].map(found), [Some(("a", 8, 0)), Some(("a", 8, 1)), Some(("b", 7, 0)), None]);
         assert_eq!(lists.option_count(&open), 3);
-        choose(&mut choices, OpenChoice { key: 1, options: 9, option_count: 0 }, text);
-        choose(&mut choices, OpenChoice { key: 0, options: 9, option_count: 0 }, text);
-        choose(&mut choices, OpenChoice { key: 2, options: 9, option_count: 0 }, text);
+        choose(&mut choices, OpenChoice { key: 1, options: 9, option_count: 0, ends_save: false }, text);
+        choose(&mut choices, OpenChoice { key: 0, options: 9, option_count: 0, ends_save: false }, text);
+        choose(&mut choices, OpenChoice { key: 2, options: 9, option_count: 0, ends_save: false }, text);
         assert_eq!(node(&lists, &choices), NodeState::down(None));
     }
 
@@ -333,7 +370,7 @@ mod tests {
             for (timer, left) in steps {
                 let span = Span { earliest: left.into(), latest: None };
                 // The order is the reverse of that of the numbers.
-                set_timer(&mut timers, SetTimer { timer, span }, |one, other| other.cmp(&one));
+                set_timer(&mut timers, SetTimer { timer, span, awaited: Lists::EMPTY }, |one, other| other.cmp(&one));
                 map.insert(timer, span);
             }
             prop_assert!(timers.iter().map(|set| (set.timer, set.span)).eq(map.into_iter().rev()));

@@ -60,7 +60,7 @@ impl<'a> Orbits<'a> {
         };
         let flights: Vec<u32> = self.words.inbox(node, word).iter().map(flight).collect();
         let image = self.group.image_of_node(node, permutation);
-        let inbox: Inbox = self.rules.inbox().in_order(flights, |message| self.graphs.sender(image, message));
+        let inbox: Inbox = self.rules.inbox().in_order(flights, |message| self.graphs.channel(image, message));
         self.words.word(image, state, self.words.number_inbox(image, inbox))
     }
 

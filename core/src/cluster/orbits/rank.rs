@@ -42,7 +42,7 @@ impl Orbits<'_> {
         *self.tables.nodes[at].digests.get_or_set(word as usize, || {
             let rank = |flight: &u32| with_message(self.rank_of_message(at, message_of(*flight)), left_of(*flight));
             let mut flights: Flights = self.words.inbox(at, word).iter().map(rank).collect();
-            if !self.rules.has_channels() {
+            if !self.rules.is_all_in_order() {
                 flights.sort_unstable();
             }
             FxBuildHasher.hash_one((self.rank_of_state(at, self.words.state_number(at, word)), flights)) as u32

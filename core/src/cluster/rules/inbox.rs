@@ -11,7 +11,8 @@ use crate::sort::Arrange;
 /// The flights to one node. Canonical for its kind of network:
 /// - unordered: ascending, with repetition;
 /// - duplicating: ascending, without repetition;
-/// - FIFO: by sender ascending, and within a sender in the order of sending.
+/// - FIFO, or with connections: by sender ascending, and within a sender in the order of sending. Neighbours that may
+///   arrive in [any order](Order::Any) are ascending.
 ///
 /// A flight is a message number and, in timed mode, the ticks until the message must arrive (or may arrive, if delay is
 /// unbounded). Equal messages are adjacent, oldest first.
@@ -44,10 +45,34 @@ pub(crate) fn with_message(message: u32, left: u8) -> u32 {
     message << LEFT_BITS | u32::from(left)
 }
 
+/// The sender of a message, and its order among the sender's other messages to the same node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Channel {
+    pub(crate) sender: usize,
+    pub(crate) order: Order,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Order {
+    /// The message arrives after all earlier ones, and before all later ones.
+    Kept,
+    /// It may overtake other such messages.
+    Any,
+}
+
+impl Channel {
+    /// Whether two neighbours in an inbox may arrive in either order.
+    pub(crate) fn commutes_with(self, other: Self) -> bool {
+        self == other && self.order == Order::Any
+    }
+}
+
 /// Rules of one kind of network.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct InboxRules {
     pub(crate) kind: NetworkKind,
+    /// Whether some messages keep their order.
+    pub(crate) has_channels: bool,
     /// Whether delivered messages stay in flight.
     pub(crate) keeps_delivered: bool,
     /// Whether flights that must still arrive, with at least [`OWED`] left, are distinguished from those that have
@@ -62,14 +87,15 @@ impl InboxRules {
     ///
     /// # Errors
     /// If a flight has no room for the delay.
-    pub(crate) fn new(environment: &Environment, is_tracking: bool) -> Result<Self, String> {
+    pub(crate) fn new(environment: &Environment, is_tracking: bool, has_connections: bool) -> Result<Self, String> {
         let keeps_delivered = environment.keeps_delivered();
         let delay = environment.timing().map(|timing| timing.delay).unwrap_or_default();
         if keeps_delivered && delay.at_least == u8::MAX {
             return Err(format!("on a duplicating network, `at_least` without `at_most` must be below {}", u8::MAX));
         }
         let tracks_arrivals = keeps_delivered && (is_tracking || environment.consumes_no_ops());
-        Ok(Self { kind: environment.network, keeps_delivered, tracks_arrivals, delay })
+        let has_channels = has_connections || environment.network == NetworkKind::Fifo;
+        Ok(Self { kind: environment.network, has_channels, keeps_delivered, tracks_arrivals, delay })
     }
 
     /// What a flight has left when its ticks have run out.
@@ -97,14 +123,14 @@ impl InboxRules {
         left_of(flight) <= self.first_left() - self.delay.at_least
     }
 
-    /// The inbox with one more message. `sender` gives the sender of a message.
+    /// The inbox with one more message. `channel` gives the channel of a message.
     ///
     /// # Panics
     /// If a node has 2^24 or more distinct messages.
-    pub(crate) fn add(self, inbox: &mut Flights, message: u32, sender: impl Fn(u32) -> usize) {
+    pub(crate) fn add(self, inbox: &mut Flights, message: u32, channel: impl Fn(u32) -> Channel) {
         let flight = with_message(message, self.first_left());
         match self.kind {
-            NetworkKind::Unordered => {
+            NetworkKind::Unordered if !self.has_channels => {
                 let at = inbox.partition_point(|&other| other <= flight);
                 inbox.insert(at, flight);
             }
@@ -120,46 +146,56 @@ impl InboxRules {
                     inbox.insert(at, flight);
                 }
             }
-            NetworkKind::Fifo => {
-                let from = sender(message);
-                let at = inbox.partition_point(|&other| sender(message_of(other)) <= from);
+            NetworkKind::Unordered | NetworkKind::Fifo => {
+                let own = channel(message);
+                let mut at = inbox.partition_point(|&other| channel(message_of(other)).sender <= own.sender);
+                while at > 0 && inbox[at - 1] > flight && own.commutes_with(channel(message_of(inbox[at - 1]))) {
+                    at -= 1;
+                }
                 inbox.insert(at, flight);
             }
         }
     }
 
     /// The canonical inbox with these flights, those of one sender in the order of sending.
-    pub(crate) fn in_order(self, mut flights: Vec<u32>, sender: impl Fn(u32) -> usize) -> Inbox {
-        match self.kind {
-            NetworkKind::Unordered | NetworkKind::Duplicating => flights.sort_unstable(),
-            NetworkKind::Fifo => flights.arrange_by_key(|flight| sender(message_of(*flight))),
+    pub(crate) fn in_order(self, mut flights: Vec<u32>, channel: impl Fn(u32) -> Channel) -> Inbox {
+        if self.has_channels {
+            let channel = |flight: &u32| channel(message_of(*flight));
+            flights.arrange_by_key(|flight| channel(flight).sender);
+            flights
+                .chunk_by_mut(|one, other| channel(one).commutes_with(channel(other)))
+                .for_each(<[_]>::sort_unstable);
+        } else {
+            flights.sort_unstable();
         }
         flights.into_boxed_slice()
     }
 
-    /// The indices of the messages that can be lost next: the oldest of equal messages, or the head of each FIFO
-    /// channel.
-    pub(crate) fn heads(self, inbox: &[u32], sender: impl Fn(u32) -> usize) -> impl Iterator<Item = usize> {
+    /// The indices of the messages that can be lost next: the oldest of equal messages, unless it waits behind
+    /// another message of its channel.
+    pub(crate) fn heads(self, inbox: &[u32], channel: impl Fn(u32) -> Channel) -> impl Iterator<Item = usize> {
         let is_head = move |at: &usize| {
             let Some(neighbour) = inbox.get(at.wrapping_sub(1)) else { return true };
             let [this, other] = [inbox[*at], *neighbour].map(message_of);
-            match self.kind {
-                NetworkKind::Unordered | NetworkKind::Duplicating => this != other,
-                NetworkKind::Fifo => sender(this) != sender(other),
-            }
+            this != other
+                && (!self.has_channels || {
+                    let own = channel(this);
+                    let earlier = inbox[..*at].iter().rev().map(|flight| channel(message_of(*flight)));
+                    earlier.take_while(|other| other.sender == own.sender).all(|other| own.commutes_with(other))
+                })
         };
         (0..inbox.len()).filter(is_head)
     }
 
     /// The places in the inbox of the messages that could arrive next: those [`heads`](Self::heads) that have been on
     /// their way for long enough.
-    pub(crate) fn deliverable(self, inbox: &[u32], sender: impl Fn(u32) -> usize) -> impl Iterator<Item = usize> {
-        self.heads(inbox, sender).filter(move |place| self.may_arrive(inbox[*place]))
+    pub(crate) fn deliverable(self, inbox: &[u32], channel: impl Fn(u32) -> Channel) -> impl Iterator<Item = usize> {
+        self.heads(inbox, channel).filter(move |place| self.may_arrive(inbox[*place]))
     }
 
     /// The messages that must arrive before time passes.
-    pub(crate) fn due(self, inbox: &[u32], sender: impl Fn(u32) -> usize) -> Vec<u32> {
-        let heads = self.delay.at_most.map(|_| self.heads(inbox, sender));
+    pub(crate) fn due(self, inbox: &[u32], channel: impl Fn(u32) -> Channel) -> Vec<u32> {
+        let heads = self.delay.at_most.map(|_| self.heads(inbox, channel));
         let flights = heads.into_iter().flatten().map(|place| inbox[place]);
         flights.filter(|flight| left_of(*flight) == 0).map(message_of).collect()
     }
@@ -208,12 +244,12 @@ mod tests {
     use crate::model::{Time, Timing};
 
     /// Messages 0..10 come from sender 0, 10..20 from sender 1.
-    fn sender(message: u32) -> usize {
-        message as usize / 10
+    fn sender(message: u32) -> Channel {
+        Channel { sender: message as usize / 10, order: Order::Kept }
     }
 
     fn rules(network: NetworkKind) -> InboxRules {
-        InboxRules::new(&Environment { network, ..Environment::default() }, false).unwrap()
+        InboxRules::new(&Environment { network, ..Environment::default() }, false, false).unwrap()
     }
 
     fn flights(messages: &[u32]) -> Vec<u32> {
@@ -252,10 +288,11 @@ mod tests {
         let time = Time::Timed(Timing { delay, ..Timing::default() });
         for network in [NetworkKind::Unordered, NetworkKind::Duplicating, NetworkKind::Fifo] {
             let rules =
-                InboxRules::new(&Environment { network, time: time.clone(), ..Environment::default() }, false).unwrap();
+                InboxRules::new(&Environment { network, time: time.clone(), ..Environment::default() }, false, false)
+                    .unwrap();
             let mut inbox = Flights::new();
             rules.add(&mut inbox, 3, sender);
-            let ripe = |inbox: &[u32]| rules.deliverable(inbox, sender).collect::<Vec<_>>();
+            let ripe = |inbox: &[u32]| rules.deliverable(inbox, channel).collect::<Vec<_>>();
             assert!(ripe(&inbox).is_empty());
             let mut inbox = Flights::from(&*rules.aged(&inbox));
             assert_eq!((ripe(&inbox), rules.due(&inbox, sender)), (vec![0], vec![]));

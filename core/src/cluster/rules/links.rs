@@ -10,20 +10,20 @@ use crate::sort::Arrange;
 const CUTS_MAX: usize = 1 << 12;
 
 /// The senders and receivers between which no message passes, sorted.
-pub(crate) type Cut = Vec<(usize, usize)>;
+pub(crate) type Links = Vec<(usize, usize)>;
 
 /// Every cut of one to `most` links, sorted. Each link has an end that may be cut off.
 ///
 /// # Errors
 /// If there are too many.
-pub(super) fn of_links(may_be_cut_off: &[bool], most: u32, options: &FaultOptions) -> Result<Vec<Cut>, String> {
+pub(super) fn of_links(may_be_cut_off: &[bool], most: u32, options: &FaultOptions) -> Result<Vec<Links>, String> {
     let directions = if options.one_way { 1 } else { 2 };
-    let mut cuts = vec![Cut::new()];
+    let mut cuts = vec![Links::new()];
     for (from, to) in pairs(may_be_cut_off.len()) {
         if (may_be_cut_off[from] || may_be_cut_off[to]) && (options.one_way || from < to) {
             let link = &[(from, to), (to, from)][..directions];
             let with_room = cuts.iter().filter(|cut| cut.len() / directions < most as usize);
-            let larger: Vec<Cut> = with_room.map(|cut| [cut, link].concat()).collect();
+            let larger: Vec<Links> = with_room.map(|cut| [cut, link].concat()).collect();
             cuts.extend(larger);
             check_count(cuts.len() - 1, "lower `links`, or ")?;
         }
@@ -35,7 +35,7 @@ pub(super) fn of_links(may_be_cut_off: &[bool], most: u32, options: &FaultOption
 ///
 /// # Errors
 /// If there are too many.
-pub(super) fn of_sides(splits: &[Box<[u8]>]) -> Result<Vec<Cut>, String> {
+pub(super) fn of_sides(splits: &[Box<[u8]>]) -> Result<Vec<Links>, String> {
     check_count(splits.len() * 2, "")?;
     let leaving = |sides: &[u8], side: u8| {
         pairs(sides.len()).filter(|(from, to)| sides[*from] == side && sides[*to] != side).collect()
@@ -47,8 +47,8 @@ pub(super) fn of_sides(splits: &[Box<[u8]>]) -> Result<Vec<Cut>, String> {
 ///
 /// # Errors
 /// If an entry is malformed, or the cut distinguishes nodes that `group` exchanges.
-pub(super) fn named(entries: &[String], members: &[MemberInfo], group: Option<&Group>) -> Result<Cut, String> {
-    let mut cut = Cut::new();
+pub(super) fn named(entries: &[String], members: &[MemberInfo], group: Option<&Group>) -> Result<Links, String> {
+    let mut cut = Links::new();
     for entry in entries {
         cut.extend(of_entry(entry, members).map_err(|mistake| format!("`{entry}` in `partitions.cut`: {mistake}"))?);
     }
@@ -61,13 +61,13 @@ pub(super) fn named(entries: &[String], members: &[MemberInfo], group: Option<&G
     Ok(cut)
 }
 
-fn of_entry(entry: &str, members: &[MemberInfo]) -> Result<Cut, String> {
+fn of_entry(entry: &str, members: &[MemberInfo]) -> Result<Links, String> {
     let (is_mutual, sides) =
         entry.split_once("<->").map_or((false, entry.split_once("->")), |sides| (true, Some(sides)));
     let (senders, receivers) = sides.ok_or("expected `A <-> B` for both directions, or `A -> B` for one")?;
     let (senders, receivers) = (nodes(senders, members)?, nodes(receivers, members)?);
     let is_named = |from, to| senders.contains(&from) && receivers.contains(&to);
-    let cut: Cut =
+    let cut: Links =
         pairs(members.len()).filter(|&(from, to)| is_named(from, to) || is_mutual && is_named(to, from)).collect();
     if cut.is_empty() { Err("a node always reaches itself".to_owned()) } else { Ok(cut) }
 }
@@ -88,7 +88,7 @@ fn nodes(side: &str, members: &[MemberInfo]) -> Result<Vec<usize>, String> {
 }
 
 /// The cut in which each node has the links of its preimage in `sources`.
-pub(crate) fn image(cut: &Cut, sources: &[u8]) -> Cut {
+pub(crate) fn image(cut: &Links, sources: &[u8]) -> Links {
     pairs(sources.len()).filter(|(from, to)| cut.contains(&(sources[*from].into(), sources[*to].into()))).collect()
 }
 
@@ -97,7 +97,7 @@ pub(super) fn pairs(node_count: usize) -> impl Iterator<Item = (usize, usize)> {
     (0..node_count).flat_map(move |from| (0..node_count).map(move |to| (from, to))).filter(|(from, to)| from != to)
 }
 
-fn sorted(mut cuts: Vec<Cut>) -> Vec<Cut> {
+fn sorted(mut cuts: Vec<Links>) -> Vec<Links> {
     for cut in &mut cuts {
         cut.arrange();
     }

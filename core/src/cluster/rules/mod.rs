@@ -8,17 +8,18 @@ mod group;
 mod inbox;
 mod links;
 mod split;
+mod targets;
 
 use hashbrown::HashSet;
 use rustc_hash::FxBuildHasher;
 
 pub(crate) use self::clock::{Passing, Span, at_gain, at_loss, at_tick, shown};
-use self::faults::Targets;
-pub(crate) use self::faults::{Cost, FAILED_SAVE, Layout, Within};
+pub(crate) use self::faults::{Cost, Layout, Within};
 pub(crate) use self::group::{Group, IDENTITY, NODES_MAX, WORDS_MAX};
-pub(crate) use self::inbox::{Flights, Inbox, InboxRules, left_of, message_of, with_message};
+pub(crate) use self::inbox::{Channel, Flights, Inbox, InboxRules, Order, left_of, message_of, with_message};
 use self::split::Splits;
 pub(crate) use self::split::WHOLE;
+use self::targets::Targets;
 use crate::behaviour::Outline;
 use crate::model::{Choosing, Environment, NetworkKind, NoOpDelivery, Reductions, Timing, Topology, WithinSteps};
 use crate::system::Word;
@@ -34,6 +35,10 @@ pub(crate) struct Rules {
     splits: Splits,
     layout: Layout,
     group: Option<Group>,
+    within_steps: WithinSteps,
+    has_connections: bool,
+    has_pools: bool,
+    has_timeouts: bool,
     drops_stale: bool,
     tracked: Option<Messages>,
 }
@@ -48,12 +53,13 @@ impl Rules {
         tracked: Option<Messages>,
     ) -> Result<Self, String> {
         let targets = Targets::new(outline, environment)?;
-        let layout = Layout::new(outline, environment);
-        if layout.has_connections {
-            check_connections(environment, reductions)?;
+        let layout = Layout::new(outline, environment, &targets);
+        let (has_connections, has_timeouts) = (!outline.connections.is_empty(), targets.awaiting.contains(&true));
+        if has_connections && environment.network == NetworkKind::Duplicating {
+            return Err("this protocol has connections, which need the network `fifo` or `unordered`".to_owned());
         }
         match reductions.stale_messages {
-            true if outline.reductions.stale_messages => check_stale(environment)?,
+            true if outline.reductions.stale_messages => check_stale(environment, has_connections, has_timeouts)?,
             true => return Err("this protocol does not support `stale-messages`".to_owned()),
             false => {}
         }
@@ -62,14 +68,26 @@ impl Rules {
             true => return Err("this protocol does not support `symmetry`".to_owned()),
             false => None,
         };
-        let inbox = InboxRules::new(environment, tracked.is_some())?;
+        let inbox = InboxRules::new(environment, tracked.is_some(), has_connections)?;
         let options = environment.fault_options();
         let splits = match options.cut.is_empty() || !environment.partitions.total.allows_any() {
             true => Splits::shaped(&targets.cut_off, &environment.partitions, &options)?,
             false => Splits::only(links::named(&options.cut, &outline.members, group.as_ref())?),
         };
-        let (environment, drops_stale) = (environment.clone(), reductions.stale_messages);
-        Ok(Self { environment, inbox, targets, splits, layout, group, drops_stale, tracked })
+        Ok(Self {
+            environment: environment.clone(),
+            inbox,
+            targets,
+            splits,
+            layout,
+            group,
+            within_steps: environment.within_steps(),
+            has_connections,
+            has_pools: !outline.pools.is_empty(),
+            has_timeouts,
+            drops_stale: reductions.stale_messages,
+            tracked,
+        })
     }
 
     pub(crate) fn environment(&self) -> &Environment {
@@ -121,14 +139,32 @@ impl Rules {
         self.tracked.as_ref()
     }
 
-    /// Whether messages keep their order on a channel.
+    /// Whether some messages keep their order on a channel.
     pub(crate) fn has_channels(&self) -> bool {
-        self.environment.network == NetworkKind::Fifo
+        self.inbox.has_channels
+    }
+
+    /// Whether all messages do.
+    pub(crate) fn is_all_in_order(&self) -> bool {
+        self.environment.network == NetworkKind::Fifo && !self.has_pools
+    }
+
+    pub(crate) fn has_connections(&self) -> bool {
+        self.has_connections
+    }
+
+    /// Whether a timer may wait for an answer. What it costs then depends on the other nodes.
+    pub(crate) fn has_timeouts(&self) -> bool {
+        self.has_timeouts
+    }
+
+    pub(crate) fn within_steps(&self) -> WithinSteps {
+        self.within_steps
     }
 
     /// Whether some crash may come within a step.
     pub(crate) fn interrupts_steps(&self) -> bool {
-        self.environment.within_steps() != WithinSteps::Never
+        self.within_steps != WithinSteps::Never
     }
 
     /// Whether the node may crash within a step.
@@ -154,23 +190,14 @@ impl Rules {
     }
 }
 
-fn check_connections(environment: &Environment, reductions: Reductions) -> Result<(), String> {
-    let obstacle = if environment.network != NetworkKind::Fifo {
-        "need the network `fifo`"
-    } else if environment.timing().is_some() {
-        "cannot be checked in timed mode: the delay of messages does not bound that of a notice"
-    } else if reductions.symmetry {
-        "cannot be checked with `symmetry`"
-    } else {
-        return Ok(());
-    };
-    Err(format!("this protocol has connections, which {obstacle}"))
-}
-
 /// Leaving out a stale message is sound only if its sole effect is to distinguish states.
-fn check_stale(environment: &Environment) -> Result<(), String> {
+fn check_stale(environment: &Environment, has_connections: bool, has_timeouts: bool) -> Result<(), String> {
     let obstacle = if environment.network == NetworkKind::Fifo {
         "on a FIFO network a stale message blocks later ones"
+    } else if has_connections {
+        "a stale message blocks the notice of its connection"
+    } else if has_timeouts {
+        "the loss of a stale message lets a timer fire that waits for an answer"
     } else if environment.no_op == NoOpDelivery::Consume {
         "with `no_op = \"consume\"` delivering a stale message is a step"
     } else if environment.timing().is_some() {

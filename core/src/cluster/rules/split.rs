@@ -1,6 +1,6 @@
 //! Enumerates network partitions and their connectivity.
 
-use super::links::{self, Cut};
+use super::links::{self, Links};
 use crate::model::{FaultOptions, Partitions};
 use crate::sort::Arrange;
 use crate::system::Word;
@@ -17,7 +17,7 @@ pub(crate) struct Splits {
     /// The side of each node, by number of the split less 1.
     sides: Vec<Box<[u8]>>,
     /// One-way or partial partitions, likewise, and sorted. Invariant: this or `sides` is empty.
-    cuts: Vec<Cut>,
+    cuts: Vec<Links>,
 }
 
 impl Splits {
@@ -50,12 +50,12 @@ impl Splits {
     }
 
     /// One partition, which cuts these links.
-    pub(super) fn only(cut: Cut) -> Self {
+    pub(super) fn only(cut: Links) -> Self {
         Self { sides: Vec::new(), cuts: vec![cut] }
     }
 
     /// The links that a one-way or partial partition cuts.
-    pub(crate) fn cut(&self, split: Word) -> Option<&Cut> {
+    pub(crate) fn cut(&self, split: Word) -> Option<&Links> {
         self.cuts.get((split as usize).checked_sub(1)?)
     }
 
@@ -101,6 +101,11 @@ impl Splits {
             let sides = &self.sides[split as usize - 1];
             sides[from] == sides[to]
         }
+    }
+
+    /// Whether a split cuts either direction between two nodes.
+    pub(crate) fn separates(&self, split: Word, one: usize, other: usize) -> bool {
+        !self.connects(split, one, other) || !self.connects(split, other, one)
     }
 
     /// The split that puts each node on the side of its preimage. The permutation must preserve `may_be_cut_off`.

@@ -1,69 +1,77 @@
-//! The steps of a protocol with connections. They depend on several inboxes, so none of them takes a shortcut.
+//! What steps do to [connections](crate::cluster#connections). They change the inboxes of both ends.
 
-use smallvec::SmallVec;
-
-use super::Steps;
 use super::moves::Move;
-use crate::cluster::rules::{FAILED_SAVE, WHOLE};
-use crate::system::{ActionKind, Successors, Word};
+use crate::cluster::nodes::NodeGraphs;
+use crate::cluster::rules::{Flights, message_of};
+use crate::cluster::words::Words;
+use crate::system::{StepKind, Word};
 
-impl Steps {
-    /// Edits the words of the nodes for a step of `node`.
-    #[cold]
-    pub(super) fn edit_connected(&self, node: usize, step: &Move<'_>, state: &[Word], out: &mut Successors) {
-        let (words, split) = (self.words(), self.layout().split_of(state));
-        let mut next = SmallVec::<[Word; 8]>::from_slice(&state[..self.rules().node_count()]);
-        next[node] = step.word;
-        for (receiver, bundle) in step.sends() {
-            if self.graphs().connections().notice(node, receiver).is_some() {
-                if !words.awaits_notice(node, state[node], receiver, step.place()) {
-                    next[receiver] = words.put(receiver, next[receiver], bundle);
-                }
-            } else if split == WHOLE || !self.is_lost_between(split, node, receiver) {
-                next[receiver] = words.add(receiver, next[receiver], bundle);
+/// The connections of a cluster. Its methods edit the words of all nodes, indexed by node.
+pub(super) struct Connections<'a> {
+    words: &'a Words,
+    graphs: &'a NodeGraphs,
+}
+
+impl<'a> Connections<'a> {
+    pub(super) fn of(words: &'a Words) -> Self {
+        Self { words, graphs: words.graphs() }
+    }
+
+    /// Whether what a step of `node` sends to `peer` is discarded, because a notice from `peer` is on its way.
+    pub(super) fn is_closed(&self, node: usize, word: Word, step: &Move<'_>, peer: usize) -> bool {
+        let (notice, mut flights) =
+            (self.graphs.channels().notice(node, peer), self.words.inbox(node, word).iter().enumerate());
+        flights.any(|(place, flight)| Some(message_of(*flight)) == notice && Some(place) != step.place())
+    }
+
+    /// Closes the connections that a step of `node` from this word breaks.
+    pub(super) fn after_step(&self, node: usize, word: Word, step: &Move<'_>, nodes: &mut [Word]) {
+        let is_peer = |peer: &usize| self.graphs.channels().are_connected(node, *peer);
+        if step.kind == StepKind::Drop {
+            let sender = self.graphs.sender(node, self.words.message_at(node, word, step.number as usize));
+            if is_peer(&sender) {
+                self.reset(node, sender, nodes);
+            }
+        } else if step.kind.is_crash() {
+            for peer in (0..nodes.len()).filter(is_peer) {
+                nodes[node] = self.without_messages_of(node, nodes[node], peer);
+                nodes[peer] = self.with_notice(peer, nodes[peer], node);
             }
         }
-        match step.kind {
-            ActionKind::Drop => {
-                let sender = self.graphs().sender(node, words.message_at(node, state[node], step.number as usize));
-                if self.graphs().connections().notice(node, sender).is_some() {
-                    self.reset(&mut next, node, sender);
-                }
-            }
-            ActionKind::LoseSave if step.number >= FAILED_SAVE => {}
-            ActionKind::Crash | ActionKind::LoseSave | ActionKind::TearSave => {
-                for peer in self.graphs().connections().peers(node) {
-                    next[node] = words.without_messages_of(node, next[node], peer);
-                    next[peer] = words.with_notice(peer, next[peer], node);
-                }
-            }
-            _ => {}
-        }
-        edit_nodes(state, &next, out);
     }
 
     /// Resets the connections of which a new partition cuts a direction.
-    pub(super) fn reset_across(&self, split: Word, nodes: &mut [Word]) {
-        let splits = self.rules().splits();
-        for &(one, other) in &self.graphs().behaviour().outline().connections {
-            if !splits.connects(split, one, other) || !splits.connects(split, other, one) {
-                self.reset(nodes, one, other);
+    pub(super) fn after_split(&self, split: Word, nodes: &mut [Word]) {
+        for &(one, other) in &self.graphs.behaviour().outline().connections {
+            if self.words.rules().splits().separates(split, one, other) {
+                self.reset(one, other, nodes);
             }
         }
     }
 
     /// Loses what is in flight on a connection, and gives both ends a notice.
-    fn reset(&self, nodes: &mut [Word], one: usize, other: usize) {
+    fn reset(&self, one: usize, other: usize, nodes: &mut [Word]) {
         for (node, peer) in [(one, other), (other, one)] {
-            let emptied = self.words().without_messages_of(node, nodes[node], peer);
-            nodes[node] = self.words().with_notice(node, emptied, peer);
+            nodes[node] = self.with_notice(node, self.without_messages_of(node, nodes[node], peer), peer);
         }
     }
-}
 
-/// Edits the words of the nodes that differ.
-pub(super) fn edit_nodes(state: &[Word], nodes: &[Word], out: &mut Successors) {
-    for (node, word) in nodes.iter().enumerate().filter(|(node, word)| state[*node] != **word) {
-        out.edit(node, *word);
+    fn without_messages_of(&self, node: usize, word: Word, peer: usize) -> Word {
+        let is_kept = |flight: &u32| self.graphs.sender(node, message_of(*flight)) != peer;
+        let rest = self.words.inbox(node, word).iter().copied().filter(is_kept);
+        self.words.intern(node, self.words.state_number(node, word), rest.collect())
+    }
+
+    /// The word of `node` with a notice after the messages from `peer`, unless that is the last of them. A node that is
+    /// down had no connection: it gets no notice, and none of the messages that waited for it.
+    fn with_notice(&self, node: usize, word: Word, peer: usize) -> Word {
+        let notice = self.graphs.channels().notice(node, peer).filter(|_| !self.words.state(node, word).is_down());
+        let Some(notice) = notice else { return self.without_messages_of(node, word, peer) };
+        let mut flights = Flights::from_slice(self.words.inbox(node, word));
+        let last = flights.iter().map(|flight| message_of(*flight)).rfind(|it| self.graphs.sender(node, *it) == peer);
+        if last != Some(notice) {
+            self.words.rules().inbox().add(&mut flights, notice, |message| self.graphs.channel(node, message));
+        }
+        self.words.intern(node, self.words.state_number(node, word), flights[..].into())
     }
 }

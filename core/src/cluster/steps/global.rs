@@ -3,10 +3,10 @@
 use smallvec::SmallVec;
 
 use super::Steps;
-use super::connections::edit_nodes;
+use super::connections::Connections;
 use crate::cluster::rules::{Cost, Passing, WHOLE, at_gain, at_loss, at_tick};
 use crate::model::{Clocks, InFlightAcrossSides};
-use crate::system::{ActionKind, Successors, Word};
+use crate::system::{StepKind, Successors, Word};
 
 /// A step of the environment rather than of a node.
 #[derive(Clone, Copy, Debug)]
@@ -24,12 +24,12 @@ pub(crate) enum GlobalStep {
 }
 
 impl GlobalStep {
-    pub(super) fn kind(self) -> ActionKind {
+    pub(super) fn kind(self) -> StepKind {
         match self {
-            Self::Partition(_) => ActionKind::Partition,
-            Self::Heal => ActionKind::Heal,
-            Self::Tick => ActionKind::Tick,
-            Self::Gain(_) | Self::Lose(_) => ActionKind::Drift,
+            Self::Partition(_) => StepKind::Partition,
+            Self::Heal => StepKind::Heal,
+            Self::Tick => StepKind::Tick,
+            Self::Gain(_) | Self::Lose(_) => StepKind::Drift,
         }
     }
 }
@@ -88,7 +88,10 @@ impl Steps {
                 _ => word,
             });
         }
-        self.reset_across(split, &mut nodes);
+        Connections::of(self.words()).after_split(split, &mut nodes);
+        if self.rules().has_timeouts() {
+            self.free_timers_across(before, &mut nodes);
+        }
         edit_nodes(state, &nodes, out);
         false
     }
@@ -139,5 +142,12 @@ impl Steps {
         }
         edit(node, next);
         self.judge.sees_difference(node, self.words().state_number(node, word), self.words().state_number(node, next))
+    }
+}
+
+/// Edits the words of the nodes that differ.
+pub(super) fn edit_nodes(state: &[Word], nodes: &[Word], out: &mut Successors) {
+    for (node, word) in nodes.iter().enumerate().filter(|(node, word)| state[*node] != **word) {
+        out.edit(node, *word);
     }
 }

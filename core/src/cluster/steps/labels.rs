@@ -4,8 +4,8 @@ use super::Steps;
 use super::global::GlobalStep;
 use super::moves::{Move, corrupted, read_moves};
 use crate::cluster::nodes::NodeEvent;
-use crate::cluster::rules::{FAILED_SAVE, Within, message_of};
-use crate::system::{ActionKind, Label, Successors, Word};
+use crate::cluster::rules::message_of;
+use crate::system::{Label, StepKind, Successors, Word};
 
 impl Steps {
     /// See [`TransitionSystem::labelled`](crate::system::TransitionSystem::labelled).
@@ -15,6 +15,9 @@ impl Steps {
         for node in 0..self.rules().node_count() {
             for step in read_moves(self.moves(node, state[node])) {
                 if self.apply(node, &step, state, out) {
+                    // A timer that waits for an answer is a fault only in some states.
+                    let is_free = step.kind == StepKind::EarlyTimeout && out.kind(out.len() - 1) == StepKind::Timeout;
+                    let step = if is_free { step.begun_as(StepKind::Timeout) } else { step };
                     labels.push(self.label(node, &step, state[node]));
                 }
             }
@@ -35,7 +38,7 @@ impl Steps {
             GlobalStep::Gain(node) | GlobalStep::Lose(node) => node as u32,
         };
         let thread = (count * (1 + count) * 2 + usize::from(kind.is_fault())) as u32;
-        Label { thread, local: [(count as u32) << 8 | kind as u32, 0, number], weight: 1.0 }
+        Label { thread, local: [(count as u32) << 8 | kind.action_kind() as u32, 0, number], weight: 1.0 }
     }
 
     fn label(&self, node: usize, step: &Move<'_>, word: Word) -> Label {
@@ -45,7 +48,7 @@ impl Steps {
             (Some(event), _) => event.code(),
             // A drop is not an event of the node. Identify it by message, because its inbox position depends on
             // interning order and so on threads.
-            (None, ActionKind::Drop) => message_of(self.words().inbox(node, word)[step.number as usize]),
+            (None, StepKind::Drop) => message_of(self.words().inbox(node, word)[step.number as usize]),
             (None, _) => step.number,
         };
         // The protocol does not set the weights of faults.
@@ -54,18 +57,19 @@ impl Steps {
         let weight = reason.map_or(1.0, |reason| self.graphs().behaviour().weight(node, reason));
         Label {
             thread: self.thread(node, step, word),
-            local: [(node as u32) << 8 | step.kind as u32, state, code],
+            local: [(node as u32) << 8 | step.kind.action_kind() as u32, state, code],
             weight: if weight.is_finite() { weight.max(0.0) } else { 0.0 },
         }
     }
 
     /// Nodes come first, then channels by sender and receiver; each has a second thread for its faults.
     fn thread(&self, node: usize, step: &Move<'_>, word: Word) -> u32 {
-        use ActionKind::*;
+        use StepKind::*;
         let count = self.rules().node_count();
         let sender = |place| self.graphs().sender(node, self.words().message_at(node, word, place));
         let place = match step.kind {
             Timeout | Choose | Restart | Resume | Crash | LoseSave | TearSave | Pause => node,
+            FailSave | PowerFailure | EarlyTimeout => node,
             Deliver | Drop | Duplicate => count * (1 + sender(step.number as usize)) + node,
             Corrupt => count * (1 + sender(corrupted(step.number).0)) + node,
             Heal | Tick | Partition | Drift => {
@@ -78,29 +82,31 @@ impl Steps {
     /// What happens to `node` in a step; `None` if none of its code runs: a message is
     /// lost, or the node pauses or resumes.
     pub(crate) fn event(&self, node: usize, step: &Move<'_>, word: Word) -> Option<NodeEvent> {
-        let within = step.within.filter(|within| within.place != Within::AT_ONCE);
-        let Some(within) = within else { return self.event_of(node, step.kind, step.number, word) };
+        let Some((within, place)) = step.within.and_then(|within| Some((within, within.place?))) else {
+            return self.event_of(node, step.kind, step.number, word);
+        };
         let begun = self.event_of(node, within.kind, within.number, word)?;
-        Some(self.graphs().crash_at(node, begun, within.place))
+        Some(self.graphs().crash_at(node, begun, place))
     }
 
-    fn event_of(&self, node: usize, kind: ActionKind, number: u32, word: Word) -> Option<NodeEvent> {
+    fn event_of(&self, node: usize, kind: StepKind, number: u32, word: Word) -> Option<NodeEvent> {
         match kind {
-            ActionKind::Deliver | ActionKind::Duplicate => {
+            StepKind::Deliver | StepKind::Duplicate => {
                 Some(NodeEvent::Deliver(self.words().message_at(node, word, number as usize)))
             }
-            ActionKind::Timeout => Some(NodeEvent::Timeout(number)),
-            ActionKind::Choose => Some(NodeEvent::Choose(number)),
-            ActionKind::LoseSave if number >= FAILED_SAVE => Some(NodeEvent::Choose(number - FAILED_SAVE)),
-            ActionKind::Restart => Some(NodeEvent::Restart),
-            ActionKind::Crash | ActionKind::LoseSave | ActionKind::TearSave => Some(NodeEvent::Crash),
-            ActionKind::Corrupt => {
+            StepKind::Timeout | StepKind::EarlyTimeout => Some(NodeEvent::Timeout(number)),
+            StepKind::Choose | StepKind::FailSave => Some(NodeEvent::Choose(number)),
+            StepKind::Restart => Some(NodeEvent::Restart),
+            StepKind::Crash | StepKind::LoseSave | StepKind::TearSave | StepKind::PowerFailure => {
+                Some(NodeEvent::Crash)
+            }
+            StepKind::Corrupt => {
                 let (place, payload) = corrupted(number);
                 let message = self.words().message_at(node, word, place);
                 Some(NodeEvent::Deliver(self.graphs().corrupted(node, message)[payload]))
             }
-            ActionKind::Drop | ActionKind::Pause | ActionKind::Resume => None,
-            ActionKind::Heal | ActionKind::Tick | ActionKind::Partition | ActionKind::Drift => {
+            StepKind::Drop | StepKind::Pause | StepKind::Resume => None,
+            StepKind::Heal | StepKind::Tick | StepKind::Partition | StepKind::Drift => {
                 unreachable!("not a step of a node")
             }
         }

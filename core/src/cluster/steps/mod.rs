@@ -10,6 +10,7 @@ mod labels;
 mod liveness;
 mod moves;
 mod rows;
+mod timeouts;
 mod transitions;
 
 pub(crate) use self::global::GlobalStep;

@@ -9,7 +9,7 @@ use smallvec::SmallVec;
 
 use crate::cluster::rules::Within;
 use crate::cluster::words::Row;
-use crate::system::{ActionKind, Word};
+use crate::system::{StepKind, Word};
 
 #[inline(always)]
 fn load(number: &AtomicU32) -> u32 {
@@ -18,9 +18,10 @@ fn load(number: &AtomicU32) -> u32 {
 
 /// A builder for a row of moves.
 ///
-/// A move is `[head, word, facts?, within*, send*]`. The head holds the kind, whether the move is visible, whether
-/// facts and wide sends follow, how many sends, and the number of the event. A send is a receiver and a bundle in one
-/// number, or in two where they are too large for that.
+/// A move is `[head, word, form?, facts?, within*, send*]`. The head holds the kind, whether the move is visible,
+/// whether a form and facts follow, how many sends, and the number of the event. Most moves are *plain*, and have no
+/// form. The form of the others holds their [`Delivery`], the step that they interrupt, and whether sends are wide. A
+/// send is a receiver and a bundle in one number, or in two where they are too large for that.
 #[derive(Debug, Default)]
 pub(crate) struct Moves {
     row: SmallVec<[AtomicU32; 64]>,
@@ -39,7 +40,7 @@ pub(crate) enum Delivery {
 /// One step of one node, independent of the other nodes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Move<'a> {
-    pub(crate) kind: ActionKind,
+    pub(crate) kind: StepKind,
     pub(crate) delivery: Delivery,
     /// Whether a property that reads nodes may see a difference.
     pub(crate) visible: bool,
@@ -62,21 +63,24 @@ struct Sends<'a> {
 }
 
 const KIND_MASK: u32 = 0b1111;
-/// No node heals a network or passes time, so the codes of these kinds are free.
-const IGNORED: u32 = ActionKind::Heal as u32;
-const AGAIN: u32 = ActionKind::Tick as u32;
-/// A crash within a step. Three numbers follow: the kinds of both, the number of the step, and the place of the crash
-/// in it.
-const WITHIN: u32 = ActionKind::Drift as u32;
-const KIND_BITS: u32 = 4;
+const _: () = assert!((StepKind::Partition as u32) <= KIND_MASK + 1, "the kinds of a node's steps fit into a head");
 const VISIBLE: u32 = 1 << 4;
 const FACTS: u32 = 1 << 5;
-const WIDE: u32 = 1 << 6;
+const FORM: u32 = 1 << 6;
 const SENDS_SHIFT: u32 = 7;
 const SENDS_BITS: u32 = 8;
 const NUMBER_SHIFT: u32 = SENDS_SHIFT + SENDS_BITS;
 /// Bits of a narrow send that hold the bundle; the rest holds the receiver.
 const BUNDLE_BITS: u32 = 26;
+
+// The flags of a form. Its lowest bits hold the kind of the interrupted step.
+const IGNORED: u32 = 1 << 4;
+const AGAIN: u32 = 1 << 5;
+const WIDE: u32 = 1 << 6;
+/// A crash within a step. Two numbers follow: the number of the step, and the place of the crash in it.
+const WITHIN: u32 = 1 << 7;
+const WITHIN_AGAIN: u32 = 1 << 8;
+const WITHIN_HAS_PLACE: u32 = 1 << 9;
 
 /// Bits of the number of a corrupted delivery that hold the place in the inbox; the rest holds which payload arrives.
 const PLACE_BITS: u32 = 10;
@@ -103,7 +107,7 @@ impl Moves {
     /// If there are 256 or more receivers, or 2^17 or more messages in an inbox.
     pub(crate) fn push(
         &mut self,
-        (kind, delivery, number): (ActionKind, Delivery, u32),
+        (kind, delivery, number): (StepKind, Delivery, u32),
         visible: bool,
         word: Word,
         facts: Option<u32>,
@@ -115,21 +119,22 @@ impl Moves {
         let wide =
             sends.iter().any(|(to, bundle)| *to >= 1 << (u32::BITS - BUNDLE_BITS) || *bundle >= 1 << BUNDLE_BITS);
         let flag = |set: bool, bit: u32| if set { bit } else { 0 };
-        let code = match delivery {
-            Delivery::Plain if within.is_some() => WITHIN,
-            Delivery::Plain => kind as u32,
-            Delivery::Ignored => IGNORED,
-            Delivery::Again => AGAIN,
+        let of_within = |it: Within| {
+            it.kind as u32 | WITHIN | flag(it.is_again, WITHIN_AGAIN) | flag(it.place.is_some(), WITHIN_HAS_PLACE)
         };
-        let head = code | flag(visible, VISIBLE) | flag(facts.is_some(), FACTS) | flag(wide, WIDE);
+        let of_delivery = flag(delivery == Delivery::Ignored, IGNORED) | flag(delivery == Delivery::Again, AGAIN);
+        let form = of_delivery | flag(wide, WIDE) | within.map_or(0, of_within);
+        let head = kind as u32 | flag(visible, VISIBLE) | flag(facts.is_some(), FACTS) | flag(form != 0, FORM);
         self.put(head | (sends.len() as u32) << SENDS_SHIFT | number << NUMBER_SHIFT);
         self.put(word);
+        if form != 0 {
+            self.put(form);
+        }
         if let Some(facts) = facts {
             self.put(facts);
         }
         if let Some(within) = within {
-            let kinds = kind as u32 | (within.kind as u32) << KIND_BITS | u32::from(within.is_again) << (2 * KIND_BITS);
-            self.row.extend([kinds, within.number, within.place].map(AtomicU32::new));
+            self.row.extend([within.number, within.place.unwrap_or_default()].map(AtomicU32::new));
         }
         for &(to, bundle) in sends {
             if wide {
@@ -150,13 +155,16 @@ impl Moves {
 }
 
 impl Move<'_> {
-    /// The same step as one of another kind.
-    pub(super) fn with_kind(self, kind: ActionKind) -> Self {
-        Self { kind, ..self }
+    /// The same move, with another kind for the step that it [begins](Self::begun) with.
+    pub(super) fn begun_as(self, kind: StepKind) -> Self {
+        match self.within {
+            None => Self { kind, ..self },
+            Some(within) => Self { within: Some(Within { kind, ..within }), ..self },
+        }
     }
 
     /// The kind and number of the step, or of the interrupted step for a crash within one.
-    pub(crate) fn begun(&self) -> (ActionKind, u32) {
+    pub(crate) fn begun(&self) -> (StepKind, u32) {
         self.within.map_or((self.kind, self.number), |within| (within.kind, within.number))
     }
 
@@ -185,20 +193,20 @@ impl Move<'_> {
     }
 }
 
-fn read_within(numbers: &[AtomicU32; 3]) -> Within {
-    let [kinds, number, place] = numbers.each_ref().map(load);
-    let kind = ActionKind::ALL[(kinds >> KIND_BITS & KIND_MASK) as usize];
-    Within { kind, is_again: kinds >> (2 * KIND_BITS) != 0, number, place }
+fn read_within(form: u32, numbers: &[AtomicU32; 2]) -> Within {
+    let [number, place] = numbers.each_ref().map(load);
+    let (kind, place) = (StepKind::ALL[(form & KIND_MASK) as usize], (form & WITHIN_HAS_PLACE != 0).then_some(place));
+    Within { kind, is_again: form & WITHIN_AGAIN != 0, number, place }
 }
 
 /// The place in the inbox of the message that a step of this kind and number delivers, if it delivers one.
-pub(super) fn delivered(kind: ActionKind, number: u32) -> Option<usize> {
-    use ActionKind::*;
+pub(super) fn delivered(kind: StepKind, number: u32) -> Option<usize> {
+    use StepKind::*;
     match kind {
         Deliver | Duplicate => Some(number as usize),
         Corrupt => Some(corrupted(number).0),
         Timeout | Choose | Restart | Resume | Drop | Crash | LoseSave | TearSave | Pause => None,
-        Heal | Tick | Partition | Drift => None,
+        FailSave | PowerFailure | EarlyTimeout | Heal | Tick | Partition | Drift => None,
     }
 }
 
@@ -216,10 +224,10 @@ impl Head {
         row.split_first_chunk().map(|([bits, word], rest)| (Self { bits: load(bits), word: load(word) }, rest))
     }
 
-    /// Whether the move is plain, has narrow sends, and is of a kind in this bit set. The kinds must be those of nodes.
+    /// Whether the move is plain, and of a kind in this bit set. The kinds must be those of nodes.
     #[inline]
     pub(super) fn is_plain_of(self, kinds: u32) -> bool {
-        kinds >> (self.bits & KIND_MASK) & 1 == 1 && self.bits & WIDE == 0
+        kinds >> (self.bits & KIND_MASK) & 1 == 1 && self.bits & FORM == 0
     }
 
     /// Whether a plain move changes only its node.
@@ -250,15 +258,17 @@ impl Head {
     #[inline]
     pub(crate) fn skip(self, rest: &Row) -> &Row {
         let send_count = self.bits >> SENDS_SHIFT & ((1 << SENDS_BITS) - 1);
-        let within = if self.bits & KIND_MASK == WITHIN { 3 } else { 0 };
-        &rest
-            [(u32::from(self.bits & FACTS != 0) + within + (send_count << u32::from(self.bits & WIDE != 0))) as usize..]
+        let facts = u32::from(self.bits & FACTS != 0);
+        if self.bits & FORM == 0 {
+            return &rest[(facts + send_count) as usize..];
+        }
+        let form = load(&rest[0]);
+        &rest[(1 + facts + 2 * u32::from(form & WITHIN != 0) + (send_count << u32::from(form & WIDE != 0))) as usize..]
     }
 
-    /// The kind of a plain move.
     #[inline]
-    pub(super) fn kind(self) -> ActionKind {
-        ActionKind::ALL[(self.bits & KIND_MASK) as usize]
+    pub(super) fn kind(self) -> StepKind {
+        StepKind::ALL[(self.bits & KIND_MASK) as usize]
     }
 
     #[inline]
@@ -277,26 +287,27 @@ pub(crate) fn read_moves(mut row: &Row) -> impl Iterator<Item = Move<'_>> {
 #[inline]
 pub(super) fn take_first<'a>(row: &mut &'a Row) -> Option<Move<'a>> {
     let (Head { bits: head, word }, rest) = Head::of(row)?;
+    let (form, rest) = rest.split_at(usize::from(head & FORM != 0));
+    let form = form.first().map_or(0, load);
     let (facts, rest) = rest.split_at(usize::from(head & FACTS != 0));
-    let (within, rest) = rest.split_at(if head & KIND_MASK == WITHIN { 3 } else { 0 });
-    let wide = head & WIDE != 0;
+    let (within, rest) = rest.split_at(if form & WITHIN != 0 { 2 } else { 0 });
+    let wide = form & WIDE != 0;
     let count = (head >> SENDS_SHIFT & ((1 << SENDS_BITS) - 1)) as usize;
     let (sends, rest) = rest.split_at(if wide { count * 2 } else { count });
     *row = rest;
-    let (kind, delivery) = match head & KIND_MASK {
-        IGNORED => (ActionKind::Deliver, Delivery::Ignored),
-        AGAIN => (ActionKind::Duplicate, Delivery::Again),
-        WITHIN => (ActionKind::ALL[(load(&within[0]) & KIND_MASK) as usize], Delivery::Plain),
-        code => (ActionKind::ALL[code as usize], Delivery::Plain),
+    let delivery = match form & (IGNORED | AGAIN) {
+        IGNORED => Delivery::Ignored,
+        AGAIN => Delivery::Again,
+        _ => Delivery::Plain,
     };
     Some(Move {
-        kind,
+        kind: StepKind::ALL[(head & KIND_MASK) as usize],
         delivery,
         visible: head & VISIBLE != 0,
         number: head >> NUMBER_SHIFT,
         word,
         facts: facts.first().map(load),
-        within: within.first_chunk().map(read_within),
+        within: within.first_chunk().map(|numbers| read_within(form, numbers)),
         sends: Sends { row: sends, wide },
     })
 }
@@ -310,23 +321,28 @@ mod tests {
         let narrow = [(1, 2), (63, (1 << BUNDLE_BITS) - 1)];
         let wide = [(0, 1 << BUNDLE_BITS), (64, 7)];
         let mut moves = Moves::default();
-        moves.push((ActionKind::Crash, Delivery::Plain, 0), true, 3, None, None, &narrow);
-        moves.push((ActionKind::Deliver, Delivery::Ignored, 9), false, 0, Some(8), None, &[]);
-        moves.push((ActionKind::Duplicate, Delivery::Again, 1), false, 5, Some(0), None, &wide);
-        let within = Within { kind: ActionKind::Duplicate, is_again: true, number: 6, place: 2 };
-        moves.push((ActionKind::LoseSave, Delivery::Plain, 1), true, 4, Some(3), Some(within), &narrow);
+        moves.push((StepKind::Crash, Delivery::Plain, 0), true, 3, None, None, &narrow);
+        moves.push((StepKind::Deliver, Delivery::Ignored, 9), false, 0, Some(8), None, &[]);
+        moves.push((StepKind::Duplicate, Delivery::Again, 1), false, 5, Some(0), None, &wide);
+        let within = Within { kind: StepKind::Duplicate, is_again: true, number: 6, place: Some(2) };
+        moves.push((StepKind::LoseSave, Delivery::Plain, 1), true, 4, Some(3), Some(within), &narrow);
         let plain = |it: Move<'_>| {
             (it.kind, it.delivery, it.number, it.visible, it.word, it.facts, it.within, Vec::from_iter(it.sends()))
         };
         let read: Vec<_> = read_moves(moves.row()).map(plain).collect();
+        let mut row = moves.row();
+        while let Some((head, rest)) = Head::of(row) {
+            take_first(&mut row);
+            assert_eq!(head.skip(rest).len(), row.len());
+        }
         let sends = |sends: [(u32, u32); 2]| sends.map(|(to, bundle)| (to as usize, bundle)).to_vec();
         assert_eq!(
             read,
             [
-                (ActionKind::Crash, Delivery::Plain, 0, true, 3, None, None, sends(narrow)),
-                (ActionKind::Deliver, Delivery::Ignored, 9, false, 0, Some(8), None, vec![]),
-                (ActionKind::Duplicate, Delivery::Again, 1, false, 5, Some(0), None, sends(wide)),
-                (ActionKind::LoseSave, Delivery::Plain, 1, true, 4, Some(3), Some(within), sends(narrow)),
+                (StepKind::Crash, Delivery::Plain, 0, true, 3, None, None, sends(narrow)),
+                (StepKind::Deliver, Delivery::Ignored, 9, false, 0, Some(8), None, vec![]),
+                (StepKind::Duplicate, Delivery::Again, 1, false, 5, Some(0), None, sends(wide)),
+                (StepKind::LoseSave, Delivery::Plain, 1, true, 4, Some(3), Some(within), sends(narrow)),
             ]
         );
     }

@@ -11,12 +11,12 @@ use crate::cluster::nodes::{Effect, NodeEvent};
 use crate::cluster::rules::{Within, message_of};
 use crate::cluster::words::{InboxAfter, Row};
 use crate::model::{InFlightAtCrash, NetworkKind};
-use crate::system::{ActionKind, Word};
+use crate::system::{StepKind, Word};
 
 /// An enabled step of a node, before its effect is computed.
 #[derive(Clone, Copy, Debug)]
 struct Plan {
-    kind: ActionKind,
+    kind: StepKind,
     delivery: Delivery,
     /// The number of the event.
     number: u32,
@@ -31,7 +31,7 @@ struct Plan {
 
 impl Plan {
     /// A step even if the event is a no-op.
-    fn new(kind: ActionKind, number: u32, event: Option<NodeEvent>, inbox: InboxAfter) -> Self {
+    fn new(kind: StepKind, number: u32, event: Option<NodeEvent>, inbox: InboxAfter) -> Self {
         let if_ignored = Some((inbox, Delivery::Plain));
         Self { kind, delivery: Delivery::Plain, number, event, inbox, if_ignored, within: None }
     }
@@ -75,11 +75,11 @@ impl Steps {
         &self,
         node: usize,
         word: Word,
-        wanted: &dyn Fn(ActionKind, Option<NodeEvent>) -> bool,
-    ) -> Vec<(ActionKind, Option<NodeEvent>, Moves)> {
+        wanted: &dyn Fn(StepKind, Option<NodeEvent>) -> bool,
+    ) -> Vec<(StepKind, Option<NodeEvent>, Moves)> {
         // Sorting a large inbox costs more than the rest of a step, so messages are selected first.
         let corrupts = self.rules().targets().corrupting[node];
-        let arrives = |message| corrupts || wanted(ActionKind::Deliver, Some(NodeEvent::Deliver(message)));
+        let arrives = |message| corrupts || wanted(StepKind::Deliver, Some(NodeEvent::Deliver(message)));
         let (mut plans, mut selected) = (Plans::new(), Vec::new());
         self.plan(node, word, &arrives, &mut plans);
         for plan in plans.iter().filter(|plan| wanted(plan.kind, plan.event)) {
@@ -98,37 +98,39 @@ impl Steps {
             self.deliveries(node, word, arrives, plans);
             for (timer, set) in graphs.lists().timers(state).iter().enumerate() {
                 if set.span.may_fire() {
-                    self.own_step(NodeEvent::Timeout(timer as u32), plans);
+                    let is_ordinary = graphs.lists().awaited(set).is_empty();
+                    let kind = if is_ordinary { StepKind::Timeout } else { StepKind::EarlyTimeout };
+                    self.own_step(kind, timer as u32, NodeEvent::Timeout(timer as u32), plans);
                 }
             }
             for option in 0..graphs.lists().option_count(state) {
-                if let Some((kind, number)) = graphs.choice_step(node, state, option) {
-                    plans.push(Plan::new(kind, number, Some(NodeEvent::Choose(option)), InboxAfter::Same));
+                if let Some(kind) = graphs.kind_of_option(node, state, option) {
+                    self.own_step(kind, option, NodeEvent::Choose(option), plans);
                 }
             }
         }
         if state.is_down() && rules.environment().crashes.restart {
-            self.own_step(NodeEvent::Restart, plans);
+            self.own_step(StepKind::Restart, 0, NodeEvent::Restart, plans);
         }
         if state.is_up() && !state.is_going() && rules.environment().pauses.resume {
-            self.own_step(NodeEvent::Resume, plans);
+            self.own_step(StepKind::Resume, 0, NodeEvent::Resume, plans);
         }
         if rules.targets().lossy[node] {
             let inbox = self.words().inbox(node, word);
-            let heads = rules.inbox().heads(inbox, |message| graphs.sender(node, message));
-            let heads = heads.filter(|place| !graphs.connections().is_notice(node, message_of(inbox[*place])));
-            let loss = |place: usize| Plan::new(ActionKind::Drop, place as u32, None, InboxAfter::Without(place));
+            let heads = rules.inbox().heads(inbox, |message| graphs.channel(node, message));
+            let heads = heads.filter(|place| !graphs.is_notice(node, message_of(inbox[*place])));
+            let loss = |place: usize| Plan::new(StepKind::Drop, place as u32, None, InboxAfter::Without(place));
             for place in self.in_order(node, inbox, heads.collect()) {
                 plans.push(loss(place));
             }
         }
         if state.is_up() && rules.targets().crashing[node] {
-            for crash in graphs.crash_events(node, state) {
-                self.own_step(crash, plans);
+            for crash in graphs.crashes(node, state) {
+                self.own_step(crash.kind, crash.number, crash.event(), plans);
             }
         }
         if state.is_going() && rules.targets().pausing[node] && !self.words().must_catch_up(node, word) {
-            self.own_step(NodeEvent::Pause, plans);
+            self.own_step(StepKind::Pause, 0, NodeEvent::Pause, plans);
         }
         if rules.may_interrupt(node) {
             self.interruptions_of(node, word, plans);
@@ -144,18 +146,17 @@ impl Steps {
             let Some(event) = plan.event.filter(|event| event.runs_handler()) else { continue };
             let crashes = graphs.crashes_within(node, state, event);
             for (place, crash) in (0..).zip(crashes) {
-                let (kind, number) = NodeEvent::from_code(crash).expect("only events have codes").own_step();
-                let within =
-                    Within { kind: plan.kind, is_again: plan.delivery == Delivery::Again, number: plan.number, place };
+                let is_again = plan.delivery == Delivery::Again;
+                let within = Within { kind: plan.kind, is_again, number: plan.number, place: Some(place) };
                 let event = graphs.crash_at(node, event, place);
                 let inbox = if loses_messages { InboxAfter::Empty } else { plan.inbox };
-                plans.push(Plan { within: Some(within), ..Plan::new(kind, number, Some(event), inbox) });
+                plans.push(Plan { within: Some(within), ..Plan::new(crash.kind, crash.number, Some(event), inbox) });
             }
             if !loses_messages && self.consumes(node, word, &plan) && graphs.is_interruptible(node, state, event) {
-                let within = Within { kind: plan.kind, is_again: false, number: plan.number, place: Within::AT_ONCE };
-                for crash in graphs.crash_events(node, self.words().state(node, word)) {
-                    let (kind, number) = crash.own_step();
-                    plans.push(Plan { within: Some(within), ..Plan::new(kind, number, Some(crash), plan.inbox) });
+                let within = Within { kind: plan.kind, is_again: false, number: plan.number, place: None };
+                for crash in graphs.crashes(node, self.words().state(node, word)) {
+                    let crash = Plan::new(crash.kind, crash.number, Some(crash.event()), plan.inbox);
+                    plans.push(Plan { within: Some(within), ..crash });
                 }
             }
         }
@@ -177,32 +178,34 @@ impl Steps {
             // If a delivery removes the message, duplication needs its own step.
             NetworkKind::Duplicating => !rules.environment().keeps_delivered(),
         };
-        let deliverable = rules.inbox().deliverable(inbox, |message| graphs.sender(node, message));
+        let deliverable = rules.inbox().deliverable(inbox, |message| graphs.channel(node, message));
         let arriving = deliverable.filter(|place| arrives(message_of(inbox[*place])));
         for place in self.in_order(node, inbox, arriving.collect()) {
             let message = message_of(inbox[place]);
             let (event, number) = (Some(NodeEvent::Deliver(message)), place as u32);
             let taken = self.after_delivery(node, message, place);
+            let is_on_connection = graphs.is_on_connection(node, message);
             if rules.inbox().has_arrived(inbox[place]) {
-                let again = Plan::new(ActionKind::Duplicate, number, event, InboxAfter::Same).unless_ignored();
+                let again = Plan::new(StepKind::Duplicate, number, event, InboxAfter::Same).unless_ignored();
                 plans.push(Plan { delivery: Delivery::Again, ..again });
             } else {
                 // A message that blocks other messages or the clock needs an ordinary step.
-                let holds_up = rules.inbox().kind == NetworkKind::Fifo || rules.environment().bounds_delays();
+                let holds_up =
+                    is_on_connection || rules.inbox().kind == NetworkKind::Fifo || rules.environment().bounds_delays();
                 let delivery = if holds_up { Delivery::Plain } else { Delivery::Ignored };
                 let if_ignored = graphs.is_consumed(node, message).then_some((taken, delivery));
-                plans.push(Plan { if_ignored, ..Plan::new(ActionKind::Deliver, number, event, taken) });
+                plans.push(Plan { if_ignored, ..Plan::new(StepKind::Deliver, number, event, taken) });
             }
-            if graphs.connections().peers(node).any(|peer| peer == graphs.sender(node, message)) {
+            if is_on_connection {
                 continue;
             }
             if duplicating {
-                plans.push(Plan::new(ActionKind::Duplicate, number, event, InboxAfter::Same).unless_ignored());
+                plans.push(Plan::new(StepKind::Duplicate, number, event, InboxAfter::Same).unless_ignored());
             }
             if rules.targets().corrupting[node] {
                 for (payload, &message) in graphs.corrupted(node, message).iter().enumerate() {
                     let (number, event) = (corruption(place, payload), Some(NodeEvent::Deliver(message)));
-                    plans.push(Plan::new(ActionKind::Corrupt, number, event, taken));
+                    plans.push(Plan::new(StepKind::Corrupt, number, event, taken));
                 }
             }
         }
@@ -227,10 +230,8 @@ impl Steps {
     }
 
     /// A step that takes no message.
-    fn own_step(&self, event: NodeEvent, plans: &mut Plans) {
-        let (kind, number) = event.own_step();
-        let crashes = matches!(event, NodeEvent::Crash | NodeEvent::LoseSave(_) | NodeEvent::TearSave(_));
-        let lost = crashes && self.rules().environment().crashes.in_flight == InFlightAtCrash::Lost;
+    fn own_step(&self, kind: StepKind, number: u32, event: NodeEvent, plans: &mut Plans) {
+        let lost = kind.is_crash() && self.rules().environment().crashes.in_flight == InFlightAtCrash::Lost;
         let inbox = match event {
             _ if lost => InboxAfter::Empty,
             // The node was not listening, so the delays start now.

@@ -1,12 +1,15 @@
 //! The transitions of a global state: the steps of its nodes, built from their rows.
 
+use smallvec::SmallVec;
+
 use super::Steps;
-use super::global::GlobalStep;
+use super::connections::Connections;
+use super::global::{GlobalStep, edit_nodes};
 use super::moves::{Delivery, Head, Move, Moves, delivered, read_moves, take_first};
 use crate::cluster::rules::{Cost, WHOLE};
 use crate::cluster::words::Row;
 use crate::model::InFlightAcrossSides;
-use crate::system::{ActionKind, Successors, Word};
+use crate::system::{StepKind, Successors, Word};
 
 /// A step out of a global state.
 #[derive(Clone, Copy, Debug)]
@@ -77,18 +80,55 @@ impl Steps {
             return false;
         }
         if step.delivery == Delivery::Again {
-            return self.apply_paid(node, &step.with_kind(self.kind_of(node, step, state)), split, state, out);
+            return self.apply_paid(node, &step.begun_as(self.kind_of(node, step, state)), split, state, out);
         }
+        if step.begun().0 == StepKind::EarlyTimeout {
+            return self.apply_timeout(node, step, split, state, out);
+        }
+        self.pay_and_apply(node, step, split, state, out)
+    }
+
+    /// Like [`apply`](Self::apply), for a step that begins with a timer which waits for an answer.
+    #[cold]
+    fn apply_timeout(&self, node: usize, step: &Move<'_>, split: Word, state: &[Word], out: &mut Successors) -> bool {
+        if self.is_timeout_free(node, step.begun().1, state) {
+            return self.pay_and_apply(node, &step.begun_as(StepKind::Timeout), split, state, out);
+        }
+        self.rules().targets().timing_out[node] && self.pay_and_apply(node, step, split, state, out)
+    }
+
+    #[inline(always)]
+    fn pay_and_apply(&self, node: usize, step: &Move<'_>, split: Word, state: &[Word], out: &mut Successors) -> bool {
         let cost = Cost { kind: step.kind, number: step.number, within: step.within.as_ref() };
         if self.layout().spend(cost, state, |position, word| out.edit(position, word)).is_none() {
             out.abandon();
             return false;
         }
-        if self.layout().has_connections {
-            self.edit_connected(node, step, state, out);
+        if self.rules().has_connections() || self.rules().has_timeouts() {
+            self.edit_coupled(node, step, split, state, out);
             return self.record(step, state, out);
         }
         self.apply_paid(node, step, split, state, out)
+    }
+
+    /// Edits the words of the nodes for a step that may also close connections, or free the timers of other nodes.
+    #[cold]
+    fn edit_coupled(&self, node: usize, step: &Move<'_>, split: Word, state: &[Word], out: &mut Successors) {
+        let (words, connections) = (self.words(), Connections::of(self.words()));
+        let mut next = SmallVec::<[Word; 8]>::from_slice(&state[..self.rules().node_count()]);
+        next[node] = step.word;
+        for (receiver, bundle) in step.sends() {
+            if self.graphs().channels().are_connected(node, receiver) {
+                if !connections.is_closed(node, state[node], step, receiver) {
+                    next[receiver] = words.put(receiver, next[receiver], bundle);
+                }
+            } else if split == WHOLE || !self.is_lost_between(split, node, receiver) {
+                next[receiver] = words.add(receiver, next[receiver], bundle);
+            }
+        }
+        connections.after_step(node, state[node], step, &mut next);
+        self.free_timers_after(node, state[node], step, &mut next);
+        edit_nodes(state, &next, out);
     }
 
     /// Like [`apply`](Self::apply), for a step that is enabled and has been charged to its budgets.
@@ -127,7 +167,7 @@ impl Steps {
             }
         }
         let is_a_step = self.finish(step.kind, step.visible, visible, state, out);
-        if step.delivery == Delivery::Ignored && is_a_step {
+        if is_a_step && (step.delivery == Delivery::Ignored || step.kind == StepKind::EarlyTimeout) {
             out.mark_optional(out.len() - 1);
         }
         is_a_step
@@ -137,17 +177,17 @@ impl Steps {
     #[inline]
     pub(crate) fn finish(
         &self,
-        kind: ActionKind,
+        kind: StepKind,
         nodes: bool,
         visible: bool,
         state: &[Word],
         out: &mut Successors,
     ) -> bool {
         if self.judge.conditions().assume_any() && self.judge.is_ruled_out(state, out.unfinished(), nodes) {
-            out.assume_away(kind);
+            out.assume_away(kind.action_kind());
             return false;
         }
-        out.finish_if_edited(kind, visible)
+        out.finish(kind, visible)
     }
 
     /// Whether the message that `step` of `node` takes, if any, passes in a split network.

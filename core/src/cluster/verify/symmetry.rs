@@ -10,9 +10,8 @@ use super::naming::{misnamed, visit_all};
 use super::{GoOn, first};
 use crate::behaviour::Kind;
 use crate::cluster::judge::Judge;
-use crate::cluster::nodes::{CallResult, Logged, NodeCall, NodeEvent, NodeGraphs};
+use crate::cluster::nodes::{CallResult, Damage, Logged, NodeCall, NodeEvent, NodeGraphs};
 use crate::cluster::rules::Group;
-use crate::model::NetworkKind;
 use crate::sort::Arrange;
 
 /// The entries of the journal that are compared before anything else.
@@ -166,11 +165,14 @@ fn image_of_event(graphs: &NodeGraphs, call: &NodeCall, there: &NodeCall, images
             };
             (0..graphs.lists().option_count(&there.before)).find(is_it).map(NodeEvent::Choose)
         }
-        NodeEvent::TearSave(place) => {
-            let (torn, torn_there) = (graphs.torn(&call.before), graphs.torn(&there.before));
-            let rest = rename(Kind::Storage, *torn.get(place as usize)?);
-            let at = torn_there.iter().position(|other| *other == rest);
-            at.filter(|_| torn.len() == torn_there.len()).map(|at| NodeEvent::TearSave(at as u32))
+        NodeEvent::Damage(place) => {
+            let (here, there) = (graphs.damages(call.node, &call.before), graphs.damages(there.node, &there.before));
+            let damage = renamed_damage(graphs, *here.get(place as usize)?, images);
+            let at = there.iter().position(|other| *other == damage);
+            at.filter(|_| here.len() == there.len()).map(|at| NodeEvent::Damage(at as u32))
+        }
+        NodeEvent::Unanswered(peer) => {
+            Some(NodeEvent::Unanswered(images.get(peer as usize).map_or(peer, |image| u32::from(*image))))
         }
         event => Some(event),
     }
@@ -178,9 +180,12 @@ fn image_of_event(graphs: &NodeGraphs, call: &NodeCall, there: &NodeCall, images
 
 /// Whether both calls have the same torn saves up to renaming. There may be none, which no step would reveal.
 fn are_tears_symmetric(graphs: &NodeGraphs, here: &NodeCall, there: &NodeCall, images: &[u8]) -> bool {
-    let (torn, torn_there) = (graphs.torn(&here.before), graphs.torn(&there.before));
-    let is_there = |rest: &u32| torn_there.contains(&graphs.behaviour().rename(Kind::Storage, *rest, images));
-    torn.len() == torn_there.len() && torn.iter().all(is_there)
+    let (here, there) = (graphs.damages(here.node, &here.before), graphs.damages(there.node, &there.before));
+    here.len() == there.len() && here.iter().all(|damage| there.contains(&renamed_damage(graphs, *damage, images)))
+}
+
+fn renamed_damage(graphs: &NodeGraphs, damage: Damage, images: &[u8]) -> Damage {
+    Damage { storage: graphs.behaviour().rename(Kind::Storage, damage.storage, images), ..damage }
 }
 
 /// Whether crashes within both steps have the same outcomes up to renaming.
@@ -207,9 +212,15 @@ fn is_renamed(graphs: &NodeGraphs, outcome: &CallResult, there: &CallResult, ima
 
 /// Sorts messages, preserving any order that the network guarantees.
 fn in_flight_order(graphs: &NodeGraphs, mut sent: Vec<u32>) -> Vec<u32> {
-    match graphs.rules().inbox().kind {
-        NetworkKind::Fifo => sent.arrange_by_key(|message| graphs.behaviour().ends(*message).1),
-        NetworkKind::Unordered | NetworkKind::Duplicating => sent.sort_unstable(),
+    if !graphs.rules().has_channels() {
+        sent.sort_unstable();
+        return sent;
     }
+    sent.arrange_by_key(|message| graphs.behaviour().ends(*message).1);
+    let channel = |message: &u32| graphs.received(*message).map(|(to, sent)| (to, graphs.channels().of(to, sent)));
+    let commute = |one: &u32, other: &u32| {
+        channel(one).zip(channel(other)).is_some_and(|(one, other)| one.0 == other.0 && one.1.commutes_with(other.1))
+    };
+    sent.chunk_by_mut(commute).for_each(<[_]>::sort_unstable);
     sent
 }

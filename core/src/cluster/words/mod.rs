@@ -3,7 +3,6 @@
 //! The word of a node is the number of a pair: its state and its inbox. Stale messages are left out here.
 
 mod cache;
-mod connections;
 mod network;
 
 pub(crate) use self::cache::Row;

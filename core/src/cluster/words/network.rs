@@ -30,7 +30,7 @@ impl Words {
         let inbox = self.changed_inbox(node, inbox, change, || {
             let mut flights = Flights::from_slice(inboxes.get(inbox));
             for message in self.graphs.bundle(node, bundle) {
-                self.rules().inbox().add(&mut flights, *message, |message| self.graphs.sender(node, message));
+                self.rules().inbox().add(&mut flights, *message, |message| self.graphs.channel(node, message));
             }
             inboxes.intern_like(&flights[..])
         });
@@ -60,7 +60,7 @@ impl Words {
     /// Whether a message to `node` passes in a split network. The notice of a closed connection always does.
     pub(crate) fn passes(&self, node: usize, message: u32, split: Word) -> bool {
         self.rules().splits().connects(split, self.graphs.sender(node, message), node)
-            || self.graphs.connections().is_notice(node, message)
+            || self.graphs.is_notice(node, message)
     }
 
     /// The word of `node` without the messages from other sides.
@@ -87,7 +87,7 @@ impl Words {
             if !state.is_going() {
                 return Overdue { pause: state.has_paused_long_enough(), ..Overdue::default() };
             }
-            let due = self.rules().inbox().due(inbox, |message| self.graphs.sender(node, message));
+            let due = self.rules().inbox().due(inbox, |message| self.graphs.channel(node, message));
             Overdue {
                 timer: self.graphs.lists().timers(state).iter().any(|set| set.span.must_fire()),
                 choice: is_urgent && self.graphs.lists().option_count(state) > 0,

@@ -34,7 +34,7 @@ use self::folder::{Folder, Kept, Lock};
 use self::record::Record;
 use super::block::{Block, sorted_blocks};
 use super::disk::ScratchFile;
-use super::exploration::Statistics;
+use super::exploration::{Statistics, Subtotals};
 use super::level::Level;
 use super::packing::Packing;
 use super::retrace::Target;
@@ -116,6 +116,8 @@ struct Manifest {
     open: PropertySet,
     found: Vec<Option<Target>>,
     statistics: Statistics,
+    #[serde(default, skip_serializing_if = "Subtotals::is_empty")]
+    subtotals: Subtotals,
     tables: Kept,
     packings: Vec<Packing>,
     levels: Vec<LevelRow>,
@@ -127,6 +129,7 @@ pub(super) struct Kernel {
     pub(super) open: PropertySet,
     pub(super) found: Vec<Option<Target>>,
     pub(super) statistics: Statistics,
+    pub(super) subtotals: Subtotals,
     pub(super) levels: Vec<Arc<Level>>,
     pub(super) packing: Arc<Packing>,
     /// Whether another build of the program wrote it.
@@ -237,8 +240,8 @@ impl Keeper {
             self.levels = manifest.levels;
             self.packings = packings;
         }
-        let Manifest { open, found, statistics, .. } = manifest;
-        Ok(Some(Kernel { open, found, statistics, levels, packing, is_of_another_build }))
+        let Manifest { open, found, statistics, subtotals, .. } = manifest;
+        Ok(Some(Kernel { open, found, statistics, subtotals, levels, packing, is_of_another_build }))
     }
 
     /// Whether the next checkpoint is due.
@@ -283,6 +286,7 @@ impl Keeper {
             open: kernel.open,
             found: kernel.found.clone(),
             statistics: kernel.statistics.clone(),
+            subtotals: kernel.subtotals,
             tables,
             packings: self.packings.iter().map(|packing| Packing::clone(packing)).collect(),
             levels: self.levels.clone(),

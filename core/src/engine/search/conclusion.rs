@@ -92,7 +92,7 @@ impl<'a> Search<'a> {
 
     fn into_run(self, ended: Ended, answers: PropertySet) -> SearchRun {
         let effort = Effort { calls: self.system.calls(), ..self.effort };
-        SearchRun { effort, ..SearchRun::new(Method::Full, ended, answers, self.statistics) }
+        SearchRun { subtotals: self.subtotals, effort, ..SearchRun::new(Method::Full, ended, answers, self.statistics) }
     }
 
     /// What the search has found so far, with these paths.

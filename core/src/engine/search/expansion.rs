@@ -8,7 +8,7 @@ use super::super::exploration::{Statistics, StopReason};
 use super::super::halt::Halt;
 use super::super::progress::Frontier;
 use super::Search;
-use crate::system::ShowsIn;
+use crate::system::{ShowsIn, StepKind};
 
 /// Blocks for each thread in a round: enough to amortise a pass over each shard's memory.
 const ROUND_BLOCKS: usize = 32;
@@ -18,8 +18,10 @@ impl Search<'_> {
     /// counted, because where it stops depends on the number of threads.
     pub(super) fn expand(&mut self, depth: usize) -> Result<Vec<Block>, Halt> {
         let Statistics { generated, actions, ruled_out, .. } = self.statistics;
+        let subtotals = self.subtotals;
         let outcome = self.expand_rounds(depth);
         if outcome.is_err() {
+            self.subtotals = subtotals;
             self.statistics = Statistics { generated, actions, ruled_out, ..std::mem::take(&mut self.statistics) };
         }
         outcome
@@ -70,8 +72,11 @@ impl Search<'_> {
     }
 
     fn count(&mut self, Tally { counts, .. }: &Tally) {
-        self.statistics.generated += counts.actions.iter().sum::<u64>();
-        self.statistics.actions.iter_mut().zip(counts.actions).for_each(|(sum, count)| *sum += count);
+        self.statistics.generated += counts.steps.iter().sum::<u64>();
+        for (kind, count) in StepKind::ALL.into_iter().zip(counts.steps) {
+            self.statistics.actions[kind.action_kind() as usize] += count;
+            self.subtotals.add(kind, count);
+        }
         self.statistics.ruled_out.iter_mut().zip(counts.ruled_out).for_each(|(sum, count)| *sum += count);
     }
 

@@ -23,7 +23,7 @@ impl Search<'_> {
     /// # Errors
     /// If the system reaches other states than the checkpoint has.
     pub(super) fn resume(&mut self, kernel: Kernel) -> Result<(), String> {
-        let Kernel { open, found, statistics, levels, packing, is_of_another_build } = kernel;
+        let Kernel { open, found, statistics, subtotals, levels, packing, is_of_another_build } = kernel;
         if packing.word_count() != self.system.word_count() {
             return Err(differs_at(0));
         }
@@ -53,7 +53,8 @@ impl Search<'_> {
         if self.ended.is_none() && !trusted.is_empty() {
             self.space.levels.append(&mut trusted);
             (self.open, self.found, self.needs_set) = (open, found, true);
-            (self.to_keep, self.statistics) = (Some(statistics.clone()), statistics);
+            self.to_keep = Some((statistics.clone(), subtotals));
+            (self.statistics, self.subtotals) = (statistics, subtotals);
             self.judge_again();
         }
         Ok(())

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::{Budget, Crashes, Environment, FaultOptions, Losses, Partitions, Pauses};
-use crate::system::ActionKind::{self, Corrupt, Crash, Drop, Duplicate, LoseSave, Partition, Pause, TearSave};
+use crate::system::StepKind::{self, Corrupt, Crash, Drop, Duplicate, FailSave, LoseSave, Partition, Pause, TearSave};
 
 /// A kind of fault that has a budget.
 #[derive(Clone, Copy, Debug)]
@@ -16,9 +16,8 @@ pub struct Fault {
     /// Its name in a sentence: singular and plural.
     pub nouns: [&'static str; 2],
     /// The kind of step that shows that it happened. `None` if it may rightly have no effect.
-    pub action: Option<ActionKind>,
-    /// Set if it happens only in a crash: the keys of the faults that cannot be combined with it.
-    in_crash_without: Option<&'static [&'static str]>,
+    pub step: Option<StepKind>,
+    needs_crash: bool,
     select: for<'a> fn(&'a mut Environment, &'a mut FaultOptions) -> FaultSetting<'a>,
 }
 
@@ -30,6 +29,8 @@ pub enum FaultSetting<'a> {
     Messages(&'a mut Losses),
     /// A fault of the saves of some roles.
     Saves(&'a mut Losses),
+    /// A fault of the timers of some roles.
+    Timers(&'a mut Losses),
     /// Crashes of nodes.
     Crashes(&'a mut Crashes),
     /// Pauses of nodes.
@@ -39,61 +40,61 @@ pub enum FaultSetting<'a> {
 }
 
 /// All faults. The order is part of the names of checks without a spec, and so of their checkpoint folders.
-pub const FAULTS: [Fault; 10] = [
+pub const FAULTS: [Fault; 11] = [
     Fault {
         key: "loss",
         about: "Lose at most this many messages: a number, `unlimited`, or a table as in a spec",
         nouns: ["lost message", "lost messages"],
-        action: Some(Drop),
-        in_crash_without: None,
+        step: Some(Drop),
+        needs_crash: false,
         select: |environment, _| FaultSetting::Messages(&mut environment.loss),
     },
     Fault {
         key: "duplicates",
         about: "Deliver at most this many messages twice",
         nouns: ["duplicated message", "duplicated messages"],
-        action: Some(Duplicate),
-        in_crash_without: None,
+        step: Some(Duplicate),
+        needs_crash: false,
         select: |environment, _| FaultSetting::Messages(&mut environment.duplicates),
     },
     Fault {
         key: "corruptions",
         about: "Corrupt at most this many messages",
         nouns: ["corrupted message", "corrupted messages"],
-        action: Some(Corrupt),
-        in_crash_without: None,
+        step: Some(Corrupt),
+        needs_crash: false,
         select: |environment, _| FaultSetting::Messages(&mut environment.corruptions),
     },
     Fault {
         key: "crashes",
         about: "Crash nodes at most this many times: `1`, or `{ total = 2, at_once = 1, of = [\"acceptor\"] }`",
         nouns: ["crash", "crashes"],
-        action: Some(Crash),
-        in_crash_without: None,
+        step: Some(Crash),
+        needs_crash: false,
         select: |environment, _| FaultSetting::Crashes(&mut environment.crashes),
     },
     Fault {
         key: "lost_saves",
         about: "Lose the last save in at most this many crashes",
         nouns: ["lost save", "lost saves"],
-        action: Some(LoseSave),
-        in_crash_without: Some(&["power_failures"]),
+        step: Some(LoseSave),
+        needs_crash: true,
         select: |environment, _| FaultSetting::Saves(&mut environment.lost_saves),
     },
     Fault {
         key: "torn_saves",
         about: "Leave the last save incomplete in at most this many crashes",
         nouns: ["torn save", "torn saves"],
-        action: Some(TearSave),
-        in_crash_without: Some(&["power_failures"]),
+        step: Some(TearSave),
+        needs_crash: true,
         select: |environment, _| FaultSetting::Saves(&mut environment.torn_saves),
     },
     Fault {
         key: "failed_saves",
         about: "Let at most this many saves fail or end in doubt, where the protocol uses `try_save`",
         nouns: ["failed save", "failed saves"],
-        action: Some(LoseSave),
-        in_crash_without: None,
+        step: Some(FailSave),
+        needs_crash: false,
         select: |_, options| FaultSetting::Saves(&mut options.failed_saves),
     },
     // It loses nothing if every write is synced.
@@ -101,16 +102,16 @@ pub const FAULTS: [Fault; 10] = [
         key: "power_failures",
         about: "Lose writes that are not synced in at most this many crashes",
         nouns: ["power failure", "power failures"],
-        action: None,
-        in_crash_without: Some(&["lost_saves", "torn_saves"]),
+        step: None,
+        needs_crash: true,
         select: |_, options| FaultSetting::Saves(&mut options.power_failures),
     },
     Fault {
         key: "pauses",
         about: "Pause nodes at most this many times: `1`, or `{ total = 1, resume = false }`",
         nouns: ["pause", "pauses"],
-        action: Some(Pause),
-        in_crash_without: None,
+        step: Some(Pause),
+        needs_crash: false,
         select: |environment, _| FaultSetting::Pauses(&mut environment.pauses),
     },
     Fault {
@@ -118,16 +119,25 @@ pub const FAULTS: [Fault; 10] = [
         about: "Partition the network at most this many times: `1`, `{ total = 1, of = [\"acceptor\"], in_flight = \
              \"lost\" }`, or `{ total = 1, links = 2, one_way = true, longest = 5 }`",
         nouns: ["partition", "partitions"],
-        action: Some(Partition),
-        in_crash_without: None,
+        step: Some(Partition),
+        needs_crash: false,
         select: |environment, _| FaultSetting::Partitions(&mut environment.partitions),
+    },
+    // A protocol may have no timer that waits for an answer.
+    Fault {
+        key: "timeouts",
+        about: "Let at most this many timers fire although the answer that they wait for can still come",
+        nouns: ["early timeout", "early timeouts"],
+        step: None,
+        needs_crash: false,
+        select: |_, options| FaultSetting::Timers(&mut options.timeouts),
     },
 ];
 
 impl Fault {
     /// Whether it happens only in a crash.
     pub fn needs_crash(self) -> bool {
-        self.in_crash_without.is_some()
+        self.needs_crash
     }
 
     /// Calls `change` with the setting of this fault in `environment`.
@@ -153,11 +163,8 @@ impl Fault {
         self.change(environment, |setting| *setting.total() = total);
     }
 
-    /// Lets this fault happen once: with a crash if it needs one, and without what it excludes.
+    /// Lets this fault happen once, with a crash if it needs one.
     pub fn allow_once(self, environment: &mut Environment) {
-        for excluded in FAULTS.iter().filter(|other| self.in_crash_without.unwrap_or_default().contains(&other.key)) {
-            excluded.set_total(environment, Budget::NEVER);
-        }
         self.set_total(environment, Budget::AtMost(1));
         if self.needs_crash() && !environment.crashes.total.allows_any() {
             environment.crashes.total = Budget::AtMost(1);
@@ -170,6 +177,7 @@ impl<'a> FaultSetting<'a> {
         match self {
             Self::Messages(Losses { total, .. })
             | Self::Saves(Losses { total, .. })
+            | Self::Timers(Losses { total, .. })
             | Self::Crashes(Crashes { total, .. })
             | Self::Pauses(Pauses { total, .. })
             | Self::Partitions(Partitions { total, .. }) => total,

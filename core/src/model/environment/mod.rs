@@ -1,11 +1,13 @@
 //! The environment of a protocol: network, faults and time.
 
+mod defaults;
 mod faults;
 mod options;
 mod topology;
 
 use serde::{Deserialize, Serialize};
 
+pub use self::defaults::Defaults;
 pub use self::faults::{FAULTS, Fault, FaultSetting};
 pub use self::options::FaultOptions;
 pub use self::topology::Topology;
@@ -142,12 +144,12 @@ impl Budget {
     }
 }
 
-/// A budget for faults of messages or of saves.
+/// A budget for faults of messages, saves or timers.
 #[derive(Clone, Debug, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Losses {
     /// How often in one run.
     pub total: Budget,
-    /// The affected roles: the receivers of messages or the owners of saves. All if empty.
+    /// The affected roles: the receivers of messages or the owners of saves or timers. All if empty.
     #[serde(default, rename = "of")]
     pub of_roles: Vec<String>,
 }

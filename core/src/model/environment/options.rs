@@ -13,7 +13,7 @@ const PREFIX: &str = "faults ";
 const CRASH_POINTS: [(WithinSteps, &str); 2] =
     [(WithinSteps::Saves, "crashes between saves"), (WithinSteps::Messages, "crashes between saves and messages")];
 
-/// More faults of the network and the disk.
+/// More faults of the network, the disk and timers.
 ///
 /// ```
 /// use quorate::model::{Budget, Environment};
@@ -45,6 +45,10 @@ pub struct FaultOptions {
     /// How many crashes may lose writes that are not [synced](crate::model::Disk::sync), and of which roles.
     #[serde(skip_serializing_if = "is_default")]
     pub power_failures: Losses,
+    /// How many timers may fire although the [answer](crate::model::Protocol::AWAITED) that they wait for can still
+    /// come, and of which roles.
+    #[serde(skip_serializing_if = "is_default")]
+    pub timeouts: Losses,
 }
 
 /// The entries of [`Environment::assume`], decoded.

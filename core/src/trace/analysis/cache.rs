@@ -10,7 +10,7 @@ use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
 
 use crate::engine::{Ending, Path};
-use crate::system::{Action, Explain, PropertySet, ShowsIn, Successors, Word, is_deadlock};
+use crate::system::{Action, Explain, PropertySet, ShowsIn, StepKind, Successors, Word, is_deadlock};
 
 pub(in crate::trace) type State = Box<[Word]>;
 
@@ -21,7 +21,8 @@ pub(in crate::trace) type Transition = (u32, State);
 pub(in crate::trace) struct TransitionCache<'a> {
     pub(in crate::trace) system: &'a dyn Explain,
     property_ix: usize,
-    actions: IndexSet<Action>,
+    /// Each with whether it is a power failure, which may have the same action as a torn save.
+    actions: IndexSet<(Action, bool)>,
     transitions: HashMap<State, Rc<[Transition]>, FxBuildHasher>,
     shows: HashMap<State, bool, FxBuildHasher>,
     /// Number of cached transitions.
@@ -44,7 +45,8 @@ impl<'a> TransitionCache<'a> {
         let transition = |(index, successor): (usize, crate::system::Successor<'_>)| {
             let mut to = state.clone();
             successor.apply(&mut to);
-            (self.actions.insert_full(self.system.action(state, index)).0 as u32, to)
+            let step = (self.system.action(state, index), successors.kind(index) == StepKind::PowerFailure);
+            (self.actions.insert_full(step).0 as u32, to)
         };
         let transitions: Rc<[Transition]> = successors.iter().enumerate().map(transition).collect();
         self.transition_count += transitions.len();
@@ -59,7 +61,7 @@ impl<'a> TransitionCache<'a> {
     }
 
     pub(in crate::trace) fn action(&self, number: u32) -> &Action {
-        self.actions.get_index(number as usize).expect("numbers come from this cache")
+        &self.actions.get_index(number as usize).expect("numbers come from this cache").0
     }
 
     /// Whether the property has a finding in `state`.

@@ -1,5 +1,7 @@
 //! The contrast: the same schedule on the protocol without its deviations, and where the two runs diverge.
 
+use rustc_hash::FxHashSet;
+
 use crate::engine::{self, Path};
 use crate::system::{Action, Explain, PropertyKind, Snapshot, Successors, Value, Word};
 use crate::trace::format::json;
@@ -49,14 +51,29 @@ pub(in crate::trace) fn follow(
 ) -> Option<Path> {
     let start = initial(system, &trace.start)?;
     let mut path = Path { states: vec![start], steps: Vec::new(), ending: engine::Ending::Found };
-    for (ix, recorded) in trace.steps.iter().enumerate() {
+    // By step: the other transitions with its action. A torn save and a power failure may have the same one.
+    let mut others: Vec<Vec<(usize, Box<[Word]>)>> = Vec::new();
+    let mut dead_ends = FxHashSet::default();
+    while let Some(recorded) = trace.steps.get(path.steps.len()) {
         if !bounds.allow(system, 0) {
             return None;
         }
-        let mut candidates = taking(system, &path.states[ix], &recorded.action).into_iter();
-        let (index, next) = candidates.find(|(_, next)| fits(ix + 1, next))?;
-        path.steps.push(index);
-        path.states.push(next);
+        let ix = path.steps.len();
+        if others.len() == ix {
+            others.push(taking(system, &path.states[ix], &recorded.action).into_iter().rev().collect());
+        }
+        match others[ix].pop() {
+            Some((index, next)) if fits(ix + 1, &next) && !dead_ends.contains(&(ix + 1, next.clone())) => {
+                path.steps.push(index);
+                path.states.push(next);
+            }
+            Some(_) => {}
+            None => {
+                others.pop();
+                path.steps.pop()?;
+                dead_ends.insert((ix, path.states.pop()?));
+            }
+        }
     }
     Some(path)
 }

@@ -10,7 +10,9 @@ use crate::cluster::{Entry, Instance, find_entry};
 use crate::engine::Path;
 use crate::refusal::{Breakdown, Refusal};
 use crate::running::quietly;
-use crate::system::{Action, ActionKind, Explain, InFlight, Labelled, Labeller, NodeSnapshot, Snapshot, Value};
+use crate::system::{
+    Action, ActionKind, Explain, InFlight, Labelled, Labeller, NodeSnapshot, Snapshot, StepKind, Successors, Value,
+};
 use crate::trace::analysis::contrast::follow;
 use crate::trace::endless::breakdown;
 use crate::trace::record::{part_changes, step_between};
@@ -25,6 +27,8 @@ pub struct Labels {
     ranking: Ranking,
     /// By step: the note, and whether it is the protocol's.
     notes: Vec<(String, bool)>,
+    /// By step, if the run was replayed.
+    kinds: Vec<StepKind>,
     /// The protocol's notes on the start, each with its nodes.
     start_notes: IndexMap<String, Vec<String>>,
     contrast: Option<Contrast>,
@@ -121,6 +125,13 @@ impl Labels {
         trace: Option<&Trace>,
         replayed: Option<(&dyn Explain, &Path)>,
     ) -> Self {
+        if let Some((system, path)) = replayed {
+            let mut successors = Successors::default();
+            for (state, index) in path.states.iter().zip(&path.steps) {
+                system.successors(state, &mut successors);
+                self.kinds.push(successors.kind(*index));
+            }
+        }
         let labeller = replayed.and_then(|(system, _)| system.labeller());
         self.learn(labeller.as_deref());
         self.abbreviations = Abbreviations::of(&uses(start, steps));
@@ -219,6 +230,12 @@ impl Labels {
         self.notes.get(step_ix).map_or("", |(note, _)| note)
     }
 
+    /// The kind of the step with this index and action. Without the protocol it is [what the action shows](StepKind::of).
+    #[doc(hidden)]
+    pub fn kind(&self, step_ix: usize, action: &Action) -> StepKind {
+        self.kinds.get(step_ix).copied().unwrap_or_else(|| StepKind::of(action))
+    }
+
     /// The protocol's notes on the start, such as `server0, server1: leader of term 1`.
     pub fn start_notes(&self) -> Vec<String> {
         self.start_notes.iter().map(|(note, nodes)| format!("{}: {note}", nodes.join(", "))).collect()
@@ -247,7 +264,7 @@ impl Labels {
             }
             Action::Timeout { timer, .. } => name(Labelled::Timer, timer),
             Action::Choose { key, choice, .. } => {
-                if self.is_own(action) && !action.is_failed_save() {
+                if self.is_own(action) && StepKind::of(action) != StepKind::FailSave {
                     key.clear();
                 }
                 name(Labelled::Choice, choice);

@@ -105,7 +105,7 @@ fn rows(steps: &[Step], labels: &Labels, loop_from: Option<usize>) -> Vec<Row> {
             (_, Action::TearSave { node, .. }) => format!("{node}, and saved data is lost"),
             (_, action) => happening(action),
         };
-        let head = format!("{number:>5}  {} ", event(&steps[first].action));
+        let head = format!("{number:>5}  {} ", event(labels.kind(first, &steps[first].action)));
         rows.push(Row { head, subject: visible(&subject), note: visible(labels.note(first)) });
         first = end;
     }

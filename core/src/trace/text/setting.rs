@@ -68,7 +68,7 @@ pub(crate) fn timing(environment: &Environment) -> Option<String> {
 fn faults(environment: &Environment) -> Vec<String> {
     let details = |setting: FaultSetting<'_>| match setting {
         FaultSetting::Messages(losses) => to(&losses.of_roles),
-        FaultSetting::Saves(losses) => of(&losses.of_roles),
+        FaultSetting::Saves(losses) | FaultSetting::Timers(losses) => of(&losses.of_roles),
         FaultSetting::Crashes(crashes) => crash_details(crashes, environment.within_steps()),
         FaultSetting::Pauses(pauses) => pause_details(pauses),
         FaultSetting::Partitions(partitions) => partition_details(partitions, &environment.fault_options()),

@@ -6,7 +6,7 @@ use indexmap::IndexMap;
 
 use super::lines::Lines;
 use super::setting::setting;
-use crate::system::{Action, ActionKind, InFlight, NodeSnapshot, PropertyKind, Snapshot, Value};
+use crate::system::{Action, InFlight, NodeSnapshot, PropertyKind, Snapshot, StepKind, Value};
 use crate::trace::{Change, Contrast, Ending, How, Kept, Labels, NoReturn, Part, Step, Trace};
 
 /// Where the text of a step starts: after its number and the kind of its action.
@@ -52,7 +52,7 @@ fn write_steps(trace: &Trace, labels: &Labels, outcome: impl Fn(&Step) -> Vec<St
         if matches!(trace.ending, Some(Ending::Loop { from, .. }) if from == ix) {
             lines.paragraph(0, "", "------ these steps repeat forever:");
         }
-        let label = format!("{:>3}  {}", ix + 1, event(&step.action));
+        let label = format!("{:>3}  {}", ix + 1, event(labels.kind(ix, &step.action)));
         let (full, labelled) = (happening(&step.action), happening(&labels.action(&step.action)));
         let is_own = labels.is_own(&step.action);
         let is_labelled = is_own || matches!(step.action, Action::Timeout { timer: Value::None, .. });
@@ -202,23 +202,24 @@ fn timer(timer: &Value) -> String {
 }
 
 /// What happened, in a word. Faults are in capitals.
-pub(in crate::trace) fn event(action: &Action) -> &'static str {
-    match action.kind() {
-        kind @ (ActionKind::Deliver
-        | ActionKind::Timeout
-        | ActionKind::Choose
-        | ActionKind::Restart
-        | ActionKind::Resume
-        | ActionKind::Heal
-        | ActionKind::Tick) => kind.word(),
-        ActionKind::Drop => "LOST",
-        ActionKind::Duplicate => "DUPLICATE",
-        ActionKind::Corrupt => "CORRUPT",
-        ActionKind::LoseSave if action.is_failed_save() => "DISK",
-        ActionKind::Crash | ActionKind::LoseSave | ActionKind::TearSave => "CRASH",
-        ActionKind::Pause => "PAUSE",
-        ActionKind::Partition => "PARTITION",
-        ActionKind::Drift => "DRIFT",
+pub(in crate::trace) fn event(kind: StepKind) -> &'static str {
+    match kind {
+        StepKind::Deliver
+        | StepKind::Timeout
+        | StepKind::Choose
+        | StepKind::Restart
+        | StepKind::Resume
+        | StepKind::Heal
+        | StepKind::Tick => kind.word(),
+        StepKind::Drop => "LOST",
+        StepKind::Duplicate => "DUPLICATE",
+        StepKind::Corrupt => "CORRUPT",
+        StepKind::FailSave => "DISK",
+        StepKind::EarlyTimeout => "TIMEOUT",
+        StepKind::Crash | StepKind::LoseSave | StepKind::TearSave | StepKind::PowerFailure => "CRASH",
+        StepKind::Pause => "PAUSE",
+        StepKind::Partition => "PARTITION",
+        StepKind::Drift => "DRIFT",
     }
 }
 
@@ -232,7 +233,7 @@ pub(in crate::trace) fn happening(action: &Action) -> String {
             format!("{node}, before the end of this step: {step} {}", action.progress())
         }
         Action::TearSave { node, storage } => format!("{node}, and its storage is left as {storage}"),
-        Action::Choose { node, choice, .. } if action.is_failed_save() => {
+        Action::Choose { node, choice, .. } if StepKind::of(action) == StepKind::FailSave => {
             format!("a save of {node} returns an error: {choice}")
         }
         Action::Heal => "the partition heals".to_owned(),

@@ -114,7 +114,7 @@ pub(super) fn step_of(graphs: &NodeGraphs, call: &NodeCall) -> Option<LiveStep> 
     let (node, disk) = (call.node, call.before.storage);
     match graphs.reason(call)? {
         Reason::Start => Some(LiveStep::Boot { node, disk, is_restart: false }),
-        Reason::Restart => Some(LiveStep::Boot { node, disk, is_restart: true }),
+        Reason::Restart(_) => Some(LiveStep::Boot { node, disk, is_restart: true }),
         Reason::Input(input) => Some(LiveStep::Handle { node, state: call.before.actor_state()?, input }),
         Reason::Crash => None,
     }

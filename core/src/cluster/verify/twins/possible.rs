@@ -18,7 +18,7 @@ use crate::cluster::rules::Rules;
 use crate::cluster::steps::{Steps, read_moves};
 use crate::cluster::words::Words;
 use crate::model::{Environment, NetworkKind, NoOpDelivery, Reductions};
-use crate::system::{ActionKind, Successors, Word};
+use crate::system::{StepKind, Successors, Word};
 
 /// The search gives up after this many successors and steps of live nodes.
 const WORK_MAX: usize = 1 << 18;
@@ -103,7 +103,9 @@ impl Cluster {
         }
         let has_copies = steps.rules().environment().network == NetworkKind::Duplicating;
         let may_copy = has_copies && steps.is_unrestricted(state);
-        let is_free = |kind| kind == ActionKind::Timeout || kind == ActionKind::Duplicate && may_copy;
+        let is_free = |kind| {
+            matches!(kind, StepKind::Timeout | StepKind::EarlyTimeout) || kind == StepKind::Duplicate && may_copy
+        };
         let moves = steps.selected_moves(node, state[node], &|_, _| true);
         for (_, event, moves) in moves.into_iter().filter(|(kind, ..)| is_free(*kind)) {
             let (graphs, before) = (steps.graphs(), steps.words().state(node, state[node]));

@@ -171,7 +171,11 @@ fn effects(graphs: &NodeGraphs, response: &Response) -> Vec<Effect> {
         }
         Command::Save(disk) => Some(Effect("saves".to_owned(), value(Kind::Storage, disk), String::new())),
         Command::Choose { option_count: count @ 2.., .. } => Some(plain(format!("draws one of {count} numbers"))),
-        Command::Choose { .. } | Command::SetTimer { .. } | Command::CancelTimer(_) | Command::Sync(_) => None,
+        Command::Choose { .. }
+        | Command::SetTimer { .. }
+        | Command::Await { .. }
+        | Command::CancelTimer(_)
+        | Command::Sync(_) => None,
     };
     reaction.commands.iter().filter_map(effect).collect()
 }

@@ -4,7 +4,9 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{CutLinks, InFlight, Value};
+use super::cut::Cut;
+use super::encoding::FAILED_SAVE_KEY;
+use crate::system::{InFlight, Value};
 
 /// The kinds of action, in the order in which reports list them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
@@ -33,7 +35,7 @@ pub enum ActionKind {
     Corrupt,
     /// A node loses everything except its storage.
     Crash,
-    /// A node crashes and loses its last save, or a save [fails](Action::is_failed_save) without a crash.
+    /// A node crashes and loses its last save, or a save fails without a crash.
     LoseSave,
     /// A node crashes with its last save partly written, or loses unsynced writes in a power failure.
     TearSave,
@@ -216,7 +218,8 @@ pub enum Action {
     },
     /// The network splits: nothing passes from one side to another.
     Partition {
-        /// The nodes of each side. For a one-way or partial partition, its [`CutLinks`].
+        /// The nodes of each side. For a one-way or partial partition, `[sender, "->", receiver]` for each
+        /// direction that is cut.
         sides: Vec<Vec<String>>,
     },
     /// The clock of `node` gains a tick, or will miss the next one.
@@ -229,14 +232,12 @@ pub enum Action {
 }
 
 impl Action {
-    /// The key of a choice that ends a save with an error.
-    #[doc(hidden)]
-    pub const FAILED_SAVE_KEY: &str = "try_save() error";
+    crate::compat::former_action_items!();
 
-    /// Whether this is a [`Choose`](Self::Choose) that ends a save as failed or in doubt. Unlike other choices it is a
-    /// fault, of the kind [`ActionKind::LoseSave`].
-    pub fn is_failed_save(&self) -> bool {
-        matches!(self, Self::Choose { key, .. } if key == Self::FAILED_SAVE_KEY)
+    /// The action of a save that fails or ends in doubt.
+    #[doc(hidden)]
+    pub fn failed_save(node: String, choice: Value) -> Self {
+        Self::Choose { node, key: FAILED_SAVE_KEY.to_owned(), choice }
     }
 
     /// Which kind of action this is.
@@ -244,7 +245,7 @@ impl Action {
         match self {
             Self::Deliver { .. } => ActionKind::Deliver,
             Self::Timeout { .. } => ActionKind::Timeout,
-            Self::Choose { .. } if self.is_failed_save() => ActionKind::LoseSave,
+            Self::Choose { key, .. } if key == FAILED_SAVE_KEY => ActionKind::LoseSave,
             Self::Choose { .. } => ActionKind::Choose,
             Self::Restart { .. } => ActionKind::Restart,
             Self::Resume { .. } => ActionKind::Resume,
@@ -279,10 +280,7 @@ impl Action {
             Self::LoseSaves { node, saves } => format!("{node}: {saves} saves"),
             Self::CrashWithin { node, step, .. } => format!("{node} during {step} {}", self.progress()),
             Self::Drift { node, ticks } => format!("{node}: {ticks:+}"),
-            Self::Partition { sides } => match CutLinks::of(sides) {
-                Some(links) => links.to_string(),
-                None => sides.iter().map(|side| side.join(", ")).collect::<Vec<_>>().join(" | "),
-            },
+            Self::Partition { sides } => Cut::of(sides).to_string(),
             Self::Restart { node }
             | Self::Resume { node }
             | Self::Crash { node }

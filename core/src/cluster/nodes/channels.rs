@@ -1,0 +1,79 @@
+//! The channels between nodes: whether they keep the order of messages, and the notice of a connection that has closed.
+
+use super::graph::{NodeGraph, Sent};
+use crate::behaviour::{Behaviour, Kind};
+use crate::cluster::rules::{Channel, Group, Order, Rules};
+use crate::model::NetworkKind;
+
+/// The channels between all nodes.
+pub(crate) struct Channels {
+    /// By receiver, then by sender.
+    links: Vec<Vec<Link>>,
+}
+
+#[derive(Clone, Copy)]
+struct Link {
+    order: Order,
+    /// Set if the two nodes have a connection.
+    notice: Option<Notice>,
+}
+
+#[derive(Clone, Copy)]
+struct Notice {
+    /// Its number in the behaviour.
+    value: u32,
+    /// Its number among the messages to its receiver.
+    message: u32,
+}
+
+impl Channels {
+    /// Numbers the notices in empty graphs. They come before all other messages, so a checkpoint need not record their
+    /// origin.
+    pub(super) fn new(behaviour: &dyn Behaviour, rules: &Rules, graphs: &[NodeGraph]) -> Self {
+        let order = if rules.environment().network == NetworkKind::Fifo { Order::Kept } else { Order::Any };
+        let mut links = vec![vec![Link { order, notice: None }; graphs.len()]; graphs.len()];
+        let both_ways = |&(one, other): &(usize, usize)| [(one, other), (other, one)];
+        for (node, peer) in behaviour.outline().connections.iter().flat_map(both_ways) {
+            links[node][peer].notice = behaviour.closed(node, peer).map(|value| {
+                let message = graphs[node].messages.intern(Sent { message: value, from: peer as u32 });
+                Notice { value, message }
+            });
+        }
+        for (node, peer) in behaviour.outline().pools.iter().flat_map(both_ways) {
+            links[node][peer].order = Order::Any;
+        }
+        Self { links }
+    }
+
+    /// The channel of a message to `node`. No message overtakes a notice, or is overtaken by one.
+    pub(crate) fn of(&self, node: usize, sent: Sent) -> Channel {
+        let sender = sent.from as usize;
+        let order = if self.is_notice(node, sent) { Order::Kept } else { self.links[node][sender].order };
+        Channel { sender, order }
+    }
+
+    pub(crate) fn are_connected(&self, node: usize, peer: usize) -> bool {
+        self.links[node][peer].notice.is_some()
+    }
+
+    /// The message by which `node` learns that its connection to `peer` has closed. `None` if they have none.
+    pub(crate) fn notice(&self, node: usize, peer: usize) -> Option<u32> {
+        Some(self.links[node][peer].notice?.message)
+    }
+
+    pub(super) fn is_notice(&self, node: usize, sent: Sent) -> bool {
+        self.links[node][sent.from as usize].notice.is_some_and(|notice| notice.value == sent.message)
+    }
+
+    /// Whether every exchange of two members leaves all channels as they are.
+    pub(crate) fn are_symmetric(&self, behaviour: &dyn Behaviour, group: &Group) -> bool {
+        let is_same = |exchange: usize, node: usize, peer: usize| {
+            let [node_there, peer_there] = [node, peer].map(|it| group.image_of_node(it, exchange));
+            let (here, there) = (self.links[node][peer], self.links[node_there][peer_there]);
+            let renamed = here.notice.map(|it| behaviour.rename(Kind::Message, it.value, group.images(exchange)));
+            here.order == there.order && renamed == there.notice.map(|it| it.value)
+        };
+        let nodes = || 0..self.links.len();
+        group.exchanges().iter().all(|it| nodes().all(|node| nodes().all(|peer| is_same(*it, node, peer))))
+    }
+}

@@ -1,0 +1,138 @@
+//! The nodes that each fault may hit, and the settings that contradict each other.
+
+use crate::behaviour::{MemberInfo, Outline};
+use crate::model::{Budget, Clocks, Delay, Environment, FaultOptions, Pauses, Time};
+
+/// Which nodes a fault may hit, by node.
+#[derive(Clone, Debug)]
+pub(crate) struct Targets {
+    pub(crate) lossy: Vec<bool>,
+    pub(crate) duplicating: Vec<bool>,
+    pub(crate) corrupting: Vec<bool>,
+    pub(crate) crashing: Vec<bool>,
+    pub(crate) losing_saves: Vec<bool>,
+    pub(crate) tearing_saves: Vec<bool>,
+    pub(crate) failing_saves: Vec<bool>,
+    pub(crate) losing_power: Vec<bool>,
+    /// Whether its timers wait for answers. They are ordinary ones in timed mode, and if they may always fire early.
+    pub(crate) awaiting: Vec<bool>,
+    pub(crate) timing_out: Vec<bool>,
+    /// How many of the last saves a crash may undo or tear; `usize::MAX` if any number.
+    pub(crate) loose_saves: Vec<usize>,
+    pub(crate) pausing: Vec<bool>,
+    pub(crate) cut_off: Vec<bool>,
+}
+
+impl Targets {
+    /// # Errors
+    /// If a fault is aimed at a role that no member has, or needs another that is not allowed.
+    pub(crate) fn new(outline: &Outline, environment: &Environment) -> Result<Self, String> {
+        let (members, options) = (&outline.members, environment.fault_options());
+        let Environment { loss, duplicates, corruptions, crashes, lost_saves, torn_saves, pauses, partitions, .. } =
+            environment;
+        let crashes_total = if crashes.at_once.allows_any() { crashes.total } else { Budget::NEVER };
+        if !crashes_total.allows_any() && (lost_saves.total.allows_any() || torn_saves.total.allows_any()) {
+            return Err("lost and torn saves need crashes: set a crash budget".to_owned());
+        }
+        if partitions.total.allows_any() && partitions.sides < 2 {
+            return Err(format!("a partition needs at least 2 sides, not {}", partitions.sides));
+        }
+        check_time(&environment.time, pauses)?;
+        check_partitions(environment, &options)?;
+        if options.power_failures.total.allows_any() {
+            check_power_failures(outline, crashes_total)?;
+        }
+        let crashing = aimed(members, crashes_total, &crashes.of_roles)?;
+        let losing_saves = aimed(members, lost_saves.total, &lost_saves.of_roles)?;
+        let tearing_saves = aimed(members, torn_saves.total, &torn_saves.of_roles)?;
+        let losing_power = aimed(members, options.power_failures.total, &options.power_failures.of_roles)?;
+        let losing_power: Vec<bool> = (0..members.len()).map(|node| losing_power[node] && crashing[node]).collect();
+        let lost_most = lost_saves.total.bound().map_or(usize::MAX, |most| most as usize);
+        let loose_saves = |node: usize| {
+            let lost = if losing_saves[node] { lost_most } else { 0 };
+            if crashing[node] { lost.max(usize::from(tearing_saves[node])) } else { 0 }
+        };
+        let timing_out = aimed(members, options.timeouts.total, &options.timeouts.of_roles)?;
+        let awaits = outline.awaits_answers && environment.timing().is_none();
+        let awaiting = |is_aimed: &bool| awaits && !(*is_aimed && options.timeouts.total == Budget::Unlimited);
+        Ok(Self {
+            loose_saves: (0..members.len()).map(loose_saves).collect(),
+            lossy: aimed(members, loss.total, &loss.of_roles)?,
+            duplicating: aimed(members, duplicates.total, &duplicates.of_roles)?,
+            corrupting: aimed(members, corruptions.total, &corruptions.of_roles)?,
+            crashing,
+            losing_saves,
+            tearing_saves,
+            failing_saves: aimed(members, options.failed_saves.total, &options.failed_saves.of_roles)?,
+            losing_power,
+            awaiting: timing_out.iter().map(awaiting).collect(),
+            timing_out,
+            pausing: aimed(members, pauses.total, &pauses.of_roles)?,
+            cut_off: aimed(members, partitions.total, &partitions.of_roles)?,
+        })
+    }
+}
+
+fn check_partitions(environment: &Environment, options: &FaultOptions) -> Result<(), String> {
+    let partitions = &environment.partitions;
+    let has_shape =
+        options.links.is_some() || options.one_way || partitions.sides > 2 || !partitions.of_roles.is_empty();
+    let mistake = match (options.links, options.longest_partition) {
+        _ if !partitions.total.allows_any() => return Ok(()),
+        _ if !options.cut.is_empty() && has_shape => {
+            "`partitions.cut` names the links itself: remove `links`, `one_way`, `sides` and `of`"
+        }
+        (Some(0), _) => "`partitions.links` must be at least 1",
+        (_, Some(0)) => "`partitions.longest` must be at least 1",
+        (Some(_), _) if partitions.sides > 2 => "a partition with `links` has no sides: remove `sides`",
+        _ if options.one_way && partitions.sides > 2 => "a one-way partition has 2 sides: remove `sides`",
+        (_, Some(_)) if environment.timing().is_none() => "`partitions.longest` needs timed mode",
+        (_, Some(_)) if !partitions.heal => "`partitions.longest` and `heal = false` exclude each other",
+        _ => return Ok(()),
+    };
+    Err(mistake.to_owned())
+}
+
+fn check_power_failures(outline: &Outline, crashes: Budget) -> Result<(), String> {
+    let mistake = if outline.storage_parts.is_empty() {
+        "this protocol has no `storage_parts`, so a power failure loses nothing: use `lost_saves`"
+    } else if !crashes.allows_any() {
+        "power failures need crashes: set a crash budget"
+    } else {
+        return Ok(());
+    };
+    Err(mistake.to_owned())
+}
+
+/// Validates the timing bounds.
+fn check_time(time: &Time, pauses: &Pauses) -> Result<(), String> {
+    let Time::Timed(timing) = time else {
+        let longest = pauses.longest.filter(|_| pauses.total.allows_any());
+        return longest.map_or(Ok(()), |_| Err("`pauses.longest` needs timed mode".to_owned()));
+    };
+    if timing.tick_ms == 0 {
+        return Err("`tick_ms` must be at least 1".to_owned());
+    }
+    if let Delay { at_least, at_most: Some(at_most) } = timing.delay
+        && at_most < at_least
+    {
+        return Err(format!("the minimum delay ({at_least} ticks) exceeds the maximum ({at_most})"));
+    }
+    match timing.clocks {
+        Clocks::Skewed { ticks: 0 } => Err("`skew` must be at least 1: omit it for perfect clocks".to_owned()),
+        Clocks::Drifting { one_tick_in: 0 | 1 } => {
+            Err("`drift_one_in` must be at least 2, or a clock could stop".to_owned())
+        }
+        Clocks::Perfect | Clocks::Skewed { .. } | Clocks::Drifting { .. } => Ok(()),
+    }
+}
+
+fn aimed(members: &[MemberInfo], budget: Budget, of_roles: &[String]) -> Result<Vec<bool>, String> {
+    let mut roles: Vec<&str> = members.iter().map(|member| member.role).collect();
+    roles.dedup();
+    if let Some(unknown) = of_roles.iter().find(|role| !roles.contains(&role.as_str())) {
+        return Err(format!("a fault targets unknown role `{unknown}`; the roles are {}", roles.join(", ")));
+    }
+    let hit = |role: &str| budget.allows_any() && (of_roles.is_empty() || of_roles.iter().any(|aimed| aimed == role));
+    Ok(members.iter().map(|member| hit(member.role)).collect())
+}

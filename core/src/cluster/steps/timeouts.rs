@@ -1,0 +1,78 @@
+//! Timers that [wait for an answer](crate::cluster#timeouts).
+//!
+//! A row has such a timer as an early timeout, because a row knows only its own node. The whole state decides whether
+//! the step is free. A fault that may have destroyed the answer turns the timer into an ordinary one, since the state
+//! no longer shows the fault afterwards.
+
+use super::Steps;
+use super::moves::{Delivery, Move, read_moves};
+use crate::cluster::nodes::NodeEvent;
+use crate::cluster::rules::message_of;
+use crate::system::{StepKind, Successors, Word};
+
+impl Steps {
+    /// Whether the answer cannot come that the timer at this place of `node` waits for.
+    pub(super) fn is_timeout_free(&self, node: usize, place: u32, state: &[Word]) -> bool {
+        let (words, lists, split) = (self.words(), self.graphs().lists(), self.layout().split_of(state));
+        let is_unreachable = |&peer: &usize| {
+            !words.state(peer, state[peer]).is_up() || self.rules().splits().separates(split, node, peer)
+        };
+        let set = &lists.timers(words.state(node, state[node]))[place as usize];
+        lists.awaited(set).iter().any(is_unreachable) || self.is_stalled(state)
+    }
+
+    /// Whether no message, ordinary timer or choice can make progress at any node.
+    ///
+    /// The result is the same whether or not ignored messages are consumed, so that a path of one mode is one of the other.
+    fn is_stalled(&self, state: &[Word]) -> bool {
+        let (words, mut out) = (self.words(), Successors::default());
+        let is_new = |(to, bundle): (usize, u32)| {
+            let is_in_flight = |it: &u32| words.inbox(to, state[to]).iter().any(|flight| message_of(*flight) == *it);
+            !self.graphs().bundle(to, bundle).iter().all(is_in_flight)
+        };
+        let makes_progress = |node: usize, step: &Move<'_>| {
+            let is_ordinary = matches!(step.kind, StepKind::Deliver | StepKind::Timeout | StepKind::Choose);
+            if !self.rules().inbox().keeps_delivered {
+                return is_ordinary && step.delivery == Delivery::Plain;
+            }
+            let changes = words.state_number(node, step.word) != words.state_number(node, state[node]);
+            (is_ordinary || step.delivery == Delivery::Again) && (changes || step.sends().any(is_new))
+        };
+        (0..self.rules().node_count()).all(|node| {
+            let mut row = read_moves(self.moves(node, state[node]));
+            !row.any(|step| makes_progress(node, &step) && self.apply(node, &step, state, &mut out))
+        })
+    }
+
+    /// Frees the timers whose answer a step of `node` from this word shows to be in doubt: the step loses a message
+    /// between the two nodes, or restarts the awaited one.
+    pub(super) fn free_timers_after(&self, node: usize, word: Word, step: &Move<'_>, nodes: &mut [Word]) {
+        if step.kind == StepKind::Drop {
+            let sender = self.graphs().sender(node, self.words().message_at(node, word, step.number as usize));
+            self.free_timers(node, sender, nodes);
+            self.free_timers(sender, node, nodes);
+        } else if step.kind == StepKind::Restart {
+            for other in (0..nodes.len()).filter(|other| *other != node) {
+                self.free_timers(other, node, nodes);
+            }
+        }
+    }
+
+    /// Frees the timers that have waited across a partition which heals.
+    pub(super) fn free_timers_across(&self, split: Word, nodes: &mut [Word]) {
+        for node in 0..nodes.len() {
+            for peer in (0..nodes.len()).filter(|peer| self.rules().splits().separates(split, node, *peer)) {
+                self.free_timers(node, peer, nodes);
+            }
+        }
+    }
+
+    fn free_timers(&self, node: usize, peer: usize, nodes: &mut [Word]) {
+        let (graphs, (state, inbox)) = (self.graphs(), self.words().parts(node, nodes[node]));
+        let timers = graphs.lists().timers(graphs.state(node, state));
+        if timers.iter().any(|set| graphs.lists().awaited(set).contains(&peer)) {
+            let freed = graphs.effect(node, state, NodeEvent::Unanswered(peer as u32)).state;
+            nodes[node] = self.words().word(node, freed, inbox);
+        }
+    }
+}

@@ -1,0 +1,53 @@
+//! What a description says about the environment: time, and the links between roles.
+
+use serde::Deserialize;
+
+use super::Term;
+use crate::model::{Choosing, Delay, Timing};
+
+/// Timed mode, as the default of a model.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct DefaultTiming {
+    tick_ms: u32,
+    /// The longest delay of a message.
+    delay_ms: Option<u32>,
+    #[serde(default)]
+    choices: Choosing,
+}
+
+impl DefaultTiming {
+    /// # Errors
+    /// If the tick is 0, or too short for the delay.
+    pub(super) fn timing(&self) -> Result<Timing, String> {
+        let Self { tick_ms, delay_ms, choices } = *self;
+        if tick_ms == 0 {
+            return Err("`timing.tick_ms` must be at least 1".to_owned());
+        }
+        let ticks = |ms: u32| {
+            u8::try_from(ms.div_ceil(tick_ms)).map_err(|_| {
+                format!("a delay of {ms} ms is more than {} ticks of {tick_ms} ms; use a longer tick", u8::MAX)
+            })
+        };
+        let delay = Delay { at_least: 0, at_most: delay_ms.map(ticks).transpose()? };
+        Ok(Timing { tick_ms, delay, choices, ..Timing::default() })
+    }
+}
+
+/// The connections between the nodes of two roles.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Connection {
+    pub(super) between: RolePair,
+    pub(super) notice: Term,
+}
+
+/// The names of two roles, in any order.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+pub(super) struct RolePair(pub(super) [String; 2]);
+
+impl RolePair {
+    pub(super) fn is(&self, one: &str, other: &str) -> bool {
+        self.0 == [one, other] || self.0 == [other, one]
+    }
+}

@@ -1,0 +1,67 @@
+//! How a protocol passes what stateright's `Out` and the closure of a [`Condition`](super::Condition) have no place for.
+//!
+//! Only the two ends use this file: [`Disk`](super::Disk) and `by_topology` on the protocol's side, and the behaviour
+//! on the other.
+
+use std::cell::RefCell;
+
+use super::environment::Topology;
+
+pub(crate) const SAVE_KEY: &str = "try_save()";
+pub(crate) const SYNC_PREFIX: &str = "sync() ";
+
+/// What the key of a choice stands for. Disk commands are choices, so that an actor that uses them is still a valid
+/// stateright actor: there, every save may fail and a sync does nothing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ChoiceKey<'a> {
+    /// A choice of the protocol.
+    Own(&'a str),
+    /// The end of a save. The first option is success, and the others are faults.
+    Save,
+    /// A sync of the part with this name. It has no options.
+    Sync(&'a str),
+}
+
+impl<'a> ChoiceKey<'a> {
+    /// Reads a key.
+    pub fn of(key: &'a str) -> Self {
+        match key.strip_prefix(SYNC_PREFIX) {
+            Some(part) => Self::Sync(part),
+            None if key == SAVE_KEY => Self::Save,
+            None => Self::Own(key),
+        }
+    }
+
+    /// The inverse of [`of`](Self::of).
+    pub fn text(self) -> String {
+        match self {
+            Self::Own(key) => key.to_owned(),
+            Self::Save => SAVE_KEY.to_owned(),
+            Self::Sync(part) => [SYNC_PREFIX, part].concat(),
+        }
+    }
+}
+
+thread_local! {
+    /// The second argument of the condition that this thread evaluates. Programs construct `World` and match on
+    /// `Condition`, so neither can hold it.
+    static TOPOLOGY: RefCell<Topology> = RefCell::default();
+}
+
+/// Calls `evaluate`, whose conditions get this topology.
+pub(crate) fn with_topology<T>(topology: Topology, evaluate: impl FnOnce() -> T) -> T {
+    /// Restores the outer topology, even if a condition panics.
+    struct Outer(Topology);
+    impl Drop for Outer {
+        fn drop(&mut self) {
+            TOPOLOGY.set(std::mem::take(&mut self.0));
+        }
+    }
+    let _outer = Outer(TOPOLOGY.replace(topology));
+    evaluate()
+}
+
+/// What [`with_topology`] has passed.
+pub(super) fn passed_topology() -> Topology {
+    TOPOLOGY.with_borrow(Topology::clone)
+}
