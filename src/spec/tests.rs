@@ -93,7 +93,7 @@ proptest! {
         let text = format!("protocol = \"counters\"{ends}{}", names.iter().map(check).collect::<String>());
         let counted = |name: &String| Counted { name: name.clone(), cell: None, lock: Lock { states: 7, depth: 3 } };
         let locked = lock(&text, &names.iter().map(counted).collect::<Vec<_>>()).unwrap();
-        let read = read(Source::file("a.toml", locked.clone()), CATALOGUE).unwrap();
+        let read = parse(Source::file("a.toml", locked.clone()), CATALOGUE).unwrap();
         prop_assert!(read.checks.iter().map(|check| &check.name).eq(&names));
         let is_locked = |check: &CheckRequest| check.lock == Some(Lock { states: 7, depth: 3 });
         prop_assert!(read.checks.iter().all(is_locked));
