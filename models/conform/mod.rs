@@ -13,6 +13,7 @@
 //! | `store` | what each store implements |
 //! | `trace` | a run as a file |
 //! | `node` | runs one actor of a model, with its timers and its disk |
+//! | `served` | runs one of the general models, which async code and Python use |
 //! | `clock` | maps the model's ticks to real time |
 //! | `process`, `quorum` | server processes, and clusters of three |
 //! | `redis`, `zookeeper`, `etcd`, `postgres` | a client for each store, and the translation of its commands and replies |
@@ -28,6 +29,7 @@ mod quorum;
 mod random;
 mod redis;
 mod scenario;
+mod served;
 mod store;
 mod trace;
 mod zookeeper;

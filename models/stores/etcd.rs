@@ -155,6 +155,7 @@ pub struct Call {
 
 /// A request to the store.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 pub struct Request {
     /// The id of the request.
     pub call: Call,
@@ -164,6 +165,7 @@ pub struct Request {
 
 /// A reply to a client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 pub struct Answer {
     /// The id of the request.
     pub call: Call,
@@ -175,6 +177,7 @@ pub struct Answer {
 
 /// The keys, leases and watchers of a cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 pub struct Keys {
     /// The revision of the last transaction that wrote. It increases with each such transaction.
     pub revision: u32,
@@ -360,6 +363,7 @@ impl Keys {
 ///
 /// In asynchronous time it may fire at any moment from the grant on: the client may be down, or pause, or be cut off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 pub struct LeaseOver(pub Lease);
 
 /// The timer of the leader, which runs in each tick of its clock.

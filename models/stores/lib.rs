@@ -1,12 +1,23 @@
 //! Models of the servers that protocols use. Each is a pure state and the handlers that make it an actor.
 //!
-//! A store is independent of its clients. `quorate conform` compares each but the object store with the real
-//! server.
+//! A store is independent of its clients. `quorate conform` compares Redis, ZooKeeper, etcd and PostgreSQL with the real
+//! servers.
+//!
+//! | module | contains |
+//! |---|---|
+//! | [`server`] | what all stores have in common, and Redis, etcd and a queue with any keys and values |
+//! | [`sql`], [`objects`] | PostgreSQL, and an object store |
+//! | [`redis`], [`etcd`], [`zookeeper`] | the requests that the library's locks send, with small states |
+//! | `python` | the stores for models in Python; needs the feature of that name |
 
 pub mod etcd;
 mod labels;
 pub mod objects;
+mod plain;
+#[cfg(feature = "python")]
+pub mod python;
 pub mod redis;
+pub mod server;
 pub mod sql;
 pub mod zookeeper;
 

@@ -1,7 +1,8 @@
 //! A Redis server: one process that executes one command after another.
 //!
 //! [`RedisStore`] is the state and executes commands. [`RedisServer`] is the part of an actor that replies, expires
-//! keys and restarts.
+//! keys and restarts. They are a layer over [the general model](crate::server::redis), with the commands and scripts
+//! of the library's locks, and with states that are as small as those need.
 //!
 //! Source: the command pages of redis.io (SETNX, SET, GET, DEL, INCR, PEXPIRE, WATCH, MULTI, EXEC, EVAL), and runs of
 //! Redis 7.0.15. Not modelled: commands that the locks do not send, and replication, which `redis-failover` adds. In
@@ -19,6 +20,8 @@ use quorate::rename;
 use serde::Serialize;
 use stateright::actor::{Actor, Id, Out, model_timeout};
 
+use super::server::Word;
+use super::server::redis::{self as general, Data, Keys};
 use super::ticks;
 
 /// The name of a key.
@@ -40,6 +43,7 @@ pub enum Value {
 
 /// A command, with its arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 pub enum Command {
     /// `SETNX key value`.
     SetNx {
@@ -172,6 +176,7 @@ pub enum Script {
 
 /// The body of a reply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 pub enum Reply {
     /// `OK`.
     Ok,
@@ -214,6 +219,7 @@ impl Connection {
 
 /// The keys of a server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 pub struct RedisStore {
     pub(crate) entries: BTreeMap<Key, Entry>,
     /// For each connection and watched key, whether the key was written since the `WATCH`.
@@ -258,52 +264,25 @@ impl RedisStore {
 
     fn execute(&mut self, client: Connection, command: &Command) -> Reply {
         match *command {
-            Command::SetNx { key, value } => self.set_nx(key, value),
-            Command::SetNxPx { key, value } => self.set_nx_px(key, value),
-            Command::Set { key, value } => self.set(key, value),
-            Command::Get { key } => self.get(key),
-            Command::Del { key } => self.del(key),
-            Command::Incr { key } => self.incr(key),
-            Command::PExpire { key } => self.pexpire(key),
-            Command::Watch { key } => self.watch(client, key),
-            Command::Exec { key, value } => self.exec(client, |store| store.set(key, value)),
-            Command::ExecPartly { key, value } => self.exec(client, |store| {
-                store.set(key, value);
-                Reply::PartlyFailed
-            }),
-            Command::ExecDel { key } => self.exec(client, |store| store.del(key)),
+            // Watching a key again does not reset an invalidated watch.
+            Command::Watch { key } => {
+                self.watches.entry((client, key)).or_insert(false);
+                self.watchers.insert(client);
+                Reply::Ok
+            }
             Command::Unwatch => {
                 self.unwatch(client);
                 Reply::Ok
             }
-            Command::Eval(Script::CompareAndSet { key, old, new }) => self.compare_and_set(key, old, new),
-            Command::Eval(Script::CompareAndDelete { key, value }) => self.compare_and_delete(key, value),
-            Command::Eval(Script::CompareAndExpire { key, value }) => match self.entry(key) {
-                Some(entry) if entry.value == value => self.pexpire(key),
-                Some(_) | None => Reply::Number(0),
-            },
-            Command::Eval(Script::ExpireOrSet { key, value, expires }) => {
-                self.expire_or_set(key, Entry { value, expires })
-            }
-            Command::Eval(Script::LockFenced { key, value, expires, fence, again }) => {
-                self.lock_fenced(Entry { value, expires }, key, fence, again)
-            }
+            _ if command.is_transaction() && self.unwatch(client) => Reply::Nil,
+            _ => self.on_keys(command),
         }
     }
 
     /// Expires a key.
     pub fn expire(&mut self, key: Key) {
-        self.remove(key);
-    }
-
-    fn insert(&mut self, key: Key, entry: Entry) {
         self.touch(key);
-        self.entries.insert(key, entry);
-    }
-
-    fn remove(&mut self, key: Key) -> Option<Entry> {
-        self.touch(key);
-        self.entries.remove(key)
+        self.entries.remove(key);
     }
 
     /// Invalidates the watches of a key. Writing the same value counts, and since Redis 6.0.9 so does expiry.
@@ -311,131 +290,127 @@ impl RedisStore {
         self.watches.iter_mut().filter(|((_, watched), _)| *watched == key).for_each(|(_, written)| *written = true);
     }
 
-    /// WATCH: watching a key again does not reset an invalidated watch.
-    fn watch(&mut self, client: Connection, key: Key) -> Reply {
-        self.watches.entry((client, key)).or_insert(false);
-        self.watchers.insert(client);
-        Reply::Ok
-    }
-
-    /// EXEC: nil if a watched key was written. In both cases it clears the client's watches.
-    fn exec(&mut self, client: Connection, queued: impl FnOnce(&mut Self) -> Reply) -> Reply {
+    /// Clears the watches of a client. Returns whether one of their keys was written.
+    fn unwatch(&mut self, client: Connection) -> bool {
         let written = self.watches.iter().any(|((watcher, _), written)| *watcher == client && *written);
-        self.unwatch(client);
-        if written { Reply::Nil } else { queued(self) }
-    }
-
-    fn unwatch(&mut self, client: Connection) {
         self.watches.retain(|(watcher, _), _| *watcher != client);
+        written
     }
 
-    /// The script that sets a key if it still holds what its client has read.
-    fn compare_and_set(&mut self, key: Key, old: Value, new: Value) -> Reply {
-        let held = self.entry(key).map_or(Value::Number(0), |entry| entry.value);
-        if held == old { self.set(key, new) } else { Reply::Nil }
-    }
-
-    /// SETNX: 1 if the key was set, 0 if it existed. Sets no time to live.
-    fn set_nx(&mut self, key: Key, value: Value) -> Reply {
-        if self.entries.contains_key(key) {
-            return Reply::Number(0);
+    /// Runs a command on the general model, and takes over the keys that it has written.
+    fn on_keys(&mut self, command: &Command) -> Reply {
+        let mut script = Running { keys: Keys::default(), named: BTreeSet::new() };
+        for (key, Entry { value, expires }) in &self.entries {
+            script.keys.data.insert((*key).into(), Data::Text(value.word()));
+            script.keys.ttls_ms.extend(expires.then(|| ((*key).into(), TTL_MS)));
         }
-        self.insert(key, Entry { value, expires: false });
-        Reply::Number(1)
-    }
-
-    /// SET with NX and PX: OK if the key was set, with a time to live, nil if it existed.
-    fn set_nx_px(&mut self, key: Key, value: Value) -> Reply {
-        if self.entries.contains_key(key) {
-            return Reply::Nil;
-        }
-        self.insert(key, Entry { value, expires: true });
-        Reply::Ok
-    }
-
-    /// SET: whatever the key held is overwritten, and its time to live is dropped.
-    fn set(&mut self, key: Key, value: Value) -> Reply {
-        self.insert(key, Entry { value, expires: false });
-        Reply::Ok
-    }
-
-    /// GET: the value, or nil if the key does not exist.
-    fn get(&self, key: Key) -> Reply {
-        self.entry(key).map_or(Reply::Nil, |entry| Reply::Value(entry.value))
-    }
-
-    /// DEL: the number of removed keys. Keys have no owner, so any client may delete one.
-    fn del(&mut self, key: Key) -> Reply {
-        if !self.entries.contains_key(key) {
-            return Reply::Number(0);
-        }
-        self.remove(key);
-        Reply::Number(1)
-    }
-
-    /// INCR: the new number. A missing key counts as 0. The time to live is unchanged.
-    fn incr(&mut self, key: Key) -> Reply {
-        let entry = self.entry(key).copied().unwrap_or(Entry { value: Value::Number(0), expires: false });
-        match entry.value {
-            Value::Number(number) => {
-                self.insert(key, Entry { value: Value::Number(number + 1), ..entry });
-                Reply::Number(number + 1)
-            }
-            // Redis replies with an error and leaves watches valid. No protocol here increments a string.
-            Value::Token { .. } => Reply::Nil,
-        }
-    }
-
-    /// PEXPIRE: 1 if the key has a time to live from now on, 0 if there is no such key. For clients that watch the key
-    /// this is a write (`signalModifiedKey` in `expire.c`).
-    fn pexpire(&mut self, key: Key) -> Reply {
-        if self.entries.contains_key(key) {
+        let reply = script.run(command);
+        let Running { keys, named } = script;
+        for key in named.into_iter().filter(|key| keys.written.contains(&Word::from(*key))) {
             self.touch(key);
+            let expires = keys.ttls_ms.contains_key(&Word::from(key));
+            match keys.data.get(&Word::from(key)) {
+                Some(Data::Text(word)) => self.entries.insert(key, Entry { value: Value::of(word), expires }),
+                _ => self.entries.remove(key),
+            };
         }
-        match self.entries.get_mut(key) {
-            Some(entry) => {
-                entry.expires = true;
-                Reply::Number(1)
-            }
-            None => Reply::Number(0),
+        reply
+    }
+}
+
+/// Any time to live. [`RedisServer`] has the real one.
+const TTL_MS: i64 = 1;
+
+impl Value {
+    fn word(self) -> Word {
+        match self {
+            Self::Number(number) => number.into(),
+            Self::Token { client, round } => Word::token(client, round),
         }
     }
 
-    /// The script of redis.io's page on distributed locks that removes a lock only for its owner.
-    fn compare_and_delete(&mut self, key: Key, value: Value) -> Reply {
-        match self.entry(key) {
-            Some(entry) if entry.value == value => self.del(key),
-            Some(_) | None => Reply::Number(0),
+    fn of(word: &Word) -> Self {
+        match word.as_token() {
+            Some((client, round)) => Self::Token { client, round },
+            None => Self::Number(word.number().and_then(|it| it.try_into().ok()).expect("a counter fits 32 bits")),
+        }
+    }
+}
+
+/// A command or a script that runs on the keys of the general model.
+struct Running {
+    keys: Keys,
+    /// The keys of its commands so far.
+    named: BTreeSet<Key>,
+}
+
+impl Running {
+    fn run(&mut self, command: &Command) -> Reply {
+        match *command {
+            Command::SetNx { key, value } => self.call("SETNX", key, &[value.word()]),
+            Command::SetNxPx { key, value } => self.set_nx(key, value, true),
+            Command::Set { key, value } | Command::Exec { key, value } => self.call("SET", key, &[value.word()]),
+            Command::ExecPartly { key, value } => {
+                self.call("SET", key, &[value.word()]);
+                Reply::PartlyFailed
+            }
+            Command::Get { key } => self.call("GET", key, &[]),
+            Command::Del { key } | Command::ExecDel { key } => self.call("DEL", key, &[]),
+            Command::Incr { key } => self.call("INCR", key, &[]),
+            Command::PExpire { key } => self.call("PEXPIRE", key, &[TTL_MS.into()]),
+            Command::Watch { .. } | Command::Unwatch => Reply::Ok,
+            Command::Eval(script) => self.evaluate(script),
         }
     }
 
-    /// The script that renews a lock for its owner, and restores it if the key is missing.
-    fn expire_or_set(&mut self, key: Key, lock: Entry) -> Reply {
-        match self.entry(key) {
-            Some(held) if held.value == lock.value => self.pexpire(key),
-            Some(_) => Reply::Number(0),
-            None => {
-                self.insert(key, lock);
-                Reply::Number(1)
+    fn evaluate(&mut self, script: Script) -> Reply {
+        match script {
+            Script::CompareAndDelete { key, value } if self.has(key, value) => self.run(&Command::Del { key }),
+            Script::CompareAndExpire { key, value } | Script::ExpireOrSet { key, value, .. }
+                if self.has(key, value) =>
+            {
+                self.run(&Command::PExpire { key })
             }
-        }
-    }
-
-    /// SET NX PX and INCR in one step: grants are numbered in their order.
-    fn lock_fenced(&mut self, lock: Entry, key: Key, fence: Option<Key>, again: bool) -> Reply {
-        let uncounted = Reply::Number(0);
-        match self.entry(key) {
-            None => {
-                self.insert(key, lock);
-                fence.map_or(uncounted, |fence| self.incr(fence))
+            Script::CompareAndDelete { .. } | Script::CompareAndExpire { .. } => Reply::Number(0),
+            Script::ExpireOrSet { key, value, expires } => {
+                Reply::Number((self.set_nx(key, value, expires) == Reply::Ok).into())
             }
-            Some(held) if again && held.value == lock.value => match fence.map(|fence| self.get(fence)) {
-                // There was no grant since, so the counter still has this owner's number.
-                Some(Reply::Value(Value::Number(number))) => Reply::Number(number),
-                Some(other) => other,
-                None => uncounted,
+            Script::CompareAndSet { key, old, new } => match self.call("GET", key, &[]) {
+                Reply::Value(found) if found != old => Reply::Nil,
+                Reply::Nil if old != Value::Number(0) => Reply::Nil,
+                _ => self.run(&Command::Set { key, value: new }),
             },
-            Some(_) => Reply::Nil,
+            // There was no grant since, so the counter still has this owner's number.
+            Script::LockFenced { key, value, fence, again: true, .. } if self.has(key, value) => {
+                match fence.map_or(Reply::Number(0), |fence| self.call("GET", fence, &[])) {
+                    Reply::Value(Value::Number(number)) => Reply::Number(number),
+                    other => other,
+                }
+            }
+            Script::LockFenced { key, value, expires, fence, .. } => match self.set_nx(key, value, expires) {
+                Reply::Ok => fence.map_or(Reply::Number(0), |fence| self.call("INCR", fence, &[])),
+                _ => Reply::Nil,
+            },
+        }
+    }
+
+    fn has(&mut self, key: Key, value: Value) -> bool {
+        self.call("GET", key, &[]) == Reply::Value(value)
+    }
+
+    fn set_nx(&mut self, key: Key, value: Value, expires: bool) -> Reply {
+        let words = [value.word(), "NX".into(), "PX".into(), TTL_MS.into()];
+        self.call("SET", key, &words[..if expires { 4 } else { 2 }])
+    }
+
+    /// An error is nil. The only one is that of `INCR` on a token.
+    fn call(&mut self, name: &str, key: Key, arguments: &[Word]) -> Reply {
+        self.named.insert(key);
+        match self.keys.execute(&[&[name.into(), key.into()], arguments].concat()) {
+            Ok(general::Reply::Status(_)) => Reply::Ok,
+            Ok(general::Reply::Number(number)) => Reply::Number(number.try_into().expect("a counter fits 32 bits")),
+            Ok(general::Reply::Text(word)) => Reply::Value(Value::of(&word)),
+            _ => Reply::Nil,
         }
     }
 }
@@ -463,6 +438,7 @@ fn is_first(step: &u8) -> bool {
 
 /// A command to the server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 pub struct Request {
     /// The id of the command.
     pub call: Call,
@@ -472,6 +448,7 @@ pub struct Request {
 
 /// A reply to a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 pub struct Answer {
     /// The id of the command.
     pub call: Call,
@@ -490,6 +467,7 @@ pub fn extended(command: &Command) -> Option<Key> {
 
 /// The timer that expires a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 pub struct Expire(pub Key);
 
 rename! {

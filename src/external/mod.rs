@@ -11,11 +11,13 @@
 //! | `process` | one child: lines with limits on time and size, and its end |
 //! | `launch` | the command that starts a child, and the Python library |
 //! | `pool` | the children of one instance, and what happens if one fails |
+//! | `stores` | the requests of a child to the models of servers |
 //! | `wire` | requests and answers |
 
 mod launch;
 mod pool;
 mod process;
+mod stores;
 mod wire;
 
 use std::path::{Path, PathBuf};
@@ -23,6 +25,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use self::launch::Launcher;
+pub use self::stores::register_stores;
 use self::wire::Program;
 use crate::cluster::DynamicEntry;
 

@@ -7,6 +7,7 @@ use serde_json::Value as Json;
 
 use super::launch::Launcher;
 use super::process::{Failure, Process};
+use super::stores;
 use crate::dynamic::Term;
 use crate::model::Refusal;
 use crate::text::visible::visible;
@@ -148,7 +149,7 @@ impl Pool {
     fn ask(&self, request: &str) -> Result<Term, Refusal> {
         let idle = self.idle().pop();
         let mut process = idle.map_or_else(|| self.fresh(), Ok)?;
-        let answer = match process.send(request).and_then(|()| process.receive()) {
+        let answer = match process.send(request).and_then(|()| stores::receive(&mut process)) {
             Ok(line) => self.parse(&line)?,
             Err(failure @ Failure::TooLong) => return Err(self.failed(&failure, None)),
             // A process may be killed or stopped from outside, so only a second failure is the model's.
@@ -167,7 +168,8 @@ impl Pool {
         let mut last = None;
         process.send(&request.replacen('{', "{\"trace\":true,", 1)).map_err(|failure| self.failed(&failure, None))?;
         loop {
-            let answer = self.parse(&process.receive().map_err(|failure| self.failed(&failure, last.take()))?)?;
+            let answer =
+                self.parse(&stores::receive(process).map_err(|failure| self.failed(&failure, last.take()))?)?;
             let Some(Term::Text(at)) = answer.get("at") else { return Ok(answer) };
             last = place(at);
         }

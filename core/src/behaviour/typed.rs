@@ -23,6 +23,7 @@ use crate::model::{
     Step, StepCondition, StoragePart, Symmetry, World,
 };
 use crate::store::{AnyValue, cast};
+use crate::system::words;
 use crate::system::{Evidence, Linearization};
 
 type StateOf<P> = <<P as Protocol>::Actor as Actor>::State;
@@ -396,15 +397,20 @@ impl<P: Protocol> Behaviour for Typed<P> {
 
     fn label(&self, input: Input) -> Option<String> {
         match input {
-            Input::Message(message) => self.0.message_label(&self.message(message).msg),
-            Input::Timer(timer) => self.0.timer_label(self.timer(timer)),
+            Input::Message(message) => {
+                let message = &self.message(message).msg;
+                self.0.message_label(message).or_else(|| words::label(message))
+            }
+            Input::Timer(timer) => self.0.timer_label(self.timer(timer)).or_else(|| words::label(self.timer(timer))),
             Input::Option { options, place } => self.0.choice_label(&self.options(options)[place as usize]),
         }
     }
 
     fn note(&self, step: &StepView<'_>) -> Option<String> {
         let mut note = None;
-        self.with_step(step, &mut |step| note = self.0.step_note(step));
+        self.with_step(step, &mut |step| {
+            note = self.0.step_note(step).or_else(|| words::note(step.before?, step.after?))
+        });
         note
     }
 

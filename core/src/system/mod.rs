@@ -52,6 +52,8 @@ pub use steps::{Cut, StepKind};
 pub use successors::{Successor, Successors};
 pub use vacuity::Vacuity;
 pub(crate) use value::present;
+#[doc(hidden)]
+pub use value::words;
 pub(crate) use value::{Difference, difference};
 pub use value::{Payload, Value};
 

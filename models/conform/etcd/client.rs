@@ -20,14 +20,15 @@ impl Connection {
         Ok(Self(BufReader::new(port.connect()?)))
     }
 
-    /// Calls a method such as `kv/txn`. A status other than OK and [`NOT_FOUND`] is an error.
+    /// Calls a method such as `kv/txn`. Any failure but [`NOT_FOUND`] and a duplicate key is an error.
     pub(super) fn call(&mut self, method: &str, request: &Value) -> io::Result<Value> {
         let body = match self.post(method, request)? {
             Some(size) => io::read_to_string((&mut self.0).take(size))?,
             None => std::iter::from_fn(|| chunk(&mut self.0).transpose()).collect::<io::Result<_>>()?,
         };
         let reply: Value = serde_json::from_str(&body)?;
-        if reply.get("error").is_some() && reply["code"] != NOT_FOUND {
+        let is_duplicate = reply["error"].as_str().is_some_and(|error| error.contains("duplicate key"));
+        if reply.get("error").is_some() && reply["code"] != NOT_FOUND && !is_duplicate {
             return Err(io::Error::other(format!("etcd rejected {method}: {reply}")));
         }
         Ok(reply)

@@ -3,6 +3,7 @@
 mod client;
 mod cluster;
 mod commands;
+mod general;
 mod names;
 mod run;
 
@@ -11,6 +12,7 @@ use std::time::Duration;
 
 use self::cluster::Cluster;
 use self::commands::Command;
+use self::general::General;
 use self::run::Run;
 use super::clock::Clock;
 use super::quorum::Event;
@@ -21,6 +23,7 @@ use super::store::{Replies, Store};
 pub(super) static SCENARIOS: &[&dyn Scenario] = &[
     &Plan::<Etcd> { name: "election", setup: (), events: |random| Event::Election.between_ticks(random) },
     &Plan::<Etcd> { name: "restart", setup: (), events: |random| Event::Restart.between_ticks(random) },
+    &Plan::<General> { name: "general", setup: (), events: |random| Event::Restart.between_ticks(random) },
 ];
 
 struct Etcd(Cluster);

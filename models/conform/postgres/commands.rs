@@ -8,6 +8,9 @@ use crate::stores::sql::{self, Advisory, Error, Filtered, Isolation, Query, Repl
 
 pub(super) const TABLE: &str = "t";
 pub(super) const CREATE: &str = "CREATE TABLE t (id int PRIMARY KEY, n int)";
+/// A block with a handler is a savepoint. The function returns the number of rows.
+pub(super) const ATTEMPT: &str = "CREATE FUNCTION attempt(statement text) RETURNS int LANGUAGE plpgsql AS \
+    'BEGIN EXECUTE statement; RETURN 1; EXCEPTION WHEN unique_violation THEN RETURN 0; END'";
 /// The rows at the start of a run. Each has `n = 0`.
 pub(super) const FIRST_IDS: [u8; 2] = [1, 2];
 
@@ -51,13 +54,20 @@ enum Test {
     Is(Option<u8>),
     AtMost(u8),
     AtLeast(u8),
+    IdAtLeast(u8),
 }
 
 impl Filter {
     fn random(random: &mut Random) -> Self {
         let number = random.below(3);
-        let tests =
-            [Test::Is(Some(number)), Test::Is(Some(0)), Test::Is(None), Test::AtMost(number), Test::AtLeast(number)];
+        let tests = [
+            Test::Is(Some(number)),
+            Test::Is(Some(0)),
+            Test::Is(None),
+            Test::AtMost(number),
+            Test::AtLeast(number),
+            Test::IdAtLeast(number + 1),
+        ];
         Self { id: (!random.one_in(5)).then(|| id(random)), n: random.one_in(3).then(|| random.pick(&tests)) }
     }
 
@@ -68,6 +78,7 @@ impl Filter {
             Some(Test::Is(number)) => query.when("n", value(number)),
             Some(Test::AtMost(bound)) => query.when_at_most("n", bound.into()),
             Some(Test::AtLeast(bound)) => query.when_at_least("n", bound.into()),
+            Some(Test::IdAtLeast(bound)) => query.when_at_least("id", bound.into()),
         }
     }
 }
@@ -94,6 +105,7 @@ pub(super) enum Operation {
     NoWait(Filter),
     Insert(u8),
     InsertOrNothing(u8),
+    InsertInSavepoint(u8),
     Set(Filter, Option<u8>),
     Increment(Filter),
     Delete(Filter),
@@ -121,7 +133,7 @@ impl Operation {
                 Self::SkipLockedFirst(Filter::default()),
                 Self::NoWait(filter),
             ]),
-            8 => Self::Insert(id),
+            8 => random.pick(&[Self::Insert(id), Self::InsertInSavepoint(id)]),
             9 => Self::InsertOrNothing(id),
             10 | 11 => Self::Set(filter, random.pick(&[Some(0), Some(1), Some(2), None])),
             12 => Self::Delete(filter),
@@ -182,6 +194,7 @@ impl Operation {
             Self::NoWait(filter) => select(filter).for_update_nowait().into(),
             Self::Insert(id) => insert(id).into(),
             Self::InsertOrNothing(id) => insert(id).on_conflict_do_nothing().into(),
+            Self::InsertInSavepoint(id) => insert(id).in_savepoint().into(),
             Self::Set(filter, number) => filter.on(update).set("n", value(number)).into(),
             Self::Increment(filter) => filter.on(update).add("n", 1).returning().into(),
             Self::Delete(filter) => filter.on(sql::delete(TABLE)).into(),
@@ -210,6 +223,11 @@ pub(super) fn interleaving(level: Option<Level>, random: &mut Random) -> Vec<(Cl
     commands
 }
 
+/// What the server gets.
+pub(super) fn encode(statement: &Statement) -> String {
+    if statement.has_savepoint() { format!("SELECT attempt($${statement:#}$$)") } else { format!("{statement:#}") }
+}
+
 /// The response in the terms of the model. The error is a response that the model does not have.
 pub(super) fn decode(statement: &Statement, response: &Response) -> Result<Reply, String> {
     use Error::*;
@@ -233,6 +251,9 @@ pub(super) fn decode(statement: &Statement, response: &Response) -> Result<Reply
         (_, "ROLLBACK") => Some(Reply::RolledBack),
         (Statement::Advisory(Advisory::Unlock, _) | Statement::UnlockAll, _) => Some(Reply::Unlocked(is_true)),
         (Statement::Advisory(..), _) => Some(Reply::Locked(is_true)),
+        _ if statement.has_savepoint() => {
+            response.rows.iter().flatten().flatten().find_map(|count| count.parse().ok()).map(Reply::Count)
+        }
         _ if sql.starts_with("SELECT") || sql.ends_with("RETURNING *") => {
             response.rows.iter().map(row).collect::<Option<_>>().map(Reply::Rows)
         }

@@ -8,7 +8,7 @@ use quorate::Id;
 use serde::{Deserialize, Serialize};
 
 use super::client::Connection;
-use super::commands::{CREATE, Client, FIRST_IDS, Level, Operation, TABLE, decode, interleaving};
+use super::commands::{ATTEMPT, CREATE, Client, FIRST_IDS, Level, Operation, TABLE, decode, encode, interleaving};
 use super::server::Server;
 use crate::conform::clock::{Clock, TIMEOUT};
 use crate::conform::random::Random;
@@ -62,6 +62,7 @@ impl Store for Postgres {
         let server = Server::start(clock)?;
         let mut admin = server.connect()?;
         admin.require(CREATE)?;
+        admin.require(ATTEMPT)?;
         let connections = NAMES.iter().map(|_| server.connect()).collect::<io::Result<_>>()?;
         Ok(Self { sessions: Mutex::new(Sessions { admin, connections, unanswered: Default::default() }), server })
     }
@@ -103,7 +104,7 @@ impl Store for Postgres {
             return Ok(None);
         }
         if let Some(statement) = &statement {
-            sessions.connections[client].send(&format!("{statement:#}"))?;
+            sessions.connections[client].send(&encode(statement))?;
         }
         if closes {
             sessions.reconnect(client, &self.server)?;

@@ -11,7 +11,7 @@ pub(super) enum Resp {
     Nil,
     Status(String),
     Error(String),
-    Integer(u32),
+    Integer(i64),
     Bulk(String),
     Array(Vec<Resp>),
 }
@@ -27,6 +27,11 @@ impl Connection {
     pub(super) fn call(&mut self, commands: &str) -> io::Result<Resp> {
         self.0.get_mut().write_all(format!("{commands}\n").as_bytes())?;
         commands.lines().try_fold(Resp::Nil, |_, _| read(&mut self.0))
+    }
+
+    /// Waits for a message that was published.
+    pub(super) fn receive(&mut self) -> io::Result<Resp> {
+        read(&mut self.0)
     }
 
     /// Like [`Self::call`], for a command that must succeed.
@@ -52,7 +57,7 @@ fn read(input: &mut dyn BufRead) -> io::Result<Resp> {
     Ok(match (kind, rest.parse::<u32>()) {
         ("+", _) => Resp::Status(rest.to_owned()),
         ("-", _) => Resp::Error(rest.to_owned()),
-        (":", Ok(number)) => Resp::Integer(number),
+        (":", _) => Resp::Integer(rest.parse().map_err(|_| invalid())?),
         ("$" | "*", _) if rest == "-1" => Resp::Nil,
         ("*", Ok(count)) => Resp::Array((0..count).map(|_| read(input)).collect::<io::Result<_>>()?),
         ("$", Ok(size)) => {

@@ -78,7 +78,7 @@ fn value(text: &str) -> Option<Value> {
 pub(super) fn decode(reply: &Resp) -> Result<Reply, String> {
     let decoded = match reply {
         Resp::Nil => Some(Reply::Nil),
-        Resp::Integer(number) => Some(Reply::Number(*number)),
+        Resp::Integer(number) => (*number).try_into().ok().map(Reply::Number),
         Resp::Bulk(text) => value(text).map(Reply::Value),
         Resp::Status(status) => (status == "OK").then_some(Reply::Ok),
         // The model replies with nil to `INCR` of a text.

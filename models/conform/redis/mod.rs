@@ -2,10 +2,12 @@
 
 mod client;
 mod commands;
+mod general;
 mod replicated;
 mod server;
 mod single;
 
+use self::general::General;
 use self::replicated::Event::{Failover, Restart, Resume, Stall};
 use self::replicated::Replica::{First, Second};
 use self::replicated::{Priorities, Replicated};
@@ -40,4 +42,5 @@ pub(super) static SCENARIOS: &[&dyn Scenario] = &[
         setup: Priorities::Equal,
         events: |_| vec![Stall(First), Failover { unreachable: Some(Second) }],
     },
+    &Plan::<General> { name: "general", setup: (), events: single::events },
 ];

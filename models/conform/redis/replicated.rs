@@ -133,7 +133,7 @@ impl Replicated {
     fn settle(&self, primary: &mut Connection) -> io::Result<()> {
         let count = (self.replicas.len() - self.stalled.len()) as u32;
         match primary.require(&format!("INCR barrier\nWAIT {count} 30000"))? {
-            Resp::Integer(acknowledged) if acknowledged >= count => Ok(()),
+            Resp::Integer(acknowledged) if acknowledged >= count.into() => Ok(()),
             _ => Err(io::Error::other("timed out waiting for the replicas")),
         }
     }

@@ -2,13 +2,58 @@
 //!
 //! Ids are written with `{:?}`, and reports put the names of the nodes in their place.
 
+mod automatic;
 mod etcd;
 mod objects;
 mod redis;
+mod server;
 mod sql;
 mod zookeeper;
 
+use std::collections::BTreeMap;
+
+use crate::server::Word;
+
 /// Several changes as one note; empty if there are none.
-fn note(changes: impl Iterator<Item = String>) -> String {
+pub(crate) fn note(changes: impl Iterator<Item = String>) -> String {
     changes.collect::<Vec<_>>().join("; ")
+}
+
+/// A value of a model in Python.
+#[cfg(feature = "python")]
+pub(crate) fn shown(term: &quorate::dynamic::Term) -> String {
+    use quorate::dynamic::Term;
+    let all = |items: &[Term]| items.iter().map(shown).collect::<Vec<_>>().join(", ");
+    match term {
+        Term::Null => "None".to_owned(),
+        Term::Bool(flag) => if *flag { "True" } else { "False" }.to_owned(),
+        Term::Text(text) => format!("'{}'", text.escape_debug()),
+        Term::Node(node) => format!("{:?}", quorate::Id::from(*node)),
+        Term::List(items) => format!("[{}]", all(items)),
+        Term::Tuple(items) => format!("({})", all(items)),
+        Term::Set { items, .. } => format!("{{{}}}", all(items)),
+        Term::Map { entries, .. } => {
+            let entries = entries.iter().map(|(key, value)| format!("{}: {}", shown(key), shown(value)));
+            format!("{{{}}}", entries.collect::<Vec<_>>().join(", "))
+        }
+        // An instance of a class is a record with one field, which has the name of the class.
+        Term::Record { fields, .. } if fields.len() == 1 => match fields[0].1.fields() {
+            [] => fields[0].0.to_owned(),
+            inner => {
+                let inner = inner.iter().map(|(name, value)| format!("{name}={}", shown(value)));
+                format!("{}({})", fields[0].0, inner.collect::<Vec<_>>().join(", "))
+            }
+        },
+        other => other.to_json(),
+    }
+}
+
+/// The keys that were deleted, added or changed, as one note.
+pub(crate) fn changes<V>(before: &BTreeMap<Word, V>, after: &BTreeMap<Word, V>, text: impl Fn(&V) -> String) -> String {
+    let deleted = before.iter().filter(|(key, _)| !after.contains_key(key));
+    let written = after.iter().filter_map(|(key, value)| match (before.get(key).map(&text), text(value)) {
+        (None, new) => Some(format!("{key} = {new}")),
+        (Some(old), new) => (old != new).then(|| format!("{key} {old} -> {new}")),
+    });
+    note(deleted.map(|(key, value)| format!("deletes {key} = {}", text(value))).chain(written))
 }

@@ -17,7 +17,13 @@ impl Display for Value {
 
 impl Display for Request {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        match self.command {
+        self.command.fmt(f)
+    }
+}
+
+impl Display for Command {
+    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
+        match *self {
             Command::SetNx { key, .. } => write!(f, "SETNX {key}"),
             Command::SetNxPx { key, .. } => write!(f, "SET {key} NX PX"),
             Command::Set { key, value } => write!(f, "SET {key} {value}"),
@@ -44,7 +50,13 @@ impl Display for Request {
 
 impl Display for Answer {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        match self.reply {
+        self.reply.fmt(f)
+    }
+}
+
+impl Display for Reply {
+    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
+        match *self {
             Reply::Ok => f.write_str("OK"),
             Reply::Nil => f.write_str("(nil)"),
             Reply::Number(number) => write!(f, "(integer) {number}"),

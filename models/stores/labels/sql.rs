@@ -12,6 +12,11 @@ fn joined(parts: impl Iterator<Item = String>, separator: &str) -> String {
     parts.collect::<Vec<_>>().join(separator)
 }
 
+/// In a statement for a label, a function is its source text.
+fn source(function: Value) -> String {
+    if let Value::Text(text) = function { text.to_owned() } else { function.to_string() }
+}
+
 impl Display for Value {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         match self {
@@ -19,13 +24,17 @@ impl Display for Value {
             Self::Number(number) => write!(f, "{number}"),
             Self::Text(text) => write!(f, "'{}'", text.replace('\'', "''")),
             Self::Node(node) => write!(f, "'{node:?}'"),
+            #[cfg(feature = "python")]
+            Self::Other(_) if self.is_null() => f.write_str("NULL"),
+            #[cfg(feature = "python")]
+            Self::Other(term) => f.write_str(&super::shown(term)),
         }
     }
 }
 
 impl Display for Row {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        write!(f, "(id={}", self.id())?;
+        write!(f, "(id={}", self.key())?;
         self.columns().try_for_each(|(column, value)| write!(f, ", {column}={value}"))?;
         f.write_str(")")
     }
@@ -84,20 +93,23 @@ impl Display for Access {
         let changes = self.changes.iter().map(|(column, change)| match change {
             Change::Set(value) => (column, value.to_string()),
             Change::Add(amount) => (column, format!("{column}{amount:+}")),
+            Change::Compute(function) => (column, source(*function)),
         });
         let assignments = joined(changes.clone().map(|(column, value)| format!("{column}={value}")), ", ");
         match self.verb {
             Verb::Select | Verb::SelectForUpdate(_) => write!(f, "SELECT {}{target}", word("* FROM "))?,
             Verb::Update | Verb::UpdateReturning => write!(f, "UPDATE {target} SET {assignments}")?,
             Verb::Delete => write!(f, "DELETE {}{target}", word("FROM "))?,
-            Verb::Insert | Verb::InsertOrNothing if is_exact => {
+            Verb::Insert | Verb::InsertOrNothing | Verb::InsertInSavepoint if is_exact => {
                 let columns = joined(changes.clone().map(|(column, _)| format!(", {column}")), "");
                 let values = joined(changes.map(|(_, value)| format!(", {value}")), "");
-                write!(f, "INSERT INTO {table} (id{columns}) VALUES ({}{values})", self.id.unwrap_or(0))?;
+                write!(f, "INSERT INTO {table} (id{columns}) VALUES ({}{values})", self.id.unwrap_or(Value::Null))?;
             }
-            Verb::Insert | Verb::InsertOrNothing => f.write_str(format!("INSERT {target} {assignments}").trim_end())?,
+            Verb::Insert | Verb::InsertOrNothing | Verb::InsertInSavepoint => {
+                f.write_str(format!("INSERT {target} {assignments}").trim_end())?
+            }
         }
-        if !matches!(self.verb, Verb::Insert | Verb::InsertOrNothing) {
+        if !self.verb.is_insert() {
             self.filter(f)?;
         }
         f.write_str(match self.verb {
@@ -106,7 +118,7 @@ impl Display for Access {
             Verb::SelectForUpdate(Waiting::NoWait) => " FOR UPDATE NOWAIT",
             Verb::InsertOrNothing => " ON CONFLICT DO NOTHING",
             Verb::UpdateReturning => word(" RETURNING *"),
-            Verb::Select | Verb::Insert | Verb::Update | Verb::Delete => "",
+            Verb::Select | Verb::Insert | Verb::InsertInSavepoint | Verb::Update | Verb::Delete => "",
         })
     }
 }
@@ -116,12 +128,12 @@ impl Access {
     fn filter(&self, f: &mut Formatter<'_>) -> Result {
         let id = f.alternate().then(|| self.id.map_or_else(|| "id>=0".to_owned(), |id| format!("id={id}")));
         let others = self.conditions.iter().map(|(column, comparison, value)| match (comparison, value) {
-            (Comparison::Is, Value::Null) => format!("{column} IS NULL"),
+            (Comparison::Is, _) if value.is_null() => format!("{column} IS NULL"),
             (Comparison::Is, _) => format!("{column}={value}"),
             (Comparison::AtMost, _) => format!("{column} <= {value}"),
             (Comparison::AtLeast, _) => format!("{column} >= {value}"),
         });
-        let conditions = joined(id.into_iter().chain(others), " AND ");
+        let conditions = joined(id.into_iter().chain(others).chain(self.test.map(source)), " AND ");
         if !conditions.is_empty() {
             write!(f, " WHERE {conditions}")?;
         }
@@ -168,12 +180,12 @@ impl Display for Reply {
 impl Database {
     /// The commits, advisory locks and waits since `before`, as the note on a step.
     pub fn changes_since(&self, before: &Self) -> String {
-        let deleted = before.committed().filter(|(table, row)| self.row(table, row.id()).is_none());
-        let deleted = deleted.map(|(table, row)| format!("deletes {table}[{}]", row.id()));
-        let written = self.committed().filter(|(table, row)| before.row(table, row.id()) != Some(row));
+        let deleted = before.committed().filter(|(table, row)| self.row_with_key(table, row.key()).is_none());
+        let deleted = deleted.map(|(table, row)| format!("deletes {table}[{}]", row.key()));
+        let written = self.committed().filter(|(table, row)| before.row_with_key(table, row.key()) != Some(row));
         let written = written.map(|(table, row)| {
             let columns = joined(row.columns().map(|(column, value)| format!(" {column}={value}")), ",");
-            format!("commits {table}[{}]{columns}", row.id())
+            format!("commits {table}[{}]{columns}", row.key())
         });
         let freed = before.holders().filter(|(key, _)| self.holder(*key).is_none());
         let freed = freed.map(|(key, _)| format!("lock {key} is free"));

@@ -81,6 +81,7 @@ impl<C: Content> Object<C> {
 
 /// The objects of a bucket, by key. In the default bucket, equal contents have equal tags.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 pub struct Bucket<C> {
     objects: BTreeMap<String, Object<C>>,
     /// The number of puts so far, if tags are unique.
@@ -91,6 +92,12 @@ pub struct Bucket<C> {
 impl<C> Default for Bucket<C> {
     fn default() -> Self {
         Self { objects: BTreeMap::new(), writes: None }
+    }
+}
+
+impl<C> Bucket<C> {
+    pub(crate) fn contents(&self) -> impl Iterator<Item = (&str, &C)> {
+        self.objects.iter().map(|(key, object)| (key.as_str(), &object.content))
     }
 }
 

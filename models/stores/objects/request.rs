@@ -106,6 +106,7 @@ pub enum Reply<C> {
 
 /// A request to the store.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 #[non_exhaustive]
 pub struct Request<C> {
     /// The id by which the client matches the reply, as an HTTP connection does. The store does not read it.
@@ -128,6 +129,7 @@ impl<C> Request<C> {
 
 /// A reply to a client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 #[non_exhaustive]
 pub struct Answer<C> {
     /// The id of the request.

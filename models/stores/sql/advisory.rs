@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use super::statement::{Advisory, Reply};
 use super::transaction::{Session, Stop};
+use crate::plain::plain;
 
 /// The locks that are held, by key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
@@ -54,4 +55,9 @@ impl AdvisoryLocks {
         self.0.values_mut().filter(|hold| hold.session == session).for_each(change);
         self.0.retain(|_, hold| hold.count > 0 || hold.by_transaction);
     }
+}
+
+plain! {
+    struct AdvisoryLocks { 0 }
+    struct Hold { session, count, by_transaction }
 }

@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use super::statement::Error;
 use super::transaction::{Viewer, Xid};
+use crate::plain::plain;
 
 /// The serializable transactions that are open, or concurrent with an open one. Other levels take no part.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
@@ -126,4 +127,9 @@ impl Conflicts {
             change(tracked);
         }
     }
+}
+
+plain! {
+    struct Conflicts { 0 }
+    struct Tracked { snapshot, searched, precedes, has_written, is_pivot, is_doomed }
 }

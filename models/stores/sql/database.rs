@@ -6,15 +6,18 @@ use serde::Serialize;
 
 use super::advisory::AdvisoryLocks;
 use super::conflicts::Conflicts;
+use super::query::Functions;
 use super::rows::{Cursor, Tables};
 use super::statement::{Error, Isolation, Reply, Statement};
 use super::transaction::{Phase, Session, Stop, Transaction, Viewer, Xid};
-use super::value::Row;
+use super::value::{Row, Value};
+use crate::plain::plain;
 
 /// The state of a database. Tables need no declaration.
 ///
 /// It keeps nothing that no statement can observe any more. Without open transactions it is just its rows and locks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 pub struct Database {
     tables: Tables,
     #[serde(skip_serializing_if = "is_default")]
@@ -29,6 +32,10 @@ pub struct Database {
     /// The number of commits since the oldest snapshot.
     #[serde(skip_serializing_if = "is_default")]
     commits: u32,
+}
+
+fn no_functions(_: Value, _: &Row) -> Value {
+    unreachable!("a statement that is built in Rust has no functions")
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -54,19 +61,30 @@ impl Database {
     /// Executes a statement, after the earlier ones of its session. Returns the replies to all statements that end:
     /// none for this one if it waits, and those of others if it releases their locks.
     pub fn execute(&mut self, session: impl Into<Session>, statement: impl Into<Statement>) -> Vec<(Session, Reply)> {
-        let (session, statement) = (session.into(), statement.into());
+        self.execute_with(session.into(), statement.into(), &mut no_functions)
+    }
+
+    pub(crate) fn execute_with(
+        &mut self,
+        session: Session,
+        statement: Statement,
+        functions: &mut Functions<'_>,
+    ) -> Vec<(Session, Reply)> {
         self.waiting.push(Pending { session, statement, cursor: Cursor::default(), blocker: None });
-        self.run_all()
+        self.run_all(functions)
     }
 
     /// Ends a session: rolls back, and releases its locks. Returns the replies to the statements that waited for them.
     pub fn close(&mut self, session: impl Into<Session>) -> Vec<(Session, Reply)> {
-        let session = session.into();
+        self.close_with(session.into(), &mut no_functions)
+    }
+
+    pub(crate) fn close_with(&mut self, session: Session, functions: &mut Functions<'_>) -> Vec<(Session, Reply)> {
         self.waiting.retain(|pending| pending.session != session);
         self.end(session, None);
         self.advisory.unlock_all(session);
         self.wake(session);
-        self.run_all()
+        self.run_all(functions)
     }
 
     /// The database after a crash and a restart: the committed rows, without sessions and locks.
@@ -82,7 +100,11 @@ impl Database {
 
     /// The committed row with this primary key.
     pub fn row(&self, table: &str, id: u8) -> Option<&Row> {
-        self.rows(table).find(|row| row.id() == id)
+        self.row_with_key(table, id.into())
+    }
+
+    pub(crate) fn row_with_key(&self, table: &str, id: Value) -> Option<&Row> {
+        self.rows(table).find(|row| row.key() == id)
     }
 
     /// The session that has an advisory lock.
@@ -118,12 +140,12 @@ impl Database {
         self.waiting.iter().filter_map(|pending| Some((pending.session, pending.blocker?)))
     }
 
-    fn run_all(&mut self) -> Vec<(Session, Reply)> {
+    fn run_all(&mut self, functions: &mut Functions<'_>) -> Vec<(Session, Reply)> {
         let mut replies = Vec::new();
         while let Some(index) = self.next_to_run() {
             let mut pending = self.waiting.remove(index);
             let session = pending.session;
-            let reply = match self.run(&mut pending) {
+            let reply = match self.run(&mut pending, functions) {
                 Ok(reply) => reply,
                 Err(Stop::Fail(error)) => self.fail(session, error),
                 Err(Stop::Wait(holder)) if self.leads_to(holder, session) => self.fail(session, Error::Deadlock),
@@ -155,7 +177,8 @@ impl Database {
         std::iter::successors(Some(from), |session| self.blocker(*session)).any(|session| session == to)
     }
 
-    fn run(&mut self, Pending { session, statement, cursor, .. }: &mut Pending) -> Result<Reply, Stop> {
+    fn run(&mut self, pending: &mut Pending, functions: &mut Functions<'_>) -> Result<Reply, Stop> {
+        let Pending { session, statement, cursor, .. } = pending;
         let (session, transaction) = (*session, self.transactions.entry(*session).or_default());
         let reply = match (&*statement, transaction.phase) {
             (Statement::Rollback, _) | (Statement::Commit, Phase::Failed) => {
@@ -176,7 +199,7 @@ impl Database {
             }
             (Statement::Rows(access), _) => {
                 let viewer = self.view(session);
-                self.tables.run(viewer, access, cursor, &mut self.conflicts)?
+                self.tables.run(viewer, access, cursor, &mut self.conflicts, functions)?
             }
             (Statement::Advisory(function, key), _) => {
                 self.view(session);
@@ -251,4 +274,9 @@ impl Database {
         self.transactions.values_mut().filter_map(|open| open.snapshot.as_mut()).for_each(|seen| *seen -= passed);
         self.commits -= passed;
     }
+}
+
+plain! {
+    struct Database { tables, transactions, waiting, advisory, conflicts, commits }
+    struct Pending { session, statement, cursor, blocker }
 }

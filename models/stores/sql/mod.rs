@@ -42,6 +42,7 @@
 //! | | the model | the server |
 //! |---|---|---|
 //! | kinder | statements that wait for a row continue in the order of their arrival | they race |
+//! | kinder | a statement locks its rows in the order of `id`, so two statements alone never deadlock | `UPDATE` and `DELETE` lock in the order of their plan, which may differ between statements |
 //! | kinder | a deadlock fails the statement that completes it, at once | the first one whose `deadlock_timeout` ends after that |
 //! | kinder | SERIALIZABLE tracks reads by row | by page or table, after many reads or a sequential scan, which fails more transactions |
 //! | stricter | at SERIALIZABLE, every read of a table conflicts with every insert into it | only within one page of the index |
@@ -49,7 +50,7 @@
 //! | stricter | closing a session ends its waiting statement | only with `client_connection_check_interval`. A search covers both, because the notice may come late |
 //!
 //! The only unique key of a table is its primary key `id`. Scans are in the order of `id`. Not modelled: joins, foreign
-//! keys, savepoints, shared locks, table locks, timeouts, prepared transactions and replicas.
+//! keys, savepoints around anything but an insert, shared locks, table locks, timeouts, prepared transactions and replicas.
 
 mod advisory;
 mod conflicts;
@@ -63,6 +64,8 @@ mod transaction;
 mod value;
 
 pub use self::database::Database;
+#[cfg(feature = "python")]
+pub(crate) use self::query::UPDATES_KEY;
 pub use self::query::{Access, Delete, Filtered, Insert, Query, Select, Update, delete, insert, select, update};
 pub(crate) use self::query::{Change, Comparison, Verb, Waiting};
 pub use self::statement::{Advisory, Error, Isolation, Reply, Statement};

@@ -2,9 +2,16 @@
 
 use std::marker::PhantomData;
 
+use quorate::model::Refusal;
 use serde::Serialize;
 
 use super::value::{Row, Value};
+use crate::plain::plain;
+
+/// Calls a function of a model in Python with a row. A condition returns `NULL` for false.
+pub(crate) type Functions<'a> = dyn FnMut(Value, &Row) -> Value + 'a;
+
+pub(crate) const UPDATES_KEY: &str = "the model of SQL lacks an update of `id`; delete the row, and insert another";
 
 /// A statement on the rows of one table.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
@@ -12,9 +19,12 @@ pub struct Access {
     pub(crate) verb: Verb,
     pub(crate) table: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) id: Option<u8>,
+    pub(crate) id: Option<Value>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) conditions: Vec<(&'static str, Comparison, Value)>,
+    /// One more condition, as one of the [`Functions`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) test: Option<Value>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) changes: Vec<(&'static str, Change)>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -30,6 +40,13 @@ pub(crate) enum Verb {
     Update,
     UpdateReturning,
     Delete,
+    InsertInSavepoint,
+}
+
+impl Verb {
+    pub(crate) fn is_insert(self) -> bool {
+        matches!(self, Self::Insert | Self::InsertOrNothing | Self::InsertInSavepoint)
+    }
 }
 
 /// What a statement does with a row that another transaction has locked.
@@ -51,23 +68,36 @@ pub(crate) enum Comparison {
 pub(crate) enum Change {
     Set(Value),
     Add(i32),
+    /// The result of one of the [`Functions`] for the old row.
+    Compute(Value),
 }
 
 impl Access {
-    pub(super) fn matches(&self, row: &Row) -> bool {
-        self.conditions.iter().all(|(column, comparison, value)| match (comparison, row.get(column)) {
-            (Comparison::Is, found) => found == *value,
+    pub(super) fn matches(&self, row: &Row, functions: &mut Functions<'_>) -> bool {
+        self.holds(row, |_| true) && self.test.is_none_or(|test| !functions(test, row).is_null())
+    }
+
+    /// Whether the conditions on `id` hold for a key. The index reads no other rows.
+    pub(super) fn admits(&self, id: Value) -> bool {
+        self.holds(&Row::with_key(id), |column| column == "id")
+    }
+
+    fn holds(&self, row: &Row, is_tested: impl Fn(&str) -> bool) -> bool {
+        let mut tested = self.conditions.iter().filter(|(column, ..)| is_tested(column));
+        tested.all(|(column, comparison, value)| match (comparison, row.get(column)) {
+            (Comparison::Is, found) => found == *value || found.is_null() && value.is_null(),
             (Comparison::AtMost, found @ Value::Number(_)) => found <= *value,
             (Comparison::AtLeast, found @ Value::Number(_)) => found >= *value,
             _ => false,
         })
     }
 
-    pub(super) fn changed(&self, old: &Row) -> Row {
+    pub(super) fn changed(&self, old: &Row, functions: &mut Functions<'_>) -> Row {
         self.changes.iter().fold(old.clone(), |row, (column, change)| match (change, old.get(column)) {
             (Change::Set(value), _) => row.with(column, *value),
             (Change::Add(more), Value::Number(number)) => row.with(column, number + more),
             (Change::Add(_), _) => row,
+            (Change::Compute(function), _) => row.with(column, functions(*function, old)),
         })
     }
 }
@@ -112,7 +142,7 @@ pub fn select(table: &'static str) -> Query<Select> {
 /// `INSERT INTO table`. The reply has the number of rows.
 pub fn insert(table: &'static str, row: &Row) -> Query<Insert> {
     let mut query = Query::new(Verb::Insert, table);
-    query.0.id = Some(row.id());
+    query.0.id = Some(row.key());
     query.0.changes = row.columns().map(|(column, value)| (column, Change::Set(value))).collect();
     query
 }
@@ -129,7 +159,8 @@ pub fn delete(table: &'static str) -> Query<Delete> {
 
 impl<V> Query<V> {
     fn new(verb: Verb, table: &'static str) -> Self {
-        Self(Access { verb, table, id: None, conditions: Vec::new(), changes: Vec::new(), limit: None }, PhantomData)
+        let (id, conditions, test, changes, limit) = Default::default();
+        Self(Access { verb, table, id, conditions, test, changes, limit }, PhantomData)
     }
 
     fn verb(mut self, verb: Verb) -> Self {
@@ -141,7 +172,7 @@ impl<V> Query<V> {
 impl<V: Filtered> Query<V> {
     /// `WHERE id = id`.
     pub fn id(mut self, id: u8) -> Self {
-        self.0.id = Some(id);
+        self.0.id = Some(id.into());
         self
     }
 
@@ -194,18 +225,30 @@ impl Query<Insert> {
     pub fn on_conflict_do_nothing(self) -> Self {
         self.verb(Verb::InsertOrNothing)
     }
+
+    /// Runs the insert in a savepoint, and rolls back to it if the key exists. The reply is then 0 rows, and the
+    /// transaction continues.
+    pub fn in_savepoint(self) -> Self {
+        self.verb(Verb::InsertInSavepoint)
+    }
 }
 
 impl Query<Update> {
     /// `SET column = value`.
-    pub fn set(mut self, column: &'static str, value: impl Into<Value>) -> Self {
-        self.0.changes.push((column, Change::Set(value.into())));
-        self
+    pub fn set(self, column: &'static str, value: impl Into<Value>) -> Self {
+        self.change(column, Change::Set(value.into()))
     }
 
     /// `SET column = column + amount`.
-    pub fn add(mut self, column: &'static str, amount: i32) -> Self {
-        self.0.changes.push((column, Change::Add(amount)));
+    pub fn add(self, column: &'static str, amount: i32) -> Self {
+        self.change(column, Change::Add(amount))
+    }
+
+    fn change(mut self, column: &'static str, change: Change) -> Self {
+        if column == "id" {
+            Refusal::new(UPDATES_KEY).raise();
+        }
+        self.0.changes.push((column, change));
         self
     }
 
@@ -213,4 +256,14 @@ impl Query<Update> {
     pub fn returning(self) -> Self {
         self.verb(Verb::UpdateReturning)
     }
+}
+
+plain! {
+    struct Access { verb, table, id, conditions, test, changes, limit }
+    enum Verb {
+        Select, SelectForUpdate(waiting), Insert, InsertOrNothing, Update, UpdateReturning, Delete, InsertInSavepoint
+    }
+    enum Waiting { Wait, SkipLocked, NoWait }
+    enum Comparison { Is, AtMost, AtLeast }
+    enum Change { Set(value), Add(amount), Compute(function) }
 }

@@ -5,14 +5,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 
 use super::conflicts::Conflicts;
-use super::query::{Access, Verb, Waiting};
+use super::query::{Access, Functions, Verb, Waiting};
 use super::statement::{Error, Isolation, Reply};
 use super::transaction::{Session, Stop, Viewer, Xid};
-use super::value::Row;
+use super::value::{Row, Value};
+use crate::plain::plain;
 
 /// By table and primary key: the versions that some snapshot may see, oldest first. Invariant: no list is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
-pub(super) struct Tables(BTreeMap<(&'static str, u8), Vec<Version>>);
+pub(super) struct Tables(BTreeMap<(&'static str, Value), Vec<Version>>);
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
 struct Version {
@@ -50,13 +51,13 @@ impl Version {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
 pub(super) struct Cursor {
     /// The row that it waits for.
-    at: Option<u8>,
+    at: Option<Value>,
     found: Vec<Row>,
 }
 
 impl Tables {
     pub(super) fn put(&mut self, table: &'static str, row: Row) {
-        self.0.insert((table, row.id()), vec![Version::new(row, Xid::ANCIENT, false)]);
+        self.0.insert((table, row.key()), vec![Version::new(row, Xid::ANCIENT, false)]);
     }
 
     /// The rows that a new transaction sees, with their tables.
@@ -76,16 +77,21 @@ impl Tables {
         access: &Access,
         cursor: &mut Cursor,
         conflicts: &mut Conflicts,
+        functions: &mut Functions<'_>,
     ) -> Result<Reply, Stop> {
-        let mut scan = Scan { viewer, access, conflicts };
-        if let (Verb::Insert | Verb::InsertOrNothing, Some(id)) = (access.verb, access.id) {
+        let mut scan = Scan { viewer, access, conflicts, functions };
+        if let Some(id) = access.id.filter(|_| access.verb.is_insert()) {
             return scan.insert(self.0.entry((access.table, id)).or_default(), id);
         }
-        if !scan.is_complete(cursor) {
+        if !scan.is_complete(cursor) && access.id.is_none_or(|id| access.admits(id)) {
             scan.conflicts.search(viewer, access.table);
         }
-        let (first, last) = (cursor.at.or(access.id).unwrap_or(0), access.id.unwrap_or(u8::MAX));
-        for ((_, id), versions) in self.0.range_mut((access.table, first)..=(access.table, last)) {
+        // `NULL` is the least value.
+        let from_first = self.0.range_mut((access.table, cursor.at.or(access.id).unwrap_or(Value::Null))..);
+        let is_wanted = |(table, id): (&str, Value)| table == access.table && access.id.is_none_or(|only| only == id);
+        for ((_, id), versions) in
+            from_first.take_while(|(key, _)| is_wanted(**key)).filter(|(key, _)| access.admits(key.1))
+        {
             let has_waited = cursor.at.replace(*id) == Some(*id);
             scan.visit(versions, cursor, has_waited)?;
         }
@@ -127,13 +133,14 @@ impl Tables {
 }
 
 /// A statement at work.
-struct Scan<'a> {
+struct Scan<'a, 'f> {
     viewer: Viewer,
     access: &'a Access,
     conflicts: &'a mut Conflicts,
+    functions: &'a mut Functions<'f>,
 }
 
-impl Scan<'_> {
+impl Scan<'_, '_> {
     fn is_complete(&self, cursor: &Cursor) -> bool {
         self.access.limit.is_some_and(|limit| cursor.found.len() >= limit.into())
     }
@@ -155,7 +162,7 @@ impl Scan<'_> {
             if is_row_found && self.viewer.isolation == Isolation::Serializable {
                 version.readers.insert(self.viewer.xid());
             }
-            if is_row_found && self.access.matches(&version.row) {
+            if is_row_found && self.access.matches(&version.row, self.functions) {
                 cursor.found.extend(self.apply(versions, index)?);
             }
         }
@@ -171,10 +178,10 @@ impl Scan<'_> {
         let version = &mut versions[index];
         // The lock stays even if the newest version does not match.
         version.locked_by = Some(self.viewer.session);
-        if !self.access.matches(&version.row) {
+        if !self.access.matches(&version.row, self.functions) {
             return Ok(None);
         }
-        let row = self.access.changed(&version.row);
+        let row = self.access.changed(&version.row, self.functions);
         if !matches!(self.access.verb, Verb::SelectForUpdate(_)) {
             version.readers.remove(&self.viewer.xid());
             self.conflicts.write(self.viewer, version.readers.iter().copied())?;
@@ -206,7 +213,7 @@ impl Scan<'_> {
     }
 
     /// The unique index sees all versions, whatever the snapshot.
-    fn insert(&mut self, versions: &mut Vec<Version>, id: u8) -> Result<Reply, Stop> {
+    fn insert(&mut self, versions: &mut Vec<Version>, id: Value) -> Result<Reply, Stop> {
         let (viewer, yields) = (self.viewer, self.access.verb == Verb::InsertOrNothing);
         if !yields {
             self.conflicts.write(viewer, [])?;
@@ -221,9 +228,16 @@ impl Scan<'_> {
         }
         self.conflicts.write(viewer, self.conflicts.searchers(self.access.table))?;
         if existing.is_some() {
-            return Err(Error::UniqueViolation.into());
+            let is_caught = self.access.verb == Verb::InsertInSavepoint;
+            return if is_caught { Ok(Reply::Count(0)) } else { Err(Error::UniqueViolation.into()) };
         }
-        versions.push(Version::new(self.access.changed(&Row::new(id)), viewer.xid(), false));
+        versions.push(Version::new(self.access.changed(&Row::with_key(id), self.functions), viewer.xid(), false));
         Ok(Reply::Count(1))
     }
+}
+
+plain! {
+    struct Tables { 0 }
+    struct Version { row, created, ended, is_update, locked_by, readers }
+    struct Cursor { at, found }
 }

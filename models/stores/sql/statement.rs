@@ -2,8 +2,9 @@
 
 use serde::Serialize;
 
-use super::query::{Access, Query};
+use super::query::{Access, Query, Verb};
 use super::value::Row;
+use crate::plain::plain;
 
 /// The isolation level of a transaction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
@@ -20,6 +21,7 @@ pub enum Isolation {
 
 /// A statement. `{}` prints a short form for labels, and `{:#}` the SQL that a server accepts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 #[non_exhaustive]
 pub enum Statement {
     /// `BEGIN`.
@@ -34,6 +36,14 @@ pub enum Statement {
     Advisory(Advisory, u8),
     /// `pg_advisory_unlock_all`: releases the locks of the session, but not those of its transaction.
     UnlockAll,
+}
+
+impl Statement {
+    /// Whether it is an insert [in a savepoint](Query::in_savepoint). `{:#}` prints only the insert.
+    #[doc(hidden)]
+    pub fn has_savepoint(&self) -> bool {
+        matches!(self, Self::Rows(access) if access.verb == Verb::InsertInSavepoint)
+    }
 }
 
 impl<V> From<Query<V>> for Statement {
@@ -60,6 +70,7 @@ pub enum Advisory {
 
 /// The reply to a statement.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
 #[non_exhaustive]
 pub enum Reply {
     /// The reply to `BEGIN`.
@@ -110,4 +121,10 @@ impl Error {
             Self::ActiveTransaction => "25001",
         }
     }
+}
+
+plain! {
+    enum Isolation { ReadCommitted, RepeatableRead, Serializable }
+    enum Statement { Begin(isolation), Commit, Rollback, Rows(access), Advisory(function, key), UnlockAll }
+    enum Advisory { Lock, TryLock, Unlock, TransactionLock, TryTransactionLock }
 }

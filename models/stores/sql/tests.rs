@@ -84,3 +84,38 @@ fn a_label_is_shorter_than_the_statement() {
     assert_eq!(save.to_string(), "UPDATE item[1] SET version=version+1 WHERE version=1");
     assert_eq!(format!("{save:#}"), "UPDATE item SET version=version+1 WHERE id=1 AND version=1");
 }
+
+#[test]
+fn a_condition_may_name_the_primary_key() {
+    let ([a, ..], mut database) = (sessions(), two_rows());
+    assert_eq!(database.execute(a, update("t").when("id", 2).set("n", 0)), [(a, Reply::Count(1))]);
+    assert_eq!(database.execute(a, delete("t").when_at_most("id", 1)), [(a, Reply::Count(1))]);
+    assert_eq!(database.rows("t").map(|row| [row.number("id"), row.number("n")]).collect::<Vec<_>>(), [[2, 0]]);
+}
+
+#[test]
+fn an_update_of_the_primary_key_is_refused() {
+    let payload = std::panic::catch_unwind(|| update("t").set("id", 2)).unwrap_err();
+    assert!(payload.is::<quorate::model::Refusal>());
+}
+
+#[test]
+fn a_transaction_survives_a_duplicate_key_only_in_a_savepoint() {
+    let ([a, ..], duplicate) = (sessions(), insert("t", &Row::new(1)));
+    for (statement, end) in [(duplicate.clone().in_savepoint(), Reply::Committed), (duplicate, Reply::RolledBack)] {
+        let mut database = two_rows();
+        database.execute(a, Begin(ReadCommitted));
+        database.execute(a, statement);
+        assert_eq!(database.execute(a, Commit), [(a, end)]);
+    }
+}
+
+#[test]
+fn a_condition_on_the_primary_key_reads_no_other_row() {
+    let ([a, b, _], mut database) = (sessions(), two_rows());
+    for (session, id) in [(a, 1), (b, 2)] {
+        database.execute(session, Begin(Serializable));
+        database.execute(session, update("t").when("id", id).add("n", 1));
+    }
+    assert_eq!([a, b].map(|session| database.execute(session, Commit)), [a, b].map(|it| [(it, Reply::Committed)]));
+}

@@ -4,8 +4,9 @@ use quorate::Id;
 use serde::Serialize;
 
 use super::statement::{Error, Isolation};
+use crate::plain::plain;
 
-/// A session. It exists from its first statement until it is [closed](super::Database::close).
+/// A session. It exists from its first request until it is [closed](super::Database::close).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
 pub struct Session(Id, u8);
 
@@ -107,4 +108,11 @@ impl From<Error> for Stop {
     fn from(error: Error) -> Self {
         Self::Fail(error)
     }
+}
+
+plain! {
+    struct Session { 0, 1 }
+    enum Xid { Committed(number), Open(session) }
+    struct Transaction { isolation, phase, snapshot }
+    enum Phase { Single, Begun, Running, Failed }
 }

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use quorate::Id;
 use serde::Serialize;
 
+use crate::plain::plain;
+
 /// The value of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
 #[serde(untagged)]
@@ -18,6 +20,21 @@ pub enum Value {
     Text(&'static str),
     /// The name of a node, such as the owner of a lock.
     Node(Id),
+    /// Any other value of a model in Python. Each is interned, so that values stay `Copy`.
+    #[cfg(feature = "python")]
+    #[doc(hidden)]
+    Other(&'static quorate::dynamic::Term),
+}
+
+impl Value {
+    /// A row in Python keeps the columns that are `None`, so there are two forms of `NULL`.
+    pub(crate) fn is_null(self) -> bool {
+        match self {
+            #[cfg(feature = "python")]
+            Self::Other(quorate::dynamic::Term::Null) => true,
+            other => other == Self::Null,
+        }
+    }
 }
 
 impl From<i32> for Value {
@@ -47,7 +64,7 @@ impl From<Id> for Value {
 /// A row: its primary key and its other columns. A column that was never set is `NULL`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
 pub struct Row {
-    id: u8,
+    id: Value,
     /// Invariant: no value is `NULL`.
     columns: BTreeMap<&'static str, Value>,
 }
@@ -55,6 +72,10 @@ pub struct Row {
 impl Row {
     /// A row with this primary key.
     pub fn new(id: u8) -> Self {
+        Self::with_key(id.into())
+    }
+
+    pub(crate) fn with_key(id: Value) -> Self {
         Self { id, columns: BTreeMap::new() }
     }
 
@@ -70,12 +91,18 @@ impl Row {
 
     /// The primary key.
     pub fn id(&self) -> u8 {
+        let id = if let Value::Number(id) = self.id { id.try_into().ok() } else { None };
+        id.expect("a row in Rust has a key from `Row::new`")
+    }
+
+    /// The primary key. In Python it may be any value.
+    pub(crate) fn key(&self) -> Value {
         self.id
     }
 
-    /// The value of a column.
+    /// The value of a column. `id` is the primary key.
     pub fn get(&self, column: &str) -> Value {
-        self.columns.get(column).copied().unwrap_or(Value::Null)
+        self.columns.get(column).copied().unwrap_or(if column == "id" { self.id } else { Value::Null })
     }
 
     /// The integer in a column.
@@ -93,4 +120,8 @@ impl Row {
     pub fn columns(&self) -> impl Iterator<Item = (&'static str, Value)> {
         self.columns.iter().map(|(column, value)| (*column, *value))
     }
+}
+
+plain! {
+    struct Row { id, columns }
 }

@@ -108,6 +108,7 @@ impl Place {
             _ => panic!("no program for `{command}`"),
         };
         let printed = Shared::default();
+        quorate::external::register_stores(quorate_stores::python::answer);
         let session = Session { folder, ..Session::new(catalogue) };
         session.run(args.iter().copied(), &mut printed.clone(), &mut printed.clone());
         let text = String::from_utf8(printed.0.take()).unwrap();
@@ -252,6 +253,7 @@ fn rust_in_the_manual_is_from_the_example() {
         "../../recipes/src/lock.rs",
         "../../recipes/src/register.rs",
         "../../recipes/src/retry.rs",
+        "../../recipes/src/store.rs",
         "../../recipes/src/vote.rs",
         "main.rs",
         "../tests/specs.rs",

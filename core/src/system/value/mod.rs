@@ -14,6 +14,8 @@ mod difference;
 mod display;
 mod json;
 mod serializer;
+#[doc(hidden)]
+pub mod words;
 
 pub(crate) use difference::{Difference, difference};
 pub(crate) use json::present;

@@ -1,0 +1,219 @@
+//! One Redis server against the general model, which async code and Python use.
+
+use std::io;
+use std::time::{Duration, Instant};
+
+use serde::{Deserialize, Serialize};
+
+use super::client::{Connection, Resp};
+use super::server::Server;
+use super::single::Event;
+use crate::conform::clock::{Clock, TTL_TICKS};
+use crate::conform::random::Random;
+use crate::conform::served::Served;
+use crate::conform::store::{Client, Replies, Store};
+use crate::stores::server::redis::{Redis, Reply, Request, WRITES};
+use crate::stores::server::{Session, Word};
+
+/// `k` is a key or a channel, `v` a value, `n` a number, `e` an end of a list, and `t` a time to live.
+const TEMPLATES: &str = "DEL k k, EXISTS k k, PEXPIRE k t, PEXPIRE k t, PERSIST k, GET k, MGET k k, GETDEL k, SET k v, \
+    SET k v NX, SET k v XX, SET k v NX PX t, SET k v PX t GET, SET k v KEEPTTL, GETSET k v, SETNX k v, PSETEX k t v, \
+    MSET k v k v, INCR k, INCRBY k v, DECRBY k n, HGET k v, HEXISTS k v, HLEN k, HGETALL k, HSET k v v v v, \
+    HSETNX k v v, HINCRBY k v n, HDEL k v v, LPUSH k v v, RPUSH k v v v, RPUSH k v v, LPOP k, RPOP k, LMOVE k k e e, \
+    LMOVE k k e e, LREM k n v, LREM k n v, LLEN k, LRANGE k n n, SADD k v v, SREM k v v, SISMEMBER k v, SCARD k, \
+    PUBLISH k v, PUBLISH k v";
+const KEYS: [&str; 3] = ["/a", "/b", "/c"];
+/// Stands for the time to live, which differs between the server and the model.
+const TTL: &str = "TTL";
+const INVALIDATIONS: &str = "__redis__:invalidate";
+
+/// In a command, a word that begins with `/` is a key or a channel of the run.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Command {
+    Send(Client, String),
+    Transaction(Client, Vec<String>),
+    /// A third client subscribes to `/a`, and to the writes of all keys.
+    Subscribe,
+    /// It reads its messages, and disconnects.
+    Messages,
+}
+
+fn fill(template: &str, random: &mut Random) -> String {
+    let word = |word| match word {
+        "k" => random.pick(&KEYS),
+        "v" => random.pick(&["1", "1", "-2", "x", "01"]),
+        "n" => random.pick(&["-2", "-1", "0", "1", "5"]),
+        "e" => random.pick(&["LEFT", "RIGHT"]),
+        "t" => random.pick(&[TTL, TTL, TTL, TTL, "0", "x"]),
+        word => word,
+    };
+    template.split_whitespace().map(word).collect::<Vec<_>>().join(" ")
+}
+
+fn any_command(random: &mut Random) -> String {
+    fill(random.pick(&TEMPLATES.split(',').collect::<Vec<_>>()), random)
+}
+
+pub(super) struct General {
+    server: Server,
+    ttl: Duration,
+    /// When the last tick began.
+    ticked: Option<Instant>,
+}
+
+pub(super) struct Run {
+    prefix: String,
+    model: Served<Redis>,
+    /// Indexed by client.
+    connections: Vec<Connection>,
+    subscriber: Option<Connection>,
+}
+
+fn subscriber() -> Session {
+    Session::new(Client::A.id(), 1)
+}
+
+impl Run {
+    fn words(&self, command: &str, ttl_ms: u128) -> Vec<String> {
+        let word = |word: &str| match word {
+            TTL => ttl_ms.to_string(),
+            key if key.starts_with('/') => format!("{}{key}", self.prefix),
+            word => word.to_owned(),
+        };
+        command.split_whitespace().map(word).collect()
+    }
+
+    fn for_model(&self, command: &str) -> Vec<Word> {
+        self.words(command, TTL_TICKS.into()).into_iter().map(Word::from).collect()
+    }
+
+    fn subscribe(&mut self, server: &Server) -> io::Result<()> {
+        let (mut connection, prefix) = (server.connect()?, &self.prefix);
+        // The server reports an expiry when it notices it, and the model has reported it at the tick.
+        connection.require(&self.words(&format!("EXISTS {}", KEYS.join(" ")), 0).join(" "))?;
+        let Resp::Integer(id) = connection.require("CLIENT ID")? else { return Err(io::Error::other("no client id")) };
+        connection.require(&format!("CLIENT TRACKING ON REDIRECT {id} BCAST PREFIX {prefix}/"))?;
+        self.model.disconnect(subscriber());
+        for (real, modelled) in [(INVALIDATIONS, WRITES), (&format!("{prefix}/a"), &format!("{prefix}/a"))] {
+            connection.require(&format!("SUBSCRIBE {real}"))?;
+            self.model.ask(subscriber(), &Request::command(["SUBSCRIBE", modelled]));
+        }
+        self.subscriber = Some(connection);
+        Ok(())
+    }
+
+    /// Messages arrive in order, so the reply to `PING` follows the last one.
+    fn messages(&mut self, mut connection: Connection) -> io::Result<Replies> {
+        let (mut messages, mut next) = (Vec::new(), connection.call("PING")?);
+        while let Reply::Array(parts) = decode(next)
+            && let [kind, channel, payload] = &parts[..]
+        {
+            let message =
+                |channel: &Reply, payload: &Reply| Reply::Array([kind, channel, payload].map(Clone::clone).into());
+            match payload {
+                Reply::Array(keys) => messages.extend(keys.iter().map(|key| message(&Reply::Text(WRITES.into()), key))),
+                _ => messages.push(message(channel, payload)),
+            }
+            next = connection.receive()?;
+        }
+        Ok(Replies::new(&self.model.disconnect(subscriber()), Ok(messages)))
+    }
+}
+
+fn decode(reply: Resp) -> Reply {
+    match reply {
+        Resp::Nil => Reply::Nil,
+        Resp::Status(status) => Reply::Status(status),
+        Resp::Error(message) => Reply::Error(message),
+        Resp::Integer(number) => Reply::Number(number),
+        Resp::Bulk(text) => Reply::Text(text.into()),
+        Resp::Array(items) => Reply::Array(items.into_iter().map(decode).collect()),
+    }
+}
+
+/// Errors are compared by their code.
+fn rough(reply: Reply) -> Reply {
+    match reply {
+        Reply::Error(message) => Reply::error(message.split(' ').next().unwrap_or_default()),
+        Reply::Array(items) => Reply::Array(items.into_iter().map(rough).collect()),
+        other => other,
+    }
+}
+
+impl Store for General {
+    type Setup = ();
+    type Event = Event;
+    type Command = Command;
+    type Run = Run;
+
+    fn commands((): (), random: &mut Random) -> Vec<Command> {
+        let mut commands: Vec<_> = (0..4 + random.below(12))
+            .map(|_| match (random.pick(&Client::ALL), random.below(12)) {
+                (client, 0 | 1) => Command::Send(client, fill(random.pick(&["WATCH k", "WATCH k", "UNWATCH"]), random)),
+                (client, 2 | 3) => Command::Transaction(client, vec![any_command(random), any_command(random)]),
+                (client, _) => Command::Send(client, any_command(random)),
+            })
+            .collect();
+        commands.insert(random.below(4).into(), Command::Subscribe);
+        commands.push(Command::Messages);
+        commands
+    }
+
+    fn ttl(runs: u32) -> Duration {
+        Duration::from_secs(3) + Duration::from_millis(30) * runs
+    }
+
+    fn start((): (), clock: &Clock<'_>) -> io::Result<Self> {
+        Ok(Self {
+            server: Server::start("appendonly yes\nappendfsync always", &[], clock)?,
+            ttl: clock.ttl,
+            ticked: None,
+        })
+    }
+
+    fn version(&mut self) -> io::Result<String> {
+        self.server.admin.info("redis_version")
+    }
+
+    fn open(&mut self, prefix: String) -> io::Result<Run> {
+        let connections = vec![self.server.connect()?, self.server.connect()?];
+        Ok(Run { prefix, model: Served::default(), connections, subscriber: None })
+    }
+
+    fn apply(&mut self, event: Event, runs: &mut [Run], clock: &mut Clock<'_>) -> io::Result<()> {
+        match event {
+            Event::Tick => {
+                let (last, ttl) = (self.ticked.replace(Instant::now()), self.ttl + Duration::from_millis(5));
+                clock.tick(|| Ok(last.is_none_or(|last| last.elapsed() > ttl)))?;
+                runs.iter_mut().for_each(|run| run.model.tick());
+            }
+            Event::Sync => {}
+            Event::Restart => {
+                self.server.restart(clock)?;
+                for run in runs {
+                    run.model.restart();
+                    (run.connections, run.subscriber) = (vec![self.server.connect()?, self.server.connect()?], None);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn execute(&self, run: &mut Run, command: &Command) -> io::Result<Option<Replies>> {
+        let line = |command: &String| run.words(command, self.ttl.as_millis()).join(" ");
+        let (client, lines, request) = match command {
+            Command::Send(client, one) => (*client, line(one), Request::Command(run.for_model(one))),
+            Command::Transaction(client, all) => {
+                let lines = format!("MULTI\n{}EXEC", all.iter().map(|one| line(one) + "\n").collect::<String>());
+                (*client, lines, Request::Transaction(all.iter().map(|one| run.for_model(one)).collect()))
+            }
+            Command::Subscribe => return run.subscribe(&self.server).map(|()| None),
+            Command::Messages => return run.subscriber.take().map(|connection| run.messages(connection)).transpose(),
+        };
+        // The model comes first: a trace may name any command, and the server gets only those that the model has.
+        let modelled = run.model.try_ask(client.id().into(), &request)?.map(rough);
+        let reply = run.connections[client as usize].call(&lines)?;
+        Ok(Some(Replies::new(&modelled, Ok(Some(rough(decode(reply)))))))
+    }
+}

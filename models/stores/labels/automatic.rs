@@ -1,0 +1,127 @@
+//! Gives reports the words of the stores, in protocols that have no labels.
+//!
+//! These types derive `Serialize` with `remote = "Self"`, which defines the function but not the trait.
+
+use std::any::Any;
+use std::fmt::{self, Debug, Formatter};
+
+use quorate::system::Value;
+use quorate::system::words::{Changes, serialize_store, serialize_text};
+use serde::{Serialize, Serializer};
+
+use crate::objects::{Answer, Ask, Bucket, Condition, Content, ETag, Meta, Reply, Request};
+use crate::server::{self, Store};
+use crate::{etcd, redis, sql};
+
+macro_rules! texts {
+    ($($type:ty),*) => {$(
+        impl Serialize for $type {
+            fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+                serialize_text(to, &|| self.to_string(), |to| Self::serialize(self, to))
+            }
+        }
+    )*};
+}
+
+texts!(sql::Statement, sql::Reply, server::Expiry, server::redis::Request, server::redis::Reply);
+texts!(server::etcd::Request, server::etcd::Reply, server::queue::Request, server::queue::Reply);
+texts!(redis::Command, redis::Reply, redis::Request, redis::Answer, redis::Expire);
+texts!(etcd::Request, etcd::Answer, etcd::LeaseOver);
+
+/// A state, and the method that describes its changes.
+struct Snapshot<T>(T, fn(&T, &T) -> String);
+
+impl<T: 'static> Changes for Snapshot<T> {
+    fn since(&self, before: &dyn Any) -> String {
+        before.downcast_ref::<Self>().map(|before| self.1(&self.0, &before.0)).unwrap_or_default()
+    }
+}
+
+macro_rules! stores {
+    ($($type:ty),*) => {$(
+        impl Serialize for $type {
+            fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+                let copy = || Box::new(Snapshot(self.clone(), Self::changes_since)) as _;
+                serialize_store(to, &copy, |to| Self::serialize(self, to))
+            }
+        }
+    )*};
+}
+
+stores!(sql::Database, server::etcd::Etcd, server::queue::Queue, redis::RedisStore, etcd::Keys);
+
+/// Traces show the keys.
+impl<C> Serialize for server::redis::Redis<C> {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        let changes = |after: &_, before: &_| super::changes(before, after, ToString::to_string);
+        serialize_store(to, &|| Box::new(Snapshot(self.keys.data.clone(), changes)), |to| self.keys.data.serialize(to))
+    }
+}
+
+/// The content of an object, which is only known to be plain data.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+struct Shown(String);
+
+impl Content for Shown {}
+
+impl Debug for Shown {
+    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+fn shown(content: &impl Serialize) -> Shown {
+    Shown(Value::of(content).to_string())
+}
+
+fn tag<C: Serialize>(tag: &ETag<C>) -> ETag<Shown> {
+    match tag {
+        ETag::Digest(content) => ETag::Digest(shown(content)),
+        ETag::Write(number) => ETag::Write(*number),
+    }
+}
+
+impl<C: Serialize> Serialize for Request<C> {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        let copy = || match &self.ask {
+            Ask::Get(key) => Ask::Get(key.clone()),
+            Ask::Head(key) => Ask::Head(key.clone()),
+            Ask::List(prefix) => Ask::List(prefix.clone()),
+            Ask::Delete { key, if_match } => Ask::Delete { key: key.clone(), if_match: if_match.as_ref().map(tag) },
+            Ask::Put { key, content, condition } => {
+                let condition = match condition {
+                    Condition::Always => Condition::Always,
+                    Condition::IfNoneMatch => Condition::IfNoneMatch,
+                    Condition::IfMatch(old) => Condition::IfMatch(tag(old)),
+                };
+                Ask::put(key, shown(content), condition)
+            }
+        };
+        serialize_text(to, &|| copy().to_string(), |to| Self::serialize(self, to))
+    }
+}
+
+impl<C: Serialize> Serialize for Answer<C> {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        let meta = |meta: &Meta<C>| Meta { tag: tag(&meta.tag), size: meta.size };
+        let copy = || match &self.reply {
+            Reply::Object { content, tag: its } => Reply::Object { content: shown(content), tag: tag(its) },
+            Reply::Head(found) => Reply::Head(meta(found)),
+            Reply::Listed(all) => Reply::Listed(all.iter().map(|(key, found)| (key.clone(), meta(found))).collect()),
+            Reply::Stored(new) => Reply::Stored(tag(new)),
+            Reply::Deleted => Reply::Deleted,
+            Reply::NotFound => Reply::NotFound,
+            Reply::Conflict => Reply::Conflict,
+            Reply::PreconditionFailed => Reply::PreconditionFailed,
+            Reply::InternalError => Reply::InternalError,
+        };
+        serialize_text(to, &|| copy().to_string(), |to| Self::serialize(self, to))
+    }
+}
+
+impl<C: Serialize> Serialize for Bucket<C> {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        let copy = || self.contents().fold(Bucket::default(), |copy, (key, content)| copy.with(key, shown(content)));
+        serialize_store(to, &|| Box::new(Snapshot(copy(), Bucket::changes_since)), |to| Self::serialize(self, to))
+    }
+}

@@ -1,0 +1,129 @@
+//! etcd, the queue and the object store in Python.
+
+use std::collections::BTreeMap;
+
+use quorate::dynamic::Term;
+use quorate::model::Refusal;
+
+use super::{Hosted, Outcome, dict, item, or_default};
+use crate::objects::{self, Ask, Bucket, Condition, ETag};
+use crate::plain::{Plain, plain, tagged, tuple};
+use crate::server::Word;
+use crate::server::etcd::{self, Etcd, Relation, Target};
+use crate::server::queue::{self, Queue};
+
+impl Hosted for Etcd {
+    fn load(stored: &Term, live: &Term, _: &Term) -> Option<Self> {
+        Some(Self {
+            keys: or_default(item(stored, "keys"))?,
+            revision: Option::read(item(stored, "revision"))?.unwrap_or(Self::default().revision),
+            leases: or_default(item(stored, "leases"))?,
+            granted: or_default(item(stored, "granted"))?,
+            watches: or_default(live)?,
+        })
+    }
+
+    fn save(&self) -> (Term, Term) {
+        let (keys, revision, leases) = (self.keys.term(), self.revision.term(), self.leases.term());
+        let stored =
+            dict([("keys", keys), ("revision", revision), ("leases", leases), ("granted", self.granted.term())]);
+        (stored, self.watches.term())
+    }
+
+    fn request(command: &Term) -> Option<etcd::Request> {
+        Some(match tagged(command)? {
+            ("Txn", [compare, success, failure]) => {
+                let compare: Vec<(Word, Relation, Target)> = Plain::read(compare)?;
+                if compare.iter().any(|it| matches!(it, (_, Relation::Less | Relation::Greater, Target::Value(_)))) {
+                    Refusal::new("etcd orders values as bytes, which they are not in Python; use `==` or `!=`").raise();
+                }
+                etcd::Request::Txn { compare, success: Plain::read(success)?, failure: Plain::read(failure)? }
+            }
+            ("Grant", [ms]) => etcd::Request::Grant(Plain::read(ms)?),
+            ("KeepAlive", [lease]) => etcd::Request::KeepAlive(Plain::read(lease)?),
+            ("Revoke", [lease]) => etcd::Request::Revoke(Plain::read(lease)?),
+            ("Watch", [range]) => etcd::Request::Watch(Plain::read(range)?),
+            ("ListAndWatch", [range]) => etcd::Request::ListAndWatch(Plain::read(range)?),
+            _ => return None,
+        })
+    }
+
+    fn outcome(reply: etcd::Reply) -> Outcome {
+        Ok(match reply {
+            etcd::Reply::Txn { revision, succeeded, found } => (succeeded, revision, found).term(),
+            etcd::Reply::Granted(lease) => lease.term(),
+            etcd::Reply::Done => Term::Null,
+            etcd::Reply::LeaseNotFound => return Err(("LeaseNotFound", reply.to_string())),
+            etcd::Reply::DuplicateKey => Refusal::new("etcd rejects a transaction that writes a key twice").raise(),
+            etcd::Reply::Put(found) => found.term(),
+            etcd::Reply::Deleted(key, revision) => {
+                tuple([key.term(), Term::Null, Term::Int(0), revision.term(), Term::Int(0), Term::Null])
+            }
+        })
+    }
+}
+
+impl Hosted for Queue {
+    fn load(stored: &Term, live: &Term, _: &Term) -> Option<Self> {
+        let (hidden, receivers) = or_default(live)?;
+        let (messages, count) = (or_default(item(stored, "messages"))?, or_default(item(stored, "count"))?);
+        Some(Self { messages, count, hidden, receivers })
+    }
+
+    fn save(&self) -> (Term, Term) {
+        let stored = dict([("messages", self.messages.term()), ("count", self.count.term())]);
+        (stored, (self.hidden.term(), self.receivers.term()).term())
+    }
+
+    fn request(command: &Term) -> Option<queue::Request> {
+        Plain::read(command)
+    }
+
+    fn outcome(reply: queue::Reply) -> Outcome {
+        Ok(match reply {
+            queue::Reply::Queued(number) => number.term(),
+            queue::Reply::Message(number, body) => (number, body).term(),
+            queue::Reply::Empty => Term::Null,
+            queue::Reply::Done(flag) => flag.term(),
+        })
+    }
+}
+
+plain! {
+    enum ETag<Word> { Digest(content), Write(number) }
+    enum Condition<Word> { Always, IfNoneMatch, IfMatch(tag) }
+}
+
+impl Hosted for Bucket<Word> {
+    fn load(stored: &Term, _: &Term, _: &Term) -> Option<Self> {
+        let objects: BTreeMap<String, Word> = or_default(stored)?;
+        Some(objects.into_iter().fold(Self::default(), |bucket, (key, content)| bucket.with(key, content)))
+    }
+
+    fn save(&self) -> (Term, Term) {
+        (Term::map(self.under("").map(|(key, content)| (key.into(), content.term())).collect()), Term::Null)
+    }
+
+    fn request(command: &Term) -> Option<Ask<Word>> {
+        Some(match tagged(command)? {
+            ("Get", [key]) => Ask::Get(Plain::read(key)?),
+            ("List", [prefix]) => Ask::List(Plain::read(prefix)?),
+            ("Put", [key, content, when]) => Ask::put(String::read(key)?, Plain::read(content)?, Plain::read(when)?),
+            ("Delete", [key, tag]) => Ask::Delete { key: Plain::read(key)?, if_match: Plain::read(tag)? },
+            _ => return None,
+        })
+    }
+
+    fn outcome(reply: objects::Reply<Word>) -> Outcome {
+        Ok(match reply {
+            objects::Reply::Object { content, tag } => (content, tag).term(),
+            objects::Reply::Listed(found) => tuple(found.iter().map(|(key, _)| key.term())),
+            objects::Reply::Stored(tag) => tag.term(),
+            objects::Reply::Head(meta) => meta.tag.term(),
+            objects::Reply::Deleted => Term::Bool(true),
+            objects::Reply::NotFound => Term::Null,
+            objects::Reply::PreconditionFailed => return Err(("PreconditionFailed", reply.to_string())),
+            objects::Reply::Conflict | objects::Reply::InternalError => unreachable!("Python injects no such faults"),
+        })
+    }
+}

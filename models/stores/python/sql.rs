@@ -1,0 +1,126 @@
+//! SQL in Python. A row is a dict, and a condition or a new value may be a function of the row.
+
+use std::collections::BTreeMap;
+
+use quorate::dynamic::Term;
+use quorate::model::Refusal;
+
+use super::{Hosted, Outcome, or_default};
+use crate::plain::{Plain, tagged};
+use crate::server::{Effects, Session, Store};
+use crate::sql::{Access, Change, Comparison, Database, Error, Reply, Row, Statement, UPDATES_KEY, Value, Verb};
+
+type Columns = BTreeMap<&'static str, Value>;
+
+#[derive(Clone)]
+pub(super) struct Sql {
+    database: Database,
+    functions: Results,
+}
+
+/// What Python has computed so far.
+#[derive(Clone)]
+struct Results {
+    /// By function and row.
+    known: BTreeMap<(Term, Term), Value>,
+    needs: Option<(Term, Term)>,
+}
+
+impl Results {
+    /// After a missing result the statement runs on, and its effects are discarded.
+    fn get(&mut self, function: Value, row: &Row) -> Value {
+        let call = (function.term(), row_term(row));
+        self.known.get(&call).copied().unwrap_or_else(|| {
+            self.needs.get_or_insert(call);
+            Value::Null
+        })
+    }
+}
+
+fn row_term(row: &Row) -> Term {
+    row.columns().chain([("id", row.key())]).collect::<Columns>().term()
+}
+
+impl Store for Sql {
+    type Request = Statement;
+    type Reply = Reply;
+
+    fn serve(&mut self, session: Session, statement: &Statement) -> Effects<Reply> {
+        self.database.execute_with(session, statement.clone(), &mut |it, row| self.functions.get(it, row)).into()
+    }
+
+    fn disconnect(&mut self, session: Session) -> Effects<Reply> {
+        self.database.close_with(session, &mut |it, row| self.functions.get(it, row)).into()
+    }
+
+    fn has_session(&self, session: Session) -> bool {
+        self.database.has_session(session)
+    }
+
+    fn changes_since(&self, before: &Self) -> String {
+        self.database.changes_since(&before.database)
+    }
+}
+
+impl Hosted for Sql {
+    /// `live` is the whole database, unless its rows say everything.
+    fn load(stored: &Term, live: &Term, request: &Term) -> Option<Self> {
+        let with_row = |database: Database, ((table, id), columns): ((&'static str, Value), Columns)| {
+            let others = columns.into_iter().filter(|(column, _)| *column != "id");
+            database.with_row(table, others.fold(Row::with_key(id), |row, (column, value)| row.with(column, value)))
+        };
+        let database = match Option::read(live)? {
+            Some(database) => database,
+            None => or_default::<BTreeMap<_, _>>(stored)?.into_iter().fold(Database::default(), with_row),
+        };
+        let known = or_default::<Vec<_>>(&request["results"])?.into_iter().collect();
+        Some(Self { database, functions: Results { known, needs: None } })
+    }
+
+    fn save(&self) -> (Term, Term) {
+        let rows = self.database.committed().map(|(table, row)| ((table, row.key()).term(), row_term(row)));
+        let is_idle = self.database == self.database.durable();
+        (Term::map(rows.collect()), if is_idle { Term::Null } else { self.database.term() })
+    }
+
+    fn request(command: &Term) -> Option<Statement> {
+        let ("Rows", [verb, table, id, equal, test, set, computed, limit]) = tagged(command)? else {
+            return Statement::read(command);
+        };
+        let (verb, id) = (Verb::read(verb)?, Option::<Value>::read(id)?);
+        let conditions = Columns::read(equal)?.into_iter().map(|(column, value)| (column, Comparison::Is, value));
+        let set = Columns::read(set)?.into_iter().map(|(column, value)| (column, Change::Set(value)));
+        let computed = Columns::read(computed)?.into_iter().map(|(column, it)| (column, Change::Compute(it)));
+        let changes: Vec<_> = set.chain(computed).collect();
+        if changes.iter().any(|(column, _)| *column == "id") {
+            Refusal::new(UPDATES_KEY).raise();
+        }
+        if verb.is_insert() && id.is_none() {
+            Refusal::new("the model of SQL lacks generated keys; give the row an `id`").raise();
+        }
+        let (table, test, limit) = (Plain::read(table)?, Plain::read(test)?, Plain::read(limit)?);
+        Some(Statement::Rows(Access { verb, table, id, conditions: conditions.collect(), test, changes, limit }))
+    }
+
+    fn outcome(reply: Reply) -> Outcome {
+        let error = match reply {
+            Reply::Begun | Reply::Committed | Reply::RolledBack => return Ok(Term::Null),
+            Reply::Rows(rows) => return Ok(Term::Tuple(rows.iter().map(row_term).collect())),
+            Reply::Count(count) => return Ok(count.term()),
+            Reply::Locked(flag) | Reply::Unlocked(flag) => return Ok(flag.term()),
+            Reply::Error(error) => error,
+        };
+        let name = match error {
+            Error::SerializationFailure => "SerializationFailure",
+            Error::Deadlock => "Deadlock",
+            Error::UniqueViolation => "IntegrityError",
+            Error::LockNotAvailable => "LockNotAvailable",
+            Error::InFailedTransaction | Error::ActiveTransaction => "DatabaseError",
+        };
+        Err((name, error.to_string()))
+    }
+
+    fn needs(&self) -> Option<Term> {
+        self.functions.needs.as_ref().map(Plain::term)
+    }
+}

@@ -1,0 +1,89 @@
+//! Matches the replies of a store with the calls that wait for them.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use quorate::Id;
+use quorate::model::Refusal;
+
+use super::Session;
+use crate::plain::plain;
+
+/// The sessions of a store whose clients make calls. `R` is a reply, `N` a client's name for a session, and `C` a call.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Calls<R, N, C>(BTreeMap<Session, Line<R, N, C>>);
+
+/// Invariant: there are no calls, or no replies.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Line<R, N, C> {
+    /// `None` for a session that ends with its only call.
+    name: Option<N>,
+    calls: VecDeque<C>,
+    /// Events that the client has not read yet.
+    unread: VecDeque<R>,
+}
+
+impl<R, N, C> Default for Calls<R, N, C> {
+    fn default() -> Self {
+        Self(BTreeMap::new())
+    }
+}
+
+impl<R, N: PartialEq, C> Calls<R, N, C> {
+    /// The sessions of a client, each with its name.
+    pub fn of(&self, client: Id) -> impl Iterator<Item = (Session, Option<&N>)> {
+        let lines = self.0.iter().filter(move |(session, _)| session.client() == client);
+        lines.map(|(session, line)| (*session, line.name.as_ref()))
+    }
+
+    /// The session with this name, if it is open.
+    pub fn find(&self, client: Id, name: &N) -> Option<Session> {
+        self.of(client).find_map(|(session, other)| (other == Some(name)).then_some(session))
+    }
+
+    /// The session with this name, or else a new one. It has the lowest free number, so that loops end in equal states.
+    pub fn open(&mut self, client: Id, name: Option<N>) -> Result<Session, Refusal> {
+        if let Some(session) = name.as_ref().and_then(|name| self.find(client, name)) {
+            return Ok(session);
+        }
+        let free = (0..=u8::MAX).map(|number| Session::new(client, number)).find(|it| !self.0.contains_key(it));
+        let session = free.ok_or_else(|| Refusal::new("a client has more than 256 open sessions; close some"))?;
+        self.0.insert(session, Line { name, calls: VecDeque::new(), unread: VecDeque::new() });
+        Ok(session)
+    }
+
+    /// Lets a call wait for the next reply to an open session.
+    pub fn wait(&mut self, session: Session, call: C) {
+        if let Some(line) = self.0.get_mut(&session) {
+            line.calls.push_back(call);
+        }
+    }
+
+    /// Forgets a session. Returns its calls.
+    pub fn close(&mut self, session: Session) -> VecDeque<C> {
+        self.0.remove(&session).map(|line| line.calls).unwrap_or_default()
+    }
+
+    /// Returns the calls that have a reply now, and forgets the sessions that are over.
+    pub fn settle(&mut self, replies: Vec<(Session, R)>, is_open: impl Fn(Session) -> bool) -> Vec<(C, R)> {
+        for (session, reply) in replies {
+            if let Some(line) = self.0.get_mut(&session) {
+                line.unread.push_back(reply);
+            }
+        }
+        let mut answered = Vec::new();
+        self.0.retain(|session, line| {
+            let count = line.calls.len().min(line.unread.len());
+            answered.extend(line.calls.drain(..count).zip(line.unread.drain(..count)));
+            !line.calls.is_empty() || !line.unread.is_empty() || is_open(*session)
+        });
+        answered
+    }
+}
+
+#[cfg(feature = "python")]
+type Term = quorate::dynamic::Term;
+
+plain! {
+    struct Calls<Term, Term, Term> { 0 }
+    struct Line<Term, Term, Term> { name, calls, unread }
+}

@@ -1,0 +1,170 @@
+//! A queue that delivers each message at least once.
+//!
+//! A message that is received stays in the queue, hidden. Unless it is acknowledged in time it becomes visible again,
+//! also while its consumer still works on it. This is the visibility timeout of Amazon SQS. Messages survive a restart,
+//! which makes all of them visible.
+//!
+//! The oldest visible message is delivered first, which is kinder than a standard queue of SQS. Not modelled: delays,
+//! groups of messages, and dead letters. The model has not been compared with a server.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use serde::Serialize;
+
+use super::{Effects, Expiry, Session, Store, Word};
+use crate::labels::note;
+use crate::plain::plain;
+
+/// What a client sends. Times are in milliseconds.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
+#[non_exhaustive]
+pub enum Request {
+    /// Appends a message with this body.
+    Put(Word),
+    /// Waits for a visible message, and hides it for this time.
+    Receive(u32),
+    /// The same, without waiting.
+    TryReceive(u32),
+    /// Deletes the message with this number, whichever consumer has it now.
+    Ack(u32),
+    /// Hides the message with this number for this time from now on, if it is hidden. With 0 it becomes visible.
+    Extend(u32, u32),
+}
+
+/// What the queue sends.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[serde(remote = "Self")]
+#[non_exhaustive]
+pub enum Reply {
+    /// The number of the new message, from 1. No number is used twice.
+    Queued(u32),
+    /// The number and the body of a message.
+    Message(u32, Word),
+    /// No message is visible.
+    Empty,
+    /// Whether the message existed, or for `Extend` whether it was hidden.
+    Done(bool),
+}
+
+plain! {
+    enum Request { Put(body), Receive(ms), TryReceive(ms), Ack(number), Extend(number, ms) }
+}
+
+/// The state of a queue.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[serde(remote = "Self")]
+pub struct Queue {
+    pub(crate) messages: BTreeMap<u32, Word>,
+    /// The number of the last message.
+    pub(crate) count: u32,
+    pub(crate) hidden: BTreeSet<u32>,
+    /// The consumers that wait, oldest first, each with its visibility timeout.
+    pub(crate) receivers: VecDeque<(Session, u32)>,
+}
+
+impl Queue {
+    /// The same queue with one more message, for an initial state.
+    #[must_use]
+    pub fn with(mut self, body: impl Into<Word>) -> Self {
+        self.put(body.into());
+        self
+    }
+
+    /// The numbers and bodies of the messages that are not acknowledged, oldest first.
+    pub fn messages(&self) -> impl Iterator<Item = (u32, &Word)> {
+        self.messages.iter().map(|(number, body)| (*number, body))
+    }
+
+    fn put(&mut self, body: Word) -> u32 {
+        self.count += 1;
+        self.messages.insert(self.count, body);
+        self.count
+    }
+
+    fn take(&mut self, ms: u32, effects: &mut Effects<Reply>) -> Option<Reply> {
+        let (number, body) = self.messages.iter().find(|(number, _)| !self.hidden.contains(number))?;
+        self.hidden.insert(*number);
+        effects.set_timer(Expiry::Visibility(*number), ms.into());
+        Some(Reply::Message(*number, body.clone()))
+    }
+
+    /// Returns whether the message was hidden.
+    fn reveal(&mut self, number: u32, effects: &mut Effects<Reply>) -> bool {
+        let was_hidden = self.hidden.remove(&number);
+        effects.timers.extend(was_hidden.then_some((Expiry::Visibility(number), None)));
+        was_hidden
+    }
+
+    fn deliver(&mut self, mut effects: Effects<Reply>) -> Effects<Reply> {
+        while let Some(&(session, ms)) = self.receivers.front()
+            && let Some(message) = self.take(ms, &mut effects)
+        {
+            self.receivers.pop_front();
+            effects.replies.push((session, message));
+        }
+        effects
+    }
+}
+
+impl Store for Queue {
+    type Request = Request;
+    type Reply = Reply;
+
+    fn serve(&mut self, session: Session, request: &Request) -> Effects<Reply> {
+        let mut effects = Effects::default();
+        let reply = match *request {
+            Request::Put(ref body) => Reply::Queued(self.put(body.clone())),
+            Request::Receive(ms) => {
+                self.receivers.push_back((session, ms));
+                return self.deliver(effects);
+            }
+            Request::TryReceive(ms) => self.take(ms, &mut effects).unwrap_or(Reply::Empty),
+            Request::Ack(number) => {
+                self.reveal(number, &mut effects);
+                Reply::Done(self.messages.remove(&number).is_some())
+            }
+            Request::Extend(number, 0) => Reply::Done(self.reveal(number, &mut effects)),
+            Request::Extend(number, ms) if self.hidden.contains(&number) => {
+                effects.set_timer(Expiry::Visibility(number), ms.into());
+                Reply::Done(true)
+            }
+            Request::Extend(..) => Reply::Done(false),
+        };
+        effects.replies.push((session, reply));
+        self.deliver(effects)
+    }
+
+    /// The messages of the client stay hidden until their time is over.
+    fn disconnect(&mut self, session: Session) -> Effects<Reply> {
+        self.receivers.retain(|(other, _)| *other != session);
+        Effects::default()
+    }
+
+    fn expire(&mut self, expiry: &Expiry) -> Effects<Reply> {
+        if let Expiry::Visibility(number) = expiry {
+            self.hidden.remove(number);
+        }
+        self.deliver(Effects::default())
+    }
+
+    fn restart(&mut self) -> Effects<Reply> {
+        self.hidden.clear();
+        self.receivers.clear();
+        Effects::default()
+    }
+
+    fn has_session(&self, session: Session) -> bool {
+        self.receivers.iter().any(|(other, _)| *other == session)
+    }
+
+    fn changes_since(&self, before: &Self) -> String {
+        let only = |one: &Self, other: &Self| -> Vec<u32> {
+            one.messages.keys().copied().filter(|number| !other.messages.contains_key(number)).collect()
+        };
+        let deleted = only(before, self).into_iter().map(|number| format!("deletes message {number}"));
+        let added =
+            only(self, before).into_iter().map(|number| format!("message {number} = {}", self.messages[&number]));
+        note(deleted.chain(added).chain(self.hidden.difference(&before.hidden).map(|it| format!("hides message {it}"))))
+    }
+}

@@ -1,0 +1,241 @@
+//! A Redis server: strings, hashes, lists and sets, expiry, transactions, and publish and subscribe.
+//!
+//! Source: the command pages of redis.io. `quorate conform redis` compares the model with the server. A command that
+//! the model lacks is a [`Refusal`].
+//!
+//! | group | commands |
+//! |---|---|
+//! | keys | `DEL`, `UNLINK`, `EXISTS`, `EXPIRE`, `PEXPIRE`, `PERSIST`, `TTL`, `PTTL` |
+//! | strings | `GET`, `MGET`, `GETDEL`, `SET`, `GETSET`, `SETNX`, `SETEX`, `PSETEX`, `MSET`, `INCR`, `DECR`, `INCRBY`, `DECRBY` |
+//! | hashes | `HGET`, `HEXISTS`, `HLEN`, `HGETALL`, `HSET`, `HSETNX`, `HINCRBY`, `HDEL` |
+//! | lists | `LPUSH`, `RPUSH`, `LPOP`, `RPOP`, `LMOVE`, `LREM`, `LLEN`, `LRANGE` |
+//! | sets | `SADD`, `SREM`, `SISMEMBER`, `SCARD` |
+//! | sessions | `PING`, `WATCH`, `UNWATCH`, `PUBLISH`, `SUBSCRIBE` |
+//!
+//! `TTL` and `PTTL` return the time that was set: a node cannot read how long its timer has run. For the same reason, a
+//! key expires at any moment within its time to live after a restart.
+
+mod keys;
+mod wire;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use quorate::model::Refusal;
+
+pub(crate) use self::keys::{Data, Keys};
+#[doc(hidden)]
+pub use self::keys::{Executed, Problem};
+pub use self::wire::{Reply, Request};
+use super::{Effects, Expiry, Session, Store, Word};
+use crate::plain::plain;
+
+/// The channel that gets the name of each key that is written or expires, as `__redis__:invalidate` does after
+/// `CLIENT TRACKING ON BCAST`.
+pub const WRITES: &str = "__keyspace__";
+
+/// The state of a server. `S` names a connection.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Redis<S = Session> {
+    pub(crate) keys: Keys,
+    pub(crate) watches: BTreeMap<S, Watch>,
+    pub(crate) subscriptions: BTreeSet<(S, Word)>,
+    /// The channels and payloads that the running request has published.
+    published: Vec<(Word, Word)>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Watch {
+    keys: BTreeSet<Word>,
+    /// Whether one of them has been written.
+    is_dirty: bool,
+}
+
+plain! {
+    struct Watch { keys, is_dirty }
+}
+
+impl<S> Default for Redis<S> {
+    fn default() -> Self {
+        Self { keys: Keys::default(), watches: BTreeMap::new(), subscriptions: BTreeSet::new(), published: Vec::new() }
+    }
+}
+
+impl<S: Clone + Ord> Redis<S> {
+    /// The same server with one more string, for an initial state.
+    #[must_use]
+    pub fn with(mut self, key: impl Into<Word>, value: impl Into<Word>) -> Self {
+        self.keys.data.insert(key.into(), Data::Text(value.into()));
+        self
+    }
+
+    /// The string under a key.
+    pub fn get(&self, key: impl Into<Word>) -> Option<&Word> {
+        if let Data::Text(value) = self.keys.data.get(&key.into())? { Some(value) } else { None }
+    }
+
+    /// The keys that have a time to live.
+    pub fn expiring(&self) -> impl Iterator<Item = &Word> {
+        self.keys.ttls_ms.keys()
+    }
+
+    /// Runs a script: several commands in one step, each of which may depend on the replies so far. Its result is the
+    /// reply to `session`.
+    pub fn script(
+        &mut self,
+        session: S,
+        script: impl FnOnce(&mut dyn FnMut(&[Word]) -> Reply) -> Reply,
+    ) -> Effects<Reply, S> {
+        let reply = script(&mut |command| Problem::into_reply(self.call(command)));
+        self.finish(Some((session, reply)))
+    }
+
+    /// Executes a command that needs no connection. [`Self::finish`] must follow the last one of a step.
+    #[doc(hidden)]
+    pub fn call(&mut self, command: &[Word]) -> Executed {
+        match command {
+            [name, channel, payload] if name.upper() == "PUBLISH" => {
+                if channel.text() == Some(WRITES) {
+                    return Err(Problem::Lacks(format!("`PUBLISH` to the channel `{WRITES}`")));
+                }
+                self.published.push((channel.clone(), payload.clone()));
+                Ok(Reply::Number(self.subscribers(channel).count() as i64))
+            }
+            _ => self.keys.execute(command),
+        }
+    }
+
+    /// Executes a request. `other` executes the commands that need no connection.
+    #[doc(hidden)]
+    pub fn run(
+        &mut self,
+        session: &S,
+        request: &Request,
+        other: &mut dyn FnMut(&mut Self, &[Word]) -> Executed,
+    ) -> Reply {
+        let name = |command: &[Word]| command.first().map(Word::upper).unwrap_or_default();
+        match request {
+            Request::Command(command) => match (name(command).as_str(), command.get(1..).unwrap_or_default()) {
+                ("WATCH", keys @ [_, ..]) => {
+                    self.watches.entry(session.clone()).or_default().keys.extend(keys.iter().cloned());
+                    Reply::ok()
+                }
+                ("UNWATCH", []) => {
+                    self.unwatch(session);
+                    Reply::ok()
+                }
+                _ => Problem::into_reply(other(self, command)),
+            },
+            Request::Transaction(_) if self.unwatch(session) => Reply::Nil,
+            Request::Transaction(all) => {
+                let execute = |command: &Vec<Word>| match name(command).as_str() {
+                    "UNWATCH" => Reply::ok(),
+                    _ => Problem::into_reply(other(self, command)),
+                };
+                Reply::Array(all.iter().map(execute).collect())
+            }
+        }
+    }
+
+    /// Returns whether a watched key was written.
+    #[doc(hidden)]
+    pub fn unwatch(&mut self, session: &S) -> bool {
+        self.watches.remove(session).is_some_and(|watch| watch.is_dirty)
+    }
+
+    /// Expires a key.
+    #[doc(hidden)]
+    pub fn expire_key(&mut self, key: &Word) -> Effects<Reply, S> {
+        self.keys.remove(key);
+        self.finish(None)
+    }
+
+    /// Ends a step: informs watchers and subscribers, and updates the timers.
+    #[doc(hidden)]
+    pub fn finish(&mut self, reply: Option<(S, Reply)>) -> Effects<Reply, S> {
+        let (written, mut effects) = (std::mem::take(&mut self.keys.written), Effects::from(Vec::from_iter(reply)));
+        self.watches.values_mut().for_each(|watch| watch.is_dirty |= !watch.keys.is_disjoint(&written));
+        let invalidations = written.into_iter().map(|key| (WRITES.into(), key));
+        for (channel, payload) in std::mem::take(&mut self.published).into_iter().chain(invalidations) {
+            let message = Reply::Array(["message".into(), channel.clone(), payload].map(Reply::Text).into());
+            effects.replies.extend(self.subscribers(&channel).map(|session| (session.clone(), message.clone())));
+        }
+        for key in std::mem::take(&mut self.keys.retimed) {
+            match self.keys.ttls_ms.get(&key) {
+                Some(ms) => effects.set_timer(Expiry::Key(key), ms.unsigned_abs()),
+                None => effects.cancel_timer(Expiry::Key(key)),
+            }
+        }
+        effects
+    }
+
+    fn subscribers(&self, channel: &Word) -> impl Iterator<Item = &S> {
+        self.subscriptions.iter().filter(move |(_, other)| other == channel).map(|(session, _)| session)
+    }
+
+    fn channel_count(&self, session: &S) -> usize {
+        self.subscriptions.iter().filter(|(other, _)| other == session).count()
+    }
+}
+
+impl Problem {
+    /// The reply of Redis. What the model lacks ends the handler, with a refusal.
+    pub fn into_reply(executed: Executed) -> Reply {
+        match executed {
+            Ok(reply) => reply,
+            Err(Self::Error(message)) => Reply::error(&message),
+            Err(Self::Lacks(what)) => Refusal::new(format!("the model of Redis lacks {what}")).raise(),
+        }
+    }
+}
+
+impl Store for Redis {
+    type Request = Request;
+    type Reply = Reply;
+
+    /// `SUBSCRIBE` has one reply for each channel, as in Redis.
+    fn serve(&mut self, session: Session, request: &Request) -> Effects<Reply> {
+        if let Request::Command(command) = request
+            && let [name, channels @ ..] = &command[..]
+            && name.upper() == "SUBSCRIBE"
+            && !channels.is_empty()
+        {
+            let subscribe = |channel: &Word| {
+                self.subscriptions.insert((session, channel.clone()));
+                let count = Reply::Number(self.channel_count(&session) as i64);
+                (session, Reply::Array(vec![Reply::Text("subscribe".into()), Reply::Text(channel.clone()), count]))
+            };
+            return channels.iter().map(subscribe).collect::<Vec<_>>().into();
+        }
+        if self.channel_count(&session) > 0 {
+            Refusal::new("the model of Redis lacks commands on a session that has subscribed; use another").raise();
+        }
+        let reply = self.run(&session, request, &mut Self::call);
+        self.finish(Some((session, reply)))
+    }
+
+    fn disconnect(&mut self, session: Session) -> Effects<Reply> {
+        self.unwatch(&session);
+        self.subscriptions.retain(|(other, _)| *other != session);
+        Effects::default()
+    }
+
+    fn expire(&mut self, expiry: &Expiry) -> Effects<Reply> {
+        if let Expiry::Key(key) = expiry { self.expire_key(key) } else { Effects::default() }
+    }
+
+    /// Keeps the keys. How old they are depends on when the role has saved them.
+    fn restart(&mut self) -> Effects<Reply> {
+        *self = Self { keys: std::mem::take(&mut self.keys), ..Self::default() };
+        let within = |ms: &i64| Some(0..=ms.unsigned_abs());
+        let timers = self.keys.ttls_ms.iter().map(|(key, ms)| (Expiry::Key(key.clone()), within(ms))).collect();
+        Effects { timers, ..Effects::default() }
+    }
+
+    fn has_session(&self, session: Session) -> bool {
+        self.watches.contains_key(&session) || self.channel_count(&session) > 0
+    }
+
+    fn changes_since(&self, before: &Self) -> String {
+        crate::labels::changes(&before.keys.data, &self.keys.data, ToString::to_string)
+    }
+}

@@ -1,0 +1,52 @@
+//! Requests and replies.
+
+use serde::Serialize;
+
+use crate::server::Word;
+
+/// What a client sends.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[serde(remote = "Self")]
+pub enum Request {
+    /// The name and the arguments of a command.
+    Command(Vec<Word>),
+    /// The commands between `MULTI` and `EXEC`. They have no effect before it, so they travel together.
+    Transaction(Vec<Vec<Word>>),
+}
+
+impl Request {
+    /// The command with this name and these arguments.
+    pub fn command(words: impl IntoIterator<Item: Into<Word>>) -> Self {
+        Self::Command(words.into_iter().map(Into::into).collect())
+    }
+}
+
+/// A reply or an event, as RESP2 has them.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[serde(remote = "Self")]
+pub enum Reply {
+    /// Nothing: the key does not exist, or a condition was not met.
+    Nil,
+    /// A status, such as `OK`.
+    Status(String),
+    /// An error. Its first word is its code.
+    Error(String),
+    /// An integer.
+    Number(i64),
+    /// A string.
+    Text(Word),
+    /// Several replies. A published message is `message`, its channel and its payload.
+    Array(Vec<Reply>),
+}
+
+impl Reply {
+    /// `OK`.
+    pub fn ok() -> Self {
+        Self::Status("OK".to_owned())
+    }
+
+    /// An error with this message, on one line.
+    pub fn error(message: &str) -> Self {
+        Self::Error(message.replace(['\r', '\n'], " "))
+    }
+}
