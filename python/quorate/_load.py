@@ -3,18 +3,19 @@
 from __future__ import annotations
 
 import builtins
-import json
 import os
 import sys
 from importlib.machinery import ModuleSpec, PathFinder
+from importlib.util import decode_source
+from itertools import islice
 from types import ModuleType
-from zlib import crc32
 
-from . import _history, _order, _purity, _tasks
+from . import _history, _order, _probes, _purity, _tasks
 from ._context import context, only_while_loading, refuse
 from ._declare import declared
 from ._nodes import Durable, prepare
 from ._properties import conditions
+from ._revision import revision
 from ._rewrite import compile_model
 
 TYPE_CHECKING = False
@@ -32,7 +33,27 @@ _BUILTINS = {
     "_quorate_enter": _tasks.enter,
     "_quorate_locals": locals,
     "_quorate_ordered": _order.ordered,
+    _probes.PROBE: _probes.reached.add,
 }
+
+
+def _read(path: str) -> str:
+    """Decodes a source as Python does: by its `coding` line or its byte order mark, and with any ends of lines."""
+    with open(path, "rb") as file:
+        data = file.read()
+    try:
+        return decode_source(data)
+    except (SyntaxError, UnicodeDecodeError) as error:
+        cause = error if isinstance(error, UnicodeDecodeError) else error.__context__
+        if not isinstance(cause, UnicodeDecodeError):
+            raise SyntaxError(str(error), (path, 1, 1, None)) from None
+        line = data.count(b"\n", 0, max(0, data.find(cause.object)) + cause.start) + 1
+        advice = "save the file as UTF-8, or name its encoding in the first line: `# coding: latin-1`"
+        raise SyntaxError(f"this is not {cause.encoding}; {advice}", (path, line, 1, None)) from None
+
+
+def _buffered(role: Any) -> list[str]:
+    return [name for name, first in role._fields.items() if type(first) is Durable and first.is_buffered]
 
 
 class Loader:
@@ -44,7 +65,7 @@ class Loader:
         self._packages: set[str] = set()
         self.texts: dict[str, str] = {}
         """The sources that have run, by their path from the folder."""
-        self._modules: list[dict[str, Any]] = []
+        self.modules: list[dict[str, Any]] = []
 
     def find_spec(self, name: str, path: Any = None, target: Any = None) -> ModuleSpec | None:
         package = name.partition(".")[0]
@@ -68,9 +89,8 @@ class Loader:
         if name in self._given:
             self.texts[name] = self._given[name]
         else:
-            with open(path, encoding="utf-8-sig") as file:
-                self.texts[name] = file.read()
-        self._modules.append(vars(module))
+            self.texts[name] = _read(path)
+        self.modules.append(vars(module))
         vars(module)["__builtins__"] = _BUILTINS
         exec(compile_model(self.texts[name], path), vars(module))
 
@@ -86,13 +106,16 @@ class Loader:
         if not context.nodes:
             refuse("the model has no nodes; add some with `Role.one()` or `Role.many(count)`")
         # The first pass finds the classes that first values may have, and the second sees what `prepare` has added.
-        _purity.Globals(self._modules)
+        _purity.Globals(self.modules)
         roles = list(dict.fromkeys(ref._role for ref in context.nodes))
         for kind in (*roles, *_history.kinds.values()):
             prepare(kind)
         title, _, about = (model.__doc__ or "").strip().partition("\n")
         described = [(it.kind, it.describe()) for it in conditions.values() if it.kind != "when"]
-        fields = [field for role in roles for field in role._fields.items()]
+        members = iter(context.nodes)
+        for card in declared["roles"]:
+            fields = {it for ref in islice(members, card["count"]) for it in _buffered(ref._role)}
+            card["buffered"] = sorted(fields)
         description = {
             **declared,
             **{key: kind._first for key, kind in _history.kinds.items()},
@@ -100,32 +123,7 @@ class Loader:
             "about": " ".join(about.split()),
             "properties": _history.linearizability + [card for kind, card in described if kind != "assumption"],
             "assumptions": [card for kind, card in described if kind == "assumption"],
-            "buffered": sorted({name for name, first in fields if type(first) is Durable and first.is_buffered}),
-            "revision": self._revision(sorted(set(sys.modules) - known)),
+            "reports_reads": True,
+            "revision": revision(self.modules, sorted(set(sys.modules) - known)),
         }
-        return description, _purity.Globals(self._modules)
-
-    def _revision(self, imported: list[str]) -> str:
-        """Covers what the sources do not: the interpreter, libraries, and constants from files or the environment."""
-        checksum, standard = 0, os.path.dirname(os.__file__)
-        for path in (getattr(sys.modules[name], "__dict__", {}).get("__file__") or "" for name in imported):
-            is_library = "-packages" in path or not path.startswith(standard)
-            if is_library and path not in context.files and os.path.isfile(path):
-                with open(path, "rb") as file:
-                    checksum = crc32(file.read(), checksum)
-        for module in self._modules:
-            for name, value in module.items():
-                if not name.startswith("__"):
-                    checksum = crc32(json.dumps([name, _plain(value, 8)]).encode(), checksum)
-        return f"{sys.version_info[0]}.{sys.version_info[1]} {checksum:08x}"
-
-
-def _plain(value: Any, depth: int) -> Any:
-    """The data in a value, without addresses."""
-    if value is None or isinstance(value, int | float | str):
-        return value
-    if depth and isinstance(value, list | tuple | set | frozenset | dict):
-        items = value.items() if isinstance(value, dict) else value
-        plain = [_plain(item, depth - 1) for item in items]
-        return sorted(plain, key=repr) if isinstance(value, set | frozenset) else plain
-    return None
+        return description, _purity.Globals(self.modules)

@@ -1,22 +1,22 @@
 """Properties and assumptions, and what they read.
 
-The checker calls a property once for each combination of the fields that it reads. Those are the fields that its code
-mentions, or the code that it refers to. The search for them may miss one. Reading that field is then an error.
+Each answer lists what its call has read, and the checker reuses it wherever those values are the same.
 """
 
 from __future__ import annotations
 
-from types import CodeType, FunctionType, ModuleType
+from types import FunctionType
 
 from ._context import PROPERTY, context, only_while_loading, refuse, suggestion
 from ._history import Recorder, kinds
 from ._nodes import RETURN, Durable, Ref
+from ._reach import Reach, place
 from ._rewrite import asserting, returning
 from ._values import decode
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterable, Iterator
+    from collections.abc import Callable, Iterable
     from typing import Any, TypeVar, overload
 
     Function = TypeVar("Function", bound=Callable[[], Any])
@@ -26,6 +26,8 @@ _FAIR_CLASSES = ("deliveries", "timers", "choices", "restarts")
 
 conditions: dict[str, Condition] = {}
 """Properties, assumptions and triggers, by name."""
+read: dict[tuple[Any, ...], None] = {}
+"""What the runs of this call have read, in order. Each key is a path into the request."""
 
 
 class Condition:
@@ -41,9 +43,9 @@ class Condition:
         """Finds what it reads, once the model has loaded."""
         context.function = function = self.function
         roles = {ref._role for ref in context.nodes}
-        names, values = _mentioned(function, [*roles, *kinds.values()])
-        codes = [_place(value.__code__) for value in values if type(value) is FunctionType]
-        self.returns = function.__code__.co_name == "<lambda>" or _place(function.__code__) in returning
+        reach = Reach(function, is_told=bool(self.named))
+        codes = [place(value.__code__) for value in reach.values.values() if type(value) is FunctionType]
+        self.returns = function.__code__.co_name == "<lambda>" or place(function.__code__) in returning
         if not self.returns and (self.is_witness or asserting.isdisjoint(codes)):
             needs = "`return`" if self.is_witness else "`assert` or `return`"
             refuse(f"`{function.__name__}` has no {needs}, so its result is the same in every state")
@@ -51,23 +53,31 @@ class Condition:
         history_fields = set(kinds["history"]._fields) if "history" in kinds else set()
         for unknown in sorted(self.named - all_fields - history_fields - {"in_flight", "saved"}):
             refuse(f"nothing has a field `{unknown}`{suggestion(unknown, all_fields)}")
-        reads_history = any(type(value) is Recorder for value in values) or bool(self.named & history_fields)
-        if reads_history and not any(type(value) is Ref for value in values):
-            names -= history_fields
-        self.fields = (names | self.named) & all_fields
+        self.fields = reach.fields() | self.named & all_fields
         card = {
             **self.card,
             "reads": sorted(self.fields) if self.fields else None,
-            "reads_disk": bool(self.fields) and ("saved" in self.named or any(value is saved for value in values)),
-            "reads_history": reads_history,
-            "reads_in_flight": "in_flight" in self.named or any(value is in_flight for value in values),
+            "reads_disk": bool(self.fields) and ("saved" in self.named or id(saved) in reach.values),
+            "reads_history": reach.has_history() or bool(self.named & history_fields),
+            "reads_in_flight": "in_flight" in self.named or id(in_flight) in reach.values,
         }
         trigger = conditions.get(f"{self.card.get('name')}:when")
         return {**card, "when": trigger.describe()} if trigger else card
 
-    def evaluate(self, scene: dict[str, Any], earlier: dict[str, Any] | None) -> str | None:
-        """The evidence: against a claim, or of a witness."""
-        context.function, context.scene = self.function, Scene(self, scene, earlier)
+    def evaluate(self, request: dict[str, Any]) -> str | None:
+        """The evidence: against a claim, or of a witness. A step counts only if it changes what the call has read."""
+        context.function, context.scene = self.function, (scene := Scene(self, request))
+        try:
+            found = self._call()
+        except BaseException as error:
+            is_own = isinstance(error, Exception) and not isinstance(error, MemoryError) or error is context.mistake
+            if not is_own or scene.counts():
+                raise
+            context.mistake = None
+            return None
+        return found if found is None or scene.counts() else None
+
+    def _call(self) -> str | None:
         name = self.function.__name__
         try:
             result = self.function()
@@ -87,65 +97,41 @@ class Condition:
         return None
 
 
-def _place(code: CodeType) -> tuple[str, int, str]:
-    return code.co_filename, code.co_firstlineno, code.co_name
-
-
-def _words(code: CodeType) -> Iterator[str]:
-    """The global names, the attributes and the strings in some code."""
-    yield from code.co_names
-    constants = list(code.co_consts)
-    for constant in constants:
-        if isinstance(constant, CodeType):
-            yield from _words(constant)
-        elif isinstance(constant, tuple | frozenset):
-            constants.extend(constant)
-        elif isinstance(constant, str):
-            yield constant
-
-
-def _mentioned(function: Any, classes: list[Any]) -> tuple[set[str], list[Any]]:
-    """The names in a function and in all that it refers to, and the values of those that are global."""
-    names: set[str] = set()
-    values, seen = [], set()
-    pending = [function]
-    while pending:
-        value = pending.pop()
-        if id(value) in seen:
-            continue
-        seen.add(id(value))
-        values.append(value)
-        if type(value) is FunctionType and value.__code__.co_filename in context.files:
-            words = set(_words(value.__code__))
-            names |= words
-            found = [value.__globals__[word] for word in words if word in value.__globals__]
-            # An attribute may be a method of a node, or a name in a module or a class.
-            owners = [*classes, *(it for it in found if isinstance(it, type | ModuleType))]
-            scopes = [vars(base) for owner in owners for base in getattr(owner, "__mro__", [owner])]
-            pending += found + [scope[word] for scope in scopes for word in words if word in scope]
-            pending += [*(value.__defaults__ or ()), *(cell.cell_contents for cell in value.__closure__ or ())]
-        elif type(value) is str:
-            names.add(value)
-        elif type(value) in (list, tuple, dict):
-            pending += value.values() if type(value) is dict else value
-        elif isinstance(value, property | staticmethod | classmethod):
-            pending.append(value.fget if isinstance(value, property) else value.__func__)
-        elif callable(value) and hasattr(value, "__wrapped__"):
-            pending.append(value.__wrapped__)
-    return names, values
-
-
 class Scene:
     """What one call of a condition reads. Each access decodes the value again, so changing it has no effect."""
 
-    def __init__(self, condition: Condition, now: dict[str, Any], earlier: dict[str, Any] | None) -> None:
-        self.condition, self.now, self.earlier = condition, now, earlier
+    def __init__(self, condition: Condition, request: dict[str, Any]) -> None:
+        self.condition, self.request = condition, request
+        self.is_step = "before" in request
+        self._firsts: dict[tuple[Any, ...], Any] = {}
+        """By each path into a scene that this run has read: the value if the scene lacks it."""
+        self._is_incomplete = False
+
+    def counts(self) -> bool:
+        """False for a step that has changed nothing of what this run has read."""
+        if not self.is_step or self._is_incomplete:
+            return True
+        paths = list(self._firsts.items())
+        return any(self._value("scene", *it) != self._value("before", *it) for it in paths)
+
+    def _value(self, end: str, path: tuple[Any, ...], first: Any) -> Any:
+        value = self.get(end, path, first)
+        return value if path == ("in_flight",) else decode(value)
+
+    def get(self, end: str, path: tuple[Any, ...], first: Any = None) -> Any:
+        """The encoded value at a path into the `scene`, or into the one `before` the step."""
+        whole_path = (end, *path)
+        read[whole_path], self._firsts[path] = None, first
+        whole = self.request[end]
+        for key in path[:-1]:
+            whole = whole[key]
+        return whole.get(path[-1], first)
 
     def attribute(self, subject: Any, view: Any, name: str) -> Any:
         """An attribute of a node or of the history. `view` is the subject, or a `View` of it."""
         kind = kinds["history"] if type(subject) is Recorder else subject._role
         is_view = type(view) is View
-        scene: Any = self.earlier if is_view and view._is_earlier else self.now
+        end = "before" if is_view and view._is_earlier else "scene"
         if name not in kind._fields and (name != "up" or type(subject) is Recorder):
             if name in ("me", "index") and type(subject) is Ref:
                 return subject if name == "me" else subject.index
@@ -155,24 +141,22 @@ class Scene:
                     return member.__get__(view, kind) if hasattr(member, "__get__") else member
             raise AttributeError(f"`{kind.__name__}` has no field `{name}`{suggestion(name, kind._fields)}")
         if type(subject) is Recorder:
-            return decode(self.part(scene, "history", name)[name])
-        if name not in self.condition.fields:
-            self.hidden(name)
-        node = scene["nodes"][subject._id]
+            self.require("history" in self.request[end], name)
+            return decode(self.get(end, ("history", name)))
+        self.require(name in self.condition.fields, name)
         if name == "up":
-            return node["up"]
-        if is_view and view._is_disk and type(kind._fields[name]) is not Durable:
-            refuse(f"`{name}` is not durable, so it is never saved")
-        fields = self.part(node, "disk", "saved") if is_view and view._is_disk else node["fields"]
-        return decode(fields.get(name, kind._first[name]))
+            return self.get(end, ("nodes", subject._id, "up"))
+        part = "disk" if is_view and view._is_disk else "fields"
+        if part == "disk" and type(kind._fields[name]) is not Durable:
+            refuse(f"`{name}` is not durable, so it is never saved; declare it as `durable(first_value)`")
+        self.require(part in self.request[end]["nodes"][subject._id], "saved")
+        return decode(self.get(end, ("nodes", subject._id, part, name), kind._first[name]))
 
-    def part(self, whole: dict[str, Any], key: str, name: str) -> Any:
-        return whole[key] if key in whole else self.hidden(name)
-
-    def hidden(self, name: str) -> None:
-        refuse(
-            f'the code of the property does not show that it reads `{name}`; add `reads=["{name}"]` to its decorator'
-        )
+    def require(self, is_given: bool, name: str) -> None:
+        if not is_given:
+            self._is_incomplete = True
+            advice = f'add `reads=["{name}"]` to its decorator'
+            refuse(f"the code of the property does not show that it reads `{name}`; {advice}")
 
 
 class View:
@@ -201,7 +185,7 @@ class View:
 def before(subject: Value) -> Value:
     """In an `always_step` property: a node or the history as it was before the step."""
     view: Any = View(subject, is_earlier=True)
-    if context.scene.earlier is None:
+    if not context.scene.is_step:
         refuse("only an `always_step` property can use `before`")
     return view  # type: ignore[no-any-return]
 
@@ -222,15 +206,16 @@ class Message:
 
 
 def in_flight() -> list[Message]:
-    """In a property: the messages in flight, sorted. Such a property is evaluated in nearly every state."""
+    """In a property: the messages in flight, sorted. Call it last: each distinct list costs a call."""
     if context.phase is not PROPERTY:
         refuse("only a property can read the messages in flight")
     messages = []
-    for sent in context.scene.part(context.scene.now, "in_flight", "in_flight"):
+    context.scene.require("in_flight" in context.scene.request["scene"], "in_flight")
+    for sent in context.scene.get("scene", ("in_flight",)):
         ((tag, fields),) = sent["message"].items()
         receiver = context.nodes[sent["to"]]
         name = "return" if tag == RETURN else receiver._role._handlers[tag].__name__
-        arguments = {key: decode(value) for key, value in fields.items() if key != "await"}
+        arguments = {key: decode(value) for key, value in fields.items() if key != "await" and key[0] != "~"}
         messages.append(Message(context.nodes[sent["from"]], receiver, name, arguments))
     return messages
 

@@ -12,6 +12,8 @@ from __future__ import annotations
 
 import ast
 
+from ._probes import probed
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterator
@@ -31,7 +33,7 @@ _OWN_STATEMENT = "give this `await` a statement of its own: `result = await ...`
 
 
 def compile_model(source: str, path: str) -> CodeType:
-    tree = _Rewriter(path).visit(ast.parse(source, path))
+    tree = _Rewriter(path).visit(probed(ast.parse(source, path), path))
     # With `-O`, the asserts of the properties would be removed.
     return compile(ast.fix_missing_locations(tree), path, "exec", dont_inherit=True, optimize=0)
 

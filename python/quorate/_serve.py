@@ -10,11 +10,12 @@ import sys
 from . import _steps
 from ._context import HANDLER, LOADING, OTHER, PROPERTY, ModelError, context, refuse
 from ._declare import chosen
-from ._history import kinds
+from ._history import comparable, kinds
 from ._load import Loader
 from ._nodes import deliver, parameters
 from ._order import orders
-from ._properties import conditions
+from ._probes import reached
+from ._properties import conditions, read
 from ._values import decode, encode, fields_of, restore
 
 TYPE_CHECKING = False
@@ -36,7 +37,7 @@ _from_json = json.JSONDecoder().raw_decode
 
 
 def _judge(request: Json) -> Json:
-    return {"found": conditions[request["condition"]].evaluate(request["scene"], request.get("before"))}
+    return {"found": conditions[request["condition"]].evaluate(request)}
 
 
 def _record(request: Json) -> Json:
@@ -57,6 +58,7 @@ _OPS: dict[str, tuple[str, Callable[[Json], Json]]] = {
     "judge": (PROPERTY, _judge),
     "record": (OTHER, _record),
     "apply": (OTHER, _apply),
+    "comparable": (OTHER, lambda request: {"value": comparable(decode(request["value"]))}),
     "corrupt": (OTHER, _steps.corrupt),
     "label": (OTHER, _steps.label),
 }
@@ -69,14 +71,14 @@ def _essence(answer: Json) -> Any:
     saves, effects = 0, []
     for effect in answer["effects"]:
         saves += effect[0] in ("save", "sync")
-        lane = repr(effect[1]) if effect[0] in ("send", "set_timer", "cancel_timer") else ""
+        lane = repr(effect[1]) if effect[0] in ("send", "set_timer", "cancel_timer", "await", "choose") else ""
         effects += [] if effect[0] == "note" else [(saves, lane, effect)]
     return answer["state"], sorted(effects, key=lambda effect: effect[:2])
 
 
 def _difference(one: Json, other: Json) -> str:
     for name, value in one.get("state", {}).items():
-        if value != other["state"].get(name) and name != "_run":
+        if value != other["state"].get(name) and name[0] not in "_~":
             return f"`{name}` becomes {decode(value)!r} or {decode(other['state'][name])!r}"
     if "found" in one:
         return "it is true or false"
@@ -117,7 +119,16 @@ class _Server:
         try:
             if request.get("trace"):
                 self.trace(lambda frame: self.write({"at": self.place(frame.f_code.co_filename, frame.f_lineno)}))
-            return self.describe(request) if request["op"] == "describe" else self.call(request)
+            if request["op"] in ("describe", "unreached"):
+                return self.describe(request) if request["op"] == "describe" else self.unreached(request)
+            reached.clear()
+            read.clear()
+            answer = self.call(request)
+            if context.phase is HANDLER:
+                answer["reached"] = list(reached)
+            elif context.phase is PROPERTY:
+                answer["read"] = list(read)
+            return answer
         except BaseException as error:
             self.ticks_left = None
             return self.explain(error)
@@ -135,8 +146,14 @@ class _Server:
         self.ticks_left = None
         if context.mistake:
             raise context.mistake
-        traits = {"repeats": True, "labels": True, "interpreter": sys.executable}
+        traits = {"repeats": True, "labels": True, "probes": True, "compares": True, "interpreter": sys.executable}
         return {"version": VERSION, "model": model, "files": self.loader.texts, **traits}
+
+    def unreached(self, request: Json) -> Json:
+        from ._unreached import unreached
+
+        context.phase = OTHER
+        return {"code": unreached(set(request["reached"]), self.loader.modules, self.loader.texts)}
 
     def call(self, request: Json) -> Json:
         """Runs a call at least twice, and in each order of the sets and dicts that it iterates over."""
@@ -205,6 +222,10 @@ class _Server:
 
     def explain(self, error: BaseException) -> Json:
         """The answer, with the last line of the model that the exception has passed, or else the function's first."""
+        if isinstance(error, MemoryError):
+            error = ModelError("it needs more memory than there is; keep values small").with_traceback(
+                error.__traceback__
+            )
         is_refusal = isinstance(error, ModelError)
         text = str(error) if is_refusal else f"{type(error).__name__}: {error}".rstrip(": ")
         places = []

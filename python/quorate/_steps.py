@@ -74,7 +74,8 @@ def label(request: Json) -> Json:
         outcome, is_stored = SAVE_ENDS[fields["end"]]
         return {"label": f"save {outcome}, {'stored' if is_stored else 'not stored'}"}
     arguments = _arguments(fields)
-    owners = [*(ref._role for ref in context.nodes), *kinds.values()]
+    own = [context.nodes[request["node"]]._role] if "node" in request else [kinds["object"]]
+    owners = [ref._role for ref in context.nodes] if tag == RETURN else own
     name = fields.get("call") if tag == RETURN else tag
     method = next((owner._handlers[name] for owner in owners if name in owner._handlers), None)
     if method is None:

@@ -219,4 +219,4 @@ class Features(Case):
                         await choose(item)
             client = Client.one()
         """)
-        self.quorate("check model.py", 1, "have changed since it began", "model.py:7")
+        self.quorate("check model.py", 2, "have changed since it began", "model.py:7")

@@ -47,7 +47,7 @@ class Processes(Case):
                 self.program(f"read line; {answer}")
                 self.quorate("check ./model", 2, text)
                 self.program(f"read line; echo '{DESCRIPTION}'; while read line; do {answer}; done")
-                self.quorate("check ./model", 1, "handlers-behave is violated at the start", text)
+                self.quorate("check ./model", 2, "cannot be checked at the start", text)
                 self.assertLess(time.monotonic() - started, 20)
 
     def test_answers_of_the_wrong_form_are_refused(self):
@@ -59,7 +59,7 @@ class Processes(Case):
         ):
             with self.subTest(answer):
                 self.program(f"read line; echo '{DESCRIPTION}'; n=0; while read line; do echo {answer}; done")
-                self.quorate("check ./model", 1, text)
+                self.quorate("check ./model", 1 if text == "gave two results" else 2, text)
         for old, new, text in (
             ('"version":1', '"version":2', "version 2; expected 1"),
             ('"name"', '"nam"', "unknown field `nam`"),
@@ -94,7 +94,7 @@ class Processes(Case):
     def test_a_blocked_handler_has_its_line_and_is_ended(self):
         pids = self.blocked_model()
         self.env["QUORATE_MODEL_TIMEOUT"] = "3s"
-        self.quorate("check model.py", 1, "no answer within 3s", "model.py:7")
+        self.quorate("check model.py", 2, "no answer within 3s", "model.py:7")
         self.assertEqual(len(pids.read_text().split()), 4)
         self.assert_ended(pids)
 

@@ -7,24 +7,24 @@ from support import PYTHON, Case
 HOLDS, VIOLATED, REFUSED = 0, 1, 2
 
 TRAPS = {
-    "dict_order": (VIOLATED, "depends on the order", "dict_order.py:24"),
-    "dies": (VIOLATED, "its process ended (exit status: 7)", "dies.py:11", "after 1 step"),
+    "dict_order": (REFUSED, "depends on the order", "dict_order.py:24"),
+    "dies": (REFUSED, "its process ended (exit status: 7)", "dies.py:11", "after 1 step"),
     "exception": (VIOLATED, "ZeroDivisionError", "exception.py:12", "after 2 steps"),
-    "float_value": (VIOLATED, "`log`: a float cannot be in a state", "float_value.py:10"),
+    "float_value": (REFUSED, "`log`: a float cannot be in a state", "float_value.py:10"),
     "forgot_assert": (REFUSED, "put `assert` or `return` before it", "forgot_assert.py:23"),
-    "global_state": (VIOLATED, "it changes `calls`", "global_state.py:10"),
-    "hang": (VIOLATED, "endless loop", "hang.py:11", "after 1 step"),
+    "global_state": (REFUSED, "it changes `calls`", "global_state.py:10"),
+    "hang": (REFUSED, "endless loop", "hang.py:11", "after 1 step"),
     "hidden_read": (VIOLATED, "never-two is violated after 2 steps"),
     "loop_position": (HOLDS, "done sometimes reachable in 8 steps"),
     "mutation": (HOLDS, "sent-by-value always holds"),
-    "peek": (VIOLATED, "only a property can read `seen`", "peek.py:16"),
+    "peek": (REFUSED, "only a property can read `seen`", "peek.py:16"),
     "prints": (HOLDS, "got a", "from a subprocess", "handlers-behave always holds"),
-    "randomness": (VIOLATED, "random numbers", "randomness.py:11"),
-    "rare_randomness": (VIOLATED, "random numbers", "rare_randomness.py:11"),
-    "set_order": (VIOLATED, "`log` becomes ['a'] or ['b']", "set_order.py:10"),
+    "randomness": (REFUSED, "random numbers", "randomness.py:11"),
+    "rare_randomness": (REFUSED, "random numbers", "rare_randomness.py:11"),
+    "set_order": (REFUSED, "`log` becomes ['a'] or ['b']", "set_order.py:10"),
     "spin_lock": (HOLDS, "every reachable state was seen"),
     "syntax": (REFUSED, "was never closed", "syntax.py:11"),
-    "typo_field": (VIOLATED, "no field `sen`; did you mean `seen`?", "typo_field.py:11"),
+    "typo_field": (REFUSED, "no field `sen`; did you mean `seen`?", "typo_field.py:11"),
     "typo_message": (VIOLATED, "no handler `putt`; did you mean `put`?", "typo_message.py:16"),
 }
 
@@ -58,11 +58,9 @@ class Traps(Case):
                 self.quorate(f"check {name}.py", *expected)
 
     def test_the_failure_of_a_handler_replays(self):
-        for name in ("dies", "exception", "hang", "rare_randomness"):
-            with self.subTest(name):
-                self.copy(f"tests/traps/{name}.py")
-                self.quorate(f"check {name}.py --output json=report.json", VIOLATED)
-                self.quorate(f"replay report.json --load {name}.py", 0, "confirmed")
+        self.copy("tests/traps/exception.py")
+        self.quorate("check exception.py --output json=report.json", VIOLATED)
+        self.quorate("replay report.json --load exception.py", 0, "confirmed")
 
     def handler(self, body, code, text, top=""):
         with self.subTest(body):
@@ -85,13 +83,13 @@ class Traps(Case):
             "list(dict.fromkeys({1, 2}))",
             "list(set(range(9)))[4]",
         ):
-            self.handler(f"self.value = {value}", VIOLATED, "depends on the order")
-        self.handler("for key in self.table: server.put(key)", VIOLATED, "its effects differ")
+            self.handler(f"self.value = {value}", REFUSED, "depends on the order")
+        self.handler("for key in self.table: server.put(key)", REFUSED, "its effects differ")
 
     def test_a_module_beside_the_model_has_the_same_rules(self):
         self.write("util/pick.py", "def first(items):\n    return next(iter(set(items)))")
-        self.handler("self.value = first('ab')", VIOLATED, "depends on the order", "from util.pick import first")
-        self.handler("import util.pick", VIOLATED, "belongs at the top level")
+        self.handler("self.value = first('ab')", REFUSED, "depends on the order", "from util.pick import first")
+        self.handler("import util.pick", REFUSED, "belongs at the top level")
 
     def test_code_that_does_not_depend_on_order_is_accepted(self):
         body = """
@@ -104,12 +102,12 @@ class Traps(Case):
 
     def test_chance_and_clocks_are_refused(self):
         for test in ("coin() < 0", "random.SystemRandom().random() < 0", "uuid.uuid4() is None", "os.getpid() < 0"):
-            self.handler(f"self.value = {test}", VIOLATED, "random numbers")
-        self.handler("try: coin()\nexcept BaseException: pass", VIOLATED, "random numbers")
+            self.handler(f"self.value = {test}", REFUSED, "random numbers")
+        self.handler("try: coin()\nexcept BaseException: pass", REFUSED, "random numbers")
         self.handler("pass", REFUSED, "random numbers", top="LEADER = random.randrange(3)")
-        self.handler("self.value = time.time() < 0", VIOLATED, "the clock")
+        self.handler("self.value = time.time() < 0", REFUSED, "the clock")
         self.handler("self.value = datetime.datetime.now().year", REFUSED, "the clock")
-        self.handler("self.value = hash('a') % 2", VIOLATED, "differs between processes")
+        self.handler("self.value = hash('a') % 2", REFUSED, "differs between processes")
 
     def test_state_outside_of_the_nodes_is_refused(self):
         closure = (
@@ -122,29 +120,36 @@ class Traps(Case):
             ("def remember(seen=set()): seen.add(1)", "remember()"),
             ("class Box: pass\nbox = Box()", "box.item = 1"),
             (f"{closure}\nflip = make()", "flip()"),
+            ("class Box: __slots__ = ('item',)\nbox = Box()", "box.item = 1"),
+            ("class Box: __slots__ = ('items',)\nbox = Box()\nbox.items = []", "box.items.append(1)"),
+            ("add = [].append", "add(1)"),
+            ("import argparse\nflags = argparse.Namespace(on=False)", "flags.on = True"),
+            ("import threading\nevent = threading.Event()", "event.set()"),
+            ("import array\ncounts = array.array('i', [0])", "counts[0] = 1"),
+            ("import enum\nclass Kind(enum.Enum): A = []", "Kind.A.value.append(1)"),
+            ("numbers = iter([1, 2, 3, 4])", "next(numbers)"),
         ):
-            self.handler(body, VIOLATED, "outside of the state", top)
+            self.handler(body, REFUSED, "outside of the state", top)
         self.model(HANDLER.format(top="import itertools\nnumbers = itertools.count()", body="        pass"))
         self.quorate("check model.py", REFUSED, "`numbers` is an iterator")
 
     def test_what_a_state_cannot_keep_is_refused(self):
-        self.handler("self.value = self.log", VIOLATED, "in two places of the state")
-        self.handler("self.value = collections.defaultdict(int)", VIOLATED, "a defaultdict cannot")
-        self.handler("self.value = 2**63", VIOLATED, "more than 64 bits")
-        self.handler("self.value = self.me == self", VIOLATED, "compare `self.me`")
+        self.handler("self.value = self.log", REFUSED, "in two places of the state")
+        self.handler("self.value = collections.defaultdict(int)", REFUSED, "a defaultdict cannot")
+        self.handler("self.value = 2**63", REFUSED, "more than 64 bits")
+        self.handler("self.value = self.me == self", REFUSED, "compare `self.me`")
 
     def test_a_missing_await_is_refused(self):
-        self.handler("if server.put(1): pass", VIOLATED, "no value without `await`")
-        self.handler("self.helper()", VIOLATED, "lacks its `await`")
-        self.handler("server.put()", VIOLATED, "needs the argument `item`")
+        self.handler("if server.put(1): pass", REFUSED, "no value without `await`")
+        self.handler("self.helper()", REFUSED, "lacks its `await`")
+        self.handler("server.put()", REFUSED, "needs the argument `item`")
 
     def test_a_property_that_cannot_fail_is_refused(self):
         for body, code, text in (
             ("is_small(server.value)", REFUSED, "has no `assert` or `return`"),
             ("assert (server.value is None, 'no')", REFUSED, "always true"),
-            ("return (value is None for value in [server.value])", VIOLATED, "returns a generator"),
-            ("return server.value and False", VIOLATED, "returns None"),
-            ("return getattr(server, 'VALUE'.lower(), None) is None", VIOLATED, 'add `reads=["value"]`'),
+            ("return (value is None for value in [server.value])", REFUSED, "returns a generator"),
+            ("return server.value and False", REFUSED, "returns None"),
         ):
             top = f"def is_small(value): return value is None\n@always\ndef small():\n    {body}"
             self.handler("self.value = 1", code, text, top)

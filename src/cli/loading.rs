@@ -28,19 +28,26 @@ pub(super) fn with_models(
     }
     let (loader, started) = (loader(session)?, Instant::now());
     let mut loaded: Vec<(Model, DynamicEntry)> = Vec::new();
-    for Wanted { path, spellings, is_needed } in models {
+    for Wanted { path, spellings, is_needed, limits } in models {
         let file = path.display().to_string();
-        let load = || {
+        let mut is_cut = false;
+        let mut load = || {
             // Traces have only the name of the file.
             if let Some((_, other)) = loaded.iter().find(|(_, it)| path.file_name() == Some(it.card().name.as_ref())) {
                 return Err(format!("{} has the same name; rename one of them", other.file().unwrap_or_default()));
             }
-            let model = loader.load(&session.folder.join(path))?;
-            let entry = model.entry()?.in_file(&file, spellings);
+            let memory_bytes = session.runner().memory(limits.memory_bytes).allowance().memory_bytes;
+            let model = loader.clone().within(limits.time, memory_bytes).load(&session.folder.join(path))?;
+            let entry = model.entry().inspect_err(|_| is_cut = model.is_cut())?.in_file(&file, spellings);
             Ok((model, entry))
         };
         match load() {
             Ok(model) => loaded.push(model),
+            Err(error) if session.is_interrupted() => {
+                streams.note(&format!("{file}: {error}"));
+                return Ok(Exit::Interrupted);
+            }
+            Err(error) if *is_needed && is_cut => return Err(Error::Undecided(format!("{file}: {error}"))),
             Err(error) if *is_needed => return Err(Error::Usage(format!("{file}: {error}"))),
             Err(error) => streams.note(&format!("{file} is not loaded: {error}")),
         }
@@ -56,7 +63,7 @@ pub(super) fn with_models(
 }
 
 fn loader(session: &Session<'_>) -> Result<Loader, Error> {
-    let mut loader = Loader::default();
+    let mut loader = Loader::default().interrupted_by(&session.interrupted);
     if let Some(python) = session.variable(PYTHON) {
         loader = loader.python(python);
     }

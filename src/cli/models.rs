@@ -1,6 +1,7 @@
 //! The models in files that a command names.
 
 use std::path::{Component, Path, PathBuf};
+use std::time::Duration;
 
 use super::Session;
 use super::args::{Cli, Command, TraceCommand};
@@ -15,12 +16,22 @@ pub(super) struct Wanted {
     pub(super) spellings: Vec<String>,
     /// Whether the command cannot do without it.
     pub(super) is_needed: bool,
+    pub(super) limits: LoadLimits,
+}
+
+/// The limits of a command, which also apply while its models load.
+#[derive(Clone, Copy, Default)]
+#[cfg_attr(not(feature = "cli"), allow(dead_code))]
+pub(super) struct LoadLimits {
+    pub(super) time: Option<Duration>,
+    pub(super) memory_bytes: Option<u64>,
 }
 
 /// The models and specs that a command names.
 pub(super) struct Named {
     models: Vec<Wanted>,
     specs: Vec<PathBuf>,
+    limits: LoadLimits,
 }
 
 /// What a command works on.
@@ -57,6 +68,18 @@ fn targets(command: Option<&Command>) -> Targets<'_> {
     }
 }
 
+fn limits(command: Option<&Command>) -> LoadLimits {
+    let (times, memory_bytes) = match command {
+        Some(Command::Check(args)) => ([args.search.time, args.search.time_in_all], args.search.memory),
+        Some(Command::Simulate(args)) => ([args.walk.time, args.walk.time_in_all], args.walk.memory),
+        Some(Command::Variants(args)) => ([args.time, args.time_in_all], args.memory),
+        Some(Command::Audit(args)) => ([args.time, None], args.memory),
+        Some(Command::Explore(args)) => ([None; 2], args.memory),
+        _ => return LoadLimits::default(),
+    };
+    LoadLimits { time: times.into_iter().flatten().min(), memory_bytes }
+}
+
 /// The path without `.`, and without `folder/..` where that is the same file.
 fn shortened(workspace: Workspace<'_>, path: &Path) -> PathBuf {
     let mut short = PathBuf::new();
@@ -77,7 +100,7 @@ impl Named {
     /// Only reads specs, and runs nothing.
     pub(super) fn by(session: &Session<'_>, cli: &Cli) -> Self {
         let (workspace, targets) = (session.workspace(), targets(cli.command.as_ref()));
-        let mut named = Self { models: Vec::new(), specs: Vec::new() };
+        let mut named = Self { models: Vec::new(), specs: Vec::new(), limits: limits(cli.command.as_ref()) };
         let (files, others): (Vec<&str>, _) = targets.words.iter().partition(|word| models::is_model(workspace, word));
         for file in files.into_iter().chain(cli.load.iter().map(String::as_str)) {
             named.add(workspace, file.to_owned(), file.as_ref(), Some(true));
@@ -112,7 +135,12 @@ impl Named {
         match (self.models.iter_mut().find(|known| real(&known.path) == real(path)), is_needed) {
             (Some(known), _) => known.spellings.push(spelling),
             (None, Some(is_needed)) => {
-                self.models.push(Wanted { path: shortened(workspace, path), spellings: vec![spelling], is_needed });
+                self.models.push(Wanted {
+                    path: shortened(workspace, path),
+                    spellings: vec![spelling],
+                    is_needed,
+                    limits: self.limits,
+                });
             }
             (None, None) => {}
         }

@@ -17,7 +17,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Files with their time and length; `None` for a file that does not exist.
 #[derive(Default)]
-struct Stamps(Mutex<BTreeMap<PathBuf, Option<(SystemTime, u64)>>>);
+pub(super) struct Stamps(Mutex<BTreeMap<PathBuf, Option<(SystemTime, u64)>>>);
 
 fn stamp(file: &Path) -> Option<(SystemTime, u64)> {
     let metadata = file.metadata().ok()?;
@@ -26,11 +26,16 @@ fn stamp(file: &Path) -> Option<(SystemTime, u64)> {
 
 impl Stamps {
     /// Adds the files that are new.
-    fn add(&self, files: Vec<PathBuf>) {
+    pub(super) fn add(&self, files: Vec<PathBuf>) {
         let mut stamps = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         for file in files {
             stamps.entry(file).or_insert_with_key(|file| stamp(file));
         }
+    }
+
+    /// Whether each file is as it was when it was added.
+    pub(super) fn are_current(&self) -> bool {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().all(|(file, known)| stamp(file) == *known)
     }
 
     /// Whether a file has changed since the last call.
@@ -42,7 +47,7 @@ impl Stamps {
 }
 
 /// The Python files beside a model. One that fails to load does not report what it imports.
-fn neighbours(file: &Path) -> Vec<PathBuf> {
+pub(super) fn neighbours(file: &Path) -> Vec<PathBuf> {
     let is_python = |path: &Path| path.extension().is_some_and(|extension| extension == "py");
     let folder = file.parent().filter(|_| is_python(file)).and_then(|folder| folder.read_dir().ok());
     folder.into_iter().flatten().flatten().map(|member| member.path()).filter(|path| is_python(path)).collect()

@@ -55,18 +55,32 @@ pub fn token() -> String {
     format!("{:016x}{:016x}", word(), word())
 }
 
+/// A listener, and a connection that it has accepted and no server has answered.
+pub(crate) struct Port {
+    listener: TcpListener,
+    waiting: Option<TcpStream>,
+}
+
+impl Port {
+    pub(crate) fn new(listener: TcpListener) -> Self {
+        Self { listener, waiting: None }
+    }
+}
+
 /// The explorer with its options.
 #[derive(Clone, Copy, Debug)]
 #[must_use]
 pub(crate) struct Explorer<'c> {
     contents: &'c Offered<'c>,
     memory_bytes: Option<u64>,
+    /// Why the models could not be loaded.
+    error: Option<&'c str>,
 }
 
 impl<'c> Explorer<'c> {
     /// An explorer of these protocols and checks.
     pub(crate) fn new(contents: &'c Offered<'c>) -> Self {
-        Self { contents, memory_bytes: None }
+        Self { contents, memory_bytes: None, error: None }
     }
 
     /// Limits the memory of searches, and of showing a run. The default is three quarters of the free memory.
@@ -74,8 +88,25 @@ impl<'c> Explorer<'c> {
         Self { memory_bytes, ..self }
     }
 
+    /// Answers every request of the API with this error.
+    pub(crate) fn failing(self, error: &'c str) -> Self {
+        Self { error: Some(error), ..self }
+    }
+
     /// Serves the page on `listener`, which listens on the loopback interface, until `ended` is set.
     pub(crate) fn serve(self, listener: TcpListener, token: &str, ended: &AtomicBool) -> io::Result<()> {
+        self.serve_while(&mut Port::new(listener), token, ended, &|| true)
+    }
+
+    /// Serves until `ended` is set, or the code of the protocols is no longer current. Then another server can take over
+    /// the port, and gets the request that has noticed the change.
+    pub(crate) fn serve_while(
+        self,
+        Port { listener, waiting }: &mut Port,
+        token: &str,
+        ended: &AtomicBool,
+        is_current: &(dyn Fn() -> bool + Sync),
+    ) -> io::Result<()> {
         let address = listener.local_addr()?;
         if !address.ip().is_loopback() {
             return Err(io::Error::new(
@@ -87,20 +118,30 @@ impl<'c> Explorer<'c> {
         let (page, policy) = served();
         let _ceiling = Ceiling::new(self.memory_bytes);
         let memory_bytes = Runner::default().memory(self.memory_bytes).allowance().memory_bytes.unwrap_or(u64::MAX);
-        let router = &Router::new(self.contents, memory_bytes, Guard::new(address.port(), token), page, ended);
+        let error =
+            || if is_current() { self.error } else { Some("the model has just changed; try again") }.map(str::to_owned);
+        let (is_over, guard) = (&AtomicBool::new(false), Guard::new(address.port(), token));
+        let router = &Router::new(self.contents, memory_bytes, guard, page, is_over, &error);
         let connections = Semaphore::new(CONNECTIONS_MAX);
         thread::scope(|scope| {
             scope.spawn(|| {
-                while !ended.load(Ordering::Relaxed) {
+                while !ended.load(Ordering::Relaxed) && !is_over.load(Ordering::Relaxed) && is_current() {
                     thread::park_timeout(POLL);
                 }
+                is_over.store(true, Ordering::Relaxed);
                 // Wakes `accept`, which has no timeout.
                 let _ = TcpStream::connect_timeout(&address, 10 * POLL);
             });
-            while !ended.load(Ordering::Relaxed) {
+            loop {
                 let permit = connections.acquire();
-                let accepted = listener.accept().and_then(|(stream, _)| {
-                    let mut connection = Connection::new(stream, &policy, ended)?;
+                let stream = waiting.take().map_or_else(|| listener.accept().map(|(stream, _)| stream), Ok);
+                if ended.load(Ordering::Relaxed) || is_over.load(Ordering::Relaxed) || !is_current() {
+                    is_over.store(true, Ordering::Relaxed);
+                    *waiting = stream.ok();
+                    break;
+                }
+                let accepted = stream.and_then(|stream| {
+                    let mut connection = Connection::new(stream, &policy, is_over)?;
                     thread::Builder::new().spawn_scoped(scope, move || {
                         // An error means that the client has left.
                         let _ = router.handle(&mut connection, scope);
@@ -114,7 +155,6 @@ impl<'c> Explorer<'c> {
                 }
             }
         });
-        drop(listener);
         Ok(())
     }
 }

@@ -51,6 +51,8 @@ pub(super) struct Router<'c> {
     guard: Guard,
     page: String,
     stopping: &'c AtomicBool,
+    /// Why the API cannot answer for the protocols as they are now, if it cannot.
+    error: &'c (dyn Fn() -> Option<String> + Sync),
     runs: Runs<'c>,
     searches: Searches,
     replays: Semaphore,
@@ -63,9 +65,10 @@ impl<'c> Router<'c> {
         guard: Guard,
         page: String,
         stopping: &'c AtomicBool,
+        error: &'c (dyn Fn() -> Option<String> + Sync),
     ) -> Self {
         let (runs, replays) = (Runs::new(contents.catalogue, memory_bytes), Semaphore::new(REPLAYS_MAX));
-        Self { contents, guard, page, stopping, runs, searches: Searches::default(), replays }
+        Self { contents, guard, page, stopping, error, runs, searches: Searches::default(), replays }
     }
 
     /// Answers the request on a connection. Searches run in `scope`.
@@ -82,6 +85,9 @@ impl<'c> Router<'c> {
     fn route<'s>(&'s self, request: &Request, scope: &'s Scope<'s, '_>) -> Result<Reply, HttpError> {
         self.guard.check(request)?;
         let segments: Vec<&str> = request.path.split('/').skip(1).collect();
+        if let Some(error) = (segments.first() == Some(&"api")).then(self.error).flatten() {
+            return Err(HttpError::bad(error));
+        }
         let method = if request.method == "HEAD" { "GET" } else { &request.method };
         let response = match (method, &segments[..]) {
             ("GET", [""]) => Response::ok("text/html; charset=utf-8", &self.page),

@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::OnceLock;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use serde_json::json;
 
-use super::process::Process;
+use super::process::{Failure, Limits, Process};
 
 macro_rules! modules {
     ($($name:literal),*) => { [$(($name, include_str!(concat!("../../python/quorate/", $name, ".py")))),*] };
@@ -24,12 +24,16 @@ const LIBRARY: &[(&str, &str)] = &modules![
     "_load",
     "_nodes",
     "_order",
+    "_probes",
     "_properties",
     "_purity",
+    "_reach",
+    "_revision",
     "_rewrite",
     "_serve",
     "_steps",
     "_tasks",
+    "_unreached",
     "_values"
 ];
 
@@ -43,7 +47,9 @@ pub(super) struct Launcher {
     python: Option<PathBuf>,
     /// The interpreter behind `python`, which may be a slow script of a version manager.
     interpreter: OnceLock<PathBuf>,
-    timeout: Duration,
+    limits: Limits,
+    /// Whether a limit on time or memory has ended a process while it loaded.
+    is_cut: AtomicBool,
     calls: AtomicU64,
     waited_us: AtomicU64,
 }
@@ -59,7 +65,7 @@ fn usual_python() -> PathBuf {
 }
 
 impl Launcher {
-    pub(super) fn new(file: &Path, python: Option<&Path>, timeout: Duration) -> Result<Self, String> {
+    pub(super) fn new(file: &Path, python: Option<&Path>, limits: Limits) -> Result<Self, String> {
         let absolute = |path: &Path| std::path::absolute(path).map_err(|error| error.to_string());
         std::fs::File::open(file).map_err(|error| format!("cannot read it: {error}"))?;
         let is_python = file.extension().is_some_and(|extension| extension == "py");
@@ -67,8 +73,17 @@ impl Launcher {
         // The child has another working directory.
         let python = python.map(|path| if path.components().count() > 1 { absolute(&path) } else { Ok(path) });
         let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let (interpreter, calls, waited_us) = Default::default();
-        Ok(Self { file: absolute(file)?, name, python: python.transpose()?, interpreter, timeout, calls, waited_us })
+        let (interpreter, is_cut, calls, waited_us) = Default::default();
+        Ok(Self {
+            file: absolute(file)?,
+            name,
+            python: python.transpose()?,
+            interpreter,
+            limits,
+            is_cut,
+            calls,
+            waited_us,
+        })
     }
 
     pub(super) fn name(&self) -> &str {
@@ -95,8 +110,18 @@ impl Launcher {
             preamble = format!("{}\n", json!(LIBRARY));
             advice = "; install Python 3.10 or newer, or name it in QUORATE_PYTHON";
         }
-        let process = Process::start(command, self.timeout);
+        let process = Process::start(command, self.limits.clone());
         Ok((process.map_err(|error| format!("cannot start {}: {error}{advice}", program.display()))?, preamble))
+    }
+
+    /// The error of a process that has not loaded.
+    pub(super) fn not_loaded(&self, failure: &Failure) -> String {
+        self.is_cut.fetch_or(matches!(failure, Failure::Memory(_) | Failure::LoadTime), Ordering::Relaxed);
+        failure.to_string()
+    }
+
+    pub(super) fn is_cut(&self) -> bool {
+        self.is_cut.load(Ordering::Relaxed)
     }
 
     pub(super) fn count_call(&self, waited: Duration) {

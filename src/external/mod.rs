@@ -22,9 +22,11 @@ mod wire;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use self::launch::Launcher;
+use self::process::Limits;
 pub use self::stores::register_stores;
 use self::wire::Program;
 use crate::cluster::DynamicEntry;
@@ -43,12 +45,13 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 #[must_use]
 pub struct Loader {
     python: Option<PathBuf>,
-    timeout: Duration,
+    limits: Limits,
 }
 
 impl Default for Loader {
     fn default() -> Self {
-        Self { python: None, timeout: TIMEOUT }
+        let limits = Limits { timeout: TIMEOUT, load_time: None, interrupted: Arc::default(), memory_bytes: None };
+        Self { python: None, limits }
     }
 }
 
@@ -61,7 +64,17 @@ impl Loader {
 
     /// How long a model may take for one answer. The default is 30 seconds.
     pub fn timeout(self, timeout: Duration) -> Self {
-        Self { timeout, ..self }
+        Self { limits: Limits { timeout, ..self.limits }, ..self }
+    }
+
+    /// Limits the time that a model takes to load, and the memory of each of its processes.
+    pub(crate) fn within(self, load_time: Option<Duration>, memory_bytes: Option<u64>) -> Self {
+        Self { limits: Limits { load_time, memory_bytes, ..self.limits }, ..self }
+    }
+
+    /// Lets this flag end a model that is slow to load.
+    pub(crate) fn interrupted_by(self, flag: &Arc<AtomicBool>) -> Self {
+        Self { limits: Limits { interrupted: Arc::clone(flag), ..self.limits }, ..self }
     }
 
     /// Prepares to run a file: with Python if its name ends in `.py`, and otherwise as an executable.
@@ -69,7 +82,7 @@ impl Loader {
     /// # Errors
     /// If there is no such file.
     pub fn load(&self, file: &Path) -> Result<Model, String> {
-        Ok(Model(Arc::new(Program::new(Launcher::new(file, self.python.as_deref(), self.timeout)?))))
+        Ok(Model(Arc::new(Program::new(Launcher::new(file, self.python.as_deref(), self.limits.clone())?))))
     }
 }
 
@@ -83,6 +96,11 @@ impl Model {
     /// If the model cannot be started, fails, or has an invalid description.
     pub fn entry(&self) -> Result<DynamicEntry, String> {
         DynamicEntry::new(self.0.launcher().name(), Arc::clone(&self.0) as _)
+    }
+
+    /// Whether a limit on time or memory has kept it from loading.
+    pub(crate) fn is_cut(&self) -> bool {
+        self.0.launcher().is_cut()
     }
 
     /// The source files that the model has reported so far.

@@ -85,7 +85,7 @@ fn greet(launcher: &Launcher, request: &str) -> Result<(Process, Json), String> 
     let (mut process, preamble) = launcher.start()?;
     // A process that has ended may still have given the reason.
     let sent = process.send(&format!("{preamble}{request}\n"));
-    let line = process.receive().map_err(|failure| sent.err().unwrap_or(failure).to_string())?;
+    let line = process.receive().map_err(|failure| launcher.not_loaded(&sent.err().unwrap_or(failure)))?;
     let answer: Json = serde_json::from_slice(&line).map_err(|error| invalid(&line, &error))?;
     match (answer["error"].as_str(), &answer["version"]) {
         (Some(error), _) => Err(visible(error).into()),
@@ -153,7 +153,7 @@ impl Pool {
             Ok(line) => self.parse(&line)?,
             Err(failure @ Failure::TooLong) => return Err(self.failed(&failure, None)),
             // A process may be killed or stopped from outside, so only a second failure is the model's.
-            Err(Failure::Ended(_) | Failure::Silent(_)) => {
+            Err(_) => {
                 drop(process);
                 process = self.fresh()?;
                 self.ask_with_trace(&mut process, request)?

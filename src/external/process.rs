@@ -2,12 +2,30 @@
 
 use std::io::{self, BufRead, BufReader, ErrorKind, Read, Write};
 use std::process::{Child, Command};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
+
+use crate::memory;
 
 /// The longest answer. States of this size would exhaust the memory long before a search ends.
 const LINE_BYTES_MAX: usize = 4 << 20;
-/// How long a read or a write blocks before the deadline is checked.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// How long a read or a write blocks before the limits are checked. A child can fill 50 MiB meanwhile.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// A model may load for this long whatever the limits are. The report of an interrupted search may need a new process.
+const LOAD_TIME_MIN: Duration = Duration::from_secs(2);
+
+/// What ends the wait for a child.
+#[derive(Clone, Debug)]
+pub(super) struct Limits {
+    /// For each answer.
+    pub(super) timeout: Duration,
+    /// For the first answer, which a model gives once it has loaded.
+    pub(super) load_time: Option<Duration>,
+    /// Ends the wait for the first answer.
+    pub(super) interrupted: Arc<AtomicBool>,
+    pub(super) memory_bytes: Option<u64>,
+}
 
 /// Why there is no answer.
 #[derive(Debug, thiserror::Error)]
@@ -18,6 +36,12 @@ pub(super) enum Failure {
     Silent(Duration),
     #[error("its answer is longer than {} MiB", LINE_BYTES_MAX >> 20)]
     TooLong,
+    #[error("its process needs more than the limit on memory, {} MiB", .0 >> 20)]
+    Memory(u64),
+    #[error("the limit on time was reached while it loaded")]
+    LoadTime,
+    #[error("interrupted while it loaded")]
+    Interrupted,
 }
 
 impl Failure {
@@ -25,6 +49,8 @@ impl Failure {
     pub(super) fn remedy(&self) -> &'static str {
         match self {
             Self::Ended(_) => "a model must not exit or crash",
+            Self::Memory(_) => "keep values small, or raise --memory",
+            Self::LoadTime | Self::Interrupted => "the top level of a model must end",
             Self::Silent(_) => "a model must not block, and QUORATE_MODEL_TIMEOUT gives a slow one more time",
             Self::TooLong => "keep states and messages small",
         }
@@ -42,15 +68,19 @@ pub(super) struct Process {
     /// A shell that leads the child's process group, and kills the group when its input is closed. The system closes it
     /// however quorate ends, so even a child that never reads again does not survive SIGKILL of its parent.
     guard: Child,
-    timeout: Duration,
-    deadline: Instant,
+    memory: memory::Child,
+    limits: Limits,
+    is_loading: bool,
+    /// When the request was sent, and when the limits were last checked.
+    sent: Instant,
+    checked: Instant,
 }
 
 impl Process {
     /// The child's input and output are one socket, because a pipe has no timeouts. It has a process group of its own,
     /// so that Ctrl-C reaches only quorate, which still needs the model for its report.
     #[cfg(unix)]
-    pub(super) fn start(mut command: Command, timeout: Duration) -> io::Result<Self> {
+    pub(super) fn start(mut command: Command, limits: Limits) -> io::Result<Self> {
         use std::os::fd::OwnedFd;
         use std::os::unix::process::CommandExt;
         use std::process::Stdio;
@@ -63,17 +93,20 @@ impl Process {
         guard.args(["-c", "trap '' HUP INT TERM; read line; kill -s KILL 0"]).process_group(0);
         let mut guard = guard.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?;
         let child = command.process_group(guard.id() as i32).spawn().inspect_err(|_| drop(guard.wait()))?;
-        Ok(Self { child, stream: BufReader::new(Box::new(ours)), guard, timeout, deadline: Instant::now() })
+        let (memory, now) = (memory::Child::new(child.id()), Instant::now());
+        let stream = BufReader::new(Box::new(ours) as _);
+        Ok(Self { child, stream, guard, memory, limits, is_loading: true, sent: now, checked: now })
     }
 
     #[cfg(not(unix))]
-    pub(super) fn start(_: Command, _: Duration) -> io::Result<Self> {
+    pub(super) fn start(_: Command, _: Limits) -> io::Result<Self> {
         Err(io::Error::other("models in a child process need a Unix system, such as Linux or WSL"))
     }
 
     /// Sends text. The time for the answer starts now.
     pub(super) fn send(&mut self, text: &str) -> Result<(), Failure> {
-        self.deadline = Instant::now() + self.timeout;
+        self.sent = Instant::now();
+        self.checked = self.sent;
         let mut rest = text.as_bytes();
         while !rest.is_empty() {
             match self.stream.get_mut().write(rest) {
@@ -88,9 +121,7 @@ impl Process {
     pub(super) fn receive(&mut self) -> Result<Vec<u8>, Failure> {
         let mut line = Vec::new();
         loop {
-            if Instant::now() > self.deadline {
-                return Err(Failure::Silent(self.timeout));
-            }
+            self.check_limits()?;
             let count = match self.stream.fill_buf() {
                 Ok([]) => return Err(self.ended()),
                 Ok(mut buffered) => buffered.read_until(b'\n', &mut line).unwrap_or_default(),
@@ -101,6 +132,9 @@ impl Process {
                 return Err(Failure::TooLong);
             }
             if line.ends_with(b"\n") {
+                if std::mem::take(&mut self.is_loading) {
+                    self.memory.settle();
+                }
                 return Ok(line);
             }
         }
@@ -112,7 +146,23 @@ impl Process {
         if !is_slow || !matches!(self.child.try_wait(), Ok(None)) {
             return Err(self.ended());
         }
-        if Instant::now() > self.deadline { Err(Failure::Silent(self.timeout)) } else { Ok(()) }
+        self.check_limits()
+    }
+
+    fn check_limits(&mut self) -> Result<(), Failure> {
+        if self.checked.elapsed() < POLL_INTERVAL / 2 {
+            return Ok(());
+        }
+        self.checked = Instant::now();
+        let (limits, waited) = (&self.limits, self.sent.elapsed());
+        let is_stuck = self.is_loading && waited > LOAD_TIME_MIN;
+        match self.memory.exceeded_limit(limits.memory_bytes) {
+            Some(limit) => Err(Failure::Memory(limit)),
+            None if is_stuck && limits.interrupted.load(Ordering::Relaxed) => Err(Failure::Interrupted),
+            None if is_stuck && limits.load_time.is_some_and(|limit| waited > limit) => Err(Failure::LoadTime),
+            None if waited > limits.timeout => Err(Failure::Silent(limits.timeout)),
+            None => Ok(()),
+        }
     }
 
     /// A process closes its output just before it has a status.

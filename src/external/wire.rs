@@ -9,9 +9,13 @@ use sha2::{Digest, Sha256};
 
 use super::launch::Launcher;
 use super::pool::{CallError, Pool, VERSION, excerpt};
-use crate::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Outcome, Term};
+use crate::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Judgement, Outcome, Term};
 use crate::model::{NetworkKind, ParamValue};
+use crate::system::Lines;
 use crate::text::visible::visible;
+
+/// A table has a cell for each probe in a model's code.
+const PROBES_MAX: i64 = 1 << 20;
 
 /// All instances of a model.
 pub(super) struct Program {
@@ -82,7 +86,8 @@ impl Program {
         let description = Description::from_json(&model.to_string());
         let description =
             description.map_err(|error| format!("invalid model: {}", visible(without_position(&error))))?;
-        Ok(Arc::new(Instance { pool, description, has_labels: answer["labels"] == true }))
+        let [has_labels, has_probes, compares] = ["labels", "probes", "compares"].map(|key| answer[key] == true);
+        Ok(Arc::new(Instance { pool, description, has_labels, has_probes, compares }))
     }
 }
 
@@ -95,6 +100,8 @@ struct Instance {
     pool: Pool,
     description: Description,
     has_labels: bool,
+    has_probes: bool,
+    compares: bool,
 }
 
 fn number(node: usize) -> Term {
@@ -118,7 +125,19 @@ fn record(term: &Term) -> Option<Term> {
     matches!(term, Term::Record { .. }).then(|| term.clone())
 }
 
+fn probes(list: &Term) -> Vec<u32> {
+    let probe = |item: &Term| if let Term::Int(probe @ 0..PROBES_MAX) = item { Some(*probe as u32) } else { None };
+    items(list).unwrap_or_default().iter().filter_map(probe).collect()
+}
+
 impl Instance {
+    /// A label that fails must not cost the counterexample.
+    fn ask_label(&self, node: Option<usize>, value: &Term) -> Option<String> {
+        let fields = [("op", "label".into()), ("value", value.clone())].into_iter();
+        let call = || self.pool.call(&Term::record(fields.chain(node.map(|node| ("node", number(node))))));
+        optional_text(&self.has_labels.then(call)?.ok()?["label"])?
+    }
+
     /// Makes a call. `read` returns `None` if the answer does not have the `expected` form.
     fn call<T>(
         &self,
@@ -134,13 +153,15 @@ impl Instance {
     }
 
     fn step(&self, op: &str, fields: Vec<(&'static str, Term)>) -> Result<Outcome, String> {
-        let read = |answer: &Term| Some((record(&answer["state"])?, items(&answer["effects"])?.to_vec()));
-        let (state, effects) = self.call(op, fields, "an object `state` and an array `effects`", read)?;
+        let read = |answer: &Term| {
+            Some((record(&answer["state"])?, items(&answer["effects"])?.to_vec(), probes(&answer["reached"])))
+        };
+        let (state, effects, reached) = self.call(op, fields, "an object `state` and an array `effects`", read)?;
         let effect = |effect: &Term| {
             let problem = || format!("invalid effect {}", excerpt(&effect.to_json()));
             self.effect(effect).unwrap_or_else(|| self.pool.misbehaved(&problem()).raise())
         };
-        Ok(Outcome::new(state, effects.iter().map(effect).collect()))
+        Ok(Outcome::new(state, effects.iter().map(effect).collect()).reaching(reached))
     }
 
     fn effect(&self, effect: &Term) -> Option<Effect> {
@@ -205,9 +226,15 @@ impl Handlers for Instance {
     }
 
     fn judge(&self, condition: &str, scene: &Term, before: Option<&Term>) -> Result<Option<String>, String> {
+        Ok(self.judge_reading(condition, scene, before)?.0)
+    }
+
+    fn judge_reading(&self, condition: &str, scene: &Term, before: Option<&Term>) -> Result<Judgement, String> {
         let mut fields = vec![("condition", condition.into()), ("scene", scene.clone())];
         fields.extend(before.map(|before| ("before", before.clone())));
-        self.call("judge", fields, "a string or null in `found`", |answer| optional_text(answer.get("found")?))
+        self.call("judge", fields, "a string or null in `found`", |answer| {
+            Some((optional_text(answer.get("found")?)?, items(&answer["read"]).map(<[Term]>::to_vec)))
+        })
     }
 
     fn record(&self, history: &Term, fact: &Term) -> Result<Term, String> {
@@ -231,8 +258,24 @@ impl Handlers for Instance {
     }
 
     fn label(&self, value: &Term) -> Option<String> {
-        // A label that fails must not cost the counterexample.
-        let call = || self.pool.call(&Term::record([("op", "label".into()), ("value", value.clone())]));
-        optional_text(&self.has_labels.then(call)?.ok()?["label"])?
+        self.ask_label(None, value)
+    }
+
+    fn label_at(&self, node: usize, value: &Term) -> Option<String> {
+        self.ask_label(Some(node), value)
+    }
+
+    fn comparable(&self, answer: &Term) -> Result<Term, String> {
+        if !self.compares || matches!(answer, Term::Null | Term::Int(_) | Term::Text(_) | Term::Node(_)) {
+            return Ok(answer.clone());
+        }
+        self.call("comparable", vec![("value", answer.clone())], "`value`", |answer| answer.get("value").cloned())
+    }
+
+    fn unreached(&self, reached: &[u32]) -> Vec<Lines> {
+        let reached = Term::List(reached.iter().map(|probe| Term::Int((*probe).into())).collect());
+        let call = || self.pool.call(&Term::record([("op", "unreached".into()), ("reached", reached)])).ok();
+        let answer = self.has_probes.then(call).flatten();
+        answer.and_then(|answer| serde_json::from_str(&answer["code"].to_json()).ok()).unwrap_or_default()
     }
 }

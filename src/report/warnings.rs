@@ -2,7 +2,7 @@
 
 use super::style::{DOUBTFUL, paint};
 use super::text::visible::visible;
-use crate::run::{CheckResult, Warning};
+use crate::run::{CheckResult, Warning, is_proved};
 use crate::spec::CheckRequest;
 use crate::system::Oversight;
 
@@ -31,7 +31,7 @@ pub(super) fn shared(checks: &[CheckResult]) -> Vec<Shared<'_>> {
             }
         }
     }
-    all.retain(|one| is_general(one, checks));
+    all.retain(|one| is_general(one, checks) && is_unreached_in_all(one, checks));
     let (notes, warnings): (Vec<_>, Vec<_>) = all.into_iter().partition(|one| one.warning.is_note());
     warnings.into_iter().chain(notes).collect()
 }
@@ -48,6 +48,22 @@ fn is_general(shared: &Shared<'_>, checks: &[CheckResult]) -> bool {
     };
     !matches!(shared.warning, Warning::Oversight(IgnoredMessage { .. } | IdleTimer { .. }))
         || checks.iter().filter(can_refute).count() == shared.checks.len()
+}
+
+/// Whether code that never ran in one check did not run in the others either. Code for crashes needs only one check
+/// with crashes. A check with deviations is compared with all, and one without them with the others without.
+fn is_unreached_in_all(shared: &Shared<'_>, checks: &[CheckResult]) -> bool {
+    let Some(lines) = shared.warning.lines() else { return true };
+    let is_correct = shared.checks.iter().any(|check| check.instance.deviations.is_empty());
+    let can_refute = |checked: &&CheckResult| {
+        let instance = &checked.check.instance;
+        instance.protocol == shared.checks[0].instance.protocol
+            && (instance.deviations.is_empty() || !is_correct)
+            && checked.outcome().is_some_and(|outcome| is_proved(&outcome.properties, &outcome.decisions))
+    };
+    let has_them =
+        |checked: &CheckResult| checked.warnings().iter().filter_map(Warning::lines).any(|it| it.contains(lines));
+    checks.iter().filter(can_refute).all(has_them)
 }
 
 impl Shared<'_> {

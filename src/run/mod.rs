@@ -58,6 +58,7 @@ pub(crate) use unsupported::Unsupported;
 pub(crate) use walks::{NotWalked, PCT_DEPTH, WalkResult, take_walks, walk_check};
 pub use walks::{ReportOptions, WalkFinding, Walked};
 pub use warning::Warning;
+pub(crate) use warning::is_proved;
 
 pub use crate::compat::results::{Checked, Conclusion, Outcome, Simulated};
 pub use crate::compat::run::*;

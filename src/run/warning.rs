@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::auto::Decided;
 use crate::cluster::Entry;
-use crate::engine::{Limits, Method, Paths, Progress, Settings, StopWhen, Verdict, decide};
+use crate::engine::{Decisions, Limits, Method, Paths, Progress, Settings, StopWhen, Verdict, decide};
 use crate::spec::CheckRequest;
-use crate::system::{Explain, Oversight, PropertyKind, PropertySet, ShowsIn, Vacuity};
+use crate::system::{Explain, Lines, Oversight, PropertyCard, PropertyKind, PropertySet, ShowsIn, Vacuity};
 
 /// If the search with a deviation needs more states than this, the property counts as tested.
 const DEVIANT_STATES_MAX: u64 = 1 << 20;
@@ -62,6 +62,8 @@ impl Warning {
             Self::Retransmission { .. } => "retransmission",
             Self::NamedFacts => "named-facts",
             Self::MayNotAct { .. } => "may-not-act",
+            Self::Oversight(Oversight::NeverRan(_)) => "never-ran",
+            Self::Oversight(Oversight::IgnoredDuration { .. }) => "ignored-duration",
             Self::Oversight(_) => "oversight",
         }
     }
@@ -71,7 +73,12 @@ impl Warning {
         matches!(
             self,
             Self::UnusedAssumption { .. } | Self::Retransmission { .. } | Self::NamedFacts | Self::Oversight(_)
-        )
+        ) && self.lines().is_none()
+    }
+
+    /// The lines of the model that never ran, if it is about such.
+    pub(crate) fn lines(&self) -> Option<&Lines> {
+        if let Self::Oversight(Oversight::NeverRan(lines)) = self { Some(lines) } else { None }
     }
 
     /// `note` or `warning`.
@@ -142,7 +149,17 @@ pub(super) fn warnings_of(
         }
     }
     warnings.extend(searched.has_skipped_facts().then_some(Warning::NamedFacts));
+    if is_proved(system.properties(), decisions) {
+        let unused = if decisions.has_seen_all() { system.unused() } else { searched.unused().to_vec() };
+        warnings.extend(unused.into_iter().map(Warning::Oversight));
+    }
     warnings
+}
+
+/// Whether something holds and nothing is violated. Only then does it matter what never ran.
+pub(crate) fn is_proved(cards: &[PropertyCard], decisions: &Decisions) -> bool {
+    let has = |verdict| cards.iter().enumerate().any(|(ix, card)| decisions.verdict(ix, card.kind) == verdict);
+    has(Verdict::Holds) && !has(Verdict::Violated)
 }
 
 /// Whether a property holds in this instance with each of the deviations that are meant to break it.

@@ -12,7 +12,7 @@ use crate::engine::{
     Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason, StopWhen,
 };
 use crate::model::Reductions;
-use crate::system::{Explain, PropertyCard, PropertySet, Successors, Vacuity};
+use crate::system::{Explain, Oversight, PropertyCard, PropertySet, Successors, Vacuity};
 use crate::trace::{Bounds, minimise_within};
 
 /// How many candidates are tried to shorten a violation, and a witness.
@@ -47,6 +47,8 @@ pub(super) struct Coverage {
     /// The cleared properties that had nothing to judge.
     pub(super) vacuities: Vec<(usize, Vacuity)>,
     pub(super) has_skipped_facts: bool,
+    /// The code that no step has reached, and the durations that were ignored.
+    pub(super) unused: Vec<Oversight>,
     /// A hash of all calls of handlers and their results.
     pub(super) fingerprint: Option<u64>,
 }
@@ -162,7 +164,12 @@ impl<'a> Task<'a> {
         let vacuities = cleared.iter().filter_map(|ix| Some((part.indices[ix], part.system.vacuity(ix)?))).collect();
         let hash = |sum: u64, call: &(u64, u64)| sum.wrapping_add(FxBuildHasher.hash_one(call));
         let fingerprint = self.subject.is_compared.then(|| part.system.hashed_calls().iter().fold(0, hash));
-        self.coverage.get_or_init(|| Coverage { vacuities, has_skipped_facts, fingerprint });
+        self.coverage.get_or_init(|| Coverage {
+            vacuities,
+            has_skipped_facts,
+            unused: part.system.unused(),
+            fingerprint,
+        });
     }
 
     pub(super) fn into_coverage(self) -> Coverage {

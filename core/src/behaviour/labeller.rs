@@ -111,6 +111,16 @@ impl Labeller for Lookup<'_> {
         self.inputs.iter().filter_map(label).collect()
     }
 
+    fn labels_by_node(&self) -> Vec<(Labelled, String, Value, String)> {
+        let mut labels = Vec::new();
+        for ((what, value), inputs) in &self.inputs {
+            for (node, label) in inputs.iter().flat_map(|input| self.behaviour.labels_by_node(*input)) {
+                labels.extend(self.name(node).map(|node| (*what, node, value.clone(), label)));
+            }
+        }
+        labels
+    }
+
     fn note(&self, action: &Action, before: &NodeSnapshot, after: &NodeSnapshot) -> Option<String> {
         let (node, reason) = (self.node(&before.name)?, self.reason(action)?);
         let (before, after) = (self.view(before)?, self.view(after)?);

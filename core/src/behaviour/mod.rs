@@ -28,7 +28,8 @@ pub(crate) use self::data::Kind;
 use self::outline::Declaration;
 pub(crate) use self::outline::{ConditionInfo, MemberInfo, Outline, Reads};
 pub(crate) use self::typed::Erase;
-use crate::system::{Evidence, Linearization, Value};
+use crate::refusal::Breakdown;
+use crate::system::{Evidence, Linearization, Oversight, Value};
 
 /// An event for a node that is up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -59,6 +60,9 @@ pub(crate) enum Command {
     Save(u32),
     /// Sync the part of the storage with this name.
     Sync(String),
+    /// Record the next fact of this step. Only its place among the commands matters, if a crash interrupts the step.
+    #[cfg_attr(not(feature = "dynamic"), allow(dead_code))]
+    Record,
 }
 
 /// What a handler did.
@@ -156,10 +160,18 @@ pub(crate) trait Behaviour: Send + Sync {
     fn tear(&self, before: Option<u32>, saved: u32) -> Vec<u32>;
     /// The storage `to` with one part taken from `from`.
     fn copy_part(&self, part: usize, from: Option<u32>, to: u32) -> u32;
+    /// Whether the storage of this node has that part.
+    fn has_part(&self, _node: usize, _part: usize) -> bool {
+        true
+    }
     /// How likely a step is in relation to others of its kind.
     fn weight(&self, node: usize, reason: Reason) -> f64;
     /// The protocol's label for a message, a timer or an option.
     fn label(&self, input: Input) -> Option<String>;
+    /// The label for each node that can handle the input, where labels depend on the node.
+    fn labels_by_node(&self, _input: Input) -> Vec<(usize, String)> {
+        Vec::new()
+    }
     /// The protocol's note on a step.
     fn note(&self, step: &StepView<'_>) -> Option<String>;
     /// Sender and receiver of a message.
@@ -169,10 +181,18 @@ pub(crate) trait Behaviour: Send + Sync {
     fn first_history(&self) -> u32;
     /// The facts to record for these steps, if any.
     fn observe(&self, steps: &[StepView<'_>]) -> Option<u32>;
+    /// The same for a step and the crash that interrupts it after so many of [`Command::Record`].
+    fn observe_interrupted(&self, steps: &[StepView<'_>], _recorded: usize) -> Option<u32> {
+        self.observe(steps)
+    }
     /// Those of some facts that one of the named properties or assumptions reads. `None` if there are none.
     fn select_facts(&self, facts: u32, readers: &[&str]) -> Option<u32>;
     /// The history after some facts.
     fn record(&self, history: u32, facts: u32) -> u32;
+    /// How the code of a [fallible](Outline::has_fallible_history) history has failed, if it has.
+    fn history_failure(&self, _history: u32) -> Option<Breakdown> {
+        None
+    }
     /// A linearization of the client calls in a history.
     fn linearization(&self, history: u32) -> Option<Linearization>;
 
@@ -198,6 +218,15 @@ pub(crate) trait Behaviour: Send + Sync {
     fn retransmits(&self, sender: u32, message: u32) -> bool;
     /// Whether the protocol declares a message stale for a node.
     fn is_stale(&self, node: usize, view: NodeView, message: u32) -> bool;
+
+    /// The likely mistakes that the steps so far have made.
+    fn oversights(&self) -> Vec<Oversight> {
+        Vec::new()
+    }
+    /// The code that the steps so far have not reached, and the durations that an untimed search ignores.
+    fn unused(&self, _is_timed: bool) -> Vec<Oversight> {
+        Vec::new()
+    }
 }
 
 impl dyn Behaviour + '_ {

@@ -56,6 +56,8 @@ pub(crate) struct Outline {
     pub(crate) reductions: Reductions,
     /// Groups of interchangeable members; `None` if the instance declares no symmetry.
     pub(crate) groups: Option<Vec<Vec<usize>>>,
+    /// Whether recording a fact can fail, which is a violation even if no condition reads the history.
+    pub(crate) has_fallible_history: bool,
     /// Whether the observer is off, so that the history stays the first one.
     pub(crate) skips_observer: bool,
 }
@@ -107,6 +109,8 @@ pub(crate) enum Declaration<'a> {
     #[cfg(feature = "dynamic")]
     CountsRestarts(usize),
     Groups(&'a [Vec<Id>]),
+    #[cfg_attr(not(feature = "dynamic"), allow(dead_code))]
+    FallibleHistory,
 }
 
 impl Outline {
@@ -140,6 +144,7 @@ impl Outline {
                 Declaration::AwaitsAnswers => outline.awaits_answers = true,
                 #[cfg(feature = "dynamic")]
                 Declaration::CountsRestarts(node) => outline.counting_restarts.push(node),
+                Declaration::FallibleHistory => outline.has_fallible_history = true,
                 Declaration::Groups(groups) => {
                     let of_group = |group: &Vec<Id>| group.iter().map(|id| usize::from(*id)).collect();
                     outline.groups = Some(groups.iter().map(of_group).collect());

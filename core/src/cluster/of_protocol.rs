@@ -88,6 +88,7 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn vacuity(&self, property_ix: usize) -> Option<Vacuity>;
         fn census(&self, complete: Option<u64>) -> Option<Census>;
         fn oversights(&self, is_complete: bool) -> Vec<Oversight>;
+        fn unused(&self) -> Vec<Oversight>;
         fn audit(&self) -> Vec<String>;
         fn save_tables(&self) -> Option<Vec<u32>>;
         fn restore_tables(&self, saved: &[u32]) -> Result<(), String>;

@@ -134,6 +134,10 @@ impl TransitionSystem for AnyCluster {
         oversights(self.steps.words(), &self.levels, is_complete)
     }
 
+    fn unused(&self) -> Vec<Oversight> {
+        self.steps.graphs().behaviour().unused(self.steps.rules().environment().timing().is_some())
+    }
+
     fn audit(&self) -> Vec<String> {
         audit(self.steps.graphs())
     }

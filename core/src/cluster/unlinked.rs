@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::judge::Judge;
+use super::judge::{HANDLERS_BEHAVE, Judge};
 use super::nodes::{Effect, NodeEvent, NodeGraphs};
 use super::rules::{Cost, message_of, with_message};
 use super::steps::{Move, Step, Steps, read_moves};
@@ -57,6 +57,7 @@ impl<'a> Unlinked<'a> {
         let readers = conditions
             .filter(|(ix, _)| outline.conditions[*ix].reads == Reads::History)
             .map(|(_, name)| name)
+            .chain(outline.has_fallible_history.then_some(HANDLERS_BEHAVE))
             .collect();
         Ok(Self {
             steps,

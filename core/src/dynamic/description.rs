@@ -42,8 +42,10 @@ pub(crate) struct Declared {
     pub(crate) history: Option<Term>,
     /// The first state of the sequential object.
     pub(crate) object: Option<Term>,
-    /// The fields of disks that need a sync.
+    /// The fields of disks that need a sync, in every role.
     pub(crate) buffered: Vec<String>,
+    /// Whether a condition on steps decides itself if a step has changed what it reads.
+    pub(crate) reports_reads: bool,
     /// Changes whenever the code does.
     pub(crate) revision: String,
 }
@@ -77,6 +79,9 @@ pub(crate) struct Role {
     count: Option<usize>,
     #[serde(default)]
     pub(crate) symmetric: bool,
+    /// Further fields of its disks that need a sync.
+    #[serde(default)]
+    pub(crate) buffered: Vec<String>,
 }
 
 /// A property, its trigger, or an assumption, with what it reads.
@@ -176,6 +181,11 @@ impl Declared {
 
     pub(crate) fn has_pool(&self, one: &str, other: &str) -> bool {
         self.pools.iter().any(|pair| pair.is(one, other))
+    }
+
+    /// The role of each node.
+    pub(crate) fn node_roles(&self) -> impl Iterator<Item = &Role> {
+        self.roles.iter().flat_map(|role| std::iter::repeat_n(role, role.count()))
     }
 
     pub(crate) fn parameters(&self) -> Vec<Parameter> {

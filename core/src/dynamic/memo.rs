@@ -1,46 +1,24 @@
 //! Keeps the results of an instance's code, for all searches and reports of a run.
 
 use std::hash::Hash;
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use rustc_hash::FxHashMap;
 
-use super::{Event, Handlers, Outcome, Term};
-use crate::refusal::Refusal;
+use super::read_tree::ReadTree;
+use super::{Event, Handlers, Judgement, Outcome, Term};
+use crate::refusal::Breakdown;
 
 /// Random walks find new values without end, so a table starts again at this size.
 const RESULTS_MAX: usize = 1 << 19;
 
-/// Why a call has no result.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Failure {
-    /// An error of the model's own code, which is a violation.
-    Error(String),
-    Refusal(Refusal),
-}
-
-impl Failure {
-    /// Continues like a panic of a Rust protocol, which the caller reports with the run that leads to it.
-    pub(crate) fn raise(self) -> ! {
-        match self {
-            Self::Error(error) => resume_unwind(Box::new(error)),
-            Self::Refusal(refusal) => refusal.raise(),
-        }
-    }
-}
-
-/// Makes a call, and turns a refusal that it raises into a value that can be kept.
-fn attempt<T>(call: impl FnOnce() -> Result<T, String>) -> Result<T, Failure> {
-    match catch_unwind(AssertUnwindSafe(call)).map_err(|panic| panic.downcast::<Refusal>()) {
-        Ok(result) => result.map_err(Failure::Error),
-        Err(Ok(refusal)) => Err(Failure::Refusal(*refusal)),
-        Err(Err(panic)) => resume_unwind(panic),
-    }
+/// Makes a call, and turns its error or its refusal into a value that can be kept.
+fn attempt<T>(call: impl FnOnce() -> Result<T, String>) -> Result<T, Breakdown> {
+    crate::running::attempt(call)?.map_err(Breakdown::Panic)
 }
 
 /// Results by arguments. Errors are never forgotten: one that depends on chance or on time must still replay.
-pub(crate) struct Memo<K, V>(RwLock<FxHashMap<K, Result<V, Failure>>>);
+pub(crate) struct Memo<K, V>(RwLock<FxHashMap<K, Result<V, Breakdown>>>);
 
 impl<K, V> Default for Memo<K, V> {
     fn default() -> Self {
@@ -49,11 +27,23 @@ impl<K, V> Default for Memo<K, V> {
 }
 
 impl<K: Eq + Hash, V: Clone> Memo<K, V> {
-    pub(crate) fn get(&self, key: K, compute: &dyn Fn(&K) -> Result<V, Failure>) -> Result<V, Failure> {
+    pub(crate) fn get(&self, key: K, compute: &dyn Fn(&K) -> Result<V, Breakdown>) -> Result<V, Breakdown> {
+        self.get_keeping(key, true, compute)
+    }
+
+    fn get_keeping(
+        &self,
+        key: K,
+        keeps_all: bool,
+        compute: &dyn Fn(&K) -> Result<V, Breakdown>,
+    ) -> Result<V, Breakdown> {
         if let Some(result) = self.0.read().unwrap_or_else(PoisonError::into_inner).get(&key) {
             return result.clone();
         }
         let result = compute(&key);
+        if result.is_ok() && !keeps_all {
+            return result;
+        }
         let mut results = self.0.write().unwrap_or_else(PoisonError::into_inner);
         if results.len() >= RESULTS_MAX {
             results.retain(|_, result| result.is_err());
@@ -80,7 +70,12 @@ pub(crate) enum Call {
 pub(crate) struct Memoised {
     pub(crate) code: Arc<dyn Handlers>,
     steps: Memo<(usize, Call), Arc<Outcome>>,
-    findings: Memo<(&'static str, Term, Option<Term>), Option<String>>,
+    /// Only the failures of conditions. Their results are in `trees`.
+    judgements: Memo<(&'static str, Term, Option<Term>), Judgement>,
+    trees: Mutex<FxHashMap<String, Arc<ReadTree>>>,
+    /// By the node that handles a value, if there is one.
+    labels: Memo<(Option<usize>, Term), Option<String>>,
+    comparables: Memo<Term, Term>,
     histories: Memo<[Term; 2], Term>,
     objects: Memo<[Term; 2], (Term, Term)>,
     corruptions: Memo<(usize, Term), Vec<Term>>,
@@ -88,11 +83,11 @@ pub(crate) struct Memoised {
 
 impl Memoised {
     pub(crate) fn new(code: Arc<dyn Handlers>) -> Self {
-        let (steps, findings, histories, objects, corruptions) = Default::default();
-        Self { code, steps, findings, histories, objects, corruptions }
+        let (steps, judgements, trees, labels, comparables, histories, objects, corruptions) = Default::default();
+        Self { code, steps, judgements, trees, labels, comparables, histories, objects, corruptions }
     }
 
-    pub(crate) fn step(&self, node: usize, call: Call) -> Result<Arc<Outcome>, Failure> {
+    pub(crate) fn step(&self, node: usize, call: Call) -> Result<Arc<Outcome>, Breakdown> {
         self.steps.get((node, call), &|(_, call)| {
             let outcome = attempt(|| match call {
                 Call::Start { disk, restarts: 0 } => self.code.start(node, disk.as_ref()),
@@ -103,26 +98,37 @@ impl Memoised {
         })
     }
 
-    pub(crate) fn judge(
-        &self,
-        name: &'static str,
-        scene: Term,
-        before: Option<Term>,
-    ) -> Result<Option<String>, Failure> {
-        self.findings.get((name, scene, before), &|(name, scene, before)| {
-            attempt(|| self.code.judge(name, scene, before.as_ref()))
+    pub(crate) fn judge(&self, name: &'static str, scene: Term, before: Option<Term>) -> Result<Judgement, Breakdown> {
+        self.judgements.get_keeping((name, scene, before), false, &|(name, scene, before)| {
+            attempt(|| self.code.judge_reading(name, scene, before.as_ref()))
         })
     }
 
-    pub(crate) fn record(&self, history: &Term, fact: &Term) -> Result<Term, Failure> {
+    /// The results of a condition so far.
+    pub(crate) fn read_tree(&self, condition: &str) -> Arc<ReadTree> {
+        let mut trees = self.trees.lock().unwrap_or_else(PoisonError::into_inner);
+        trees.retain(|_, tree| !tree.is_large());
+        Arc::clone(trees.entry(condition.to_owned()).or_default())
+    }
+
+    pub(crate) fn label(&self, node: Option<usize>, value: &Term) -> Option<String> {
+        let label = || Ok(node.map_or_else(|| self.code.label(value), |node| self.code.label_at(node, value)));
+        self.labels.get((node, value.clone()), &|_| attempt(label)).ok()?
+    }
+
+    pub(crate) fn comparable(&self, answer: &Term) -> Result<Term, Breakdown> {
+        self.comparables.get(answer.clone(), &|_| attempt(|| self.code.comparable(answer)))
+    }
+
+    pub(crate) fn record(&self, history: &Term, fact: &Term) -> Result<Term, Breakdown> {
         self.histories.get([history.clone(), fact.clone()], &|_| attempt(|| self.code.record(history, fact)))
     }
 
-    pub(crate) fn apply(&self, object: &Term, operation: &Term) -> Result<(Term, Term), Failure> {
+    pub(crate) fn apply(&self, object: &Term, operation: &Term) -> Result<(Term, Term), Breakdown> {
         self.objects.get([object.clone(), operation.clone()], &|_| attempt(|| self.code.apply(object, operation)))
     }
 
-    pub(crate) fn corrupt(&self, node: usize, message: &Term) -> Result<Vec<Term>, Failure> {
+    pub(crate) fn corrupt(&self, node: usize, message: &Term) -> Result<Vec<Term>, Breakdown> {
         self.corruptions.get((node, message.clone()), &|_| attempt(|| self.code.corrupt(node, message)))
     }
 }

@@ -58,10 +58,13 @@
 pub(crate) mod description;
 pub(crate) mod memo;
 mod protocol;
+pub(crate) mod read_tree;
 mod surroundings;
 mod term;
 
 pub use description::Description;
+#[doc(hidden)]
+pub use protocol::Judgement;
 pub use protocol::{DynamicProtocol, Effect, Event, Handlers, Outcome};
 pub use term::Term;
 pub(crate) use term::name;

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use super::{Description, Term};
 use crate::model::{NetworkKind, ParamValue};
+use crate::system::Lines;
 
 /// A protocol whose parameters, deviations, roles and properties are known only at run time.
 pub trait DynamicProtocol: Send + Sync {
@@ -79,7 +80,34 @@ pub trait Handlers: Send + Sync {
     fn label(&self, value: &Term) -> Option<String> {
         None
     }
+
+    /// The label of a value that this node handles. Two roles may give one value different labels.
+    #[doc(hidden)]
+    fn label_at(&self, node: usize, value: &Term) -> Option<String> {
+        self.label(value)
+    }
+
+    /// Like [`judge`](Self::judge), with what the call has read.
+    #[doc(hidden)]
+    fn judge_reading(&self, condition: &str, scene: &Term, before: Option<&Term>) -> Result<Judgement, String> {
+        Ok((self.judge(condition, scene, before)?, None))
+    }
+
+    /// A form of an answer of the sequential object that is the same for all answers which count as equal.
+    #[doc(hidden)]
+    fn comparable(&self, answer: &Term) -> Result<Term, String> {
+        Ok(answer.clone())
+    }
+
+    /// The code that has not run in steps which have [reached](Outcome::reaching) just these probes.
+    #[doc(hidden)]
+    fn unreached(&self, reached: &[u32]) -> Vec<Lines> {
+        Vec::new()
+    }
 }
+
+/// The evidence of a condition, and the paths into the request that it has read. Without paths it may have read all.
+pub type Judgement = (Option<String>, Option<Vec<Term>>);
 
 /// What happens to a node that is up.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -136,11 +164,19 @@ pub struct Outcome {
     pub state: Term,
     /// The effects, in order.
     pub effects: Vec<Effect>,
+    pub(crate) reached: Box<[u32]>,
 }
 
 impl Outcome {
     /// A new state, and the effects in order.
     pub fn new(state: Term, effects: Vec<Effect>) -> Self {
-        Self { state, effects }
+        Self { state, effects, reached: Box::default() }
+    }
+
+    /// Sets the probes in the code that the handler has passed.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn reaching(self, reached: Vec<u32>) -> Self {
+        Self { reached: reached.into(), ..self }
     }
 }

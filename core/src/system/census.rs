@@ -64,6 +64,35 @@ pub enum Oversight {
         /// The kind.
         timer: String,
     },
+    /// No step has reached some lines of a model.
+    #[doc(hidden)]
+    NeverRan(Lines),
+    /// A timer has a duration, and the search is untimed.
+    #[doc(hidden)]
+    IgnoredDuration { role: String, timer: String, min_ms: u64, max_ms: u64 },
+    /// A client of the sequential object has returned without an open call.
+    #[doc(hidden)]
+    StrayReturn { role: String },
+}
+
+/// Consecutive lines of a source file.
+#[doc(hidden)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Lines {
+    /// The path from the folder of the model.
+    pub file: String,
+    /// The first line, from 1.
+    pub line: u32,
+    pub last_line: u32,
+    /// How they begin.
+    pub text: String,
+}
+
+impl Lines {
+    /// Whether all of `other` is among these lines.
+    pub fn contains(&self, other: &Self) -> bool {
+        self.file == other.file && self.line <= other.line && other.last_line <= self.last_line
+    }
 }
 
 impl fmt::Display for Oversight {
@@ -74,6 +103,20 @@ impl fmt::Display for Oversight {
             }
             Self::IgnoredMessage { message } => write!(f, "the message `{message}` is sent, and never had an effect"),
             Self::IdleTimer { timer } => write!(f, "the timer `{timer}` is set, and never fired with an effect"),
+            Self::NeverRan(Lines { file, line, last_line, text }) => {
+                let end = if last_line > line { format!("-{last_line}") } else { String::new() };
+                write!(f, "{file}:{line}{end} never ran: `{text}`")
+            }
+            Self::IgnoredDuration { role, timer, min_ms, max_ms } => {
+                let start = if min_ms < max_ms { format!("{min_ms} to ") } else { String::new() };
+                write!(
+                    f,
+                    "the check is untimed, and ignores the {start}{max_ms} ms of `{timer}` in {role}; see --timing"
+                )
+            }
+            Self::StrayReturn { role } => {
+                write!(f, "{role} returns an answer while it has no open call: that answer is not checked")
+            }
         }
     }
 }

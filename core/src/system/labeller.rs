@@ -18,6 +18,11 @@ pub trait Labeller {
     /// The messages, timers and options that have a label.
     fn labels(&self) -> Vec<(Labelled, Value, String)>;
 
+    /// The labels that hold only where the node of this name handles the value.
+    fn labels_by_node(&self) -> Vec<(Labelled, String, Value, String)> {
+        Vec::new()
+    }
+
     /// The note on a step of a node.
     fn note(&self, action: &Action, before: &NodeSnapshot, after: &NodeSnapshot) -> Option<String>;
 

@@ -31,6 +31,8 @@ use crate::refusal::Refusal;
 
 pub use batch::Batch;
 pub(crate) use batch::{BATCH_STATES, BatchStep, Change, Column, Edit};
+#[doc(hidden)]
+pub use census::Lines;
 pub use census::{Census, Oversight, Variety};
 pub use deadlock::is_deadlock;
 pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked};
@@ -273,6 +275,12 @@ pub trait TransitionSystem: Send + Sync {
 
     /// After a search: what is probably a mistake in the model. What never happened is listed only if it is complete.
     fn oversights(&self, is_complete: bool) -> Vec<Oversight> {
+        Vec::new()
+    }
+
+    /// After a search that has computed every step: the code that has not run, and the durations that were ignored.
+    #[doc(hidden)]
+    fn unused(&self) -> Vec<Oversight> {
         Vec::new()
     }
 

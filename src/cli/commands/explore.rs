@@ -3,23 +3,68 @@
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 
 use crate::cli::args::ExploreArgs;
+use crate::cli::loading::with_models;
+use crate::cli::models::Named;
 use crate::cli::saved::{Saved, is_run, load_one};
+use crate::cli::watch::{Stamps, neighbours};
 use crate::cli::{Session, Streams};
 use crate::exit::Exit;
-use crate::explorer::{Explorer, Offered, token};
+use crate::explorer::{Explorer, Offered, Port, token};
 use crate::project::{Error, find, recipes};
 use crate::report::style::{FAINT, STRONG, paint};
 use crate::spec::{CheckRequest, Expected};
 use crate::trace::Code;
 
 /// What the page opens with.
+#[derive(Default)]
 struct Opened {
     /// The fragment of the address; empty for the home page.
     code: String,
     checks: Vec<CheckRequest>,
 }
 
-pub(super) fn explore(session: &Session<'_>, args: &ExploreArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+/// Serves the page, and loads the models again whenever one of their files is saved.
+pub(super) fn explore(
+    session: &Session<'_>,
+    named: &dyn Fn() -> Named,
+    args: &ExploreArgs,
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
+    let mut listening: Option<(Port, String)> = None;
+    loop {
+        let (named, stamps) = (named(), Stamps::default());
+        let files: Vec<_> = named.files().map(|file| session.folder.join(file)).collect();
+        stamps.add(if named.models().is_empty() { Vec::new() } else { files.clone() });
+        let serve = |server: Explorer<'_>, (port, token): &mut (Port, String)| {
+            server.memory(args.memory).serve_while(port, token, &session.interrupted, &|| stamps.are_current())
+        };
+        let served = with_models(session, named.models(), streams, &mut |all| stamps.add(all), |session, streams| {
+            // The page has the code of its trace, and reports a step that is no longer possible.
+            let is_shown = listening.is_some() && args.target.as_deref().is_some_and(is_run);
+            let Opened { code, checks } = if is_shown { Opened::default() } else { open(session, args, streams)? };
+            let port = listening.take().map_or_else(|| listen(&code, args, streams), Ok)?;
+            serve(Explorer::new(&Offered { catalogue: session.catalogue, checks }), listening.insert(port))?;
+            Ok(Exit::Expected)
+        });
+        let Some(port) = &mut listening else { return served };
+        if let Err(error) = served {
+            streams.error(&error);
+            stamps.add(files.iter().flat_map(|file| neighbours(file)).collect());
+            serve(Explorer::new(&Offered { catalogue: &[], checks: Vec::new() }).failing(&error.to_string()), port)?;
+        }
+        if session.is_interrupted() {
+            return stopped(streams);
+        }
+        streams.note("a file has changed; the explorer loads the model again");
+    }
+}
+
+/// Serves the page for the protocols of this session, as they are.
+pub(super) fn explore_loaded(
+    session: &Session<'_>,
+    args: &ExploreArgs,
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
     let Opened { code, checks } = open(session, args, streams)?;
     show(session, &Offered { catalogue: session.catalogue, checks }, &code, args, streams)
 }
@@ -32,6 +77,13 @@ pub(super) fn show(
     args: &ExploreArgs,
     streams: &mut Streams<'_>,
 ) -> Result<Exit, Error> {
+    let (mut port, token) = listen(code, args, streams)?;
+    Explorer::new(contents).memory(args.memory).serve_while(&mut port, &token, &session.interrupted, &|| true)?;
+    stopped(streams)
+}
+
+/// Opens the port, and prints the address of `code`. Returns the token too.
+fn listen(code: &str, args: &ExploreArgs, streams: &mut Streams<'_>) -> Result<(Port, String), Error> {
     let address = SocketAddr::from((Ipv4Addr::LOCALHOST, args.port));
     let cannot = |error| Error::Usage(format!("cannot listen on {address}: {error}"));
     let listener = TcpListener::bind(address).map_err(cannot)?;
@@ -47,7 +99,10 @@ pub(super) fn show(
         paint(FAINT, "open this address in a browser on this machine; Ctrl-C stops the explorer")
     )?;
     streams.out.flush()?;
-    Explorer::new(contents).memory(args.memory).serve(listener, &token, &session.interrupted)?;
+    Ok((Port::new(listener), token))
+}
+
+fn stopped(streams: &mut Streams<'_>) -> Result<Exit, Error> {
     writeln!(streams.err, "{}", paint(STRONG, "the explorer has stopped"))?;
     Ok(Exit::Expected)
 }

@@ -182,7 +182,7 @@ fn finish(
         return Ok(Exit::Interrupted);
     }
     if code.is_some() {
-        explore::explore(
+        explore::explore_loaded(
             session,
             &ExploreArgs { target: code, failure, memory: bounded.into_rest(), ..ExploreArgs::default() },
             streams,

@@ -40,6 +40,7 @@ pub(super) fn run(
                 check::check(session, args, streams)
             })
         }
+        Some(Command::Explore(args)) => explore::explore(session, &|| Named::by(session, &cli), args, streams),
         _ => with_models(session, Named::by(session, &cli).models(), streams, &mut drop, |session, streams| {
             dispatch(session, cli, command, streams)
         }),
@@ -51,7 +52,7 @@ fn dispatch(session: &Session<'_>, cli: Cli, command: String, streams: &mut Stre
         Command::Check(args) => check::check(session, &CheckArgs { command, ..*args }, streams),
         Command::Simulate(args) => simulate::simulate(session, &args, streams),
         Command::Trace(command) => trace::trace(session, &command, streams),
-        Command::Explore(args) => explore::explore(session, &args, streams),
+        Command::Explore(_) => unreachable!("the explorer loads its models itself"),
         Command::Replay(args) => replay::replay(session, &args, streams),
         Command::Report(ReportCommand::Merge(args)) => merge::merge(session, &args, command, streams),
         Command::List(args) => list::list(session, &args, streams),

@@ -44,7 +44,7 @@ use crate::report::searches::undecided;
 use crate::report::simulation;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, Warning};
 use crate::spec::{Cell, Lock, Size};
-use crate::system::{ActionKind, Fairness, PropertyKind};
+use crate::system::{ActionKind, Fairness, Lines, PropertyKind};
 use crate::text::document::text;
 use crate::trace::Trace;
 
@@ -118,12 +118,14 @@ struct WarningRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     property: Option<String>,
     sentence: String,
+    #[serde(flatten)]
+    lines: Option<Lines>,
 }
 
 impl WarningRow {
     fn of(warning: &Warning) -> Self {
         let (word, level, property) = (warning.word(), warning.level(), warning.property().map(str::to_owned));
-        Self { word, level, property, sentence: warning.to_string() }
+        Self { word, level, property, sentence: warning.to_string(), lines: warning.lines().cloned() }
     }
 }
 

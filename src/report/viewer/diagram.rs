@@ -221,7 +221,8 @@ impl Drawing<'_> {
 
     fn arrow(&mut self, ends: (&str, &str), rows: (usize, Option<usize>), kind: &'static str, message: Option<&Value>) {
         let (Some(from), Some(to)) = (self.lane(ends.0), self.lane(ends.1)) else { return };
-        let label = message.map(|message| cut(&self.labels.message(message), LABEL_CHARS)).unwrap_or_default();
+        let label =
+            message.map(|message| cut(&self.labels.message_to(ends.1, message), LABEL_CHARS)).unwrap_or_default();
         self.diagram.arrows.push(Arrow { from, to, sent: rows.0, ends: rows.1, kind, label });
     }
 

@@ -111,7 +111,8 @@ impl Rules<'_> {
     }
 
     fn of_message(&self, ix: usize, message: &InFlight, candidates: &mut Vec<Candidate>) {
-        let text = format!("{} -> {}: {}", message.from, message.to, self.labels.message(&message.message));
+        let text =
+            format!("{} -> {}: {}", message.from, message.to, self.labels.message_to(&message.to, &message.message));
         let blocked = self.blocked(ix, message);
         let why = blocked.clone().unwrap_or_else(|| self.otherwise("Delivery would have no effect"));
         candidates.push((ActionKind::Deliver, text.clone(), why));

@@ -51,7 +51,11 @@ pub(super) fn sentence(step: &Step, labels: &Labels) -> String {
     };
     match step.sent.len() {
         0 => what,
-        1 => format!("{what}; it sends {} to {}", labels.message(&step.sent[0].message), step.sent[0].to),
+        1 => format!(
+            "{what}; it sends {} to {}",
+            labels.message_to(&step.sent[0].to, &step.sent[0].message),
+            step.sent[0].to
+        ),
         sent => format!("{what}; {sent} messages are sent"),
     }
 }

@@ -7,12 +7,17 @@ use serde::ser::{SerializeStruct, Serializer};
 use stateright::actor::Id;
 
 use crate::dynamic::Term;
-use crate::dynamic::memo::{Failure, Memoised};
+use crate::dynamic::memo::Memoised;
 use crate::model::{CallFact, History, Operations, Rename, Renaming, Sequential};
+use crate::refusal::Breakdown;
 use crate::system::{Linearization, Value};
 
-pub(super) fn or_fail<T>(result: Result<T, Failure>) -> T {
-    result.unwrap_or_else(|failure| failure.raise())
+/// Continues like a panic of a Rust protocol, which the caller reports with the run that leads to it.
+pub(super) fn or_fail<T>(result: Result<T, Breakdown>) -> T {
+    result.unwrap_or_else(|breakdown| match breakdown {
+        Breakdown::Panic(error) => std::panic::resume_unwind(Box::new(error)),
+        Breakdown::Refusal(refusal) => refusal.raise(),
+    })
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -24,8 +29,8 @@ pub(super) enum Fact {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Past {
-    /// An error stays here until a condition reads the history, because only a condition's error has a trace.
-    pub(super) own: Result<Term, Failure>,
+    /// After a failure of its code: the history and the fact of that call. Unlike a message, they can be renamed.
+    own: Result<Term, (Term, Term)>,
     calls: Operations<Term, Term>,
 }
 
@@ -34,22 +39,39 @@ impl Past {
         Self { own: Ok(first.unwrap_or(Term::Null)), calls: Operations::default() }
     }
 
+    /// The protocol's own record, unless its code has failed.
+    pub(super) fn own(&self) -> Option<&Term> {
+        self.own.as_ref().ok()
+    }
+
+    pub(super) fn failure(&self, code: &Memoised) -> Option<Breakdown> {
+        self.own.as_ref().err().and_then(|(history, fact)| code.record(history, fact).err())
+    }
+
+    /// The client, if the fact is a return and it has no open call.
+    pub(super) fn stray_return(&self, fact: &Fact) -> Option<usize> {
+        let Fact::Call(CallFact::Returned(client, _)) = fact else { return None };
+        self.calls.of(*client).last().is_none_or(|call| call.answer.is_some()).then(|| usize::from(*client))
+    }
+
     pub(super) fn record(&mut self, fact: &Fact, code: &Memoised) {
-        match fact {
-            Fact::Own(fact) => self.own = self.own.clone().and_then(|history| code.record(&history, fact)),
-            Fact::Call(fact) => self.calls.record(fact),
+        match (fact, &self.own) {
+            (Fact::Own(fact), Ok(own)) => self.own = code.record(own, fact).map_err(|_| (own.clone(), fact.clone())),
+            (Fact::Own(_), Err(_)) => {}
+            (Fact::Call(fact), _) => self.calls.record(fact),
         }
     }
 
     /// `None` if the protocol has no sequential object.
     pub(super) fn linearization(&self, code: &Memoised) -> Option<Linearization> {
-        Some(self.calls.linearization(Object(code.code.description().0.object.clone()?, code)))
+        let object = Object(code.code.description().0.object.clone()?, code);
+        Some(self.calls.with_answers(|answer| or_fail(code.comparable(answer))).linearization(object))
     }
 
     /// The evidence against linearizability.
     pub(super) fn unexplained(&self, code: &Memoised) -> Option<String> {
         self.linearization(code).filter(|order| !order.is_whole)?;
-        let text = |term| code.code.label(term).unwrap_or_else(|| Value::of(term).to_string());
+        let text = |term| code.label(None, term).unwrap_or_else(|| Value::of(term).to_string());
         let calls = self.calls.calls().map(|(client, call)| {
             let answer =
                 call.answer.as_ref().map_or("is open".to_owned(), |answer| format!("-> {}", Value::of(answer)));
@@ -85,7 +107,8 @@ impl Rename for Fact {
 
 impl Rename for Past {
     fn rename(&self, names: &Renaming<'_>) -> Self {
-        Self { own: self.own.clone().map(|own| own.rename(names)), calls: self.calls.rename(names) }
+        let own = self.own.as_ref().map(|own| own.rename(names)).map_err(|call| call.rename(names));
+        Self { own, calls: self.calls.rename(names) }
     }
 }
 
@@ -110,7 +133,7 @@ impl Sequential for Object<'_> {
     fn apply(&mut self, operation: &Term) -> Term {
         let answer;
         (self.0, answer) = or_fail(self.1.apply(&self.0, operation));
-        answer
+        or_fail(self.1.comparable(&answer))
     }
 }
 

@@ -2,25 +2,28 @@
 
 mod history;
 mod reader;
+mod usage;
 
 use std::any::Any;
 use std::cmp::Ordering;
 use std::sync::Arc;
 
+use indexmap::IndexSet;
 use stateright::actor::{Envelope, Id};
 
 use self::history::{Fact, Past, or_fail};
 use self::reader::Reader;
+use self::usage::Usage;
 use super::data::{AnyDatum, Data};
 use super::outline::{Declaration, Source};
 use super::{Behaviour, Command, Erased, Input, Kind, NodeView, Outline, Reaction, Reason, StepView, View, WorldView};
 use crate::dynamic::memo::{Call, Memoised};
 use crate::dynamic::{Effect, Event, Outcome, Term, name};
 use crate::model::{ChoiceKey, Reductions, Rename, Renaming};
-use crate::refusal::Refusal;
+use crate::refusal::{Breakdown, Refusal};
 use crate::running::caught;
 use crate::store::cast;
-use crate::system::{Evidence, Linearization, PropertyCard};
+use crate::system::{Evidence, Linearization, Oversight, PropertyCard};
 
 /// A save that changes more fields can be torn in too many ways.
 const TORN_FIELDS_MAX: usize = 10;
@@ -35,7 +38,9 @@ struct Dynamic {
     /// Each property with its condition and its trigger.
     properties: Vec<(PropertyCard, Reader, Option<Reader>)>,
     assumptions: Vec<Reader>,
+    /// The fields that need a sync in some role.
     buffered: Vec<&'static str>,
+    usage: Usage,
 }
 
 /// Erases the types of an instance.
@@ -44,15 +49,17 @@ pub(crate) fn erased(protocol: &'static str, code: Arc<Memoised>) -> Erased {
     let members = declared.members();
     let groups = declared.roles.iter().filter(|role| role.symmetric && role.count() > 1);
     let ids = |role: &str| (0..members.len()).filter(|ix| members[*ix].0 == role).map(Id::from).collect();
-    let properties = declared.properties.iter();
+    let (properties, reader) = (declared.properties.iter(), |condition| Reader::new(condition, &code));
+    let buffered = declared.buffered.iter().chain(declared.roles.iter().flat_map(|role| &role.buffered));
     Erased(Box::new(Dynamic {
         name: protocol,
         outline: Outline::default(),
         data: Data::new(datum),
         groups: groups.map(|role| ids(&role.name)).collect(),
-        properties: properties.map(|it| (it.card(), Reader::new(it), it.when.as_deref().map(Reader::new))).collect(),
-        assumptions: declared.assumptions.iter().map(Reader::new).collect(),
-        buffered: declared.buffered.iter().map(|field| name(field)).collect(),
+        properties: properties.map(|it| (it.card(), reader(it), it.when.as_deref().map(reader))).collect(),
+        assumptions: declared.assumptions.iter().map(reader).collect(),
+        buffered: buffered.map(|field| name(field)).collect::<IndexSet<_>>().into_iter().collect(),
+        usage: Usage::default(),
         members,
         code,
     }))
@@ -144,6 +151,7 @@ impl Dynamic {
     }
 
     fn reaction(&self, node: usize, outcome: &Outcome) -> Reaction {
+        self.usage.add(self.members[node].0, node, outcome);
         let data = &self.data;
         let command = |effect: &Effect| match effect {
             Effect::Send(to, message) => {
@@ -164,23 +172,27 @@ impl Dynamic {
             }
             Effect::Choose(key, options) => Some(self.choice(key, options)),
             Effect::TrySave(ends) => Some(self.choice(&ChoiceKey::Save.text(), ends)),
-            Effect::Record(_) | Effect::Invoke(_) | Effect::Return(_) | Effect::Note(_) => None,
+            Effect::Record(_) | Effect::Invoke(_) | Effect::Return(_) => Some(Command::Record),
+            Effect::Note(_) => None,
         };
         let commands = outcome.effects.iter().filter_map(command).collect();
         Reaction { state: data.number(Kind::State, &outcome.state), commands }
     }
 
-    /// How many effects come before the crash that interrupts a step: those before the first save that is missing on
-    /// the disk, or before a sync that no later message shows to be complete.
-    fn reached(&self, step: &StepView<'_>, effects: &[Effect]) -> usize {
-        let disk = self.disk(step.after.storage);
-        let is_done = |effect: &Effect| match effect {
-            Effect::Save(saved) => Some(saved) == disk,
-            Effect::Send(to, message) => step.sent.contains(&self.number_message(step.node, *to, message)),
-            _ => false,
+    /// The first `count` facts of a step.
+    fn facts(&self, step: &StepView<'_>, count: usize) -> Option<u32> {
+        let declared = &self.code.code.description().0;
+        if self.outline.skips_observer || declared.history.is_none() && declared.object.is_none() {
+            return None;
+        }
+        let fact = |effect: &Effect| match effect {
+            Effect::Record(fact) => Some(Fact::Own(fact.clone())),
+            Effect::Invoke(operation) => Some(Fact::invoked(step.node, operation)),
+            Effect::Return(answer) => Some(Fact::returned(step.node, answer)),
+            _ => None,
         };
-        let done = effects.iter().rposition(is_done).map_or(0, |at| at + 1);
-        done + effects[done..].iter().take_while(|effect| !matches!(effect, Effect::Save(_) | Effect::Sync(_))).count()
+        let facts: Vec<Fact> = self.outcome(step)?.effects.iter().filter_map(fact).take(count).collect();
+        (!facts.is_empty()).then(|| self.data.number(Kind::Facts, &facts))
     }
 }
 
@@ -209,6 +221,9 @@ impl Behaviour for Dynamic {
             add(Declaration::Assumption { name: name(&assumption.condition.name), condition: assumption.info() });
         }
         self.buffered.iter().for_each(|field| add(Declaration::StoragePart(field)));
+        if self.code.code.description().0.history.is_some() {
+            add(Declaration::FallibleHistory);
+        }
         if is_symmetric {
             add(Declaration::Groups(&self.groups));
         }
@@ -254,6 +269,7 @@ impl Behaviour for Dynamic {
 
     fn tick_clock(&self, node: usize, state: u32) -> u32 {
         let outcome = self.handled(node, state, None);
+        self.usage.add(self.members[node].0, node, &outcome);
         if !outcome.effects.is_empty() {
             Refusal::new("a tick of the clock may change only the state; use a timer for other effects").raise();
         }
@@ -291,12 +307,28 @@ impl Behaviour for Dynamic {
         self.data.number(Kind::Storage, &with_field(self.get(Kind::Storage, to), self.buffered[part], self.disk(from)))
     }
 
+    fn has_part(&self, node: usize, part: usize) -> bool {
+        let declared = &self.code.code.description().0;
+        let own = declared.node_roles().nth(node).into_iter().flat_map(|role| &role.buffered);
+        own.chain(&declared.buffered).any(|field| field == self.buffered[part])
+    }
+
     fn weight(&self, _: usize, _: Reason) -> f64 {
         1.0
     }
 
     fn label(&self, input: Input) -> Option<String> {
-        self.code.code.label(self.payload(input))
+        self.labels_by_node(input).into_iter().next().map(|(_, label)| label)
+    }
+
+    /// A timer or an option does not show its node, so each role is asked.
+    fn labels_by_node(&self, input: Input) -> Vec<(usize, String)> {
+        let nodes = match input {
+            Input::Message(message) => self.ends(message).1..self.ends(message).1 + 1,
+            Input::Timer(_) | Input::Option { .. } => 0..self.members.len(),
+        };
+        let first_of_role = |node: usize| self.members.iter().position(|(role, _)| *role == self.members[node].0);
+        nodes.filter_map(|node| Some((node, self.code.label(first_of_role(node), self.payload(input))?))).collect()
     }
 
     fn note(&self, step: &StepView<'_>) -> Option<String> {
@@ -317,39 +349,41 @@ impl Behaviour for Dynamic {
     }
 
     fn observe(&self, steps: &[StepView<'_>]) -> Option<u32> {
-        let declared = &self.code.code.description().0;
-        if self.outline.skips_observer || declared.history.is_none() && declared.object.is_none() {
-            return None;
-        }
-        // A second step is the crash that interrupts the first.
-        let (step, is_interrupted) = (steps.first()?, steps.len() > 1);
-        let effects = &self.outcome(step)?.effects;
-        let end = if is_interrupted { self.reached(step, effects) } else { effects.len() };
-        let fact = |effect: &Effect| match effect {
-            Effect::Record(fact) => Some(Fact::Own(fact.clone())),
-            Effect::Invoke(operation) => Some(Fact::invoked(step.node, operation)),
-            Effect::Return(answer) => Some(Fact::returned(step.node, answer)),
-            _ => None,
-        };
-        let facts: Vec<Fact> = effects[..end].iter().filter_map(fact).collect();
-        (!facts.is_empty()).then(|| self.data.number(Kind::Facts, &facts))
+        self.facts(steps.first()?, usize::MAX)
+    }
+
+    fn observe_interrupted(&self, steps: &[StepView<'_>], recorded: usize) -> Option<u32> {
+        self.facts(steps.first()?, recorded)
     }
 
     fn select_facts(&self, facts: u32, readers: &[&str]) -> Option<u32> {
         let all = self.properties.iter().map(|(_, reader, _)| reader).chain(&self.assumptions).map(|it| &it.condition);
-        let named =
-            all.filter(|it| readers.contains(&&*it.name)).flat_map(|it| [Some(it), it.when.as_deref()]).flatten();
-        let is_read = |fact: &&Fact| {
-            named.clone().any(|it| if matches!(fact, Fact::Own(_)) { it.reads_history } else { it.linearizable })
-        };
+        let named = all.filter(|it| readers.contains(&&*it.name));
+        // The code of the history may fail on any of its facts, so they are always needed.
+        let is_read = |fact: &&Fact| matches!(fact, Fact::Own(_)) || named.clone().any(|it| it.linearizable);
         let selected: Vec<Fact> = self.get::<Vec<Fact>>(Kind::Facts, facts).iter().filter(is_read).cloned().collect();
         (!selected.is_empty()).then(|| self.data.number(Kind::Facts, &selected))
     }
 
     fn record(&self, history: u32, facts: u32) -> u32 {
         let mut next = self.get::<Past>(Kind::History, history).clone();
-        self.get::<Vec<Fact>>(Kind::Facts, facts).iter().for_each(|fact| next.record(fact, &self.code));
+        for fact in self.get::<Vec<Fact>>(Kind::Facts, facts) {
+            next.stray_return(fact).inspect(|client| self.usage.add_stray_return(self.members[*client].0));
+            next.record(fact, &self.code);
+        }
         self.data.number(Kind::History, &next)
+    }
+
+    fn history_failure(&self, history: u32) -> Option<Breakdown> {
+        self.get::<Past>(Kind::History, history).failure(&self.code)
+    }
+
+    fn oversights(&self) -> Vec<Oversight> {
+        self.usage.stray_returns()
+    }
+
+    fn unused(&self, is_timed: bool) -> Vec<Oversight> {
+        self.usage.unused(&self.code, is_timed)
     }
 
     fn linearization(&self, history: u32) -> Option<Linearization> {
@@ -361,11 +395,11 @@ impl Behaviour for Dynamic {
     }
 
     fn judge(&self, condition: usize, view: View<'_>) -> Option<Evidence> {
-        self.reader(condition).judge(&self.code, &self.data, view, None)
+        self.reader(condition).judge(&self.data, view, None)
     }
 
     fn judge_step(&self, condition: usize, before: View<'_>, after: View<'_>) -> Option<Evidence> {
-        self.reader(condition).judge(&self.code, &self.data, after, Some(before))
+        self.reader(condition).judge(&self.data, after, Some(before))
     }
 
     fn measure_step(&self, _: usize, _: &StepView<'_>) -> f64 {

@@ -1,7 +1,11 @@
 //! A condition of a dynamic protocol.
 //!
 //! A condition that got whole states would be called for nearly every global state, and its calls would take fifty
-//! times as long as the search. So it gets only the fields that it declares, and each distinct scene once.
+//! times as long as the search. So it gets only the fields that it declares, and a call is reused for all scenes that
+//! agree in what it has read.
+
+use std::cell::OnceCell;
+use std::sync::Arc;
 
 use smallvec::SmallVec;
 use stateright::actor::Envelope;
@@ -10,25 +14,63 @@ use super::history::{Past, or_fail};
 use crate::behaviour::data::Data;
 use crate::behaviour::{ConditionInfo, Kind, NodeView, Reads, View};
 use crate::dynamic::description::Condition;
-use crate::dynamic::memo::{Failure, Memo, Memoised};
+use crate::dynamic::memo::{Memo, Memoised};
+use crate::dynamic::read_tree::{Part, Place, ReadTree};
 use crate::dynamic::{Term, name};
+use crate::refusal::Breakdown;
+use crate::store::memo::PairMemo;
+use crate::store::table::Table;
 use crate::store::{Interner, cast};
 use crate::system::{Evidence, PropertyKind};
 
-/// A scene in numbers: a reading for each node, the history, and the messages in flight, as far as they are read.
-type Scene = SmallVec<[u32; 12]>;
+/// The number of a field that a record lacks, and of the end of the messages.
+const ABSENT: u32 = u32::MAX;
+
+type Numbers = SmallVec<[u32; 12]>;
 
 pub(super) struct Reader {
     pub(super) condition: Condition,
-    readings: Interner<Term>,
-    of_nodes: Memo<NodeView, u32>,
-    findings: Memo<(Scene, Option<Scene>), Option<String>>,
+    code: Arc<Memoised>,
+    fields: Vec<&'static str>,
+    history_fields: Vec<&'static str>,
+    tree: Arc<ReadTree>,
+    /// Of a node: whether it is up, the value of each field, and then that on the disk.
+    readings: Interner<Box<[u32]>>,
+    /// By the state and the storage of a node, each plus 1: its reading.
+    of_nodes: PairMemo,
+    /// By history: the value of each field, and then the whole.
+    of_histories: Table<Box<[u32]>>,
+    /// By message: its value with both ends.
+    of_messages: Table<u32>,
+    /// By the readings of all nodes at both ends of a step. One look-up is faster than a path in the tree.
+    findings: Memo<(Numbers, Numbers), Option<String>>,
+}
+
+/// What a condition can read of one state, as the numbers of its tree. Each is looked up when it is needed.
+struct Scene<'a> {
+    reader: &'a Reader,
+    data: &'a Data,
+    view: View<'a>,
+    /// Ascending.
+    in_flight: OnceCell<Numbers>,
 }
 
 impl Reader {
-    pub(super) fn new(condition: &Condition) -> Self {
-        let (readings, of_nodes, findings) = Default::default();
-        Self { condition: condition.clone(), readings, of_nodes, findings }
+    pub(super) fn new(condition: &Condition, code: &Arc<Memoised>) -> Self {
+        let history = code.code.description().0.history.iter().flat_map(Term::fields);
+        let (readings, of_nodes, of_histories, of_messages, findings) = Default::default();
+        Self {
+            condition: condition.clone(),
+            code: Arc::clone(code),
+            fields: condition.reads.iter().flatten().map(|field| name(field)).collect(),
+            history_fields: history.map(|(field, _)| *field).collect(),
+            tree: code.read_tree(&condition.name),
+            readings,
+            of_nodes,
+            of_histories,
+            of_messages,
+            findings,
+        }
     }
 
     pub(super) fn info(&self) -> ConditionInfo {
@@ -41,75 +83,197 @@ impl Reader {
         ConditionInfo { reads, of_steps: it.kind == Some(PropertyKind::AlwaysStep) }
     }
 
-    /// The number of what it reads of a node. The fields of a node that is down are those on its disk.
+    fn numbers<'a>(&'a self, record: Option<&'a Term>, fields: &'a [&str]) -> impl Iterator<Item = u32> + 'a {
+        fields.iter().map(move |field| record.and_then(|it| it.get(field)).map_or(ABSENT, |it| self.tree.number(it)))
+    }
+
+    /// The number of what it can read of a node. The fields of a node that is down are those on its disk.
     pub(super) fn read(&self, data: &Data, view: NodeView) -> u32 {
         let state = view.state.map(|state| cast::<Term>(data.get(Kind::State, state)));
         let disk = view.storage.map(|storage| cast::<Term>(data.get(Kind::Storage, storage)));
-        let cut = |record: Option<&Term>| {
-            let is_read = |(field, _): &&(&str, Term)| self.condition.reads.iter().flatten().any(|read| read == field);
-            Term::record(record.map_or(&[][..], Term::fields).iter().filter(is_read).cloned())
-        };
-        let reading = [("up", Term::Bool(state.is_some())), ("fields", cut(state.or(disk)))].into_iter();
-        self.readings.intern(Term::record(reading.chain(self.condition.reads_disk.then(|| ("disk", cut(disk))))))
+        let on_disk = self.numbers(disk, if self.condition.reads_disk { &self.fields } else { &[] });
+        let up = std::iter::once(u32::from(state.is_some()));
+        self.readings.intern(up.chain(self.numbers(state.or(disk), &self.fields)).chain(on_disk).collect())
     }
 
-    pub(super) fn judge(
-        &self,
-        code: &Memoised,
-        data: &Data,
-        now: View<'_>,
-        before: Option<View<'_>>,
-    ) -> Option<Evidence> {
-        if let (View::History(history), true) = (now, self.condition.linearizable) {
-            return cast::<Past>(data.get(Kind::History, history)).unexplained(code).map(Evidence::new);
-        }
-        let scenes = (self.scene(data, now), before.map(|before| self.scene(data, before)));
-        // As for other conditions on steps, a step that changes nothing that it reads is not evaluated.
-        if Some(&scenes.0) == scenes.1.as_ref() {
-            return None;
-        }
-        let found = self.findings.get(scenes, &|(now, before)| {
-            let term = |scene| self.term(data, code.code.description().node_count(), scene);
-            code.judge(name(&self.condition.name), term(now)?, before.as_ref().map(term).transpose()?)
-        });
+    pub(super) fn judge(&self, data: &Data, now: View<'_>, before: Option<View<'_>>) -> Option<Evidence> {
+        let evaluate = || {
+            let scene = |view| Scene { reader: self, data, view, in_flight: OnceCell::new() };
+            match before.map(scene) {
+                Some(before) => self.evaluate_step(&scene(now), &before),
+                None => self.evaluate(&scene(now), None),
+            }
+        };
+        let found = match (now, before) {
+            (View::History(history), _) if self.condition.linearizable => {
+                Ok(cast::<Past>(data.get(Kind::History, history)).unexplained(&self.code))
+            }
+            (View::Readings(now), None) => self.findings.get((now.into(), Numbers::new()), &|_| evaluate()),
+            (View::Readings(now), Some(View::Readings(before))) => {
+                self.findings.get((now.into(), before.into()), &|_| evaluate())
+            }
+            _ => evaluate(),
+        };
         or_fail(found).map(Evidence::new)
     }
 
-    fn scene(&self, data: &Data, view: View<'_>) -> Scene {
-        let it = &self.condition;
-        match view {
-            View::History(history) => it.reads_history.then_some(history).into_iter().collect(),
-            View::Readings(readings) => readings.into(),
-            View::World(world) => {
-                let read = |node: &NodeView| or_fail(self.of_nodes.get(*node, &|node| Ok(self.read(data, *node))));
-                let mut scene: Scene = world.nodes.iter().filter(|_| it.reads.is_some()).map(read).collect();
-                scene.extend(it.reads_history.then_some(world.history));
-                scene.extend(world.in_flight.iter().copied().filter(|_| it.reads_in_flight));
-                scene
+    fn evaluate_step(&self, now: &Scene<'_>, before: &Scene<'_>) -> Result<Option<String>, Breakdown> {
+        now.check_history()?;
+        if !self.code.code.description().0.reports_reads {
+            let parts = now.parts();
+            if parts.iter().all(|part| now.number(*part) == before.number(*part)) {
+                return Ok(None);
             }
+        } else if !matches!(now.view, View::World(_)) {
+            // The search skips the steps that leave the declared fields alone. These calls stand for them, and fail if
+            // the condition would read another field there.
+            self.evaluate(before, Some(before))?;
+            self.evaluate(now, Some(now))?;
+        }
+        self.evaluate(now, Some(before))
+    }
+
+    fn evaluate(&self, now: &Scene<'_>, before: Option<&Scene<'_>>) -> Result<Option<String>, Breakdown> {
+        now.check_history()?;
+        let scene = |is_before: bool| before.filter(|_| is_before).unwrap_or(now);
+        let number_at = |place: Place| scene(place.is_before).number(place.part);
+        if let Some(found) = self.tree.get(number_at) {
+            return Ok(found);
+        }
+        let (found, paths) = self.code.judge(name(&self.condition.name), now.term(), before.map(Scene::term))?;
+        let places = |is_before, parts: Vec<Part>| parts.into_iter().map(move |part| Place { is_before, part });
+        let of_path = |path: &Term| {
+            let is_before = path[0] == Term::from("before");
+            Some(places(is_before, scene(is_before).parts_at(path)?))
+        };
+        let listed = paths.and_then(|paths| paths.iter().map(of_path).collect::<Option<Vec<_>>>());
+        let all =
+            || [(false, now)].into_iter().chain(before.map(|it| (true, it))).map(|(end, it)| places(end, it.parts()));
+        let read = listed.unwrap_or_else(|| all().collect()).into_iter().flatten().collect();
+        self.tree.insert(read, number_at, found.as_deref());
+        Ok(found)
+    }
+}
+
+impl Scene<'_> {
+    fn node_count(&self) -> usize {
+        self.reader.condition.reads.as_ref().map_or(0, |_| self.reader.code.code.description().node_count())
+    }
+
+    fn node(&self, node: usize) -> &[u32] {
+        let reading = match self.view {
+            View::Readings(readings) => readings[node],
+            View::World(world) => {
+                let view = world.nodes[node];
+                let [state, storage] = [view.state, view.storage].map(|number| number.map_or(0, |number| number + 1));
+                self.reader.of_nodes.get_or_compute(state, storage, || self.reader.read(self.data, view))
+            }
+            View::History(_) => unreachable!("a condition that reads nodes gets them"),
+        };
+        self.reader.readings.get(reading)
+    }
+
+    fn past(&self) -> Option<(u32, &Past)> {
+        let history = match self.view {
+            View::History(history) => history,
+            View::World(world) => world.history,
+            View::Readings(_) => return None,
+        };
+        self.reader.condition.reads_history.then(|| (history, cast(self.data.get(Kind::History, history))))
+    }
+
+    /// A history whose code has failed cannot be read.
+    fn check_history(&self) -> Result<(), Breakdown> {
+        self.past().and_then(|(_, past)| past.failure(&self.reader.code)).map_or(Ok(()), Err)
+    }
+
+    fn history(&self) -> &[u32] {
+        let (reader, Some((history, past))) = (self.reader, self.past()) else { return &[] };
+        reader.of_histories.get_or_set(history as usize, || {
+            let whole = past.own().map_or(ABSENT, |own| reader.tree.number(own));
+            reader.numbers(past.own(), &reader.history_fields).chain([whole]).collect()
+        })
+    }
+
+    fn in_flight(&self) -> &[u32] {
+        let number = |message: &u32| {
+            *self.reader.of_messages.get_or_set(*message as usize, || {
+                let Envelope { src, dst, msg } = cast::<Envelope<Term>>(self.data.get(Kind::Message, *message));
+                let [from, to] = [src, dst].map(|id| Term::Int(usize::from(*id) as i64));
+                self.reader.tree.number(&Term::record([("from", from), ("to", to), ("message", msg.clone())]))
+            })
+        };
+        let View::World(world) = self.view else { return &[] };
+        self.in_flight.get_or_init(|| {
+            let mut numbers: Numbers = world.in_flight.iter().map(number).collect();
+            numbers.sort_unstable();
+            numbers
+        })
+    }
+
+    fn number(&self, part: Part) -> u32 {
+        match part {
+            Part::Node { node, ix } => self.node(node.into())[ix as usize],
+            Part::History(ix) => self.history()[ix as usize],
+            Part::InFlight(ix) => self.in_flight().get(ix as usize).copied().unwrap_or(ABSENT),
         }
     }
 
-    fn term(&self, data: &Data, node_count: usize, scene: &Scene) -> Result<Term, Failure> {
-        let (it, mut numbers, mut parts) = (&self.condition, scene.iter().copied(), Vec::new());
-        if it.reads.is_some() {
-            let nodes = numbers.by_ref().take(node_count).map(|reading| self.readings.get(reading).clone());
-            parts.push(("nodes", Term::List(nodes.collect())));
-        }
-        if let Some(history) = it.reads_history.then(|| numbers.next()).flatten() {
-            parts.push(("history", cast::<Past>(data.get(Kind::History, history)).own.clone()?));
-        }
-        if it.reads_in_flight {
-            let message = |message| {
-                let Envelope { src, dst, msg } = cast::<Envelope<Term>>(data.get(Kind::Message, message));
-                let [from, to] = [src, dst].map(|id| Term::Int(usize::from(*id) as i64));
-                Term::record([("from", from), ("to", to), ("message", msg.clone())])
-            };
+    fn parts_in_flight(&self) -> impl Iterator<Item = Part> {
+        let count = if self.reader.condition.reads_in_flight { self.in_flight().len() as u32 + 1 } else { 0 };
+        (0..count).map(Part::InFlight)
+    }
+
+    /// Parts that decide the whole scene.
+    fn parts(&self) -> Vec<Part> {
+        let of_node = |node| (0..self.node(node).len() as u32).map(move |ix| Part::Node { node: node as u8, ix });
+        let history = (self.history().len() as u32).checked_sub(1).map(Part::History);
+        (0..self.node_count()).flat_map(of_node).chain(history).chain(self.parts_in_flight()).collect()
+    }
+
+    /// The parts at a path into the request. `None` for a path that names none.
+    fn parts_at(&self, path: &Term) -> Option<Vec<Part>> {
+        let text = |ix: usize| if let Term::Text(text) = &path[ix] { &**text } else { "" };
+        let Reader { fields, history_fields, condition, .. } = self.reader;
+        let ix = |fields: &[&str], at: usize| fields.iter().position(|field| *field == text(at));
+        let part = match (text(1), &path[2]) {
+            ("in_flight", Term::Null) => return Some(self.parts_in_flight().collect()),
+            ("history", _) if condition.reads_history => Part::History(ix(history_fields, 2)? as u32),
+            ("nodes", Term::Int(node)) if (0..self.node_count() as i64).contains(node) => {
+                let ix = match text(3) {
+                    "up" => 0,
+                    "fields" => 1 + ix(fields, 4)?,
+                    "disk" if condition.reads_disk => 1 + fields.len() + ix(fields, 4)?,
+                    _ => return None,
+                };
+                Part::Node { node: *node as u8, ix: ix as u32 }
+            }
+            _ => return None,
+        };
+        Some(vec![part])
+    }
+
+    fn term(&self) -> Term {
+        let Reader { condition, fields, tree, .. } = self.reader;
+        let record = |numbers: &[u32]| {
+            let present = fields.iter().zip(numbers).filter(|(_, number)| **number != ABSENT);
+            Term::record(present.map(|(field, number)| (*field, tree.value(*number).clone())))
+        };
+        let node = |node: usize| {
+            let reading = self.node(node);
+            let disk = condition.reads_disk.then(|| ("disk", record(&reading[1 + fields.len()..])));
+            Term::record(
+                [("up", Term::Bool(reading[0] == 1)), ("fields", record(&reading[1..]))].into_iter().chain(disk),
+            )
+        };
+        let in_flight = || {
             // The numbers of messages depend on threads.
-            let mut messages: Vec<Term> = numbers.map(message).collect();
+            let mut messages: Vec<Term> = self.in_flight().iter().map(|number| tree.value(*number).clone()).collect();
             messages.sort();
-            parts.push(("in_flight", Term::List(messages.into())));
-        }
-        Ok(Term::record(parts))
+            ("in_flight", Term::List(messages.into()))
+        };
+        let nodes = condition.reads.as_ref().map(|_| ("nodes", Term::List((0..self.node_count()).map(node).collect())));
+        let history = self.past().and_then(|(_, past)| Some(("history", past.own()?.clone())));
+        Term::record(nodes.into_iter().chain(history).chain(condition.reads_in_flight.then(in_flight)))
     }
 }

@@ -81,6 +81,7 @@ pub(crate) struct Conditions {
     pub(super) cards: Vec<PropertyCard>,
     /// The properties that the protocol excludes for this instance.
     pub(super) inapplicable: PropertySet,
+    /// The properties that read the history. The built-in one does if the code of the history can fail.
     pub(super) of_history: PropertySet,
     of_world: PropertySet,
     /// The distinct lists of what the conditions of the search read of a node.
@@ -135,6 +136,9 @@ impl Conditions {
             });
         }
         conditions.of_history = conditions.reading(Reads::History);
+        if outline.has_fallible_history {
+            conditions.of_history = conditions.of_history.with(conditions.cards.len());
+        }
         conditions.of_world = conditions.reading(Reads::World);
         let of_states = PropertySet::of(conditions.cards.len(), |ix| !outline.conditions[ix].of_steps);
         conditions.of_state_history = of_states.filter(|ix| outline.conditions[ix].reads == Reads::History);

@@ -145,15 +145,22 @@ impl Judge {
         [Some(property_ix), trigger].into_iter().flatten().find_map(|ix| self.panic_of(state, ix))
     }
 
-    /// The panic of a witness or an assumption in `state`.
+    /// The panic of the history, a witness or an assumption in `state`.
     pub(super) fn panic_elsewhere(&self, state: &[Word]) -> Option<Evidence> {
-        let (ix, breakdown) = self.breakdown_elsewhere(state)?;
-        Some(Evidence::new(format!("{} {}", self.conditions.name_of(ix), breakdown.predicate())))
+        let (name, breakdown) = self.breakdown_elsewhere(state)?;
+        Some(Evidence::new(format!("{name} {}", breakdown.predicate())))
     }
 
-    fn breakdown_elsewhere(&self, state: &[Word]) -> Option<(usize, Breakdown)> {
+    pub(super) fn breakdown_of_history(&self, state: &[Word]) -> Option<Breakdown> {
+        let breakdown = self.graphs().behaviour().history_failure(self.words.history_of(state));
+        breakdown.inspect(|breakdown| self.graphs().note_refusal(breakdown))
+    }
+
+    fn breakdown_elsewhere(&self, state: &[Word]) -> Option<(String, Breakdown)> {
         let mut others = (0..self.conditions.remembered.len()).filter(|ix| !self.conditions.is_claim(*ix));
-        others.find_map(|ix| Some((ix, self.panic_of(state, ix)?)))
+        let of_history = self.breakdown_of_history(state).map(|breakdown| ("the history".to_owned(), breakdown));
+        of_history
+            .or_else(|| others.find_map(|ix| self.panic_of(state, ix).map(|it| (self.conditions.name_of(ix), it))))
     }
 
     fn panic_of(&self, state: &[Word], condition_ix: usize) -> Option<Breakdown> {

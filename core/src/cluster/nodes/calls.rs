@@ -233,6 +233,7 @@ impl NodeGraphs {
                     });
                 }
                 Command::Save(_) | Command::Sync(_) => self.write(node, after, command),
+                Command::Record => {}
             }
         }
         if let Some(timers) = timers {

@@ -45,7 +45,7 @@ impl NodeGraphs {
         match (command, state.storage) {
             (Command::Save(saved), _) => {
                 if loses_power {
-                    state.unsynced = self.number_unsynced(&self.after_save(state, *saved));
+                    state.unsynced = self.number_unsynced(&self.after_save(node, state, *saved));
                 }
                 state.storage = Some(*saved);
             }
@@ -57,11 +57,11 @@ impl NodeGraphs {
     }
 
     /// Every combination of the values that the parts have had since their syncs, starting with `saved`.
-    fn after_save(&self, before: &NodeState, saved: u32) -> IndexSet<u32> {
+    fn after_save(&self, node: usize, before: &NodeState, saved: u32) -> IndexSet<u32> {
         let others = self.lists.unsynced(before).iter().copied().map(Some);
         let earlier: Vec<Option<u32>> = std::iter::once(before.storage).chain(others).collect();
         let mut storages = IndexSet::from([saved]);
-        for part in 0..self.behaviour.outline().storage_parts.len() {
+        for part in (0..self.behaviour.outline().storage_parts.len()).filter(|it| self.behaviour.has_part(node, *it)) {
             let versions: IndexSet<u32> =
                 earlier.iter().map(|from| self.behaviour.copy_part(part, *from, saved)).collect();
             let others = storages.clone();

@@ -11,6 +11,9 @@
 //!
 //! Otherwise the observer sees two steps: the interrupted one and the crash. The node's new state takes effect only when all of
 //! its saves are done, because it could not act on that state earlier.
+//!
+//! A handler that records facts itself, as one in Python does, has recorded all those before its first unfinished save.
+//! So a crash after a fact differs from one before the step, even if nothing is saved or sent.
 
 use super::NodeGraphs;
 use super::calls::{Act, CallResult, NodeCall};
@@ -30,6 +33,8 @@ struct Interruption {
     at_crash: NodeState,
     /// The messages that it has sent, in order.
     sent: Vec<u32>,
+    /// How many facts it has recorded.
+    recorded: usize,
     /// The crash: it may lose or tear a save.
     end: Crash,
 }
@@ -40,6 +45,8 @@ struct Part {
     /// The node with the saves and syncs of this part.
     stored: NodeState,
     sent: Vec<u32>,
+    /// How many facts are recorded.
+    recorded: usize,
     /// Whether no save is missing.
     has_saved_all: bool,
 }
@@ -54,32 +61,33 @@ fn parts(
     points: WithinSteps,
     write: impl Fn(&mut NodeState, &Command),
 ) -> Vec<Part> {
-    let mut runs: Vec<(NodeState, Sends)> = vec![(stored, Vec::new())];
+    let mut runs: Vec<(NodeState, Sends, usize)> = vec![(stored, Vec::new(), 0)];
     for command in commands {
-        let (stored, sends) = runs.last_mut().expect("there is one from the start");
+        let (stored, sends, recorded) = runs.last_mut().expect("there is one from the start");
+        *recorded += usize::from(*command == Command::Record);
         if let Command::Send { to, message } = command {
             sends.push((*to, *message));
         }
-        let mut written = *stored;
+        let (mut written, recorded) = (*stored, *recorded);
         write(&mut written, command);
         // Saving the stored value again has no effect. Neither has a sync without new writes.
         if written != *stored {
-            runs.push((written, Vec::new()));
+            runs.push((written, Vec::new(), recorded));
         }
     }
     let last = runs.len() - 1;
     let (mut parts, mut sent) = (Vec::new(), Vec::new());
-    for (ix, (stored, sends)) in runs.into_iter().enumerate() {
+    for (ix, (stored, sends, recorded)) in runs.into_iter().enumerate() {
         let chosen = match points {
             WithinSteps::Never => Vec::new(),
             WithinSteps::Saves => vec![sends.iter().map(|(_, message)| *message).collect()],
             WithinSteps::Messages => choices(&sends),
         };
         for chosen in chosen {
-            let is_nothing = ix == 0 && chosen.is_empty();
+            let is_nothing = ix == 0 && chosen.is_empty() && recorded == 0;
             let is_everything = ix == last && chosen.len() == sends.len();
             if !is_nothing && !is_everything {
-                parts.push(Part { stored, sent: [&sent[..], &chosen].concat(), has_saved_all: ix == last });
+                parts.push(Part { stored, sent: [&sent[..], &chosen].concat(), recorded, has_saved_all: ix == last });
             }
         }
         sent.extend(sends.into_iter().map(|(_, message)| message));
@@ -124,7 +132,7 @@ impl NodeGraphs {
         let Act { after, commands } = self.handle(call);
         let mut interruptions = Vec::new();
         let write = |state: &mut NodeState, command: &Command| self.write(call.node, state, command);
-        for Part { stored, sent, has_saved_all } in parts(&commands, after, points, write) {
+        for Part { stored, sent, recorded, has_saved_all } in parts(&commands, after, points, write) {
             let life = if has_saved_all || !call.before.is_up() { after.life } else { call.before.life };
             let mut at_crash = NodeState { life, ..stored };
             self.note_save(call, &mut at_crash);
@@ -134,18 +142,19 @@ impl NodeGraphs {
                     down.unsynced != call.before.unsynced && !self.lists.unsynced(&down).is_empty();
                 // A crash before the step would do the same.
                 let is_nothing = sent.is_empty() && down.storage == call.before.storage && !has_other_unsynced;
-                if !is_nothing {
-                    interruptions.push(Interruption { at_crash, sent: sent.clone(), end });
+                if !is_nothing || recorded > 0 {
+                    interruptions.push(Interruption { at_crash, sent: sent.clone(), recorded, end });
                 }
             }
         }
         interruptions
     }
 
-    fn interrupt(&self, call: &NodeCall, Interruption { at_crash, sent, end }: Interruption) -> CallResult {
+    fn interrupt(&self, call: &NodeCall, Interruption { at_crash, sent, recorded, end }: Interruption) -> CallResult {
         let after = self.crashed(call.node, &at_crash, end.event());
         let outcome = CallResult { after, sent, facts: None, at_crash: Some(at_crash.view()) };
-        CallResult { facts: self.observe(call, &outcome), ..outcome }
+        let facts = self.behaviour.observe_interrupted(&self.step_views(call, &outcome), recorded);
+        CallResult { facts, ..outcome }
     }
 
     /// The outcome of each possible crash within a step.

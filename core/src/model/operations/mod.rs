@@ -122,6 +122,14 @@ fn returned<O, A>(calls: &[Call<O, A>]) -> usize {
 }
 
 impl<O: Datum, A: Datum> Operations<O, A> {
+    /// The same calls with other answers.
+    #[cfg(feature = "dynamic")]
+    pub(crate) fn with_answers(&self, replace: impl Fn(&A) -> A) -> Self {
+        let mut calls = self.clone();
+        calls.0.values_mut().flatten().flat_map(|call| &mut call.answer).for_each(|answer| *answer = replace(answer));
+        calls
+    }
+
     /// The calls of `client`, in its order.
     pub fn of(&self, client: Id) -> &[Call<O, A>] {
         self.0.get(&client).map_or(&[], Vec::as_slice)

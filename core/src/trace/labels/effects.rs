@@ -67,19 +67,23 @@ impl Ranking {
     }
 
     /// The effects of a step, the most important first.
-    pub(super) fn effects(&self, step: &Step, label: &dyn Fn(Labelled, &Value) -> String) -> Vec<Effect> {
+    pub(super) fn effects(&self, step: &Step, label: &dyn Fn(Labelled, &str, &Value) -> String) -> Vec<Effect> {
         let mut groups: IndexMap<_, Vec<&Change>> = IndexMap::new();
         for change in step.changes.iter().filter(|change| !matches!(change.part, Part::Up | Part::History)) {
             let timer = change.before.as_ref().or(change.after.as_ref()).filter(|_| change.part == Part::Timers);
             groups.entry((change.part, field(change), timer, change.after.is_none())).or_default().push(change);
         }
-        let mut effects: Vec<Effect> = groups.values().map(|changes| self.of_field(changes, label)).collect();
+        let own = |what, value: &Value| label(what, step.action.place().unwrap_or_default(), value);
+        let mut effects: Vec<Effect> = groups.values().map(|changes| self.of_field(changes, &own)).collect();
         for (verb, messages) in [("sends", &step.sent), ("loses", &step.lost)] {
-            let mut receivers: IndexMap<&Value, Vec<&str>> = IndexMap::new();
-            messages.iter().for_each(|one| receivers.entry(&one.message).or_default().push(&one.to));
-            for (message, to) in receivers {
-                let [text, full] = [label(Labelled::Message, message), whole(message)]
-                    .map(|message| format!("{verb} {message} to {}", to.join(", ")));
+            let mut receivers: IndexMap<(&Value, String), Vec<&str>> = IndexMap::new();
+            for one in messages {
+                let text = label(Labelled::Message, &one.to, &one.message);
+                receivers.entry((&one.message, text)).or_default().push(&one.to);
+            }
+            for ((message, text), to) in receivers {
+                let [text, full] =
+                    [text, whole(message)].map(|message| format!("{verb} {message} to {}", to.join(", ")));
                 effects.push(Effect {
                     text,
                     full,

@@ -23,6 +23,8 @@ use crate::trace::{Bounds, Change, Contrast, Part, Step, Trace, Written, contras
 pub struct Labels {
     /// The protocol's labels, by written value.
     own: FxHashMap<(Labelled, Value), String>,
+    /// Those that hold at one node, by its name too.
+    own_by_node: FxHashMap<(Labelled, String, Value), String>,
     abbreviations: Abbreviations,
     ranking: Ranking,
     /// By step: the note, and whether it is the protocol's.
@@ -179,6 +181,14 @@ impl Labels {
     fn learn(&mut self, labeller: Option<&dyn Labeller>) {
         let labels = labeller.into_iter().flat_map(Labeller::labels);
         self.own.extend(labels.map(|(what, value, label)| ((what, value.written()), label)));
+        let labels = labeller.into_iter().flat_map(Labeller::labels_by_node);
+        self.own_by_node.extend(labels.map(|(what, node, value, label)| ((what, node, value.written()), label)));
+    }
+
+    /// The label of a value that `node` handles.
+    fn label_at(&self, what: Labelled, node: &str, value: &Value) -> String {
+        let own = self.own_by_node.get(&(what, node.to_owned(), value.clone()));
+        own.cloned().unwrap_or_else(|| self.label(what, value))
     }
 
     fn label(&self, what: Labelled, value: &Value) -> String {
@@ -190,7 +200,7 @@ impl Labels {
     }
 
     fn ranked(&self, step: &Step) -> Vec<Effect> {
-        self.ranking.effects(step, &|what, value| self.label(what, value))
+        self.ranking.effects(step, &|what, node, value| self.label_at(what, node, value))
     }
 
     /// The effects of `step` that `other` does not have.
@@ -225,6 +235,12 @@ impl Labels {
         self.label(Labelled::Message, message)
     }
 
+    /// The label of a message to this node. Two roles may give one message different labels.
+    #[doc(hidden)]
+    pub fn message_to(&self, to: &str, message: &Value) -> String {
+        self.label_at(Labelled::Message, to, message)
+    }
+
     /// The note on the step with this index: what it does, and whether its message is a copy or late. It may be empty.
     pub fn note(&self, step_ix: usize) -> &str {
         self.notes.get(step_ix).map_or("", |(note, _)| note)
@@ -253,7 +269,8 @@ impl Labels {
 
     /// The action with labels in place of its values. It is for printing, and cannot be replayed.
     pub fn action(&self, action: &Action) -> Action {
-        let name = |what, value: &mut Value| *value = Value::Name(self.label(what, value));
+        let node = subject(action).map_or("", |(_, (_, to, _))| to);
+        let name = |what, value: &mut Value| *value = Value::Name(self.label_at(what, node, value));
         let mut labelled = action.clone();
         match &mut labelled {
             Action::Deliver { message, .. } | Action::Drop { message, .. } | Action::Duplicate { message, .. } => {
@@ -271,7 +288,7 @@ impl Labels {
             }
             Action::CrashWithin { step, sent, .. } => {
                 **step = self.action(step);
-                sent.iter_mut().for_each(|one| name(Labelled::Message, &mut one.message));
+                sent.iter_mut().for_each(|one| one.message = Value::Name(self.message_to(&one.to, &one.message)));
             }
             _ => {}
         }

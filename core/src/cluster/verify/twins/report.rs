@@ -175,7 +175,8 @@ fn effects(graphs: &NodeGraphs, response: &Response) -> Vec<Effect> {
         | Command::SetTimer { .. }
         | Command::Await { .. }
         | Command::CancelTimer(_)
-        | Command::Sync(_) => None,
+        | Command::Sync(_)
+        | Command::Record => None,
     };
     reaction.commands.iter().filter_map(effect).collect()
 }

@@ -1,0 +1,193 @@
+"""Finds the code of a model that no step has reached, after a search.
+
+It leaves out what is not meant to run: branches that a parameter or a deviation switches off, the methods that only
+such branches or properties use, and branches that end in `assert False`.
+"""
+
+from __future__ import annotations
+
+import ast
+
+from ._context import ModelError, context
+from ._history import kinds
+from ._probes import FUNCTIONS, blocks, has_docstring, numbers
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from typing import Any
+
+_PURE_CALLS = ("bool", "len", "max", "min", "range", "sorted")
+_IMPOSSIBLE = ("AssertionError", "NotImplementedError", "assert_never")
+_TAKING_METHODS = ("choose", "set_timer", "try_save")
+_EXITS = (ast.Break, ast.Continue, ast.Raise, ast.Return)
+_TEXT_CHARS = 100
+
+
+def unreached(reached: set[int], modules: list[dict[str, Any]], texts: dict[str, str]) -> list[dict[str, Any]]:
+    """The ranges of lines, in the order of the files. `reached` has the probes of all steps."""
+    wanted: set[str] = set()
+    files = [_File(module, texts[context.files[module["__file__"]]], reached, wanted) for module in modules]
+    mentioned = {name for file in files for node in ast.walk(file.tree) for name in _names(node)}
+    idle = [(file, method) for file in files for method in file.idle_methods]
+    while due := [it for it in idle if it[1].name in wanted or it[1].name not in mentioned]:
+        idle = [it for it in idle if it not in due]
+        for file, method in due:
+            file.report(method.body, method)
+    return [lines for file in files for lines in sorted(file.found, key=lambda lines: lines["line"])]
+
+
+def _names(node: Any) -> list[str]:
+    """The methods that a node of the tree may name. The name of a field counts only where a method is expected."""
+    if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
+        handlers = node.args[:1] if node.func.attr in _TAKING_METHODS else []
+        return [it.attr for it in (node.func, *handlers) if isinstance(it, ast.Attribute)]
+    name = node.value if isinstance(node, ast.Constant) else getattr(node, "attr", None)
+    owners = (*(ref._role for ref in context.nodes), *kinds.values())
+    return [name] if isinstance(name, str) and all(name not in owner._fields for owner in owners) else []
+
+
+def _is_impossible(statement: Any) -> bool:
+    if isinstance(statement, ast.Assert):
+        return isinstance(statement.test, ast.Constant) and not statement.test.value
+    value = statement.exc if isinstance(statement, ast.Raise) else getattr(statement, "value", None)
+    return getattr(getattr(value, "func", value), "id", None) in _IMPOSSIBLE
+
+
+class _File:
+    """A module of the model. `wanted` collects the names in the code that has run, or is reported."""
+
+    def __init__(self, module: dict[str, Any], text: str, reached: set[int], wanted: set[str]) -> None:
+        self.tree = ast.parse(text)
+        self.found: list[dict[str, Any]] = []
+        self.idle_methods: list[Any] = []
+        """The methods of roles that no step has entered."""
+        self._module, self._lines, self._reached, self._wanted = module, text.split("\n"), reached, wanted
+        self._locals: dict[int, set[str]] = {}
+        """By the identity of a node in a function: the variables of that function."""
+        self._outside(self.tree.body, "")
+
+    def _outside(self, body: list[Any], owner: str) -> None:
+        for statement in body:
+            if not isinstance(statement, FUNCTIONS):
+                for _, block in blocks(statement):
+                    self._outside(block, statement.name if isinstance(statement, ast.ClassDef) else owner)
+                continue
+            nodes = list(ast.walk(statement))
+            stored = {it.id for it in nodes if isinstance(it, ast.Name) and not isinstance(it.ctx, ast.Load)}
+            bound = {getattr(it, "arg", None) or getattr(it, "name", None) or "" for it in nodes[1:]}
+            self._locals.update(dict.fromkeys(map(id, nodes), stored | bound))
+            if self._is_entered(statement):
+                self._block(statement.body, statement)
+            elif self._is_method(owner, statement):
+                self.idle_methods.append(statement)
+
+    def _is_method(self, owner: str, function: Any) -> bool:
+        """Whether some node has this method."""
+        for role in {ref._role for ref in context.nodes}:
+            base = next((base for base in role.__mro__ if function.name in vars(base)), None)
+            if base and (base.__module__, base.__name__) == (self._module["__name__"], owner):
+                member = vars(base)[function.name]
+                code = getattr(getattr(member, "__wrapped__", member), "__code__", None)
+                # A class may define a method in both branches of an `if`.
+                first = min(it.lineno for it in (function, *function.decorator_list))
+                is_other = code is not None and not first <= code.co_firstlineno <= function.end_lineno
+                if not function.name.startswith("__") and not (is_other and not function.decorator_list):
+                    return True
+        return False
+
+    def _is_skipped(self, statement: Any) -> bool:
+        number = numbers.get((self._module["__file__"], statement.lineno, statement.col_offset))
+        return number is not None and number not in self._reached
+
+    def _is_entered(self, function: Any) -> bool:
+        return not self._is_skipped(function.body[len(function.body) > 1 and has_docstring(function.body)])
+
+    def _block(self, body: list[Any], header: Any) -> None:
+        """Goes through a block whose header has run."""
+        for index, statement in enumerate(body):
+            if self._is_skipped(statement):
+                self.report(body[index:], None if index else header)
+                return
+            self._want(statement, is_deep=False)
+            if not isinstance(statement, FUNCTIONS) or self._is_entered(statement):
+                for inner, block in self._enabled(statement):
+                    is_fixed = isinstance(statement, ast.Match) and self._constant(statement.subject)
+                    if not (is_fixed and self._is_skipped(block[0])):
+                        self._block(block, None if block is getattr(statement, "orelse", None) else inner)
+            if self._exits(statement):
+                return
+
+    def report(self, body: list[Any], header: Any) -> None:
+        """Adds the statements of a block from the first that has not run."""
+        while body and isinstance(body[0], ast.If) and self._truth(body[0].test) is False:
+            body, header = [*body[0].orelse, *body[1:]], None
+        if not body or _is_impossible(body[-1]):
+            return
+        for statement in body:
+            self._want(statement, is_deep=True)
+        start = header if isinstance(header, (*FUNCTIONS, ast.ExceptHandler)) else body[0]
+        shown = [start.lineno] if isinstance(header, FUNCTIONS) or header is None else []
+        shown = shown or sorted({getattr(header, "pattern", header).lineno, body[0].lineno})
+        text = " ".join(self._lines[line - 1].strip() for line in shown)
+        file, text = context.files[self._module["__file__"]], text[:_TEXT_CHARS] + "…" * (len(text) > _TEXT_CHARS)
+        self.found.append({"file": file, "line": start.lineno, "last_line": body[-1].end_lineno, "text": text})
+
+    def _enabled(self, statement: Any) -> Iterator[tuple[Any, list[Any]]]:
+        """The blocks of a statement that this instance has not switched off."""
+        test = getattr(statement, "test", None) or getattr(statement, "iter", None)
+        truth = self._truth(test) if test else None
+        for header, block in blocks(statement):
+            if block is getattr(statement, "body", None):
+                is_off = truth is False
+            elif isinstance(header, ast.match_case):
+                is_off = header.guard is not None and self._truth(header.guard) is False
+            else:
+                is_off = truth is True and isinstance(statement, ast.If | ast.While)
+            if not is_off:
+                yield header, block
+
+    def _exits(self, statement: Any) -> bool:
+        """Whether the next statement cannot run in this instance."""
+        if not isinstance(statement, ast.If):
+            return isinstance(statement, _EXITS)
+        truth = self._truth(statement.test)
+        branches = [statement.body] * (truth is not False) + [statement.orelse] * (truth is not True)
+        return all(any(map(self._exits, branch)) for branch in branches)
+
+    def _want(self, node: Any, *, is_deep: bool) -> None:
+        self._wanted.update(_names(node))
+        children = [it for it in ast.iter_child_nodes(node) if not isinstance(it, ast.stmt | ast.ExceptHandler)]
+        if isinstance(node, ast.IfExp):
+            truth = self._truth(node.test)
+            children = [node.test, *[node.body] * (truth is not False), *[node.orelse] * (truth is not True)]
+        elif isinstance(node, ast.BoolOp):
+            ends = [self._truth(value) is isinstance(node.op, ast.Or) for value in node.values]
+            children = [*node.values[: ends.index(True) + 1 if True in ends else None]]
+        elif is_deep and isinstance(node, ast.stmt):
+            children += [statement for _, block in self._enabled(node) for statement in block]
+        for child in children:
+            self._want(child, is_deep=is_deep)
+
+    def _truth(self, test: Any) -> bool | None:
+        """None if it depends on the state."""
+        if isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
+            truth = self._truth(test.operand)
+            return None if truth is None else not truth
+        if isinstance(test, ast.BoolOp):
+            truths, deciding = list(map(self._truth, test.values)), isinstance(test.op, ast.Or)
+            return deciding if deciding in truths else None if None in truths else not deciding
+        values = self._constant(test)
+        return bool(values[0]) if values else None
+
+    def _constant(self, expression: Any) -> list[Any]:
+        """The value of an expression over global names, which no step changes. Empty for any other."""
+        for node in ast.walk(expression):
+            is_variable = isinstance(node, ast.Name) and node.id in self._locals[id(expression)]
+            if is_variable or isinstance(node, ast.Call) and getattr(node.func, "id", "") not in _PURE_CALLS:
+                return []
+        try:
+            return [eval(compile(ast.Expression(expression), "<test>", "eval"), self._module)]
+        except (Exception, ModelError):
+            context.mistake = None
+            return []

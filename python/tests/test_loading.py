@@ -1,0 +1,125 @@
+"""Sources, the data of the top level, the limits of a process, and edits under the explorer."""
+
+import json
+import signal
+import subprocess
+import urllib.error
+import urllib.parse
+import urllib.request
+
+from support import Case
+
+BOX = """
+class Box(Node):
+    n = 0
+    def start(self): self.set_timer(self.put)
+    def put(self): self.n += {step}
+box = Box.one()
+@always
+def small(): assert box.n <= 1, "café"
+"""
+
+COUNTERS = """
+import dataclasses, json, pathlib, types
+def load(): return json.loads(pathlib.Path("config.json").read_text())
+{top}
+class Counter(Node):
+    n = 0
+    def start(self): self.set_timer(self.add)
+    def add(self):
+        self.n += 1
+        if self.n < 6: self.set_timer(self.add)
+counters = Counter.many(2)
+@always_step
+def avoids_the_sum(): assert sum(counter.n for counter in counters) != {forbidden}
+"""
+
+
+class Loading(Case):
+    def test_a_source_is_decoded_as_by_python(self):
+        text, path = "from quorate import *" + BOX.format(step=2), self.folder / "model.py"
+        for data in (
+            f"# coding: latin-1\n{text}".encode("latin-1"),
+            text.encode("utf-8-sig"),
+            text.replace("\n", "\r\n").encode(),
+        ):
+            with self.subTest(data[:30]):
+                path.write_bytes(data)
+                self.quorate("check model.py", 1, "after 1 step: café")
+        path.write_bytes(text.encode("latin-1"))
+        self.quorate("check model.py", 2, "save the file as UTF-8", "model.py:8")
+        path.write_bytes(b"# coding: nonsense\n")
+        self.quorate("check model.py", 2, "unknown encoding: nonsense", "model.py:1")
+
+    def test_a_checkpoint_notices_data_wherever_the_top_level_keeps_it(self):
+        for index, (top, forbidden) in enumerate(
+            (
+                ("@dataclasses.dataclass(slots=True)\nclass Config: sum: int\nCONFIG = Config(load())", "CONFIG.sum"),
+                ("class Config: sum = load()", "Config.sum"),
+                ("CONFIG = types.SimpleNamespace(sum=load())", "CONFIG.sum"),
+                ("forbidden = (lambda value: lambda: value)(load())", "forbidden()"),
+            )
+        ):
+            with self.subTest(top):
+                self.model(COUNTERS.format(top=top, forbidden=forbidden))
+                self.write("config.json", "99")
+                self.quorate(f"check model.py --checkpoint saved{index} --max-depth 8", 3)
+                self.write("config.json", "3")
+                resumed = self.start(f"check model.py --resume saved{index}", stdout=-1, stderr=-1)
+                printed = "".join(resumed.communicate())
+                self.assertRegex(printed, "violated after 3 steps|has changed|differ")
+                self.assertIn(resumed.returncode, (1, 2))
+
+    def test_the_limit_on_memory_covers_the_process_of_the_model(self):
+        eat = "rows = [[0] * 10**6 for _ in range(40)]; import select; select.select([], [], [], 5)"
+        self.model(f"class Server(Node):\n    def start(self): {eat}\nServer.one()")
+        self.quorate("check model.py --memory 50M", 2, "more than the limit on memory, 50 MiB", "model.py:3")
+        self.model(eat)
+        self.quorate("check model.py --memory 50M", 3, "more than the limit on memory")
+
+    def test_a_model_that_never_loads_ends_at_the_time_limit_and_on_a_signal(self):
+        self.model("import threading\nopen('loading', 'w').close()\nthreading.Event().wait()")
+        process = self.start("check model.py", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.wait_until((self.folder / "loading").exists)
+        process.send_signal(signal.SIGINT)
+        self.quorate("check model.py --time 1s", 3, "the limit on time was reached while it loaded")
+        self.assertEqual(process.wait(20), 130)
+
+    def test_auto_continues_with_other_searches_at_the_limit_on_memory(self):
+        self.model("""
+            class Die(Node):
+                face = 0
+                def start(self): self.choose(self.land, range(1, 12))
+                def land(self, face): self.face = face
+            class Box(Node):
+                n = 0
+            dice, box = Die.many(7), Box.one()
+            @always
+            def empty(): assert box.n == 0
+        """)
+        self.quorate("check model.py --memory 8M --threads 1", 0, "empty always holds, by the")
+
+    def test_the_explorer_checks_the_model_as_it_is_now(self):
+        self.model(BOX.format(step=1))
+        process = self.start("explore model.py --port 0", stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+        address = urllib.parse.urlsplit(process.stdout.readline().strip())
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+        def check():
+            body = json.dumps({"code": address.fragment.partition("@")[0]}).encode()
+            try:
+                with opener.open(f"http://{address.netloc}/api/checks?{address.query}", body, 60) as answer:
+                    number = json.load(answer)["check"]
+            except urllib.error.HTTPError as error:
+                with error:
+                    return error.read().decode()
+            with opener.open(f"http://{address.netloc}/api/checks/{number}", timeout=60) as events:
+                return json.loads(events.read().rpartition(b"data: ")[2])["verdicts"][0]["verdict"]
+
+        self.assertEqual(check(), "holds")
+        self.model(BOX.format(step=20))
+        self.assertEqual(check(), "violated")
+        self.model(BOX.format(step="("))
+        self.assertIn("was never closed", check())
+        self.model(BOX.format(step="+1 * 1"))
+        self.assertEqual(check(), "holds")
