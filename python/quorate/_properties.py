@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from types import FunctionType
 
-from ._context import PROPERTY, context, only_while_loading, refuse, suggestion
+from ._context import PROPERTY, context, only_while_loading, own_places, refuse, source_line, suggestion
 from ._history import Recorder, kinds
 from ._nodes import RETURN, Durable, Ref
 from ._reach import Reach, place
@@ -23,6 +23,9 @@ if TYPE_CHECKING:
     Value = TypeVar("Value")
 
 _FAIR_CLASSES = ("deliveries", "timers", "choices", "restarts")
+
+_SHOWN_MAX, _SHOWN_CHARS = 8, 80
+"""How many of the last values that a call has read are shown, and how much of each."""
 
 conditions: dict[str, Condition] = {}
 """Properties, assumptions and triggers, by name."""
@@ -84,17 +87,24 @@ class Condition:
         except AssertionError as failed:
             if self.is_witness:
                 raise
-            return str(failed) or f"an assertion of {name} fails"
+            line = "".join(f" ({source_line(*place)})" for place in own_places(failed)[-1:])
+            return str(failed) or f"an assertion of {name} fails{line}{self._values()}"
         if self.is_witness:
             if result and result is not True and type(result) is not str:
                 refuse(f"`{name}` returns a {type(result).__name__}; return True, False or a sentence")
             return (result if type(result) is str else f"{name}() is true") if result else None
         if result is False:
-            return f"{name}() is false"
+            return f"{name}() is false{self._values()}"
         if result is not True and (self.returns or result is not None):
             what = "None" if result is None else f"a {type(result).__name__}"
             refuse(f"`{name}` returns {what}; return True or False on every path, or use only `assert`")
         return None
+
+    def _values(self) -> str:
+        """For a claim without a message. A goal fails in most states, and its report is about a whole run."""
+        values = context.scene.described() if self.kind in ("always", "always-step", "no-deadlock") else []
+        values[:-_SHOWN_MAX] = ["…"] * (len(values) > _SHOWN_MAX)
+        return f", with {', '.join(values)}" if values else ""
 
 
 class Scene:
@@ -105,7 +115,21 @@ class Scene:
         self.is_step = "before" in request
         self._firsts: dict[tuple[Any, ...], Any] = {}
         """By each path into a scene that this run has read: the value if the scene lacks it."""
+        self._paths: dict[tuple[Any, ...], None] = {}
         self._is_incomplete = False
+
+    def described(self) -> list[str]:
+        """The fields that this run has read, as the model would write them, with their values."""
+        described = []
+        for end, *path in self._paths:
+            if path == ["in_flight"]:
+                continue
+            subject = "history" if path[0] == "history" else repr(context.nodes[path[1]])
+            subject = f"before({subject})" if end == "before" else subject
+            subject = f"saved({subject})" if path[2:-1] == ["disk"] else subject
+            value = repr(self._value(end, tuple(path), self._firsts[tuple(path)]))
+            described.append(f"{subject}.{path[-1]} = {value[:_SHOWN_CHARS]}{'…' * (len(value) > _SHOWN_CHARS)}")
+        return described
 
     def counts(self) -> bool:
         """False for a step that has changed nothing of what this run has read."""
@@ -121,7 +145,8 @@ class Scene:
     def get(self, end: str, path: tuple[Any, ...], first: Any = None) -> Any:
         """The encoded value at a path into the `scene`, or into the one `before` the step."""
         whole_path = (end, *path)
-        read[whole_path], self._firsts[path] = None, first
+        read[whole_path] = self._paths[whole_path] = None
+        self._firsts[path] = first
         whole = self.request[end]
         for key in path[:-1]:
             whole = whole[key]

@@ -8,7 +8,7 @@ import signal
 import sys
 
 from . import _steps
-from ._context import HANDLER, LOADING, OTHER, PROPERTY, ModelError, context, refuse
+from ._context import HANDLER, LOADING, OTHER, PROPERTY, ModelError, context, own_places, refuse, source_line
 from ._declare import chosen
 from ._history import comparable, kinds
 from ._load import Loader
@@ -118,7 +118,7 @@ class _Server:
         context.function = None
         try:
             if request.get("trace"):
-                self.trace(lambda frame: self.write({"at": self.place(frame.f_code.co_filename, frame.f_lineno)}))
+                self.trace(lambda frame: self.write({"at": source_line(frame.f_code.co_filename, frame.f_lineno)}))
             if request["op"] in ("describe", "unreached"):
                 return self.describe(request) if request["op"] == "describe" else self.unreached(request)
             reached.clear()
@@ -142,6 +142,7 @@ class _Server:
             refuse(f"this library has version {VERSION} of the protocol")
         chosen.update(params=request["params"], deviations=request["deviations"])
         self.loader, self.ticks_left = Loader(self.path, request["files"]), LOAD_TICKS
+        context.texts = self.loader.texts
         model, self.globals = self.loader.load()
         self.ticks_left = None
         if context.mistake:
@@ -215,11 +216,6 @@ class _Server:
 
         sys.settrace(tracer)
 
-    def place(self, path: str, line: int) -> str:
-        name = context.files[path]
-        lines = self.loader.texts.get(name, "").split("\n")
-        return f"{name}:{line}: {lines[line - 1].strip()}" if 0 < line <= len(lines) else f"{name}:{line}"
-
     def explain(self, error: BaseException) -> Json:
         """The answer, with the last line of the model that the exception has passed, or else the function's first."""
         if isinstance(error, MemoryError):
@@ -232,10 +228,7 @@ class _Server:
         if context.function is not None:
             code = parameters(context.function)[0].__code__
             places.append((code.co_filename, code.co_firstlineno))
-        trace = error.__traceback__
-        while trace:
-            places.append((trace.tb_frame.f_code.co_filename, trace.tb_lineno or 0))
-            trace = trace.tb_next
+        places += own_places(error)
         if isinstance(error, SyntaxError) and context.phase is LOADING:
             text = str(error.msg)
             places.append((error.filename or "", error.lineno or 0))
@@ -244,7 +237,7 @@ class _Server:
         if is_refusal and context.phase is not LOADING:
             place = {"file": context.files[own[-1][0]], "line": own[-1][1]} if own else {}
             return {"error": text, "refused": True, **place}
-        return {"error": f"{text} ({self.place(*own[-1])})" if own else text}
+        return {"error": f"{text} ({source_line(*own[-1])})" if own else text}
 
 
 def _first_order(_: int) -> int:

@@ -49,6 +49,13 @@ class Reads(Case):
                 verdicts = self.verdicts("check model.py", 1)
                 self.assertEqual((verdicts["never-falls"], verdicts["positive"]), ("violated", "violated"))
 
+    def test_a_failure_without_a_message_shows_its_line_and_what_it_has_read(self):
+        self.write("rules.py", "")
+        self.model(FALLING.format(read="reader"))
+        line = "(model.py:24: def positive(): assert read(server) > 0), with server.commit = 0"
+        values = "before(server).epoch = 0, server.commit = 0, before(server).commit = 5"
+        self.quorate("check model.py --keep-going", 1, line, values)
+
     def test_a_read_that_nothing_shows_is_refused_even_if_no_step_changes_the_rest(self):
         self.write("rules.py", "")
         self.model(FALLING.format(read="lambda node: int(('{0.com' + 'mit}'.lower()).format(node))"))

@@ -100,6 +100,18 @@ class Traps(Case):
         """
         self.handler(textwrap.dedent(body), HOLDS, "handlers-behave always holds")
 
+    def test_constants_with_caches_are_accepted(self):
+        top = """
+            import enum, functools, pathlib, typing
+            class Mode(enum.Flag): A, B = 1, 2
+            class Pair(typing.NamedTuple): a: int
+            @functools.cache
+            def double(n): return 2 * n
+            HERE, LOG, PAIR = pathlib.Path("a", "b"), logging.getLogger("model"), Pair(1)
+        """
+        body = "LOG.debug(str(HERE))\nself.value = double(PAIR.a), bool(~Mode.A)"
+        self.handler(body, HOLDS, "handlers-behave always holds", textwrap.dedent(top))
+
     def test_chance_and_clocks_are_refused(self):
         for test in ("coin() < 0", "random.SystemRandom().random() < 0", "uuid.uuid4() is None", "os.getpid() < 0"):
             self.handler(f"self.value = {test}", REFUSED, "random numbers")
