@@ -28,13 +28,31 @@ def unreached(reached: set[int], modules: list[dict[str, Any]], texts: dict[str,
     """The ranges of lines, in the order of the files. `reached` has the probes of all steps."""
     wanted: set[str] = set()
     files = [_File(module, texts[context.files[module["__file__"]]], reached, wanted) for module in modules]
-    mentioned = {name for file in files for node in ast.walk(file.tree) for name in _names(node)}
     idle = [(file, method) for file in files for method in file.idle_methods]
-    while due := [it for it in idle if it[1].name in wanted or it[1].name not in mentioned]:
+    excused = _used_elsewhere(files, idle)
+    while due := [it for it in idle if it[1].name in wanted or it[1] not in excused]:
         idle = [it for it in idle if it not in due]
         for file, method in due:
             file.report(method.body, method)
     return [lines for file in files for lines in sorted(file.found, key=lambda lines: lines["line"])]
+
+
+def _used_elsewhere(files: list[_File], idle: list[tuple[_File, Any]]) -> set[Any]:
+    """The idle methods that a property or a branch which is off may lead to. A property changes no field."""
+    in_idle = {node for file, method in idle for node in file.enabled_nodes(method, is_deep=True)}
+    pending = [node for file in files for node in ast.walk(file.tree) if node not in in_idle]
+    used: set[Any] = set()
+    while pending:
+        mentioned = {name for node in pending for name in _names(node)}
+        called = {name for node in pending if isinstance(node, ast.Call) or _is_on_self(node) for name in _names(node)}
+        found = {method for _, method in idle if method.name in (called if _changes(method) else mentioned)} - used
+        used |= found
+        pending = [node for method in found for node in ast.walk(method)]
+    return used
+
+
+def _changes(method: Any) -> bool:
+    return any(isinstance(it, ast.Attribute) and isinstance(it.ctx, ast.Store) for it in ast.walk(method))
 
 
 def _names(node: Any) -> list[str]:
@@ -45,6 +63,10 @@ def _names(node: Any) -> list[str]:
     name = node.value if isinstance(node, ast.Constant) else getattr(node, "attr", None)
     owners = (*(ref._role for ref in context.nodes), *kinds.values())
     return [name] if isinstance(name, str) and all(name not in owner._fields for owner in owners) else []
+
+
+def _is_on_self(node: Any) -> bool:
+    return isinstance(node, ast.Attribute) and getattr(node.value, "id", "") == "self"
 
 
 def _is_impossible(statement: Any) -> bool:
@@ -156,8 +178,14 @@ class _File:
         return all(any(map(self._exits, branch)) for branch in branches)
 
     def _want(self, node: Any, *, is_deep: bool) -> None:
-        self._wanted.update(_names(node))
-        children = [it for it in ast.iter_child_nodes(node) if not isinstance(it, ast.stmt | ast.ExceptHandler)]
+        self._wanted.update(name for inner in self.enabled_nodes(node, is_deep=is_deep) for name in _names(inner))
+
+    def enabled_nodes(self, node: Any, *, is_deep: bool) -> Iterator[Any]:
+        """A node and what it contains, without what is switched off. Only `is_deep` includes inner statements."""
+        yield node
+        children = [
+            it for it in ast.iter_child_nodes(node) if not isinstance(it, ast.stmt | ast.ExceptHandler | ast.match_case)
+        ]
         if isinstance(node, ast.IfExp):
             truth = self._truth(node.test)
             children = [node.test, *[node.body] * (truth is not False), *[node.orelse] * (truth is not True)]
@@ -167,7 +195,7 @@ class _File:
         elif is_deep and isinstance(node, ast.stmt):
             children += [statement for _, block in self._enabled(node) for statement in block]
         for child in children:
-            self._want(child, is_deep=is_deep)
+            yield from self.enabled_nodes(child, is_deep=is_deep)
 
     def _truth(self, test: Any) -> bool | None:
         """None if it depends on the state."""
