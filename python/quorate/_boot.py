@@ -29,18 +29,28 @@ def main():
     from importlib.machinery import ModuleSpec
 
     class Library:
+        """Finds the module `quorate.a.b` under the key `a/b` or `a/b/__init__`."""
+
+        def key(self, name):  # type: ignore[no-untyped-def]
+            parts = name.split(".")
+            keys = ["/".join(parts[1:]), "/".join(parts[1:] + ["__init__"])] if parts[0] == "quorate" else []
+            return next((key for key in keys if key in sources), None)
+
         def find_spec(self, name, path=None, target=None):  # type: ignore[no-untyped-def]
-            package, _, module = name.partition(".")
-            if package == "quorate" and (module or "__init__") in sources:
-                return ModuleSpec(name, self, is_package=not module)  # type: ignore[arg-type]
-            return None
+            key = self.key(name)  # type: ignore[no-untyped-call]
+            return key and ModuleSpec(name, self, is_package=key.endswith("__init__"))  # type: ignore[arg-type]
 
         def create_module(self, spec):  # type: ignore[no-untyped-def]
             return None
 
         def exec_module(self, module):  # type: ignore[no-untyped-def]
-            source = sources[module.__name__.partition(".")[2] or "__init__"]
-            exec(compile(source, "<" + module.__name__ + ">", "exec"), vars(module))
+            name = module.__name__
+            source, path = sources[self.key(name)], "<" + name + ">"  # type: ignore[no-untyped-call]
+            if name.startswith("quorate.stores"):
+                # The clients of the stores are coroutines, like those of a model.
+                sys.modules["quorate._load"].run_module(source, path, vars(module))
+            else:
+                exec(compile(source, path, "exec"), vars(module))
 
     sys.meta_path.insert(0, Library())
 

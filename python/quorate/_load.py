@@ -10,17 +10,29 @@ from importlib.util import decode_source
 from itertools import islice
 from types import ModuleType
 
-from . import _history, _order, _probes, _purity, _tasks
+from . import _environment, _history, _order, _probes, _purity
 from ._context import context, only_while_loading, refuse
 from ._declare import declared
+from ._frames import new_frame, plans, register
+from ._mentions import mentions, mistakes
 from ._nodes import Durable, prepare
 from ._properties import conditions
 from ._revision import revision
 from ._rewrite import compile_model
+from ._tasks.calls import note_use
+from ._values import note_constants
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
+
+
+def _next(items: Any) -> tuple[Any, ...]:
+    """The next item in a tuple, which is empty at the end."""
+    for item in items:
+        return (item,)
+    return ()
+
 
 _BUILTINS = {
     **vars(builtins),
@@ -29,9 +41,12 @@ _BUILTINS = {
     "id": _purity.model_id,
     "set": _order.Set,
     "sorted": _order.model_sorted,
-    "_quorate_async": _tasks.resumable,
-    "_quorate_enter": _tasks.enter,
-    "_quorate_locals": locals,
+    "_quorate_frame": new_frame,
+    "_quorate_is": isinstance,
+    "_quorate_iter": iter,
+    "_quorate_mistakes": mistakes,
+    "_quorate_next": _next,
+    "_quorate_used": note_use,
     "_quorate_ordered": _order.ordered,
     _probes.PROBE: _probes.reached.add,
 }
@@ -54,6 +69,25 @@ def _read(path: str) -> str:
 
 def _buffered(role: Any) -> list[str]:
     return [name for name, first in role._fields.items() if type(first) is Durable and first.is_buffered]
+
+
+def run_module(source: str, path: str, scope: dict[str, Any]) -> None:
+    """Runs a module of the model, or one of the library that has coroutines."""
+    scope["__builtins__"] = _BUILTINS
+    code = compile_model(source, path)
+    register(code, scope)
+    exec(code, scope)
+
+
+def _callers() -> list[str]:
+    """The roles that may await other nodes."""
+    spawns = mentions.uses("spawn")
+    if not (mentions.awaits_calls or spawns):
+        return []
+    owners = {name for plan in plans if plan.path in context.files for name in plan.name.split(".")}
+    nodes = [node for node in context.nodes if not node._role._is_store]
+    has_tasks = [spawns or any(base.__name__ in owners for base in node._role.__mro__) for node in nodes]
+    return list(dict.fromkeys(node._role_name for node, it in zip(nodes, has_tasks, strict=True) if it))
 
 
 class Loader:
@@ -91,8 +125,8 @@ class Loader:
         else:
             self.texts[name] = _read(path)
         self.modules.append(vars(module))
-        vars(module)["__builtins__"] = _BUILTINS
-        exec(compile_model(self.texts[name], path), vars(module))
+        mentions.scopes[path] = vars(module)
+        run_module(self.texts[name], path, vars(module))
 
     def load(self) -> tuple[dict[str, Any], _purity.Globals]:
         """Runs the model. Returns its description, and its global values."""
@@ -107,6 +141,7 @@ class Loader:
             refuse("the model has no nodes; add some with `Role.one()` or `Role.many(count)`")
         # The first pass finds the classes that first values may have, and the second sees what `prepare` has added.
         _purity.Globals(self.modules)
+        note_constants(list(mentions.scopes.values()))
         roles = list(dict.fromkeys(ref._role for ref in context.nodes))
         for kind in (*roles, *_history.kinds.values()):
             prepare(kind)
@@ -118,6 +153,7 @@ class Loader:
             card["buffered"] = sorted(fields)
         description = {
             **declared,
+            **_environment.describe(_callers()),
             **{key: kind._first for key, kind in _history.kinds.items()},
             "title": title.rstrip("."),
             "about": " ".join(about.split()),

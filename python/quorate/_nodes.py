@@ -2,26 +2,33 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from ._context import HANDLER, PROPERTY, context, emit, only_while_loading, refuse, suggestion
 from ._declare import declared
-from ._values import NodeId, Record, decode, encode_named
+from ._tasks.calls import Call
+from ._tasks.waits import RETURN as RETURN
+from ._tasks.waits import current_loop
+from ._values import NodeId, Opaque, Record, decode, encode, encode_named
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
-    from typing import Any, NoReturn, TypeVar
+    from typing import Any, ClassVar, TypeVar, overload
 
     Value = TypeVar("Value")
     Function = TypeVar("Function", bound=Callable[..., Any])
 
-RETURN = "Return"
-"""The message with the result of a call that is awaited."""
 SAVE_ENDS = (("done", True), ("failed", False), ("in-doubt", False), ("in-doubt", True))
 """How a save that can fail ends, and whether the value is stored."""
 _NOT_PLAIN = 0x04 | 0x08 | 0x20  # The flags of code with `*args`, `**kwargs` or `yield`.
 
 labels: dict[Any, str] = {}
 corruptions: dict[Any, Any] = {}
+background: set[Any] = set()
+"""The methods under `@task`."""
+actions: dict[Any, Action] = {}
+CHOICES_MAX = 16
 
 
 class Durable:
@@ -60,6 +67,41 @@ def corrupts(handler: Callable[..., Any]) -> Callable[[Function], Function]:
     return decorate
 
 
+def task(method: Function) -> Function:
+    """Marks an `async def` that runs from the start and after each restart, like `run` and beside it."""
+    background.add(method)
+    return method
+
+
+class Action:
+    def __init__(self, when: Callable[[Any], object] | None, times: int | None) -> None:
+        self.when, self.times = when, times
+
+
+if TYPE_CHECKING:
+
+    @overload
+    def action(method: Function, /) -> Function: ...
+
+    @overload
+    def action(*, when: Callable[[Any], object] = ..., times: int = ...) -> Callable[[Function], Function]: ...
+
+
+def action(method: Any = None, /, *, when: Any = None, times: int | None = None) -> Any:
+    """Marks a method without parameters that runs by itself, at any moment.
+
+    It runs only while `when(self)` is true, and at most `times` times between two restarts.
+    """
+    if method is None:
+        return partial(action, when=when, times=times)
+    if not hasattr(method, "__code__") or parameters(method)[1]:
+        refuse("an action is a method with no parameter but `self`; give options as `@action(when=..., times=...)`")
+    if when is not None and not callable(when) or times is not None and (type(times) is not int or times < 0):
+        refuse("`when` is a function of the node, `lambda self: ...`, and `times` a whole number from 0")
+    actions[method] = Action(when, times)
+    return method
+
+
 def message_name(method: str) -> str:
     return "".join(word[:1].upper() + word[1:] for word in method.split("_"))
 
@@ -76,8 +118,8 @@ def message(name: str, method: Any, args: tuple[Any, ...], named: dict[str, Any]
     """The call of a method as a value. Wrong arguments are an error here, at the line of the sender."""
     function, names = parameters(method)
     code = function.__code__
-    if code.co_flags & _NOT_PLAIN or code.co_posonlyargcount > 1 or hasattr(method, "_is_async"):
-        refuse(f"`{name}` cannot be a handler: it must be a plain `def` with named parameters")
+    if code.co_flags & _NOT_PLAIN or code.co_posonlyargcount > 1:
+        refuse(f"`{name}` cannot be a handler: it must have named parameters, and no `yield`")
     if len(args) >= code.co_argcount:
         refuse(f"`{name}` takes {code.co_argcount - 1} arguments after `self`, and gets {len(args)}")
     arguments = dict(zip(names, args, strict=False))
@@ -110,39 +152,47 @@ def prepare(kind: Any) -> None:
             context.function = method
             refuse(f"rename `{name}`: there is another message `{message_name(name)}`")
         kind._handlers[message_name(name)] = method
+    kind._actions = {name: actions[method] for name, method in kind._methods.items() if method in actions}
 
 
-class Unresolved:
-    """What only `await` turns into a value."""
+class local:  # noqa: N801
+    """A method of a store that runs in the caller, as in a client library. There its `self` is the reference."""
 
-    __slots__ = ()
+    def __init__(self, function: Any) -> None:
+        self.__wrapped__, self.__doc__ = function, function.__doc__
 
-    def _misused(self, *_: object) -> NoReturn:
-        refuse("this has no value without `await`, which only `async def run` and its helpers can use")
-
-    __bool__ = __eq__ = __ne__ = __hash__ = _misused
+    def __get__(self, instance: Any, owner: Any = None) -> Any:
+        return self if instance is None else partial(_call_local, instance, self.__wrapped__)
 
 
-class Sent(Unresolved):
-    """A message that was just sent."""
+def _call_local(instance: Any, function: Any, /, *args: Any, **named: Any) -> Any:
+    return function(instance, *args, **named)
 
-    __slots__ = ("fields", "to")
 
-    def __init__(self, to: Ref, fields: dict[str, Any]) -> None:
-        self.to, self.fields = to, fields
+def _call(to: Ref, name: str, /, *args: Any, **named: Any) -> Call:
+    if context.phase is not HANDLER:
+        refuse("only a handler can send a message; use the method `start` of a node")
+    return Call(to, name, message(name, to._role._methods[name], args, named))
+
+
+def _texts(options: list[dict[str, Any]]) -> set[str]:
+    """Options in a form that does not depend on how the checker has sorted them."""
+    return {repr([(name, encode(decode(fields[name]))) for name in sorted(fields)]) for fields in options}
 
 
 class Ref(NodeId):
     """A node, as others see it. Handlers send it messages, and properties read its fields."""
 
-    __slots__ = ("_name", "_role", "index")
+    __slots__ = ("_name", "_role", "_role_name", "index")
     _name: str
+    _role_name: str
     _role: Any
     index: int
     """Its place among the nodes of its role, from 0."""
 
-    def __init__(self, role: type[Node], index: int, name: str) -> None:
-        for slot, value in (("_id", len(context.nodes)), ("_role", role), ("index", index), ("_name", name)):
+    def __init__(self, role: type[Node], index: int, role_name: str, name: str) -> None:
+        slots = {"_id": len(context.nodes), "_role": role, "_role_name": role_name, "index": index, "_name": name}
+        for slot, value in slots.items():
             object.__setattr__(self, slot, value)
         context.nodes.append(self)
 
@@ -172,18 +222,13 @@ class Ref(NodeId):
         if context.phase is PROPERTY:
             return context.scene.attribute(self, self, name)
         if name in role._methods:
-            return lambda *args, **named: self._send(name, args, named)
+            return partial(_call, self, name)
+        if type(method := getattr(role, name, None)) is local:
+            return method.__get__(self)
         if name in role._fields or name == "up":
             refuse(f"only a property can read `{name}` of {self}; send it a message")
-        near = "" if name.startswith("_") else suggestion(name, role._methods)
+        near = "" if name.startswith("_") else role._unknown(name)
         raise AttributeError(f"{self} has no handler `{name}`{near}")
-
-    def _send(self, name: str, args: tuple[Any, ...], named: dict[str, Any]) -> Sent:
-        if context.phase is not HANDLER:
-            refuse("only a handler can send a message; use the method `start` of a node")
-        value = message(name, self._role._methods[name], args, named)
-        emit("send", self._id, value)
-        return Sent(self, *value.values())
 
 
 class Node(Record):
@@ -195,6 +240,15 @@ class Node(Record):
     sender: Ref
     """The sender of the message that is being handled. None at the start, in a timer and after a choice."""
 
+    _actions: ClassVar[dict[str, Action]]
+    _is_store: ClassVar[bool] = False
+    """Whether it is a server of the library. A call to one needs `await` or `send`."""
+    _is_connected: ClassVar[bool] = False
+    """Whether it has a connection with each node that is no store."""
+    _is_pool: ClassVar[bool] = False
+    _blocking: ClassVar[tuple[str, ...]] = ()
+    """The handlers that are meant to hold their answer back."""
+
     def __init_subclass__(cls) -> None:
         only_while_loading("a role")
         super().__init_subclass__()
@@ -204,7 +258,7 @@ class Node(Record):
             if (
                 name in ("me", "sender", "up", "index")
                 or name in cls._fields
-                and (hasattr(Node, name) or name == "run")
+                and (hasattr(Node, name) and name != "peers" or name == "run")
             ):
                 refuse(f"rename `{name}` in `{cls.__name__}`: every node has that name already")
 
@@ -218,19 +272,39 @@ class Node(Record):
         refuse("use `self.me`, not `self`")
 
     @classmethod
-    def one(cls, *, name: str | None = None) -> Ref:
-        """Adds one node of this role. Its name is that of the class, in lower case."""
-        return cls.many(1, name=name)[0]
+    def _unknown(cls, name: str) -> str:
+        """The end of the message about a handler that does not exist."""
+        return suggestion(name, [*cls._methods, *(it for it in dir(cls) if type(getattr(cls, it)) is local)])
+
+    @property
+    def peers(self) -> list[Ref]:
+        """The other nodes of this role."""
+        return [node for node in context.nodes if node._role_name == self.me._role_name and node is not self.me]
 
     @classmethod
-    def many(cls, count: int, symmetric: bool = False, *, name: str | None = None) -> list[Ref]:
+    def one(cls, *, name: str | None = None, **firsts: Any) -> Ref:
+        """Adds one node of this role. Its name is that of the class, in lower case. `firsts` are values for fields."""
+        return cls.many(1, name=name, **firsts)[0]
+
+    @classmethod
+    def many(cls, count: int, symmetric: bool = False, *, name: str | None = None, **firsts: Any) -> list[Ref]:
         """Adds nodes of this role. If they are `symmetric`, `--reduce symmetry` may exchange them."""
         only_while_loading("adding nodes")
         role = name or cls.__name__.lower()
         if any(other["name"] == role for other in declared["roles"]):
             refuse(f"the role `{role}` has its nodes already; give these another with `name=`")
         declared["roles"].append({"name": role, "count": count, "symmetric": bool(symmetric)})
-        return [Ref(cls, index, role if count == 1 else f"{role}{index}") for index in range(count)]
+        kind = cls._with_firsts(firsts) if firsts else cls
+        return [Ref(kind, index, role, role if count == 1 else f"{role}{index}") for index in range(count)]
+
+    @classmethod
+    def _with_firsts(cls, firsts: dict[str, Any]) -> type[Node]:
+        for name, value in firsts.items():
+            if name not in cls._fields:
+                refuse(f"`{cls.__name__}` has no field `{name}`{suggestion(name, cls._fields)}")
+            if type(old := cls._fields[name]) is Durable:
+                firsts[name] = Durable(value, old.is_buffered)
+        return type(cls.__name__, (cls,), {**firsts, "__module__": cls.__module__})
 
     def start(self) -> None:
         """Runs at the start, and after each restart. `async def run` comes after it."""
@@ -274,11 +348,24 @@ class Node(Record):
         emit("cancel_timer", self._own_call(handler, args))
 
     def choose(self, handler: Callable[[Value], Any], options: Iterable[Value]) -> None:
-        """In a later step, runs `handler` with one of the options. Each is explored."""
+        """In a later step, runs `handler` with one of the options. Each is explored.
+
+        A choice with the same handler and the same options as an open one is that choice.
+        """
         calls = [self._own_call(handler, (option,)) for option in options]
         if not calls:
             refuse("a choice needs at least one option")
-        emit("choose", handler.__name__, sorted(calls, key=repr))
+        choices, shown = current_loop().choices, [fields for call in calls for fields in call.values()]
+        keys = [handler.__name__, *(f"{handler.__name__} {number}" for number in range(2, CHOICES_MAX + 1))]
+        if any(_texts(choices[key].json["#set"]) == _texts(shown) for key in keys if key in choices):
+            return
+        key = next((key for key in keys if key not in choices), None)
+        if key is None:
+            refuse(f"more than {CHOICES_MAX} choices of `{handler.__name__}` are open; use `@action` or `await choose`")
+        choices[key] = Opaque({"#set": sorted(shown, key=repr)})
+        if key != keys[0]:
+            calls = [{tag: {**fields, "~key": key} for tag in call} for call, fields in zip(calls, shown, strict=True)]
+        emit("choose", key, sorted(calls, key=repr))
 
     def note(self, text: str) -> None:
         """Describes this step in reports."""

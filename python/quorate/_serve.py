@@ -140,7 +140,7 @@ class _Server:
     def describe(self, request: Json) -> Json:
         if request["version"] != VERSION:
             refuse(f"this library has version {VERSION} of the protocol")
-        chosen.update(params=request["params"], deviations=request["deviations"])
+        chosen.update(params=request["params"], deviations=request["deviations"], network=request.get("network"))
         self.loader, self.ticks_left = Loader(self.path, request["files"]), LOAD_TICKS
         context.texts = self.loader.texts
         model, self.globals = self.loader.load()

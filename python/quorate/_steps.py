@@ -1,88 +1,219 @@
-"""The steps of nodes, and how reports show their events."""
+"""The steps of nodes."""
 
 from __future__ import annotations
 
-from . import _tasks
 from ._context import context, emit, refuse
-from ._history import kinds
-from ._nodes import RETURN, SAVE_ENDS, corruptions, deliver, labels, parameters
-from ._values import decode, encode_named, fields_of, restore
+from ._environment import NOTICE, check_duration, settings
+from ._frames import Resumable, loose
+from ._labels import arguments_of, label
+from ._mentions import is_expected
+from ._nodes import RETURN, SAVE_ENDS, Node, actions, background, corruptions, message_name
+from ._tasks.calls import answer, kept, reply_to, tentative
+from ._tasks.heap import Reader, Writer
+from ._tasks.loop import Loop, choice_key
+from ._tasks.task import key_of
+from ._tasks.waits import Wait, running
+from ._values import Seen, encode, encode_named, fields_of, has_mutable_part, members, restore
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Iterator
     from typing import Any
 
     Json = dict[str, Any]
+
+__all__ = ["corrupt", "label", "step"]
+
+TASKS = "~tasks"
+"""The field of a state with all that the node holds besides its own fields."""
 
 
 def step(request: Json) -> Json:
     op, me = request["op"], context.nodes[request["node"]]
     state = request.get("state") or request.get("disk") or {}
-    node, waiting, value = restore(me._role, state), state.get("_run"), request.get("value", {})
+    if op == "tick" and me._role.on_tick is Node.on_tick:
+        return {"state": state, "effects": []}
+    running.node = node = restore(me._role, state)
     object.__setattr__(node, "me", me)
     object.__setattr__(node, "sender", context.nodes[request["from"]] if op == "message" else None)
-    seen: set[int] = set()
-    context.effects = []
-    _tasks.unawaited.clear()
-    if op in ("start", "tick"):
-        context.function = handler = node.start if op == "start" else node.on_tick
-        handler()
-        if op == "start" and "run" in node._methods:
-            waiting = _tasks.begin(node, seen)
-    elif "end" in value.get(RETURN, ()):
-        outcome, is_stored = SAVE_ENDS[value[RETURN]["end"]]
-        if is_stored:
-            emit("save", value[RETURN]["disk"])
-        context.function = node._handlers[value[RETURN]["call"]]
-        context.function(node, outcome)
-    elif RETURN in value:
-        waiting = _tasks.proceed(node, waiting, value[RETURN], seen)
+    context.effects, running.task, running.reply = [], None, None
+    for of_last_step in (loose, tentative, kept):
+        of_last_step.clear()
+    running.loop = loop = Reader(node, state[TASKS]).read() if TASKS in state else Loop()
+    agenda = _Agenda(node, loop, is_start=op == "start")
+    if op == "start":
+        _start(node, loop, request.get("restarts", 0))
+    elif op == "tick":
+        context.function = node.on_tick
+        node.on_tick()
     else:
-        result = deliver(node, value)
-        ((tag, arguments),) = value.items()
-        if "await" in arguments and not _tasks.unawaited:
-            answer = {"await": arguments["await"], "call": tag, **encode_named({"value": result})}
-            emit("send", request["from"], {RETURN: answer})
-    if _tasks.unawaited:
-        refuse("a call of an `async def` or of `choose` lacks its `await`, which only `run` and its helpers can use")
+        _handle(node, loop, op, request["value"], agenda)
+    if loop.calls.held:
+        loop.calls.transmit("0", loop.restarts)
+    agenda.update()
     if op == "tick" and context.effects:
-        refuse("`on_tick` may only change fields")
-    fields = fields_of(node, seen)
-    if op != "start" and waiting != state.get("_run") and all(effect[0] != "note" for effect in context.effects):
-        # Without a note, a report would show that `_run` has changed.
-        changed = [name for name, value in fields.items() if value != state[name]]
-        emit("note", ", ".join(f"{name} {decode(state[name])!r} -> {decode(fields[name])!r}" for name in changed))
-    return {"state": {**fields, "_run": waiting} if waiting else fields, "effects": context.effects}
+        refuse("`on_tick` may only change fields that no `until` and no guard reads; use `sleep` or a timer")
+    return {"state": _state(node, loop), "effects": _effects()}
 
 
-def _arguments(fields: Json) -> Json:
-    return {name: decode(value) for name, value in fields.items() if name != "await"}
+def _start(node: Any, loop: Loop, restarts: int) -> None:
+    loop.restarts, context.function = restarts, node.start
+    node.start()
+    for name, method in node._methods.items():
+        if name == "run" or method in background:
+            context.function = method
+            work = method(node)
+            if not isinstance(work, Resumable):
+                refuse(f"`{name}` must be an `async def`; use `start` for plain code")
+            loop.add(work, name, None)
+    if len(loop.tasks) == 1:
+        loop.run(*loop.ordered())
+
+
+def _handle(node: Any, loop: Loop, op: str, value: Json, agenda: _Agenda) -> None:
+    ((tag, fields),) = value.items()
+    if tag == RETURN and op == "message":
+        loop.on_answer(node.sender, fields)
+    elif tag == RETURN and "end" in fields:
+        outcome, is_stored = SAVE_ENDS[fields["end"]]
+        if is_stored:
+            emit("save", fields["disk"])
+        context.function = method = node._handlers[fields["call"]]
+        _finish(loop, method, method(node, outcome), None)
+    elif tag == RETURN or "~task" in fields:
+        agenda.taken = choice_key(key_of(fields)) if op == "choice" else None
+        loop.on_event(tag, fields)
+    elif op == "message" and value == NOTICE and settings.is_connected(node.me, node.sender):
+        loop.on_disconnect(node.sender)
+        if tag in node._handlers:
+            _call(node, loop, op, tag, fields)
+    else:
+        name = node._handlers[tag].__name__
+        if op == "choice":
+            loop.choices.pop(fields.get("~key", name), None)
+        elif "~action" in fields:
+            agenda.enabled.discard(name := fields["~action"])
+            if actions[node._methods[name]].times is not None:
+                loop.action_counts[name] = loop.action_counts.get(name, 0) + 1
+        _call(node, loop, op, tag, fields)
+
+
+def _call(node: Any, loop: Loop, op: str, tag: str, fields: Json) -> None:
+    context.function = method = node._handlers[tag]
+    arguments, running.reply = arguments_of(fields), reply_to(node.sender, tag, fields)
+    copies = [] if op == "message" else list(_copies_of_state(node, arguments))
+    try:
+        result = method(node, **arguments)
+    except Exception as error:
+        if running.reply is None or not is_expected(error):
+            raise
+        return answer(running.reply, error=error)
+    for name, copy, first in copies:
+        if encode(copy) != first and not any(part is copy for part in _parts(node)):
+            refuse(f"`{name}` is a copy, so its change is lost; pass a key or an index, or use `await choose(...)`")
+    _finish(loop, method, result, running.reply)
+
+
+def _finish(loop: Loop, method: Any, result: Any, reply: Any) -> None:
+    """A handler that returns something to await goes on as a task."""
+    if isinstance(result, Resumable) or reply and isinstance(result, Wait):
+        task = loop.add(result, method.__name__, running.node.sender)
+        task.reply = reply
+        loop.run(task)
+    else:
+        answer(reply, result)
+
+
+def _parts(value: Any) -> Iterator[Any]:
+    for _, part in members(value):
+        yield part
+        yield from _parts(part)
+
+
+def _copies_of_state(node: Any, arguments: Json) -> Iterator[tuple[str, Any, Any]]:
+    """The mutable parts of the arguments of a timer or an option that equal a part of a field, with their values."""
+    for name, argument in arguments.items():
+        if has_mutable_part(argument):
+            of_state = [part for part in _parts(node) if has_mutable_part(part) and part]
+            for copy in (argument, *_parts(argument)):
+                if any(type(part) is type(copy) and encode(part) == encode(copy) for part in of_state):
+                    yield name, copy, encode(copy)
+
+
+class _Agenda:
+    """The choices and the timers that follow from the state of a node. A step must emit their changes."""
+
+    def __init__(self, node: Any, loop: Loop, is_start: bool) -> None:
+        self.node, self.loop = node, loop
+        self.offers = loop.offers()
+        self.taken: str | None = None
+        """The key of the choice that this step closes."""
+        self.awaited = {task.key: loop.awaited(task) for task in loop.tasks.values() if task.deadlines}
+        self.enabled = set() if is_start else self._enabled()
+        """The actions whose timers are set."""
+
+    def _enabled(self) -> set[str]:
+        enabled, counts = set(), self.loop.action_counts
+        for name, action in self.node._actions.items():
+            is_running = any(task.name == name for task in self.loop.tasks.values())
+            if not is_running and (action.times is None or counts.get(name, 0) < action.times):
+                context.function = self.node._methods[name]
+                enabled.update([name] if action.when is None or action.when(self.node) else [])
+        return enabled
+
+    def update(self) -> None:
+        function, offers, enabled = context.function, self.loop.offers(), self._enabled()
+        context.function = function
+        for key in sorted({*self.offers, *offers}):
+            old, new = [] if key == self.taken else self.offers.get(key, []), offers.get(key, [])
+            if [(id(task), id(it)) for task, it in old] != [(id(task), id(it)) for task, it in new]:
+                options = [[task.event("Resume")] if it is None else it.options(task) for task, it in new]
+                emit("choose", key, sorted((option for some in options for option in some), key=repr))
+        for name in sorted(enabled ^ self.enabled):
+            emit("set_timer" if name in enabled else "cancel_timer", {message_name(name): {"~action": name}})
+        if settings.has_timeouts:
+            for task in self.loop.ordered():
+                self._update_timeouts(task)
+
+    def _update_timeouts(self, task: Any) -> None:
+        """Tells the checker whose answers a timeout waits for, when a wait begins. It then knows what is a fault."""
+        if task.deadlines:
+            new, old = self.loop.awaited(task), self.awaited.get(task.key)
+            known = {id(it) for it, _ in old or ()}
+            is_same = old is None if new is None else all(id(it) in known for it, _ in new)
+            peers = sorted({peer._id for _, some in new or () for peer in some})
+            for depth, (_, has_expired) in enumerate(task.deadlines):
+                timer = task.event("Timeout", depth)
+                is_new = any(effect[:2] == ["set_timer", timer] for effect in context.effects)
+                if not has_expired and (peers if is_new else not is_same):
+                    emit("await", timer, peers)
+
+
+def _state(node: Any, loop: Loop) -> Json:
+    """Encodes the node. Whatever had to be awaited, and is not in the result, is lost."""
+    seen = Seen()
+    state, writer = fields_of(node, seen), Writer(node, seen)
+    tasks = writer.loop(loop)
+    for value, place in list(loose.values()):
+        if not writer.holds(value):
+            value.dropped(place)
+        elif id(value) in tentative:
+            tentative[id(value)].clear()
+    return {**state, TASKS: tasks} if tasks else state
+
+
+def _effects() -> list[list[Any]]:
+    effects = [effect for effect in context.effects if effect]
+    for effect in effects:
+        for ms in effect[2:] if effect[0] == "set_timer" else ():
+            check_duration(ms)
+    return effects
 
 
 def corrupt(request: Json) -> Json:
     ((tag, fields),) = request["value"].items()
     context.function = function = corruptions.get(context.nodes[request["node"]]._role._handlers.get(tag))
-    changes = [encode_named(change) for change in function(**_arguments(fields))] if function else []
+    changes = [encode_named(change) for change in function(**arguments_of(fields))] if function else []
     if not all(change.keys() <= fields.keys() for change in changes):
         refuse("a corruption may change only the arguments of the message")
     return {"messages": sorted(({tag: {**fields, **change}} for change in changes), key=repr)}
-
-
-def label(request: Json) -> Json:
-    ((tag, fields),) = request["value"].items()
-    if tag == RETURN and "end" in fields:
-        outcome, is_stored = SAVE_ENDS[fields["end"]]
-        return {"label": f"save {outcome}, {'stored' if is_stored else 'not stored'}"}
-    arguments = _arguments(fields)
-    own = [context.nodes[request["node"]]._role] if "node" in request else [kinds["object"]]
-    owners = [ref._role for ref in context.nodes] if tag == RETURN else own
-    name = fields.get("call") if tag == RETURN else tag
-    method = next((owner._handlers[name] for owner in owners if name in owner._handlers), None)
-    if method is None:
-        return {"label": f"choose {arguments['value']!r}"}
-    if tag == RETURN:
-        return {"label": f"{method.__name__} returns" + ("" if fields["value"] is None else f" {arguments['value']!r}")}
-    if method in labels:
-        return {"label": labels[method].format(**arguments)}
-    names = dict.fromkeys([*(name for name in parameters(method)[1] if name in arguments), *arguments])
-    return {"label": f"{method.__name__}({', '.join(f'{name}={arguments[name]!r}' for name in names)})"}

@@ -2,18 +2,33 @@
 
 from __future__ import annotations
 
+import builtins
+import sys
+from types import BuiltinFunctionType, CellType, FunctionType, ModuleType
+
 from ._context import context, refuse, suggestion
+from ._frames import Awaitable, code_numbers, codes
 from ._order import Dict, FrozenSet, Set, items_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, ClassVar, NoReturn
+    from collections.abc import Iterable
+    from typing import Any, ClassVar, NoReturn, TypeVar
+
+    Class = TypeVar("Class", bound=type)
 
 _SCALARS = frozenset([type(None), bool, int, str])
 """Most fields are these. They are copied without a call."""
 
 classes: dict[str, Any] = {}
 """The model's enums, dataclasses and named tuples, by name."""
+known_classes: dict[str, Any] = {}
+"""The library's, which nodes in other languages know by name."""
+constants: list[tuple[str, Any]] = []
+"""The model's global objects that are compared by identity, each with the name of its variable."""
+constant_numbers: dict[int, int] = {}
+"""The places in `constants`, by identity."""
+_names: dict[Any, str | None] = {}
 
 
 class NodeId:
@@ -23,13 +38,127 @@ class NodeId:
     _id: int
 
 
+class Opaque:
+    """JSON that is kept as it is, and that reports do not show."""
+
+    def __init__(self, json: Any) -> None:
+        self.json = json
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Opaque) and _same(self.json, other.json)
+
+    def __hash__(self) -> int:
+        return 0
+
+    def __repr__(self) -> str:
+        return "..."
+
+
+def _same(one: Any, other: Any) -> bool:
+    """Equality of JSON, in which true is not 1."""
+    if type(one) is not type(other) or one != other:
+        return False
+    keys = one if type(one) is dict else range(len(one)) if type(one) is list else ()
+    return all(_same(one[key], other[key]) for key in keys)
+
+
+class Handle:
+    """An object of which a field shows only some attributes. The rest is kept with the tasks of the node."""
+
+    _SHOWN: tuple[str, ...] = ("is_done",)
+
+
+class Seen(set):  # type: ignore[type-arg]
+    """The identities of the mutable parts of a node's fields."""
+
+    def __init__(self) -> None:
+        self.handles: list[Handle] = []
+
+
+def known(kind: Class) -> Class:
+    """Gives an exception or a value class of the library its plain name in messages."""
+    known_classes[kind.__name__] = kind
+    return kind
+
+
+def name_of(value: Any) -> str | None:
+    """The name under which each process finds a class, a function or a module."""
+    if isinstance(value, ModuleType):
+        return f"{value.__name__}:"
+    if isinstance(value, type) and value in _names:
+        return _names[value]
+    name = f"{value.__module__}:{value.__qualname__}"
+    found = name if value.__module__ and find(name) is value else None
+    return _names.setdefault(value, found) if isinstance(value, type) else found
+
+
+def find(name: str) -> Any:
+    module, _, path = name.partition(":")
+    if module.startswith("quorate."):
+        __import__(module)
+    found: Any = sys.modules.get(module)
+    for part in filter(None, path.split(".")):
+        found = getattr(found, part, None)
+    return found
+
+
+def is_plain_class(kind: type) -> bool:
+    """Whether all that its instances hold is in their `__dict__`."""
+    return kind.__basicsize__ <= Opaque.__basicsize__ and kind.__dictoffset__ != 0 and not kind.__itemsize__
+
+
+def members(value: Any) -> Iterable[tuple[Any, Any]]:
+    """The parts of a value in a field, each with its index, key or attribute. Keys and the items of sets are none."""
+    kind = type(value)
+    if kind in _SCALARS or isinstance(value, NodeId | Opaque | type) or id(value) in constant_numbers:
+        return ()
+    if isinstance(value, list | tuple):
+        return enumerate(value)
+    if isinstance(value, dict):
+        return dict.items(value)
+    if hasattr(kind, "__dataclass_fields__"):
+        return [(name, getattr(value, name)) for name in kind.__dataclass_fields__]
+    return vars(value).items() if isinstance(value, Record) or is_plain_class(kind) and not is_value_class(kind) else ()
+
+
+def has_mutable_part(value: Any) -> bool:
+    kind = type(value)
+    if kind in _SCALARS or isinstance(value, NodeId) or id(value) in constant_numbers or hasattr(kind, "__members__"):
+        return False
+    if isinstance(value, tuple | frozenset) or getattr(getattr(kind, "__dataclass_params__", None), "frozen", False):
+        return any(has_mutable_part(part) for _, part in members(value))
+    return True
+
+
+def note_constants(modules: list[dict[str, Any]]) -> None:
+    """Finds the global objects of which a copy would not be equal."""
+    pending = [item for module in modules for item in module.items() if not item[0].startswith("__")]
+    visited = set()
+    for name, value in pending:
+        kind: Any = type(value)
+        if id(value) in visited or isinstance(value, NodeId | ModuleType | FunctionType | BuiltinFunctionType):
+            continue
+        visited.add(id(value))
+        if getattr(kind, "_is_of_one_node", False):
+            refuse(f"`{name}` is for the tasks of one node; make it a field of the role")
+        if isinstance(value, type):
+            if not issubclass(value, Record) and any(value.__module__ == it["__name__"] for it in modules):
+                pending += [item for item in vars(value).items() if not item[0].startswith("_")]
+            continue
+        if isinstance(value, list | tuple | dict) or is_value_class(kind):
+            pending += [(name, part) for _, part in members(value)]
+        elif kind.__eq__ is object.__eq__ and value is not None:
+            constant_numbers[id(value)] = len(constants)
+            constants.append((name, value))
+
+
 def is_value_class(kind: type) -> bool:
     is_named_tuple = issubclass(kind, tuple) and hasattr(kind, "_fields")
     return is_named_tuple or hasattr(kind, "__dataclass_fields__") or hasattr(kind, "__members__")
 
 
 def encode(value: Any, seen: set[int] | None = None) -> Any:
-    """`seen` has the mutable parts of the state so far. After decoding, a shared one would be two."""
+    """For a state, `seen` has its mutable parts so far. After decoding, a shared one would be two."""
     kind = type(value)
     if value is None or kind is str or kind is bool:
         return value
@@ -40,16 +169,70 @@ def encode(value: Any, seen: set[int] | None = None) -> Any:
     if kind is tuple:
         return {"#tuple": [encode(item, seen) for item in value]}
     if kind is FrozenSet or kind is frozenset:
-        return {"#frozenset": sorted([encode(item, seen) for item in items_of(value)], key=repr)}
-    if seen is not None and kind.__hash__ is None:
+        return {"#frozenset": sorted([_encode_key(item, seen) for item in items_of(value)], key=repr)}
+    if seen is not None and kind.__hash__ is None and kind is not Opaque:
         _own(value, seen)
     if kind is list:
         return [encode(item, seen) for item in value]
     if kind is Set or kind is set:
-        return {"#set": sorted([encode(item, seen) for item in items_of(value)], key=repr)}
+        return {"#set": sorted([_encode_key(item, seen) for item in items_of(value)], key=repr)}
     if kind is Dict or kind is dict:
-        return {"#map": sorted([[encode(key, seen), encode(item, seen)] for key, item in dict.items(value)], key=repr)}
-    return _encode_instance(value, seen)
+        entries = [[_encode_key(key, seen), encode(item, seen)] for key, item in dict.items(value)]
+        return {"#map": sorted(entries, key=repr)}
+    return _encode_instance(value, seen) if is_value_class(kind) else _encode_object(value, seen)
+
+
+def _encode_key(key: Any, seen: set[int] | None) -> Any:
+    kind: Any = type(key)
+    if kind.__hash__ is object.__hash__ and is_plain_class(kind) and id(key) not in constant_numbers:
+        refuse(f"a {kind.__name__} is compared by identity, so it cannot be a key or in a set; use a list")
+    return encode(key, seen)
+
+
+def _encode_object(value: Any, seen: set[int] | None) -> Any:
+    """Keys that begin with `~` say how to make the object again. Reports do not show them."""
+    kind = type(value)
+    if kind is Opaque:
+        return {"~opaque": value.json}
+    if id(value) in constant_numbers:
+        number = constant_numbers[id(value)]
+        return {constants[number][0]: {"~constant": number}}
+    if isinstance(value, type | FunctionType | BuiltinFunctionType) and (name := name_of(value)):
+        return {value.__name__: {"~name": name}}
+    if kind is FunctionType and seen is None and id(value.__code__) in code_numbers:
+        cells = [encode(cell.cell_contents) for cell in value.__closure__ or ()]
+        defaults = encode((value.__defaults__, value.__kwdefaults__))
+        return {"Function": {"~code": code_numbers[id(value.__code__)], "~cells": cells, "~defaults": defaults}}
+    if isinstance(value, BaseException):
+        return {kind.__name__: {"~error": encode_error(value)}}
+    if isinstance(value, Awaitable) and not (isinstance(value, Handle) and isinstance(seen, Seen)):
+        refuse("this has no value without `await`; add it. A task can be in a field that is not durable")
+    if isinstance(value, Record) or not is_plain_class(kind) or not (name := name_of(kind)):
+        _unsupported(value)
+    if seen is not None and kind.__hash__ is not None:
+        _own(value, seen)
+    fields = vars(value)
+    if isinstance(value, Handle) and isinstance(seen, Seen):
+        seen.handles.append(value)
+        fields = {name: getattr(value, name) for name in value._SHOWN}
+    return {kind.__name__.lstrip("_"): {**encode_named(fields, seen), "~class": name}}
+
+
+def encode_error(error: BaseException) -> dict[str, Any]:
+    kind = type(error)
+    encoded: dict[str, Any] = {"name": kind.__name__, "args": [encode(it) for it in error.args]}
+    if kind not in (known_classes.get(kind.__name__), vars(builtins).get(kind.__name__)):
+        encoded["~class"] = name_of(kind) or refuse(f"define the exception `{kind.__name__}` at the top level")
+    return {**encoded, "fields": encode_named(vars(error))} if vars(error) else encoded
+
+
+def decode_error(encoded: dict[str, Any]) -> BaseException:
+    name = encoded["name"]
+    kind = find(encoded["~class"]) if "~class" in encoded else known_classes.get(name) or vars(builtins)[name]
+    error: BaseException = kind.__new__(kind)
+    error.args = tuple(map(decode, encoded["args"]))
+    vars(error).update({name: decode(item) for name, item in encoded.get("fields", {}).items()})
+    return error
 
 
 def _own(value: Any, seen: set[int]) -> None:
@@ -60,9 +243,7 @@ def _own(value: Any, seen: set[int]) -> None:
 
 def _encode_instance(value: Any, seen: set[int] | None) -> Any:
     kind = type(value)
-    if not is_value_class(kind):
-        _unsupported(value)
-    if classes.get(kind.__name__) is not kind:
+    if (classes.get(kind.__name__) or known_classes.get(kind.__name__)) is not kind:
         refuse(f"define or import `{kind.__name__}` at the top level, and give no other class that name")
     if hasattr(kind, "__members__"):
         return {f"{kind.__name__}.{value.name}": {}} if value.name in kind.__members__ else _unsupported(value)
@@ -81,7 +262,7 @@ def _unsupported(value: Any) -> NoReturn:
         refuse("`self` cannot be in a state or a message; use `self.me`")
     refuse(
         f"a {type(value).__name__} cannot be in a state or a message; use None, bool, int, str, tuple, list, set, "
-        "dict, a node, an enum, a dataclass or a named tuple"
+        "dict, a node, an enum, or an instance of a top-level class"
     )
 
 
@@ -106,12 +287,31 @@ def decode(value: Any) -> Any:
         unordered = Dict([(decode(key), decode(item)) for key, item in items])
         unordered.origin = id(value)
         return unordered
-    return _decode_instance(tag, items)
+    if tag == "~opaque":
+        return Opaque(items)
+    return _decode_object(items) if any(key[0] == "~" for key in items) else _decode_instance(tag, items)
+
+
+def _decode_object(items: dict[str, Any]) -> Any:
+    if "~constant" in items:
+        return constants[items["~constant"]][1]
+    if "~name" in items:
+        return find(items["~name"])
+    if "~error" in items:
+        return decode_error(items["~error"])
+    if "~code" in items:
+        code, scope = codes[items["~code"]]
+        function = FunctionType(code, scope, closure=tuple(CellType(decode(it)) for it in items["~cells"]))
+        function.__defaults__, function.__kwdefaults__ = decode(items["~defaults"])
+        return function
+    instance = object.__new__(find(items["~class"]))
+    vars(instance).update({name: decode(item) for name, item in items.items() if name != "~class"})
+    return instance
 
 
 def _decode_instance(tag: str, items: dict[str, Any]) -> Any:
     name, _, member = tag.partition(".")
-    kind = classes[name]
+    kind = classes.get(name) or known_classes[name]
     if member:
         return kind[member]
     if issubclass(kind, tuple):
@@ -133,7 +333,7 @@ class Record:
     """The model's public methods."""
 
     def __init_subclass__(cls) -> None:
-        own = [base for base in reversed(cls.__mro__[:-1]) if not base.__module__.startswith("quorate.")]
+        own = [base for base in reversed(cls.__mro__[:-1]) if not base.__module__.startswith("quorate._")]
         members = {name: value for base in own for name, value in vars(base).items()}
         for name in ("__init__", "__setattr__", "__slots__"):
             if name in members:

@@ -1,153 +1,142 @@
-"""`async def` as the library runs it. The oracle is the same source as a real coroutine."""
+"""`async def` through JSON at each `await`. The oracle is the same source as a real coroutine."""
 
+import contextlib
 import json
 import os
 import random
 import sys
 import textwrap
+import types
 import unittest
+import warnings
 
+from programs import PRELUDE, WRITTEN, Generator
 from support import PYTHON
 
 sys.path.insert(0, str(PYTHON))
 
-from quorate import _load, _order, _tasks  # noqa: E402
-from quorate._context import HANDLER, LOADING, context  # noqa: E402
+from quorate import _frames, _load, _order, _values, asynccontextmanager  # noqa: E402
+from quorate._context import ModelError  # noqa: E402
 from quorate._rewrite import compile_model  # noqa: E402
+from quorate._tasks.heap import Reader, Writer  # noqa: E402
 from quorate._values import decode, encode  # noqa: E402
 
 PROGRAMS = int(os.environ.get("QUORATE_TEST_PROGRAMS", 60))
 STEPS_MAX = 60
+NODE = object()
 
 
-def expression(dice, helpers):
-    """It has one await at most where a value is pending."""
-    name, number = dice.choice("abc"), dice.randrange(3)
-    wait = dice.choice([f"await choose({number}, {name})", *(f"await self.{it}({name}, key=b)" for it in helpers)])
-    forms = [name, f"self.log.count({name})", wait, f"(not {wait})", f"({name} - {wait})", f"max({name}, {wait})"]
-    forms += [f"({name} and {wait})", f"({wait} or await choose(0, 2))", f"({wait} if {name} else await choose(1, 2))"]
-    return dice.choice([*forms, f"({name} if {wait} else 5)", f"await choose({wait}, 1)", f"PAIR[({wait}) % 2]"])
+def written(value):
+    writer = Writer(NODE, _values.Seen())
+    state = {"value": writer.value(value)}
+    writer.resolve_weak()
+    return json.dumps({**state, "shared": {"#map": writer.shared}}, sort_keys=True)
 
 
-def block(dice, helpers, depth, is_in_loop=False):
-    def inner(is_loop=is_in_loop):
-        return textwrap.indent(block(dice, helpers, depth - 1, is_loop), "    ")
+class Program:
+    """A module with the prelude, in which one `main` after the other is defined."""
 
-    lines = []
-    for _ in range(dice.randint(1, 3)):
-        name, value = dice.choice("abc"), expression(dice, helpers)
-        simple = [f"{name} = {value}", f"{name} += {value}", f"self.log.append({name})", f"self.last = {value}"]
-        jumps = [f"return {value}", "raise ValueError", *(["break", "continue"] if is_in_loop else [])]
-        kind = dice.randrange(9 if depth else 4)
-        if kind < 3:
-            lines.append(dice.choice(simple))
-        elif kind == 3:
-            lines.append(f"if {name} == 1: {dice.choice(jumps)}")
-        elif kind == 4:
-            lines.append(f"if {value}:\n{inner()}\nelse:\n{inner()}")
-        elif kind == 5:
-            lines.append(f"while (c := await choose(0, 1)):\n{inner(True)}\nelse:\n{inner()}")
-        elif kind < 8:
-            items = dice.choice(["PAIR", "[a, a]", "range(b % 3)", "reversed(PAIR)", "await choose((), (1, 0))"])
-            lines.append(f"for {name} in {items}:\n{inner(True)}\nelse:\n{inner()}")
-        else:
-            lines.append(f"try:\n{inner()}\nexcept ValueError:\n    self.log.append(-1)")
-    return "\n".join(lines)
+    def __init__(self, is_lowered):
+        self.is_lowered, self.entries = is_lowered, []
+        name = f"program_{is_lowered}_{id(self)}"
+        sys.modules[name] = module = types.ModuleType(name)
+        self.scope = vars(module)
+        manager = asynccontextmanager if is_lowered else contextlib.asynccontextmanager
+        self.scope.update(Suspension=_frames.Suspension, asynccontextmanager=manager, ENTRIES=self.entries)
+        self.define("def log(*values): ENTRIES.append(repr(values))\n" + PRELUDE)
 
+    def define(self, source):
+        if not self.is_lowered:
+            with warnings.catch_warnings():
+                warnings.simplefilter("ignore")  # Newer versions warn of a `return` in `finally`.
+                return exec(source, self.scope)
+        for plan in _frames.plans:
+            plan.name = ""
+        _load.run_module(source, "program.py", self.scope)
+        _values.note_constants([{"__name__": "", "MISSING": self.scope.get("MISSING")}])
 
-def program(dice):
-    inner, middle, outer = (
-        textwrap.indent(block(dice, helpers, 2), " " * 8) for helpers in ([], ["inner"], ["inner", "middle"])
-    )
-    end = "        self.log.append((a, b, c))\n        return b"
-    return (
-        "PAIR = [2, 1]\nclass Role:\n"
-        f"    async def inner(self, a, *, key):\n        b, c = key, 0\n{inner}\n{end}\n"
-        f"    async def middle(self, c, key=0):\n        a, b = 1, key\n{middle}\n{end}\n"
-        f"    async def run(self):\n        a, b, c = 0, 1, 2\n{outer}\n{end}\n"
-    )
+    def resume(self, coroutine, value, error):
+        """Returns the coroutine for the next step, and what it awaits or a tuple with its result."""
+        if not self.is_lowered:
+            try:
+                return coroutine, coroutine.throw(error) if error else coroutine.send(value)
+            except StopIteration as stop:
+                return None, (stop.value,)
+        result = coroutine.resume(value, error)
+        state = json.loads(written(coroutine))
+        return Reader(NODE, state).value(state["value"]), result
 
-
-class RealChoice:
-    def __init__(self, *options):
-        self.options = options
-
-    def __await__(self):
-        return (yield self.options)
-
-
-def new_node(module):
-    node = module["Role"]()
-    node.log, node.last, node.sender, node._methods = [], None, None, {"run": None}
-    return node
-
-
-def run_for_real(source, dice):
-    module = {"choose": RealChoice}
-    exec(source, module)
-    node, answer, steps = new_node(module), None, []
-    task = node.run()
-    try:
-        for _ in range(STEPS_MAX):
-            options = sorted(task.send(answer), key=lambda option: repr(encode(option)))
-            steps.append((options, list(node.log), node.last))
-            answer = dice.choice(options)
-    except (StopIteration, ValueError) as end:
-        steps.append((type(end), node.log, node.last))
-    return steps
-
-
-def run_rewritten(source, dice):
-    module = {"choose": _tasks.choose, "__builtins__": _load._BUILTINS, "__name__": "model"}
-    context.phase = LOADING
-    _tasks._functions.clear()
-    exec(compile_model(source, "model.py"), module)
-    context.phase = HANDLER
-    node, waiting, answer, steps = new_node(module), None, None, []
-    try:
-        for _ in range(STEPS_MAX):
-            context.effects = []
-            waiting = _tasks.proceed(node, waiting, answer, set()) if answer else _tasks.begin(node, set())
-            if waiting is None:
-                raise StopIteration
-            waiting = json.loads(json.dumps(waiting))
-            answers = [option["Return"] for option in context.effects[0][2]]
-            steps.append(([decode(it["value"]) for it in answers], list(node.log), node.last))
-            answer = dice.choice(answers)
-    except (StopIteration, ValueError) as end:
-        steps.append((type(end), node.log, node.last))
-    return steps
+    def run(self, seed):
+        """All that one run logs, awaits, returns and raises."""
+        dice, coroutine, value, error = random.Random(seed), self.scope["main"](), None, None
+        self.entries.clear()
+        try:
+            for _ in range(STEPS_MAX):
+                coroutine, result = self.resume(coroutine, value, error)
+                self.entries.append(repr(result if type(result) is tuple else result.tag))
+                if type(result) is tuple:
+                    break
+                value, error = dice.randrange(3), self.scope["Boom"]() if dice.random() < 0.08 else None
+            else:
+                entries = list(self.entries)
+                # Otherwise the collector would run its `finally` blocks during a later run.
+                with contextlib.suppress(Exception):
+                    while not self.is_lowered:
+                        coroutine.throw(self.scope["Boom"]()) if dice.random() < 0.3 else coroutine.send(0)
+                return entries
+        except Exception as raised:
+            self.entries.append(f"raises {type(raised).__name__}")
+        return list(self.entries)
 
 
 class Await(unittest.TestCase):
-    def test_random_programs_do_what_coroutines_do(self):
-        step_count = 0
-        for seed in range(PROGRAMS):
-            source = program(random.Random(seed))
-            real = run_for_real(source, random.Random(seed))
-            self.assertEqual(run_rewritten(source, random.Random(seed)), real, source)
-            step_count += len(real)
-        self.assertGreater(step_count, PROGRAMS * 3)
+    def compare(self, sources, run_count):
+        real, lowered, step_count = Program(False), Program(True), 0
+        for source in sources:
+            real.define(source)
+            lowered.define(source)
+            for seed in range(run_count):
+                expected = real.run(seed)
+                self.assertEqual(lowered.run(seed), expected, source)
+                step_count += len(expected)
+        return step_count
 
-    def test_an_await_that_would_leave_hidden_state_is_refused_with_its_line(self):
-        for statement in (
-            "self.total += await f()",
-            "x = self.total + await f()",
-            "x = await f() + await f()",
-            "self.log.append(await f())",
-            "x = [await f() for _ in y]",
-            "x = y + await f(y := 1)",
-            "x[await f()] = 1",
-            "with y: await f()",
-            "for x in self.items(3): await f()",
-            "async for x in y: pass",
-            "try: await f()\nfinally: pass",
-            "try: await f()\nexcept: pass",
-            "try: pass\nexcept ValueError: await f()",
+    def test_random_programs_do_what_coroutines_do(self):
+        sources = (Generator(random.Random(seed)).program() for seed in range(PROGRAMS))
+        self.assertGreater(self.compare(sources, 2), PROGRAMS * 6)
+
+    def test_closures_containers_and_context_managers_keep_their_identity(self):
+        self.compare(WRITTEN, 8)
+
+    def states(self, body, inputs):
+        program = Program(True)
+        program.define("async def main():\n" + textwrap.indent(textwrap.dedent(body), "    "))
+        coroutine, states = program.scope["main"](), []
+        for value in (None, *inputs):
+            coroutine, _ = program.resume(coroutine, value, None)
+            states.append(written(coroutine))
+        return states
+
+    def test_a_dead_variable_is_not_in_the_state(self):
+        for use in (
+            "for y in [x]: log(y)",
+            "try:\n        y = x; log(y)\n    except Boom: pass",
+            "if (y := x) > 0: log(y)",
+            "match x:\n        case y: log(y)",
+            "log(sum(x + y for y in (1, 2)))",
+            "with Guard(x, 0) as y: log(y)",
         ):
+            with self.subTest(use):
+                self.assertEqual(len(set(self.states(f"while True:\n    x = await W(0)\n    {use}", [1, 2]))), 1)
+        self.assertEqual(len(set(self.states("x = 0\nwhile True: x += await W(0)", [1, 2]))), 3)
+
+    def test_what_a_state_cannot_hold_is_refused(self):
+        with self.assertRaisesRegex(ModelError, "`items`: a task cannot keep a generator"):
+            self.states("items = (x for x in 'ab')\nawait W(0)\nlog(*items)", [])
+        for statement in ("x = (await f() for _ in y)", "x[await f()], y = z"):
             with self.subTest(statement), self.assertRaises(SyntaxError) as raised:
-                compile_model("async def run(self):\n" + textwrap.indent(statement, "    "), "model.py")
-            self.assertEqual((raised.exception.lineno, "`" in raised.exception.msg), (2, True))
+                compile_model(f"async def run(self):\n    {statement}", "model.py")
+            self.assertEqual((raised.exception.lineno, "`await`" in raised.exception.msg), (2, True))
 
 
 class Values(unittest.TestCase):

@@ -207,16 +207,3 @@ class Features(Case):
             echo, client = Echo.one(), Client.one()
         """)
         self.quorate("check model.py --network duplicating", 0)
-
-    def test_a_list_that_changes_under_a_waiting_loop_is_refused(self):
-        self.model("""
-            class Client(Node):
-                work = [1]
-                def start(self): self.set_timer(self.more)
-                def more(self): self.work.append(2)
-                async def run(self):
-                    for item in self.work:
-                        await choose(item)
-            client = Client.one()
-        """)
-        self.quorate("check model.py", 2, "have changed since it began", "model.py:7")

@@ -174,6 +174,11 @@ pub(crate) trait Behaviour: Send + Sync {
     }
     /// The protocol's note on a step.
     fn note(&self, step: &StepView<'_>) -> Option<String>;
+    /// Known places in the code that may break its symmetry, each as a phrase.
+    fn asymmetries(&self) -> &[String] {
+        &[]
+    }
+
     /// Sender and receiver of a message.
     fn ends(&self, message: u32) -> (usize, usize);
 

@@ -36,6 +36,8 @@ pub(crate) struct Declared {
     pub(crate) counts_restarts: Vec<String>,
     /// Phrases for the bounds that the model itself sets.
     pub(crate) not_explored: Vec<String>,
+    /// Code that treats symmetric nodes in an order. A symmetry that does not hold is reported with it.
+    pub(crate) asymmetries: Vec<String>,
     pub(crate) properties: Vec<Condition>,
     pub(crate) assumptions: Vec<Condition>,
     /// The first history.

@@ -173,7 +173,12 @@ impl fmt::Debug for Term {
     }
 }
 
-/// The form of a Rust value with the same contents, for traces. [`Term::to_json`] keeps the tags.
+/// The fields that traces show. One whose name begins with `~` is bookkeeping of a library, such as suspended tasks.
+fn shown<'a>(fields: &'a [(&'static str, Term)]) -> Vec<&'a (&'static str, Term)> {
+    fields.iter().filter(|(name, _)| !name.starts_with('~')).collect()
+}
+
+/// The form of a Rust value with the same contents, for traces. [`Term::to_json`] keeps the tags and all fields.
 impl Serialize for Term {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         match self {
@@ -190,15 +195,17 @@ impl Serialize for Term {
                 tuple.end()
             }
             Self::Record { fields } => match &**fields {
-                [(tag, Self::Record { fields })] if tag.starts_with(char::is_uppercase) && fields.is_empty() => {
-                    to.serialize_unit_variant("", 0, tag)
-                }
                 [(tag, Self::Record { fields })] if tag.starts_with(char::is_uppercase) => {
+                    let fields = shown(fields);
+                    if fields.is_empty() {
+                        return to.serialize_unit_variant("", 0, tag);
+                    }
                     let mut variant = to.serialize_struct_variant("", 0, tag, fields.len())?;
                     fields.iter().try_for_each(|(field, value)| variant.serialize_field(field, value))?;
                     variant.end()
                 }
                 fields => {
+                    let fields = shown(fields);
                     let mut record = to.serialize_struct("", fields.len())?;
                     fields.iter().try_for_each(|(field, value)| record.serialize_field(field, value))?;
                     record.end()

@@ -216,7 +216,7 @@ fn marks(system: &dyn Explain, state: &[Word]) -> Vec<u16> {
 }
 
 fn mark(action: &Action) -> u16 {
-    (crc32fast::hash(action.to_string().as_bytes()) & 0xffff) as u16
+    (crc32fast::hash(action.exact_text().as_bytes()) & 0xffff) as u16
 }
 
 /// The default instance.

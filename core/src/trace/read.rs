@@ -74,7 +74,8 @@ impl Trace {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let json: Json = serde_json::from_str(text).map_err(|error| syntax_error(&error, file))?;
         check_heading(&json, file)?;
-        serde_json::from_str(text).map_err(|error| TraceError::Malformed {
+        let parsed = serde_json::from_str(text).map(Self::without_former_tasks);
+        parsed.map_err(|error| TraceError::Malformed {
             file: file.to_owned(),
             line: error.line(),
             column: error.column(),
@@ -84,6 +85,19 @@ impl Trace {
                 why => why,
             },
         })
+    }
+
+    /// Older traces of a model in Python have the position of `run` in the field `_run`. States no longer show it.
+    fn without_former_tasks(mut self) -> Self {
+        if std::path::Path::new(&self.instance.protocol).extension().is_some_and(|extension| extension == "py") {
+            for node in &mut self.start.nodes {
+                if let Some(crate::system::Value::Record { fields, .. }) = &mut node.state {
+                    fields.retain(|(name, _)| name != "_run");
+                }
+            }
+            self.steps.iter_mut().for_each(|step| step.changes.retain(|change| !change.path.starts_with("_run")));
+        }
+        self
     }
 }
 

@@ -339,6 +339,10 @@ impl Behaviour for Dynamic {
         (!notes.is_empty()).then(|| notes.join("; "))
     }
 
+    fn asymmetries(&self) -> &[String] {
+        &self.code.code.description().0.asymmetries
+    }
+
     fn ends(&self, message: u32) -> (usize, usize) {
         let Envelope { src, dst, .. } = self.message(message);
         (usize::from(*src), usize::from(*dst))

@@ -139,7 +139,12 @@ fn image_of_handler(
     image_of_event(graphs, call, &there, images).map(|event| NodeCall { event, ..there }).filter(is_same).ok_or_else(
         || {
             let [name, of_image] = [call.node, node].map(|node| graphs.name(node));
-            format!("{name} handles {} differently from {of_image} when they are swapped", graphs.described_call(call))
+            let (event, places) = (graphs.described_call(call), graphs.behaviour().asymmetries());
+            if places.is_empty() {
+                format!("{name} handles {event} differently from {of_image} when they are swapped")
+            } else {
+                format!("{name} behaves differently when symmetric nodes are swapped; {}", places.join("; "))
+            }
         },
     )
 }

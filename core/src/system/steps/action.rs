@@ -267,18 +267,38 @@ impl Action {
     /// The action's text without its kind: `proposer0 -> acceptor1: Prepare { ballot: 1.0 }`. Empty for a tick or a
     /// heal.
     pub fn subject(&self) -> String {
+        self.subject_with(Value::to_string)
+    }
+
+    /// The text with all parts of its values. Trace codes hash it, so it must not change.
+    pub(crate) fn exact_text(&self) -> String {
+        self.text_with(|value| format!("{value:#}"))
+    }
+
+    fn text_with(&self, show: fn(&Value) -> String) -> String {
+        match self.subject_with(show) {
+            subject if subject.is_empty() => self.kind().word().to_owned(),
+            subject => format!("{} {subject}", self.kind().word()),
+        }
+    }
+
+    fn subject_with(&self, show: fn(&Value) -> String) -> String {
         match self {
             Self::Deliver { from, to, message }
             | Self::Drop { from, to, message }
-            | Self::Duplicate { from, to, message } => format!("{from} -> {to}: {message}"),
-            Self::Corrupt { from, to, message, arrives } => format!("{from} -> {to}: {message} as {arrives}"),
+            | Self::Duplicate { from, to, message } => format!("{from} -> {to}: {}", show(message)),
+            Self::Corrupt { from, to, message, arrives } => {
+                format!("{from} -> {to}: {} as {}", show(message), show(arrives))
+            }
             Self::Timeout { node, timer } => format!("{node}: {timer}"),
             // The label of a choice replaces its key too.
-            Self::Choose { node, key, choice } if key.is_empty() => format!("{node}: {choice}"),
-            Self::Choose { node, key, choice } => format!("{node}: {key} = {choice}"),
+            Self::Choose { node, key, choice } if key.is_empty() => format!("{node}: {}", show(choice)),
+            Self::Choose { node, key, choice } => format!("{node}: {key} = {}", show(choice)),
             Self::TearSave { node, storage } => format!("{node}: {storage}"),
             Self::LoseSaves { node, saves } => format!("{node}: {saves} saves"),
-            Self::CrashWithin { node, step, .. } => format!("{node} during {step} {}", self.progress()),
+            Self::CrashWithin { node, step, .. } => {
+                format!("{node} during {} {}", step.text_with(show), self.progress_with(show))
+            }
             Self::Drift { node, ticks } => format!("{node}: {ticks:+}"),
             Self::Partition { sides } => Cut::of(sides).to_string(),
             Self::Restart { node }
@@ -293,9 +313,13 @@ impl Action {
     /// The progress of an interrupted step, in parentheses: `(saved 2; sent Ack to client0)`. Empty for other steps.
     #[doc(hidden)]
     pub fn progress(&self) -> String {
+        self.progress_with(Value::to_string)
+    }
+
+    fn progress_with(&self, show: fn(&Value) -> String) -> String {
         let Self::CrashWithin { saved, sent, crash, .. } = self else { return String::new() };
         let saved = saved.iter().map(|saved| format!("saved {saved}"));
-        let sent = sent.iter().map(|InFlight { to, message, .. }| format!("sent {message} to {to}"));
+        let sent = sent.iter().map(|InFlight { to, message, .. }| format!("sent {} to {to}", show(message)));
         let lost = match &**crash {
             Self::LoseSave { .. } => Some("the last save is lost".to_owned()),
             Self::LoseSaves { saves, .. } => Some(format!("the last {saves} saves are lost")),
@@ -372,9 +396,6 @@ impl Action {
 
 impl fmt::Display for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.subject() {
-            subject if subject.is_empty() => f.write_str(self.kind().word()),
-            subject => write!(f, "{} {subject}", self.kind().word()),
-        }
+        f.write_str(&self.text_with(Value::to_string))
     }
 }

@@ -4,6 +4,7 @@ use std::fmt;
 
 use super::{Payload, Value};
 
+/// `{:#}` also shows the field `await`, with which a model in Python matches an answer to its call.
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -20,7 +21,8 @@ impl fmt::Display for Value {
             // A nameless record looks like a map, because a JSON object may have come from one.
             Self::Record { name, fields } if name.is_empty() => write_list(f, ["{", "}"], fields, |(key, value), f| {
                 write_text(f, key)?;
-                write!(f, ": {value}")
+                f.write_str(": ")?;
+                value.fmt(f)
             }),
             Self::Record { name, fields } => write_fields(f, name, fields),
             Self::Variant { name, payload: Payload::Empty } => f.write_str(name),
@@ -62,8 +64,9 @@ fn write_list<T>(
 
 fn write_fields(f: &mut fmt::Formatter<'_>, name: &str, fields: &[(String, Value)]) -> fmt::Result {
     f.write_str(name)?;
+    let fields: Vec<_> = fields.iter().filter(|(name, _)| f.alternate() || name != "await").collect();
     let brackets = if fields.is_empty() { ["", ""] } else { [" { ", " }"] };
-    write_list(f, brackets, fields, |(name, value), f| write!(f, "{name}: {value}"))
+    write_list(f, brackets, &fields, |(name, value), f| write!(f, "{name}: {value}"))
 }
 
 #[cfg(test)]

@@ -1,0 +1,163 @@
+"""What a model says about time, timeouts and connections."""
+
+from __future__ import annotations
+
+import ast
+from math import gcd
+
+from ._context import context, only_while_loading, refuse
+from ._declare import chosen, declared
+from ._mentions import mentions
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+    from typing import Any, Literal
+
+NOTICE: dict[str, Any] = {"Disconnected": {}}
+"""What a node gets when a connection has closed."""
+
+
+class Settings:
+    def __init__(self) -> None:
+        self.delay_ms: int | None = None
+        """The longest delay of a message. None if time is not modelled."""
+        self.tick_ms: int | None = None
+        self.is_tick_inferred = False
+        self.timeouts: int | str = 1
+        self.has_timeouts = False
+        self.late = 2
+        self.durations_ms: set[int] = set()
+        self.connections: set[tuple[str, str]] = set()
+        """Pairs of roles, each in ascending order."""
+        self.pools: set[tuple[str, str]] = set()
+
+    def network(self) -> str:
+        return str(chosen.get("network") or declared.get("network", "unordered"))
+
+    def is_pool(self, one: Any, other: Any) -> bool:
+        return _pair(one, other) in self.pools
+
+    def is_connected(self, one: Any, other: Any) -> bool:
+        return _pair(one, other) in self.connections
+
+
+settings = Settings()
+
+
+def milliseconds(seconds: float) -> int:
+    if type(seconds) not in (int, float) or not 0 <= seconds < 1e9:
+        refuse(f"expected a number of seconds from 0, not {seconds!r}")
+    return max(round(seconds * 1000), int(seconds > 0))
+
+
+def note_duration(ms: int) -> None:
+    """Makes the tick a divisor of a duration that the source does not show."""
+    settings.durations_ms.add(ms)
+
+
+def timing(
+    delay: float | None = None, timeouts: int | Literal["unlimited"] = 1, late: int = 2, *, tick: float | None = None
+) -> None:
+    """The model's bounds on time. Options of the command line override the first two.
+
+    With `delay`, the check is timed: durations count, and a message takes at most this many seconds. The `tick` is by
+    default the greatest common divisor of all durations. Otherwise `timeouts` says how often in a run a call may time
+    out although its answer could still come. A node sends no call to a peer that has more than `late` abandoned ones.
+    """
+    only_while_loading("`timing`")
+    if timeouts != "unlimited" and not _is_count(timeouts) or not _is_count(late):
+        refuse('`timeouts` and `late` are whole numbers from 0; `timeouts` may also be "unlimited"')
+    if tick is not None and (delay is None or not milliseconds(tick)):
+        refuse("`tick` must be above 0, and needs timed mode: add `delay=`")
+    settings.delay_ms = None if delay is None else milliseconds(delay)
+    settings.tick_ms = None if tick is None else milliseconds(tick)
+    settings.timeouts, settings.late = timeouts, late
+
+
+def _is_count(value: object) -> bool:
+    return type(value) is int and value >= 0
+
+
+def _pair(one: Any, other: Any) -> tuple[str, str]:
+    return min(one._role_name, other._role_name), max(one._role_name, other._role_name)
+
+
+def _pairs(what: str, *sides: Any) -> set[tuple[str, str]]:
+    only_while_loading(f"`{what}`")
+    one, other = (side if isinstance(side, list | tuple) else [side] for side in sides)
+    if not all(any(it is node for node in context.nodes) for it in (*one, *other)):
+        refuse(f"`{what}` takes what `one()` and `many()` return: `{what}(clients, server)`")
+    return {_pair(first, second) for first in one for second in other}
+
+
+def connect(one: Any | Sequence[Any], other: Any | Sequence[Any]) -> None:
+    """Puts a connection between each node of one role and each of the other. A crash, a loss or a partition closes it.
+
+    Open calls then raise `ConnectionError`, and the handler `disconnected` runs, with the peer as `self.sender`.
+    """
+    settings.connections |= _pairs("connect", one, other)
+
+
+def pool(one: Any | Sequence[Any], other: Any | Sequence[Any]) -> None:
+    """Messages between these roles take a pool of connections, so they have no order even on the network "fifo"."""
+    settings.pools |= _pairs("pool", one, other)
+
+
+def _tick_ms() -> int:
+    """A duration that is known only at run time is checked against the tick when its timer is set."""
+    for path, node, unit in mentions.durations:
+        parts = list(ast.walk(node))
+        if not any(isinstance(it, ast.Call | ast.Await | ast.NamedExpr | ast.Yield) for it in parts):
+            try:
+                value = eval(compile(ast.Expression(node), path, "eval"), mentions.scopes[path])
+            except Exception:
+                value = [it.value for it in parts if isinstance(it, ast.Constant)]
+            numbers = value if isinstance(value, list | tuple) else [value]
+            settings.durations_ms.update(round(it * unit) for it in numbers if type(it) in (int, float) and it < 1e12)
+    return gcd(*settings.durations_ms, settings.delay_ms or 0) or 1000
+
+
+def check_duration(ms: int) -> None:
+    """Rounding would add runs that the model's times rule out, and so could report a false violation."""
+    if settings.is_tick_inferred and settings.tick_ms and ms % settings.tick_ms:
+        tick = gcd(ms, settings.tick_ms) / 1000
+        refuse(f"{ms / 1000:g} s is no multiple of the {settings.tick_ms} ms tick; add `tick={tick:g}` to `timing`")
+
+
+def _asymmetries() -> list[str]:
+    """The loops that wait for symmetric nodes one after the other."""
+    symmetric, found = {role["name"] for role in declared["roles"] if role["symmetric"]}, []
+    for path, line, names in mentions.waiting_loops if symmetric else ():
+        values = [value for value in map(mentions.scopes[path].get, names) if isinstance(value, list | tuple)]
+        nodes = [node for node in context.nodes if any(node is it for value in values for it in value)]
+        if "peers" in names or any(node._role_name in symmetric for node in nodes):
+            advice = "use `quorum`, or handlers that count the answers, or check without symmetry"
+            found.append(f"the loop at {context.files[path]}:{line} awaits them in a fixed order: {advice}")
+    return found
+
+
+def describe(callers: list[str]) -> dict[str, Any]:
+    """The keys of the description, once the model has loaded. `callers` are the roles that may await other nodes."""
+    clients = [node for node in context.nodes if not node._role._is_store]
+    for store in context.nodes:
+        settings.connections.update(_pair(store, it) for it in clients if store._role._is_connected)
+        settings.pools.update(_pair(store, it) for it in clients if store._role._is_pool)
+    keys: dict[str, Any] = {
+        "connections": [{"between": list(pair), "notice": NOTICE} for pair in sorted(settings.connections)],
+        "pools": [list(pair) for pair in sorted(settings.pools)],
+        "asymmetries": _asymmetries(),
+        "counts_restarts": callers,
+        "reads_network": bool(callers),
+    }
+    settings.has_timeouts = mentions.uses("wait_for", "timeout")
+    if callers and (settings.has_timeouts or mentions.uses("quorum", "spawn")):
+        keys["not_explored"] = [
+            f"further calls to a node that has over {settings.late} abandoned ones (`timing(late=)`)"
+        ]
+    if settings.delay_ms is not None:
+        settings.is_tick_inferred = settings.tick_ms is None
+        settings.tick_ms = settings.tick_ms or _tick_ms()
+        keys["timing"] = {"tick_ms": settings.tick_ms, "delay_ms": settings.delay_ms, "choices": "at-once"}
+    keys = {key: value for key, value in keys.items() if value}
+    return {**keys, "timeouts": settings.timeouts} if settings.has_timeouts else keys

@@ -1,0 +1,81 @@
+"""How reports show messages, timers and options."""
+
+from __future__ import annotations
+
+import re
+
+from ._context import context
+from ._environment import NOTICE
+from ._history import kinds
+from ._nodes import RETURN, SAVE_ENDS, labels, parameters
+from ._tasks.task import MAIN, key_of
+from ._values import decode, decode_error
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+    Json = dict[str, Any]
+
+_EVENTS = {"Resume": "continues", "Timeout": "times out", "Wake": "wakes"}
+
+
+def arguments_of(fields: Json) -> Json:
+    """The arguments in a message, without what the library has added."""
+    return {name: decode(value) for name, value in fields.items() if name != "await" and name[0] != "~"}
+
+
+def label(request: Json) -> Json:
+    ((tag, fields),) = request["value"].items()
+    if tag == RETURN and "call" in fields and "end" not in fields:
+        text = _answer(fields, _roles(request.get("from")))
+    elif tag == RETURN or "~task" in fields:
+        text = _event(tag, fields)
+    else:
+        text = _message(tag, fields, _roles(request.get("node")))
+    # An object without a `repr` of its own would show its address.
+    return {"label": text and re.sub(r"<(?:function )?(?:[\w<>]+\.)*(<lambda>|\w+)(?: object)? at 0x\w+>", r"\1", text)}
+
+
+def _roles(node: int | None) -> list[Any]:
+    """The classes that may have the handler. Without a node it is an operation of the sequential object."""
+    if node is not None:
+        return [context.nodes[node]._role]
+    return [*filter(None, [kinds.get("object")]), *(ref._role for ref in context.nodes)]
+
+
+def _event(tag: str, fields: Json) -> str:
+    if "end" in fields:
+        outcome, is_stored = SAVE_ENDS[fields["end"]]
+        return f"save {outcome}, {'stored' if is_stored else 'not stored'}"
+    key = name, sender, number = key_of(fields)
+    task = name + (f" {number + 1}" if number else "") + (f" for {sender}" if sender else "")
+    if tag == RETURN:
+        return f"{'choose' if key == MAIN else task + ' chooses'} {decode(fields['value'])!r}"
+    return f"{task} {_EVENTS[tag]}"
+
+
+def _answer(fields: Json, roles: list[Any]) -> str | None:
+    role = next((role for role in roles if fields["call"] in role._handlers), None)
+    if role is None:
+        return None
+    name, value = role._handlers[fields["call"]].__name__, decode(fields.get("value"))
+    error = decode_error(fields["error"]) if "error" in fields else None
+    if own := hasattr(role, "_label_answer") and role._label_answer(name, value, error):
+        return str(own)
+    if error is not None:
+        return f"{name} raises {error!r}".removesuffix("()")
+    return f"{name} returns" + ("" if value is None else f" {value!r}")
+
+
+def _message(tag: str, fields: Json, roles: list[Any]) -> str | None:
+    role = next((role for role in roles if tag in role._handlers), None)
+    if role is None:
+        return "disconnected()" if tag in NOTICE else None
+    method, arguments = role._handlers[tag], arguments_of(fields)
+    if method in labels:
+        return labels[method].format(**arguments)
+    if own := hasattr(role, "_label") and role._label(method.__name__, arguments):
+        return str(own)
+    names = dict.fromkeys([*(name for name in parameters(method)[1] if name in arguments), *arguments])
+    return f"{method.__name__}({', '.join(f'{name}={arguments[name]!r}' for name in names)})"

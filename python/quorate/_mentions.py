@@ -1,0 +1,63 @@
+"""What the source of a model mentions. The checker must know some things before any handler runs."""
+
+from __future__ import annotations
+
+import sys
+from types import FunctionType
+
+from ._context import HANDLER, ModelError, context
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+_TYPOS = (AssertionError, AttributeError, NameError, TypeError)
+
+
+class Mentions:
+    def __init__(self) -> None:
+        self.names: set[str] = set()
+        """The variables that the model reads."""
+        self.attributes: set[tuple[str, str]] = set()
+        """Each `owner.attribute`. The owner is "" unless it is a variable."""
+        self.durations: list[tuple[str, Any, int]] = []
+        """The file of each argument that is a duration, its syntax tree, and its unit in milliseconds."""
+        self.waiting_loops: list[tuple[str, int, set[str]]] = []
+        """The file and the line of each loop with an `await`, and the names in its iterable."""
+        self.awaits_calls = False
+        """Whether it awaits anything but a choice, a sleep or a condition."""
+        self.scopes: dict[str, dict[str, Any]] = {}
+        """The globals of each file."""
+
+    def uses(self, *names: str) -> bool:
+        """Whether the model refers to one of these functions of the library, under any name."""
+        for scope in self.scopes.values():
+            used = [scope[name] for name in self.names if type(scope.get(name)) in (FunctionType, type)]
+            if any(it.__name__ in names and it.__module__.startswith("quorate.") for it in used):
+                return True
+            if any(name in names and scope.get(owner) is sys.modules["quorate"] for owner, name in self.attributes):
+                return True
+        return False
+
+    def may_send(self, handler: str) -> bool:
+        """Whether any node may send the message of this handler."""
+        return "getattr" in self.names or any(name == handler and owner != "self" for owner, name in self.attributes)
+
+
+mentions = Mentions()
+
+
+def mistakes() -> tuple[type[BaseException], ...]:
+    """The exceptions that no `except` and no `__exit__` gets, since a model that swallows a typo would hold."""
+    if context.phase is not HANDLER:
+        return ()
+    return ModelError, *(kind for kind in _TYPOS if kind.__name__ not in mentions.names)
+
+
+def is_expected(error: BaseException) -> bool:
+    """Whether an exception is part of the protocol, and goes to the caller. Others are reported at once."""
+    if not isinstance(error, Exception) or isinstance(error, AssertionError):
+        return False
+    if type(error).__module__ != "builtins" or isinstance(error, OSError):
+        return True
+    return any(kind.__name__ in mentions.names for kind in (type(error), *type(error).__mro__[1:-3]))

@@ -1,0 +1,33 @@
+"""The tasks of a node, and what they can await.
+
+One rule orders tasks: the task that an event is meant for runs in that step, up to its next suspension. Any other task
+that can continue does so in a step of its own, so that every message, timer and other task can come first.
+
+| module | job |
+|---|---|
+| `waits` | what suspends a task: sleeps, conditions, choices, futures |
+| `calls` | calls to other nodes, and their answers |
+| `task` | a task, with its cancellation and its timeouts |
+| `loop` | the scheduler of one node |
+| `heap` | all of that as a value in the state |
+| `aio` | timeouts, `gather`, `Lock` and `Event`; loaded on first use |
+"""
+
+from .calls import answer, defer, quorum, send
+from .loop import spawn
+from .task import Task, shield
+from .waits import CancelledError, choose, sleep, until
+
+__all__ = [
+    "CancelledError",
+    "Task",
+    "answer",
+    "choose",
+    "defer",
+    "quorum",
+    "send",
+    "shield",
+    "sleep",
+    "spawn",
+    "until",
+]

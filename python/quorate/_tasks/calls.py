@@ -1,0 +1,235 @@
+"""Calls to other nodes, and their answers.
+
+A request has a tag under `await`, which its answer repeats. The tag is the position of the task, with a number if that
+is in use. A call that is abandoned keeps its tag in use until the answer has come. A counter would make the states of
+a retry loop infinite, and reusing a tag at once would give a later call the answer to an earlier one.
+"""
+
+from __future__ import annotations
+
+from .._context import context, emit, refuse
+from .._environment import settings
+from .._frames import loose, model_place, refuse_at
+from .._order import Set, items_of
+from .._values import Opaque, encode_error, encode_named
+from .waits import RETURN, CancelledError, Future, current_loop, running
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Iterable
+    from typing import Any, TypeVar
+
+    from .._frames import Place
+
+    Value = TypeVar("Value")
+    Key = tuple[Any, str]
+    """The node that is called, and the tag."""
+
+tentative: dict[int, list[Any]] = {}
+"""By the identity of a call that this step has made: the effect that sends it one-way, unless it is awaited."""
+kept: set[int] = set()
+"""The calls whose value the model has assigned or tested."""
+
+
+class Asking(Future):
+    """A future that answers settle."""
+
+    keys: Any = ()
+    """The requests that it has sent, and that are unanswered."""
+    is_blocking = False
+    """Whether the peer is meant to hold the answer back, so that a timeout is no fault."""
+
+    def answered(self, value: Any, error: BaseException | None) -> None:
+        self.settle(value, error)
+
+    def revived(self) -> None:
+        running.loop.calls.open.update(dict.fromkeys(items_of(self.keys) if self.keys else (), self))
+
+    def cancel(self) -> bool:
+        """The request may still take effect."""
+        if self.is_done:
+            return False
+        self.withdraw()
+        current_loop().calls.abandon(self)
+        self.settle(None, CancelledError())
+        return True
+
+    def withdraw(self) -> None:
+        """Makes sure that it is not sent later."""
+
+
+class Call(Asking):
+    """What `node.method(...)` returns. A call that nothing awaits or keeps is a one-way message."""
+
+    __bool__ = __eq__ = __ne__ = __hash__ = Future._misused
+    to: Any = None
+    request: Opaque | None = None
+    """Until it is started."""
+
+    def __init__(self, to: Any, name: str, request: dict[str, Any]) -> None:
+        self.to, self.request = to, Opaque(request)
+        self.is_blocking = name in to._role._blocking
+        emit("send", to._id, request)
+        tentative[id(self)] = context.effects[-1]
+        self.must_be_awaited()
+
+    def take(self) -> tuple[Any, Any]:
+        """The receiver and the request, for the one use of this call."""
+        if self.request is None:
+            refuse("this call has been sent already; make another")
+        to, request = self.to, self.request.json
+        self.withdraw()
+        return to, request
+
+    def withdraw(self) -> None:
+        self.to = self.request = None
+        loose.pop(id(self), None)
+        tentative.pop(id(self), []).clear()
+
+    def start(self) -> None:
+        if self.request is not None:
+            current_loop().calls.begin(self, *self.take())
+
+    def revived(self) -> None:
+        super().revived()
+        if self.request is not None:
+            loose[id(self)] = self, None
+
+    def dropped(self, place: Place | None) -> None:
+        if id(self) in kept or id(self) in tentative and self.to._role._is_store:
+            refuse_at(place, "this call has no value without `await`; add it, or use `send(...)` for no answer")
+
+
+def note_use(value: Value) -> Value:
+    """Surrounds the expressions in which a call without `await` would pass for its result."""
+    if type(value) is Call and id(value) in loose:
+        kept.add(id(value))
+        loose[id(value)] = value, loose[id(value)][1] or model_place()
+    return value
+
+
+def send(call: Awaitable[Any]) -> None:
+    """`send(node.method(...))` sends the message, and asks for no answer."""
+    if type(call) is not Call:
+        refuse("`send` takes the call of another node's handler: `send(node.method(...))`; use `spawn` for a coroutine")
+    to, request = call.take()
+    emit("send", to._id, request)
+
+
+class _Quorum(Asking):
+    """Keeps no list of its calls, so that symmetric nodes stay symmetric."""
+
+    requests: tuple[tuple[Any, Opaque], ...] = ()
+    answers: tuple[Any, ...] = ()
+    need = left = 0
+
+    def start(self) -> None:
+        loose.pop(id(self), None)
+        requests, self.requests = self.requests, ()
+        for to, request in requests:
+            current_loop().calls.begin(self, to, request.json)
+
+    def withdraw(self) -> None:
+        loose.pop(id(self), None)
+        self.requests = ()
+
+    def answered(self, value: Any, error: BaseException | None) -> None:
+        self.left -= 1
+        if error is None and value is not False:
+            self.answers = tuple(sorted((*self.answers, value), key=repr))
+        if not len(self.answers) < self.need <= len(self.answers) + self.left:
+            running.loop.calls.abandon(self)
+            self.settle(list(self.answers) if len(self.answers) >= self.need else None, None)
+            self.answers, self.need, self.left = (), 0, 0
+
+
+def quorum(calls: Iterable[Awaitable[Value]], need: int | None = None) -> Awaitable[list[Value] | None]:
+    """Sends the calls at once, and returns the first `need` answers, by default a majority.
+
+    An answer that is False or an exception does not count. The result is None once too few calls remain.
+    """
+    listed: list[Any] = list(calls)
+    if any(type(call) is not Call for call in listed):
+        refuse("`quorum` takes calls of other nodes: `quorum(peer.vote(term) for peer in self.peers)`")
+    wait = _Quorum()
+    wait.requests = tuple((to, Opaque(request)) for to, request in map(Call.take, listed))
+    wait.left, wait.need = len(listed), len(listed) // 2 + 1 if need is None else need
+    if not 0 < wait.need <= wait.left:
+        refuse(f"a quorum of {wait.need} is impossible with {wait.left} calls; ask for 1 to all of them")
+    wait.must_be_awaited()
+    return wait
+
+
+class Calls:
+    """The unanswered calls of one node."""
+
+    def __init__(self) -> None:
+        self.open: dict[Key, Asking | None] = {}
+        """None for a call that is abandoned."""
+        self.held: list[tuple[Asking, Any, Opaque, str | None]] = []
+        """Calls that are not sent yet: each with its receiver, its request, and the position of its task."""
+
+    def begin(self, asking: Asking, to: Any, request: dict[str, Any]) -> None:
+        self.held.append((asking, to, Opaque(request), None))
+
+    def abandon(self, asking: Asking) -> None:
+        self.held = [entry for entry in self.held if entry[0] is not asking]
+        self.open.update(dict.fromkeys(items_of(asking.keys) if asking.keys else ()))
+        asking.keys = ()
+
+    def transmit(self, place: str, restarts: int) -> None:
+        """Sends the calls that have begun, except to a node that has too many abandoned ones, as a full pool would."""
+        held, self.held = self.held, []
+        for asking, to, request, begun_at in held:
+            tag = first = begun_at or place
+            if sum(peer is to and it is None for (peer, _), it in self.open.items()) > settings.late:
+                self.held.append((asking, to, request, tag))
+                if begun_at is None:
+                    emit(
+                        "note", f"holds back a call: {to} has over {settings.late} abandoned ones; see `timing(late=)`"
+                    )
+                continue
+            number = 0
+            while (to, tag) in self.open:
+                tag = f"{first}#{(number := number + 1)}"
+            self.open[to, tag], asking.keys = asking, asking.keys or Set()
+            asking.keys.add((to, tag))
+            ((name, fields),) = request.json.items()
+            emit("send", to._id, {name: {**fields, "await": tag, **({"~id": restarts} if restarts else {})}})
+
+    def close(self, key: Key, value: Any, error: BaseException | None) -> Asking | None:
+        """Ends a call. Returns its future, unless the call is abandoned or unknown."""
+        asking = self.open.pop(key, None)
+        if asking is not None:
+            asking.keys.discard(key)
+            asking.keys = asking.keys or ()
+            asking.answered(value, error)
+        return asking
+
+    def peers(self, asking: Asking) -> list[Any]:
+        """The nodes whose answers it awaits."""
+        sent = [peer for (peer, _), it in self.open.items() if it is asking]
+        return sent + [to for it, to, _, _ in self.held if it is asking]
+
+
+def reply_to(sender: Any, name: str, fields: dict[str, Any]) -> tuple[Any, ...] | None:
+    """What an answer to this request needs, as a value for a state. None for a one-way message."""
+    return (sender, name, fields["await"], fields.get("~id", 0)) if "await" in fields else None
+
+
+def defer() -> tuple[Any, ...] | None:
+    """For stores: keeps the running handler from answering, and returns the argument of a later `answer`."""
+    reply, running.reply = running.reply, None
+    return reply  # type: ignore[no-any-return]
+
+
+def answer(reply: tuple[Any, ...] | None, value: Any = None, error: BaseException | None = None) -> None:
+    """Sends the result or the exception of a handler to its caller, if that awaits one."""
+    if reply is not None:
+        caller, name, tag, restarts = reply
+        outcome = encode_named({"value": value}) if error is None else {"error": encode_error(error)}
+        emit(
+            "send",
+            caller._id,
+            {RETURN: {"await": tag, "call": name, **outcome, **({"~id": restarts} if restarts else {})}},
+        )

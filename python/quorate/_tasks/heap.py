@@ -1,0 +1,425 @@
+"""The tasks of a node as a value in its state: frames, variables, and all that they refer to.
+
+Unlike a field, this keeps identity. A reference to a part of a field is the path to it, so the field stays plain. An
+object with several references is in a table, under a name that does not depend on the numbers of nodes.
+"""
+
+from __future__ import annotations
+
+import gc
+from types import BuiltinFunctionType, CellType, FunctionType, MethodType
+
+from .._context import ModelError, context, refuse
+from .._frames import Frame, code_numbers, codes, plans, raise_at
+from .._order import Dict, Set, items_of, orders
+from .._values import (
+    Handle,
+    NodeId,
+    Opaque,
+    constant_numbers,
+    decode,
+    encode,
+    find,
+    is_plain_class,
+    is_value_class,
+    members,
+    name_of,
+)
+from .loop import Loop
+from .task import Task
+from .waits import Future, running
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Iterator
+    from typing import Any
+
+    from .._values import Seen
+
+    Json = dict[str, Any]
+
+_SCALARS = frozenset([type(None), bool, str])
+_SEQUENCE_ITERATORS = frozenset(type(iter(it)) for it in ([], (), range(0), "", "é"))
+_DICT_VIEWS = {type(getattr({}, name)()): name for name in ("keys", "values", "items")}
+_DICT_ITERATORS = {type(iter(getattr({}, name)())): name for name in ("keys", "values", "items")}
+_REDUCIBLE = ("builtins", "collections", "functools")
+"""The modules whose objects say what they hold, as they do for `pickle`."""
+_COUNTS = ("restarts", "closed_sessions", "choices", "action_counts")
+
+
+class DictIterator:
+    """Stands for the iterator of a dict, which sees later changes of the values."""
+
+    def __init__(self, source: dict[Any, Any], view: str, left: int) -> None:
+        self.source, self.view, self.size = source, view, len(source)
+        self.keys = tuple(dict.keys(source))[len(source) - left :] if left else ()
+
+    def __iter__(self) -> DictIterator:
+        return self
+
+    def __next__(self) -> Any:
+        if len(self.source) != self.size:
+            raise RuntimeError("dictionary changed size during iteration")
+        if not self.keys:
+            raise StopIteration
+        key, self.keys = self.keys[0], self.keys[1:]
+        return key if self.view == "keys" else self.source[key] if self.view == "values" else (key, self.source[key])
+
+
+class Writer:
+    """Encodes a loop. `of_fields` has the mutable parts of the fields."""
+
+    def __init__(self, node: Any, of_fields: Seen) -> None:
+        self.node, self.of_fields = node, of_fields
+        self.seen: dict[int, tuple[Any, Json]] = {}
+        """Each mutable object, with its place in the output."""
+        self.shared: list[list[Any]] = []
+        self.owner: Any = None
+        """The key of the task that is being written."""
+        self.weak: list[tuple[Any, Json, str, Json]] = []
+        """Objects that matter only if something else refers to them: each with its place, its key, and more keys."""
+        self.paths: dict[int, list[Any]] | None = None
+
+    def holds(self, value: Any) -> bool:
+        return id(value) in self.seen or id(value) in self.of_fields
+
+    def loop(self, loop: Loop) -> Json:
+        state = {name: encode(getattr(loop, name)) for name in _COUNTS if getattr(loop, name)}
+        tasks = []
+        for task in loop.ordered():
+            self.owner = encode(task.key)
+            tasks.append([self.owner, self.attributes(task, ("key", "name"))])
+        self.owner = None
+        by_path = sorted(([self.path(it), it] for it in self.of_fields.handles), key=lambda pair: repr(pair[0]))
+        handles = [[path, self.value(it) if self.is_live(it) else self.contents(it)] for path, it in by_path]
+        if loop.calls.held:
+            state["held"] = [self.value(entry) for entry in loop.calls.held]
+        self.resolve_weak()
+        abandoned = [encode(key) for key, asking in loop.calls.open.items() if not self.holds(asking)]
+        if abandoned:
+            state["abandoned"] = {"#set": sorted(abandoned, key=repr)}
+        maps = {"tasks": tasks, "handles": handles, "shared": self.shared}
+        return {**state, **{name: {"#map": entries} for name, entries in maps.items() if entries}}
+
+    def resolve_weak(self) -> None:
+        for value, place, name, more in self.weak:
+            if self.holds(value):
+                place.update({name: self.value(value), **more})
+
+    def is_live(self, value: Any) -> bool:
+        return type(value) is Task and value.key is not None
+
+    def value(self, value: Any) -> Any:
+        kind = type(value)
+        if kind in _SCALARS or kind is int and -(2**63) <= value < 2**63:
+            return value
+        if kind is tuple:
+            return {"#tuple": [self.value(item) for item in value]}
+        if isinstance(value, NodeId):
+            return {"#node": value._id}
+        if value is self.node:
+            return {"self": None}
+        if self.is_live(value):
+            return {"task": encode(value.key)}
+        if id(value) in self.of_fields:
+            return {"field": self.path(value)}
+        if id(value) in self.seen:
+            return self.share(self.seen[id(value)][1])
+        if (fixed := self.immutable(value, kind)) is not None:
+            return fixed
+        # A cycle may move the contents to the table before they are complete, so they are filled in place.
+        contents: Json = {}
+        place = {"new": contents}
+        self.seen[id(value)] = value, place
+        contents.update(self.contents(value))
+        return place
+
+    def share(self, place: Json) -> Json:
+        if "new" in place:
+            name = [self.owner, sum(it[0][0] == self.owner for it in self.shared)]
+            self.shared.append([name, place.pop("new")])
+            place["shared"] = name
+        return dict(place)
+
+    def path(self, part: Any) -> list[Any]:
+        if self.paths is None:
+            self.paths = dict(_paths(self.node, []))
+        return self.paths.get(id(part)) or refuse("a task cannot keep a mutable key or a mutable item of a set")
+
+    def immutable(self, value: Any, kind: Any) -> Json | None:
+        if kind is Opaque or isinstance(value, frozenset) or id(value) in constant_numbers:
+            return {"data": encode(value)}
+        if kind in (int, float, bytes, range):
+            return {"literal": repr(value)}
+        if kind is CellType and _cell(value) and value.cell_contents is self.node:
+            return {"new": {"cell": [{"self": None}]}}
+        if kind is MethodType or kind is BuiltinFunctionType and not name_of(value):
+            return {"method": self.method(value)}
+        if kind is FunctionType or kind is BuiltinFunctionType or isinstance(value, type) or kind is type(gc):
+            return {"name": name} if (name := name_of(value)) else None
+        if hasattr(kind, "__members__"):
+            return {"member": [name_of(kind) or self.refuse(value), self.value(value.value)]}
+        if isinstance(value, tuple):
+            return {"named": [name_of(kind) or self.refuse(value), self.value(tuple(value))]}
+        if is_value_class(kind) and kind.__dataclass_params__.frozen:
+            return {"new": self.contents(value)}
+        return {"view": [self.value(gc.get_referents(value)[0]), _DICT_VIEWS[kind]]} if kind in _DICT_VIEWS else None
+
+    def method(self, method: Any) -> list[Any]:
+        owner, function = method.__self__, getattr(method, "__func__", None)
+        scopes = map(vars, type(owner).__mro__)
+        names = [name for scope in scopes for name, it in scope.items() if it is function and function]
+        is_found = function is None or names and getattr(type(owner), names[0]) is function
+        return [self.value(owner), (names or [method.__name__])[0] if is_found else self.value(function)]
+
+    def contents(self, value: Any) -> Json:
+        kind = type(value)
+        if isinstance(value, Frame):
+            return {"frame": self.frame(value)}
+        if kind is list:
+            return {"list": [self.value(item) for item in value]}
+        if kind is CellType:
+            return {"cell": [self.value(item) for item in _cell(value)]}
+        if kind is set or kind is Set:
+            return {"set": encode(value)}
+        if kind is dict and not orders.counts:  # Its order is Python's, and no choice of the checker.
+            return {"dict": [[encode(key), self.value(item)] for key, item in value.items()]}
+        if kind is dict or kind is Dict:
+            pairs = sorted([(encode(key), item) for key, item in dict.items(value)], key=lambda pair: repr(pair[0]))
+            entries = [[key, self.value(item)] for key, item in pairs]
+            return {"dict": entries} if len(entries) < 2 else {"map": {"#map": entries}}
+        if kind is FunctionType and id(value.__code__) in code_numbers:
+            cells = [self.value(cell) for cell in value.__closure__ or ()]
+            defaults = self.value((value.__defaults__, value.__kwdefaults__))
+            return {"closure": [code_numbers[id(value.__code__)], cells, defaults]}
+        if kind in _SEQUENCE_ITERATORS:
+            return {"iterator": self.iterator(value)}
+        if kind in _DICT_ITERATORS:
+            sources = [it for it in gc.get_referents(value) if isinstance(it, dict)]
+            value = DictIterator(sources[0] if sources else {}, _DICT_ITERATORS[kind], value.__length_hint__())
+            return self.contents(value)
+        if isinstance(value, BaseException):
+            return {"error": [name_of(kind) or self.refuse(value), self.value(value.args), self.attributes(value)]}
+        if is_plain_class(kind) or is_value_class(kind):
+            return {"object": [name_of(kind) or self.refuse(value), self.attributes(value)]}
+        return {"reduced": self.reduced(value)}
+
+    def attributes(self, value: Any, skipped: tuple[str, ...] = ()) -> Json:
+        """Without those that have the value of their class, so that setting one back gives the same state."""
+        kind = type(value)
+        named = dict(members(value)) if is_value_class(kind) else vars(value)
+        return {
+            name: self.value(named[name])
+            for name in sorted(named)
+            if name not in skipped and (getattr(kind, name, named) is not named[name] or isinstance(named[name], list))
+        }
+
+    def frame(self, frame: Frame) -> Json:
+        state: Json = {"plan": frame.plan.number}
+        if frame.block is None:
+            return state
+        dead, private = frame.plan.stops[frame.block].dead, frame.plan.private
+        variables: Json = {}
+        for name, cell in frame.cells().items():
+            if name in dead:
+                self.weak += [] if name in private else [(cell, variables, name, {})]
+            elif name not in private or _cell(cell):
+                try:
+                    variables[name] = self.value(cell.cell_contents if name in private else cell)
+                except ModelError as error:
+                    error.args = (str(error) if name[0] == "%" else f"`{name}`: {error}",)
+                    raise_at(frame.place(), error)
+        inner = {} if frame.inner is None else {"inner": self.value(frame.inner)}
+        return {**state, "code": code_numbers[id(frame.step.__code__)], "at": frame.block, "with": variables, **inner}
+
+    def iterator(self, iterator: Any) -> Json:
+        """The items that are left. A list that something else can change is kept itself."""
+        _, (source,), *position = iterator.__reduce__()
+        index = position and position[0] or 0
+        rest = source[index:] if type(source) is range else tuple(source[index:])
+        state = {"rest": self.value(rest if rest else ())}
+        if type(source) is list and position:
+            self.weak.append((source, state, "list", {"index": index}))
+        return state
+
+    def reduced(self, value: Any) -> Any:
+        kind = type(value)
+        try:
+            make, args, state, items, pairs = (*value.__reduce__(), None, None, None)[:5]
+        except TypeError:
+            self.refuse(value)
+        if kind.__module__ not in _REDUCIBLE or make.__module__ == "copyreg":
+            self.refuse(value)
+        return self.value((make, args, state, tuple(items or ()), tuple(pairs or ())))
+
+    def refuse(self, value: Any) -> Any:
+        kind = value if isinstance(value, type) else type(value)
+        advice = "define its class at the top level" if "<locals>" in kind.__qualname__ else "use plain values"
+        advice = "take its items first, with `list(...)`" if hasattr(kind, "__next__") else advice
+        refuse(f"a task cannot keep a {kind.__name__} across an `await`; {advice}")
+
+
+def _cell(cell: Any) -> list[Any]:
+    try:
+        return [cell.cell_contents]
+    except ValueError:
+        return []
+
+
+def _paths(value: Any, path: list[Any]) -> Iterator[tuple[int, list[Any]]]:
+    """The identity of each part of a value, with the attributes, indices and keys (in a list) that lead to it."""
+    yield id(value), path
+    if not isinstance(value, Handle):
+        for step, part in members(value):
+            yield from _paths(part, [*path, [encode(step)] if isinstance(value, dict) else step])
+
+
+class Reader:
+    """Decodes what `Writer` has written, on top of the fields of the node."""
+
+    def __init__(self, node: Any, state: Json) -> None:
+        self.node, self.state, self.loop = node, state, Loop()
+        self.table = {repr(name): contents for name, contents in self.entries("shared")}
+        self.made: dict[Any, Any] = {}
+
+    def entries(self, name: str) -> Any:
+        return self.state[name]["#map"] if name in self.state else ()
+
+    def read(self) -> Loop:
+        running.loop = loop = self.loop
+        for name in _COUNTS:
+            if name in self.state:
+                value = decode(self.state[name])
+                setattr(loop, name, dict(dict.items(value)) if isinstance(value, dict) else value)
+        if "abandoned" in self.state:
+            loop.calls.open.update(dict.fromkeys(items_of(decode(self.state["abandoned"]))))
+        handles = [(self.follow(path), contents) for path, contents in self.entries("handles")]
+        loop.tasks.update((decode(contents["task"]), stub) for stub, contents in handles if "task" in contents)
+        tasks = [(decode(key), attributes) for key, attributes in self.entries("tasks")]
+        for key, _ in tasks:
+            task = loop.tasks.setdefault(key, Task())
+            task.key, task.name = key, key[0]
+        for key, attributes in tasks:
+            self.fill(loop.tasks[key], attributes)
+        for stub, contents in handles:
+            if "object" in contents:
+                self.fill(stub, contents["object"][1])
+        loop.calls.held = [self.value(entry) for entry in self.state.get("held", ())]
+        return loop
+
+    def follow(self, path: list[Any]) -> Any:
+        value = self.node
+        for step in path:
+            value = getattr(value, step) if type(step) is str else value[step if type(step) is int else decode(step[0])]
+        return value
+
+    def value(self, value: Any) -> Any:
+        if type(value) is not dict:
+            return value
+        ((tag, inner),) = value.items()
+        match tag:
+            case "new":
+                return self.make(inner, None)
+            case "self":
+                return self.node
+            case "#node":
+                return context.nodes[inner]
+            case "#tuple":
+                return tuple(map(self.value, inner))
+            case "shared":
+                name = repr(inner)
+                return self.made[name] if name in self.made else self.make(self.table[name], name)
+            case "task":
+                return self.loop.tasks[decode(inner)]
+            case "field":
+                return self.follow(inner)
+            case "data":
+                return decode(inner)
+            case "name":
+                return find(inner)
+            case "literal":
+                return eval(inner, {"inf": float("inf"), "nan": float("nan")})
+            case "member":
+                return find(inner[0])(self.value(inner[1]))
+            case "named":
+                return tuple.__new__(find(inner[0]), self.value(inner[1]))
+            case "view":
+                return getattr(self.value(inner[0]), inner[1])()
+        owner, method = map(self.value, inner)
+        return getattr(owner, method) if type(method) is str else MethodType(method, owner)
+
+    def make(self, contents: Json, name: str | None) -> Any:
+        """Enters the object under its name before its parts are read, since they may refer to it."""
+        ((tag, inner),) = contents.items()
+        made: Any
+        match tag:
+            case "frame":
+                plan = plans[inner["plan"]]
+                self.made[name] = made = plan.kind(plan, None)  # type: ignore[arg-type]
+                self.frame(made, inner)
+            case "object" | "error":
+                kind = find(inner[0])
+                self.made[name] = made = object.__new__(kind) if tag == "object" else kind.__new__(kind)
+                if tag == "error":
+                    made.args = self.value(inner[1])
+                self.fill(made, inner[-1])
+            case "cell":
+                self.made[name] = made = CellType()
+                for item in inner:
+                    made.cell_contents = self.value(item)
+            case "list":
+                self.made[name] = made = []
+                made += map(self.value, inner)
+            case "dict" | "map":
+                self.made[name] = made = {} if tag == "dict" else Dict()
+                for key, item in inner if tag == "dict" else inner["#map"]:
+                    made[decode(key)] = self.value(item)
+                if tag == "map":
+                    made.origin = id(inner)
+            case _:
+                self.made[name] = made = self.make_whole(tag, inner)
+        return made
+
+    def make_whole(self, tag: str, inner: Any) -> Any:
+        if tag == "set":
+            return decode(inner)
+        if tag == "closure":
+            function = FunctionType(*codes[inner[0]], closure=tuple(map(self.value, inner[1])))
+            function.__defaults__, function.__kwdefaults__ = self.value(inner[2])
+            return function
+        if tag == "iterator":
+            if "list" not in inner:
+                return iter(self.value(inner["rest"]))
+            source = self.value(inner["list"])
+            iterator: Any = iter(source)
+            iterator.__setstate__(inner["index"])
+            return iterator
+        make, args, state, items, pairs = self.value(inner)
+        made = make(*args)
+        if state is not None:
+            made.__setstate__(state)
+        for item in items:
+            made.append(item)
+        for key, item in pairs:
+            made[key] = item
+        return made
+
+    def fill(self, made: Any, attributes: Json) -> None:
+        for name, item in attributes.items():
+            object.__setattr__(made, name, self.value(item))
+        if isinstance(made, Future):
+            made.revived()
+
+    def frame(self, frame: Frame, state: Json) -> None:
+        frame.block = state.get("at")
+        if frame.block is not None:
+            (code, scope), variables, private = codes[state["code"]], state["with"], frame.plan.private
+            cells = [
+                CellType()
+                if name not in variables
+                else CellType(self.value(variables[name]))
+                if name in private
+                else self.value(variables[name])
+                for name in code.co_freevars
+            ]
+            frame.step, frame.inner = FunctionType(code, scope, closure=tuple(cells)), self.value(state.get("inner"))

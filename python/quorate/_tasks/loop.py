@@ -1,0 +1,191 @@
+"""The scheduler of one node."""
+
+from __future__ import annotations
+
+from .._context import context, refuse
+from .._environment import settings
+from .._frames import Frame, loose, position, resumable
+from .._mentions import is_expected, mentions
+from .._values import decode, decode_error
+from .calls import Asking, Calls, answer
+from .task import Task, key_of
+from .waits import CancelledError, Choose, Future, current_loop, running
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Iterator
+    from typing import Any
+
+    from .task import Key
+
+TASKS_MAX = 64
+
+
+def spawn(work: Awaitable[Any], name: str | None = None) -> Task:
+    """Starts a coroutine or a call beside the running code. The result can be awaited and cancelled."""
+    return current_loop().spawn(work, name)  # type: ignore[no-any-return]
+
+
+class Loop:
+    """What a node holds besides its fields."""
+
+    def __init__(self) -> None:
+        self.tasks: dict[Key, Task] = {}
+        self.calls = Calls()
+        self.restarts = 0
+        self.closed_sessions = 0
+        """The clients of the stores count them here, to name the next session."""
+        self.choices: dict[str, Any] = {}
+        """The options of each open `self.choose`, by its key."""
+        self.action_counts: dict[str, int] = {}
+
+    def ordered(self) -> list[Task]:
+        tasks = self.tasks
+        return [*tasks.values()] if len(tasks) < 2 else [tasks[key] for key in sorted(tasks, key=repr)]
+
+    def spawn(self, work: Any, name: str | None = None) -> Future:
+        if isinstance(work, Future):
+            work.start()
+            return work
+        return self.add(work, name, running.task.key[1] if running.task else running.node.sender)
+
+    def add(self, work: Any, name: str | None, sender: Any) -> Task:
+        """Makes a task, which has not run yet."""
+        if len(self.tasks) >= TASKS_MAX:
+            refuse(f"a node has more than {TASKS_MAX} tasks at once; let some end before others start")
+        task, number = Task(), 0
+        task.coroutine = inner = resumable(work)
+        while not isinstance(inner, Frame) and inner.inner:
+            inner = inner.inner
+        task.name = name or (inner.plan.name.rpartition(".")[2].rstrip("'") if isinstance(inner, Frame) else "task")
+        while (task.name, sender, number) in self.tasks:
+            number += 1
+        task.key = task.name, sender, number
+        self.tasks[task.key] = task
+        return task
+
+    def run(self, task: Task, chosen: Any = None) -> None:
+        """Runs a task up to its next suspension."""
+        running.task, node, coroutine = task, running.node, task.coroutine
+        assert coroutine is not None
+        context.function = node._methods.get(task.name, context.function)
+        if task.key[1] is not None:
+            object.__setattr__(node, "sender", task.key[1])
+        value, error = task.next_input()
+        value = value if chosen is None else chosen
+        while True:
+            try:
+                result = coroutine.resume(value, error)
+            except (Exception, CancelledError) as raised:
+                self._end(task, None, raised)
+                break
+            if type(result) is tuple:
+                self._end(task, result[0], None)
+                break
+            task.wait = result
+            result.begin(task)
+            if task.must_cancel and task.wait is not None:  # It has cancelled itself.
+                task.must_cancel = not result.interrupt(task)
+                task.wait = None if task.must_cancel else result
+            if task.wait is None or not result.is_over():
+                break
+            value, error = task.next_input()
+        running.task = None
+        if self.calls.held:
+            self.calls.transmit(position(coroutine), self.restarts)
+
+    def _end(self, task: Task, value: Any, error: BaseException | None) -> None:
+        is_cancelled, reply, is_gathered = isinstance(error, CancelledError), task.reply, task.is_gathered
+        if error is not None and not is_cancelled and not is_expected(error):
+            raise error
+        del self.tasks[task.key]
+        task.end(value, error)
+        if reply and not is_cancelled:
+            answer(reply, value, error)
+        elif error is not None and not is_cancelled and not is_gathered:
+            task.raised_at = _last_place(error)
+            loose[id(task)] = task, task.raised_at
+
+    def on_answer(self, sender: Any, fields: dict[str, Any]) -> None:
+        key = sender, fields["await"]
+        if fields.get("~id", 0) != self.restarts or key not in self.calls.open:
+            return
+        error = decode_error(fields["error"]) if "error" in fields else None
+        asking = self.calls.close(key, decode(fields.get("value")), error)
+        waiting = [
+            it for it in self.ordered() if it.wait is not None and any(part is asking for part in it.wait.parts())
+        ]
+        if len(waiting) == 1 and waiting[0].is_ready() and not self._can_be_overtaken(sender):
+            self.run(waiting[0])
+
+    def _can_be_overtaken(self, sender: Any) -> bool:
+        """A task continues some time after its answer has arrived, and a later message may be handled first.
+
+        That is the same as a late answer, and needs no step of its own, unless the network keeps the order.
+        """
+        if settings.network() != "fifo" or settings.is_pool(sender, running.node.me):
+            return False
+        return len(self.tasks) > 1 or bool(self.calls.open) or any(map(mentions.may_send, running.node._methods))
+
+    def on_disconnect(self, peer: Any) -> None:
+        """The connection is gone, and with it all requests and answers."""
+        for key in sorted((key for key in self.calls.open if key[0] is peer), key=repr):
+            self.calls.close(key, None, ConnectionError(f"the connection to {peer} is lost"))
+        for task in self.ordered():
+            if task.key[1] is peer:
+                task.reply = None
+
+    def on_event(self, kind: str, fields: dict[str, Any]) -> None:
+        """A timer or an option of a task."""
+        task = self.tasks[key_of(fields)]
+        if kind == "Timeout":
+            task.expire(fields.get("depth", 0))
+            if task.is_ready():
+                self.run(task)
+        else:
+            self.run(task, task.wait.taken(fields) if isinstance(task.wait, Choose) else None)
+
+    def offers(self) -> dict[str, list[tuple[Task, Any]]]:
+        """By the key of a choice: the tasks that can continue or choose. A key cannot name a node, for symmetry."""
+        offers: dict[str, list[tuple[Task, Any]]] = {}
+        for task in self.ordered():
+            choice = task.wait if isinstance(task.wait, Choose) else None
+            if choice is not None or task.is_ready():
+                offers.setdefault(choice_key(task.key), []).append((task, choice))
+        return offers
+
+    def awaited(self, task: Task) -> list[tuple[Any, list[Any]]] | None:
+        """The calls that a task depends on, each with its nodes. None if it also waits for time or a condition."""
+        leaves = list(self._leaves(task, set()))
+        return None if None in leaves else leaves  # type: ignore[return-value]
+
+    def _leaves(self, task: Task, seen: set[int]) -> Iterator[tuple[Any, list[Any]] | None]:
+        seen.add(id(task))
+        if task.wait is None or isinstance(task.wait, Choose):
+            yield task, [running.node.me]
+            return
+        parts = [*task.wait.parts()]
+        if task.wait.is_over() and parts:
+            yield task, [running.node.me]
+        elif not parts:
+            yield None
+        for part in parts:
+            if isinstance(part, Asking) and not part.is_done:
+                yield None if part.is_blocking else (part, self.calls.peers(part))
+            elif isinstance(part, Task) and not part.is_done and id(part) not in seen:
+                yield from self._leaves(part, seen)
+
+
+def choice_key(key: Key) -> str:
+    name, _, number = key
+    return "run" if name == "run" and not number else f"task {name}{f' {number}' if number else ''}".replace("(", "[")
+
+
+def _last_place(error: BaseException) -> tuple[str, int]:
+    place, trace = ("", 1), error.__traceback__
+    while trace:
+        if trace.tb_frame.f_code.co_filename in context.files:
+            place = trace.tb_frame.f_code.co_filename, trace.tb_lineno or 1
+        trace = trace.tb_next
+    # A state must not depend on where the model is.
+    return context.files.get(place[0], ""), place[1]

@@ -1,0 +1,130 @@
+"""A task, with its cancellation and its timeouts. Both follow asyncio of Python 3.12."""
+
+from __future__ import annotations
+
+from .._context import context
+from .._frames import loose, raise_at
+from .._values import decode, encode
+from .waits import CancelledError, Future, Wait, current_loop
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Iterable
+    from typing import Any, TypeVar
+
+    from .._frames import Place, Resumable
+
+    Value = TypeVar("Value")
+    Key = tuple[str, Any, int]
+    """The name of the function, the sender of the message that caused it, and the lowest number that was free."""
+
+MAIN = ("run", None, 0)
+_CANCELS_MAX = 8
+"""A handler may cancel a task that ignores it again and again, which must not give new states forever."""
+
+
+def key_of(fields: dict[str, Any]) -> Key:
+    """The task that a timer or an option is meant for."""
+    return fields.get("task", "run"), decode(fields.get("for")), fields.get("number", 0)
+
+
+class Task(Future):
+    """A coroutine that runs beside the others of its node. `spawn` makes one."""
+
+    _SHOWN = ("name", "is_done")
+    name = ""
+    key: Any = None
+    coroutine: Resumable | None = None
+    wait: Wait | None = None
+    """None if it can continue."""
+    reply: Any = None
+    """For a handler whose caller awaits it."""
+    is_gathered = False
+    """`gather` receives its exception, also one that comes too late to be raised."""
+    must_cancel = False
+    cancels = 0
+    """The cancellations that no timeout has turned into its `TimeoutError`."""
+    deadlines: tuple[tuple[int, bool], ...] = ()
+    """For each timeout around it, outermost first: `cancels` at its start, and whether it has expired."""
+    raised_at: Place | None = None
+    """The name of the file and the line at which it has raised an exception that nothing has received yet."""
+
+    def is_main(self) -> bool:
+        return bool(self.key == MAIN)
+
+    def address(self) -> dict[str, Any]:
+        name, sender, number = self.key
+        return {"task": name, **({"for": encode(sender)} if sender else {}), **({"number": number} if number else {})}
+
+    def event(self, kind: str, depth: int = 0) -> dict[str, Any]:
+        """A timer or an option for this task. `~task` tells it from the message of a handler."""
+        return {kind: {**self.address(), **({"depth": depth} if depth else {}), "~task": True}}
+
+    def is_ready(self) -> bool:
+        return self.wait is None or self.wait.is_over()
+
+    def cancel(self) -> bool:
+        """Raises `CancelledError` at its `await`, in a later step. Returns False if it is done."""
+        current_loop()
+        if self.is_done:
+            return False
+        self.cancels = min(self.cancels + 1, _CANCELS_MAX)
+        if self.wait is None or not self.wait.interrupt(self):
+            self.wait, self.must_cancel = None, True
+        return True
+
+    def expire(self, depth: int) -> None:
+        """The timeout at this depth is over."""
+        self.deadlines = tuple((cancels, it or at == depth) for at, (cancels, it) in enumerate(self.deadlines))
+        self.cancel()
+
+    def next_input(self) -> tuple[Any, BaseException | None]:
+        """What the task continues with, after a wait that is over."""
+        wait, self.wait = self.wait, None
+        if self.must_cancel:
+            self.must_cancel = False
+            return None, CancelledError()
+        return (None, None) if wait is None else wait.outcome()
+
+    def end(self, value: Any, error: BaseException | None) -> None:
+        name = self.name
+        vars(self).clear()
+        self.name = name
+        self.settle(value, error)
+
+    def outcome(self) -> tuple[Any, BaseException | None]:
+        self.receive()
+        return super().outcome()
+
+    def receive(self) -> None:
+        """Its exception, if any, has reached the model."""
+        self.raised_at = None
+        loose.pop(id(self), None)
+
+    def revived(self) -> None:
+        if self.raised_at:
+            loose[id(self)] = self, self.raised_at
+
+    def dropped(self, place: Place | None) -> None:
+        assert self.error is not None
+        paths = [path for path, name in context.files.items() if place and name == place[0]]
+        raise_at((paths[0], place[1]) if paths and place else None, self.error.with_traceback(None))
+
+
+class _Shield(Wait):
+    def __init__(self, future: Future) -> None:
+        self.future = future
+
+    def is_over(self) -> bool:
+        return self.future.is_done
+
+    def outcome(self) -> tuple[Any, BaseException | None]:
+        return self.future.outcome()
+
+    def parts(self) -> Iterable[Any]:
+        return (self.future,)
+
+
+def shield(work: Awaitable[Value]) -> Awaitable[Value]:
+    """Awaits `work`, which goes on if the waiting task is cancelled or times out."""
+    return _Shield(current_loop().spawn(work))
