@@ -155,6 +155,10 @@ def describe(callers: list[str]) -> dict[str, Any]:
         keys["not_explored"] = [
             f"further calls to a node that has over {settings.late} abandoned ones (`timing(late=)`)"
         ]
+    omissions = dict.fromkeys(
+        line for node in context.nodes if node._role._is_store for line in node._role._omissions()
+    )
+    keys["not_explored"] = [*keys.get("not_explored", ()), *omissions]
     if settings.delay_ms is not None:
         settings.is_tick_inferred = settings.tick_ms is None
         settings.tick_ms = settings.tick_ms or _tick_ms()

@@ -108,6 +108,15 @@ class _Server:
         self.answers.write(_to_json(answer).encode() + b"\n")
         self.answers.flush()
 
+    def ask(self, requests: BinaryIO, line: str) -> str:
+        """An endless loop must not be reported between the request and its answer, which would stay unread."""
+        ticks_left, self.ticks_left = self.ticks_left, None
+        self.answers.write(line.encode() + b"\n")
+        self.answers.flush()
+        answer = requests.readline().decode()
+        self.ticks_left = ticks_left
+        return answer
+
     def tick(self, *_: object) -> None:
         if self.ticks_left is not None:
             self.ticks_left -= 1
@@ -246,6 +255,7 @@ def _first_order(_: int) -> int:
 
 def serve(path: str, requests: BinaryIO, answers: BinaryIO) -> None:
     server = _Server(path, answers)
+    context.ask = lambda line: server.ask(requests, line)
     signal.signal(signal.SIGPROF, server.tick)
     signal.setitimer(signal.ITIMER_PROF, TICK_SECONDS, TICK_SECONDS)
     for line in requests:

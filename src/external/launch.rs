@@ -50,7 +50,16 @@ const LIBRARY: &[(&str, &str)] = &modules![
     "_tasks/task",
     "_tasks/waits",
     "_unreached",
-    "_values"
+    "_values",
+    "stores/__init__",
+    "stores/_bucket",
+    "stores/_etcd",
+    "stores/_node",
+    "stores/_queue",
+    "stores/_redis",
+    "stores/_session",
+    "stores/_source",
+    "stores/_sql"
 ];
 
 /// Reads [`LIBRARY`] from the first line of the input, and runs it.

@@ -183,7 +183,9 @@ impl Problem {
         match executed {
             Ok(reply) => reply,
             Err(Self::Error(message)) => Reply::error(&message),
-            Err(Self::Lacks(what)) => Refusal::new(format!("the model of Redis lacks {what}")).raise(),
+            Err(Self::Lacks(what)) => {
+                Refusal::new(format!("the model of Redis lacks {what}; use what docs/stores.md lists")).raise()
+            }
         }
     }
 }

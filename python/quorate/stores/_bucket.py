@@ -1,0 +1,76 @@
+"""An object store with conditional writes, like Amazon S3."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+from .._context import refuse
+from .._nodes import local
+from .._values import known
+from ._node import Store, as_list, command, form
+
+
+@known
+class Object(NamedTuple):
+    """Equal contents have equal tags, as in S3."""
+
+    content: Any
+    etag: Any
+
+
+@known
+class PreconditionFailed(Exception):
+    """412: the condition of a write is false."""
+
+
+@known
+class NoSuchKey(PreconditionFailed):
+    """404: a write with `if_match` has found no object."""
+
+
+@form
+def _object(reply: Any) -> Object | None:
+    return None if reply is None else Object(*reply)
+
+
+@form
+def _written(reply: Any) -> Any:
+    if reply is None:
+        raise NoSuchKey("404 not found")
+    return reply
+
+
+class Bucket(Store):
+    """`Bucket.one(objects={"head": 0})`. A key is a string."""
+
+    _kind = "bucket"
+
+    @classmethod
+    def _configure(cls, objects: Any = None) -> dict[str, Any]:
+        return {"_first_commands": [("Put", key, it, ("Always",)) for key, it in dict.items(objects or {})]}
+
+    @property
+    def objects(self) -> dict[str, Any]:
+        """The contents, by key."""
+        return self.stored  # type: ignore[no-any-return]
+
+    @local
+    def get(self, key: str) -> Object | None:
+        return command(self, _object, ("Get", key))
+
+    @local
+    def put(self, key: str, content: Any, *, if_match: Any = None, if_none_match: bool = False) -> Any:
+        """The new tag. `if_match` is the tag that the object must have. With `if_none_match` it must be missing."""
+        if if_none_match and if_match is not None:
+            refuse("`if_match` and `if_none_match` exclude each other")
+        condition = ("IfNoneMatch",) if if_none_match else ("Always",) if if_match is None else ("IfMatch", if_match)
+        return command(self, _written, ("Put", key, content, condition))
+
+    @local
+    def delete(self, key: str, *, if_match: Any = None) -> Any:
+        return command(self, _written, ("Delete", key, if_match))
+
+    @local
+    def list_keys(self, prefix: str = "") -> list[str]:
+        """In their order."""
+        return command(self, as_list, ("List", prefix))

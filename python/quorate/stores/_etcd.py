@@ -1,0 +1,175 @@
+"""etcd, with the names of python-etcd3 where it has them."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+from .._context import refuse
+from .._environment import milliseconds
+from .._nodes import local
+from .._values import decode, encode, known
+from ._node import Store, as_is, command, form, only_remote
+from ._session import open_stream
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Awaitable, Iterable
+
+    from ._session import Stream
+
+_RELATIONS = {"==": "Equal", "!=": "NotEqual", "<": "Less", ">": "Greater"}
+_TARGETS = ("value", "created", "modified", "version")
+
+
+@known
+class KeyValue(NamedTuple):
+    """A key. In the event of a deletion, `value` is None and `modified` is the revision of the deletion."""
+
+    key: Any
+    value: Any
+    created: int
+    modified: int
+    version: int
+    lease: Any
+
+
+@known
+class LeaseNotFound(Exception):
+    """The lease has expired, or was revoked."""
+
+
+@form
+def _event(reply: Any) -> KeyValue:
+    return KeyValue(*reply)
+
+
+@form
+def _succeeded(reply: Any) -> bool:
+    return bool(reply[0])
+
+
+@form
+def _only_key(reply: Any) -> KeyValue | None:
+    return next(map(_event, reply[2][0]), None)
+
+
+@form
+def _found(reply: Any, oldest_first: bool) -> list[KeyValue]:
+    return sorted(map(_event, reply[2][0]), key=lambda found: found.created * oldest_first)
+
+
+@form
+def _deleted(reply: Any) -> int:
+    return sum(map(len, reply[2]))
+
+
+@form
+def _branch(reply: Any) -> tuple[bool, list[list[KeyValue]]]:
+    return reply[0], [list(map(_event, found)) for found in reply[2]]
+
+
+def _operation(name: Any = None, key: Any = None, *rest: Any) -> Any:
+    if name == "put" and len(rest) in (1, 2):
+        if rest[0] is None:
+            refuse("a value of etcd cannot be None, which stands for a deletion")
+        return "Put", key, *(*rest, None)[:2]
+    if name not in ("get", "get_prefix", "delete", "delete_prefix") or rest or key is None:
+        refuse(
+            'an operation is ("put", key, value[, lease]), or "get", "delete", "get_prefix", "delete_prefix" and a key'
+        )
+    return name.partition("_")[0].title(), ("Prefix" if "_" in name else "Key", key)
+
+
+def _condition(*parts: Any) -> Any:
+    if len(parts) != 4 or parts[1] not in _TARGETS or parts[2] not in _RELATIONS:
+        refuse(f"a condition is (key, one of {', '.join(_TARGETS)}, one of {' '.join(_RELATIONS)}, a value)")
+    return parts[0], (_RELATIONS[parts[2]],), (parts[1].title(), parts[3])
+
+
+def _txn(compare: Iterable[Any], success: Iterable[Any], failure: Iterable[Any] = ()) -> Any:
+    branches = [tuple([_operation(*it) for it in branch]) for branch in (success, failure)]
+    return "Txn", tuple([_condition(*it) for it in compare]), *branches
+
+
+def _unchanged(key: Any, revision: int | None) -> list[Any]:
+    return [] if revision is None else [(key, "modified", "==", revision)]
+
+
+class Etcd(Store):
+    """`Etcd.one(keys={"config": 1})`. A key is a string, or a tuple, which begins with a shorter one."""
+
+    _kind = "etcd"
+
+    @classmethod
+    def _configure(cls, keys: Any = None) -> dict[str, Any]:
+        return {"_first_commands": [_txn([], [("put", key, value)]) for key, value in dict.items(keys or {})]}
+
+    @property
+    def keys(self) -> dict[Any, KeyValue]:
+        """The keys that exist."""
+        keys: dict[Any, Any] = decode(encode(self.stored["keys"]))
+        for key, found in list(dict.items(keys)):
+            keys[key] = _event(found)
+        return keys
+
+    @local
+    def get(self, key: Any) -> KeyValue | None:
+        return command(self, _only_key, _txn([], [("get", key)]))
+
+    @local
+    def get_prefix(self, prefix: Any, oldest_first: bool = False) -> list[KeyValue]:
+        """In the order of the keys, or of their creation."""
+        return command(self, _found, _txn([], [("get_prefix", prefix)]), oldest_first)
+
+    @local
+    def put(self, key: Any, value: Any, lease: Any = None, if_modified: int | None = None) -> bool:
+        """With `if_modified`, only if the key was last put in that revision, which is 0 for a missing key."""
+        return command(self, _succeeded, _txn(_unchanged(key, if_modified), [("put", key, value, lease)]))
+
+    @local
+    def put_if_not_exists(self, key: Any, value: Any, lease: Any = None) -> bool:
+        return command(self, _succeeded, _txn([(key, "created", "==", 0)], [("put", key, value, lease)]))
+
+    @local
+    def replace(self, key: Any, old: Any, new: Any) -> bool:
+        """Puts `new` if the key has the value `old`."""
+        return command(self, _succeeded, _txn([(key, "value", "==", old)], [("put", key, new)]))
+
+    @local
+    def delete(self, key: Any, if_modified: int | None = None) -> int:
+        """The number of keys that were deleted."""
+        return command(self, _deleted, _txn(_unchanged(key, if_modified), [("delete", key)]))
+
+    @local
+    def delete_prefix(self, prefix: Any) -> int:
+        return command(self, _deleted, _txn([], [("delete_prefix", prefix)]))
+
+    @local
+    def transaction(
+        self, compare: Iterable[Any], success: Iterable[Any] = (), failure: Iterable[Any] = ()
+    ) -> tuple[bool, list[list[KeyValue]]]:
+        """`transaction([("k", "version", "==", 0)], [("put", "k", 1)], [("get", "k")])`.
+
+        Returns whether the conditions held, and for each operation the keys that it has read, replaced or deleted.
+        """
+        return command(self, _branch, _txn(compare, success, failure))
+
+    @local
+    def grant(self, ttl: float | None = None) -> Any:
+        """A new lease, for `ttl` seconds. Without a time only `revoke` ends it."""
+        return command(self, as_is, ("Grant", None if ttl is None else milliseconds(ttl)))
+
+    @local
+    def keep_alive(self, lease: Any) -> Any:
+        return command(self, as_is, ("KeepAlive", lease))
+
+    @local
+    def revoke(self, lease: Any) -> Any:
+        """Ends a lease, and deletes its keys."""
+        return command(self, as_is, ("Revoke", lease))
+
+    @local
+    def watch(self, prefix: Any, existing: bool = True) -> Awaitable[Stream]:
+        """A `KeyValue` for each key with this prefix that exists, unless `existing` is false, and for each change."""
+        request = "ListAndWatch" if existing else "Watch", ("Prefix", prefix)
+        return open_stream(only_remote(self, "watch"), request, _event)

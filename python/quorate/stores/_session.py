@@ -1,0 +1,83 @@
+"""Commands that share a connection, and streams of events."""
+
+from __future__ import annotations
+
+from .._context import refuse
+from .._tasks import CancelledError, send, shield, spawn
+from .._tasks.waits import current_loop, running
+from ._node import form
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+    from typing import Any
+
+
+@form
+def ignored(_: Any) -> None:
+    return None
+
+
+class Session:
+    """A connection of one task. A driver closes it if a call on it is abandoned, and never uses it again."""
+
+    def __init__(self, store: Any, *purpose: Any) -> None:
+        if running.task is None:
+            refuse("only a task has a connection; make this handler an `async def`")
+        loop = current_loop()
+        self.store, self.name = store, (loop.restarts, running.task.key, loop.closed_sessions, *purpose)
+        self.is_open = True
+
+    async def call(self, its_form: Callable[..., Any], request: Any, *arguments: Any, opens: Any = "never") -> Any:
+        """`opens` is "once" or "again" for the first command: whether one of that name may be open."""
+        if not self.is_open:
+            raise ConnectionError("the session has ended")
+        try:
+            return await self.store.execute(request, (its_form.__name__, *arguments), self.name, opens)
+        except CancelledError:
+            # The request may still arrive, so the name must not come again.
+            current_loop().closed_sessions += self.is_open
+            if self.is_open:
+                send(self.store.end_session(self.name))
+            self.is_open = False
+            raise
+
+
+class Stream:
+    """Events in their own order, which is independent of all answers. A timeout of the reader loses none."""
+
+    def __init__(self, session: Session, its_form: str) -> None:
+        self.session, self.form = session, its_form
+        self.pending: Any = None
+
+    def __aiter__(self) -> Stream:
+        return self
+
+    async def __anext__(self) -> Any:
+        if not self.session.is_open:
+            raise StopAsyncIteration
+        if self.pending is None:
+            self.pending = spawn(self.session.store.execute_blocking(None, (self.form,), self.session.name, "never"))
+        try:
+            event = await shield(self.pending)
+        except ConnectionError:
+            self.pending = None
+            raise
+        self.pending = None
+        return event
+
+    async def close(self) -> None:
+        """Ends the subscription or the watch."""
+        self.session.is_open, self.pending = False, None
+        try:
+            await self.session.store.end_session(self.session.name)
+        except CancelledError:
+            current_loop().closed_sessions += 1
+            raise
+
+
+async def open_stream(store: Any, request: Any, its_form: Callable[..., Any]) -> Stream:
+    """A task that opens the same stream again ends the earlier one, so that a loop has finitely many states."""
+    session = Session(store, request)
+    await session.call(ignored, request, opens="again")
+    return Stream(session, its_form.__name__)
