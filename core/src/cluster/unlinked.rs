@@ -252,6 +252,8 @@ impl NodeSystem for Unlinked<'_> {
                 self.taken(node, state[node], real) != message,
                 is_duplicate != is_needed_again,
                 real.kind.is_fault() != step.is_fault,
+                // A torn save and a power failure may leave the same storage.
+                real.kind.is_crash() && self.of_move(node, before, real).costs != step.costs,
             )
         });
         best.map(|(index, _)| index)

@@ -5,13 +5,13 @@ use std::borrow::Cow;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use quorate::cluster::Cluster;
-use quorate::engine::{Silent, Verdict, explore};
-use quorate::model::{Budget, Environment, NetworkKind, Property, Protocol, Reductions, Roster, Time, Timing};
+use quorate::engine::{Ended, Silent, Verdict, explore};
+use quorate::model::{Budget, Environment, NetworkKind, Property, Protocol, Reductions, Roster};
 use quorate::system::{Evidence, TransitionSystem};
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
-use super::actors::table::{Drawn, drawn, talkative};
+use super::actors::table::{Drawn, drawn, reducible, talkative};
 use super::agreement::{agree, everything, walk_together};
 use super::environments::{any_environment, calm};
 use super::naive::Bounds;
@@ -96,8 +96,8 @@ impl Protocol for Sessions {
 
 #[test]
 fn both_ends_learn_of_every_fault_and_get_no_stale_message() {
-    for restart in [true, false] {
-        let mut environment = calm(NetworkKind::Fifo);
+    for (network, restart) in [(NetworkKind::Fifo, true), (NetworkKind::Fifo, false), (NetworkKind::Unordered, true)] {
+        let mut environment = calm(network);
         let Environment { crashes, loss, duplicates, partitions, .. } = &mut environment;
         (crashes.total, crashes.restart) = (Budget::AtMost(2), restart);
         [loss.total, duplicates.total, partitions.total] = [Budget::AtMost(1); 3];
@@ -114,29 +114,27 @@ fn both_ends_learn_of_every_fault_and_get_no_stale_message() {
 #[test]
 fn what_connections_do_not_support_is_refused() {
     let sessions = || Sessions { has_connection: true };
-    let timed = Environment { time: Time::Timed(Timing::default()), ..calm(NetworkKind::Fifo) };
-    for (environment, reductions, expected) in [
-        (calm(NetworkKind::Unordered), Reductions::NONE, "need the network `fifo`"),
-        (timed, Reductions::NONE, "timed mode"),
-        (calm(NetworkKind::Fifo), Reductions::SYMMETRY, "`symmetry`"),
-    ] {
-        let error = Cluster::reduced(sessions(), &environment, reductions).err().unwrap();
-        assert!(error.contains("connections") && error.contains(expected), "{error}");
-    }
+    let error = Cluster::new(sessions(), &calm(NetworkKind::Duplicating)).err().unwrap();
+    assert!(error.contains("connections, which need the network `fifo` or `unordered`"), "{error}");
     let cluster = Cluster::new(sessions(), &calm(NetworkKind::Fifo)).unwrap();
     assert!(cluster.nodes().err().unwrap().contains("connections"));
 }
 
-/// Some pairs have connections. The notice is one that nodes may send themselves, or one that they never send.
+/// Some pairs have connections, and some have pools. The notice is one that nodes may send themselves, or one that they
+/// never send.
 fn connected() -> impl Strategy<Value = Drawn> {
     let notices = vec(prop::option::weighted(0.8, (0..2_u8, prop_oneof![3 => Just(2_u8), 1 => Just(0)])), 6);
-    (prop_oneof![drawn().boxed(), talkative().boxed()], notices).prop_map(|(drawn, notices)| Drawn { notices, ..drawn })
+    let (notices, pools) = (prop_oneof![4 => notices, 1 => Just(Vec::new())], vec(prop::bool::weighted(0.4), 6));
+    (prop_oneof![drawn().boxed(), talkative().boxed()], notices, pools).prop_map(|(drawn, notices, pools)| Drawn {
+        notices,
+        pools,
+        ..drawn
+    })
 }
 
 fn environment() -> impl Strategy<Value = Environment> {
-    any_environment().prop_filter_map("timed mode is refused", |any| {
-        any.timing().is_none().then_some(Environment { network: NetworkKind::Fifo, ..any })
-    })
+    let network = prop::sample::select(&[NetworkKind::Fifo, NetworkKind::Unordered][..]);
+    (any_environment(), network).prop_map(|(any, network)| Environment { network, ..any })
 }
 
 proptest! {
@@ -146,6 +144,32 @@ proptest! {
     fn connections_match_the_reference(drawn in connected(), environment in environment(), turns in vec(0..999_usize, 12)) {
         agree(|| drawn.clone(), &environment, Bounds::states(300)).map_err(TestCaseError::fail)?;
         walk_together(|| drawn.clone(), &environment, &turns).map_err(TestCaseError::fail)?;
+    }
+
+    /// Nodes 1 and 2 are interchangeable only if both have the same link to node 0.
+    #[test]
+    fn symmetry_changes_no_verdict_with_connections(
+        drawn in reducible(),
+        environment in environment(),
+        pools in vec(prop::bool::weighted(0.8), 3),
+    ) {
+        let (is_symmetric, notices) = (pools[0] == pools[1], vec![Some((1, 2)); 2]);
+        let drawn = Drawn { notices, pools, ..drawn };
+        let Ok(reduced) = Cluster::reduced(drawn.clone(), &environment, Reductions::SYMMETRY) else {
+            prop_assert!(!is_symmetric);
+            return Ok(());
+        };
+        prop_assert!(is_symmetric || environment.network == NetworkKind::Unordered);
+        let mut settings = everything(1);
+        settings.limits.states = Some(500);
+        let plain = explore(&Cluster::new(drawn, &environment).unwrap(), &settings, &Silent);
+        if plain.ended == Ended::Complete {
+            let found = explore(&reduced, &settings, &Silent);
+            for (ix, card) in reduced.properties().iter().enumerate() {
+                let verdict = found.verdict(ix, card.kind);
+                prop_assert!(matches!(verdict, Verdict::Undecided(_)) || verdict == plain.verdict(ix, card.kind));
+            }
+        }
     }
 
     #[test]

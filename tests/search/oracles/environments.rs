@@ -142,14 +142,15 @@ pub fn faulty_links() -> impl Strategy<Value = Environment> {
     )
 }
 
-/// A random environment with failed saves, and mostly with power failures.
+/// A random environment with failed saves, and mostly with power failures, alone or beside torn and lost saves.
 pub fn faulty_disks() -> impl Strategy<Value = Environment> {
     let faults = || (some_budget(), any_roles()).prop_map(|(total, of_roles)| Losses { total, of_roles });
-    (any_without_options(), some_budget(), faults(), prop::option::weighted(0.7, faults())).prop_map(
-        |(mut environment, crashes, failed, power)| {
+    let (power, torn) = (prop::option::weighted(0.7, faults()), prop::option::weighted(0.3, faults()));
+    (any_without_options(), some_budget(), faults(), power, torn).prop_map(
+        |(mut environment, crashes, failed, power, torn)| {
             if power.is_some() {
                 environment.crashes.total = crashes;
-                (environment.lost_saves, environment.torn_saves) = Default::default();
+                environment.torn_saves = torn.unwrap_or(environment.torn_saves);
             }
             environment.with_fault_options(|options| {
                 (options.failed_saves, options.power_failures) = (failed, power.unwrap_or_default());
@@ -231,7 +232,7 @@ fn any_roles() -> impl Strategy<Value = Vec<String>> {
     prop_oneof![2 => Just(vec![]), 1 => Just(vec!["a".to_owned()])]
 }
 
-fn any_losses() -> impl Strategy<Value = Losses> {
+pub fn any_losses() -> impl Strategy<Value = Losses> {
     (any_budget(), any_roles()).prop_map(|(total, of_roles)| Losses { total, of_roles })
 }
 

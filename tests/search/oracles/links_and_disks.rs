@@ -3,7 +3,7 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
 use quorate::cluster::Cluster;
-use quorate::engine::{Silent, Verdict, explore};
+use quorate::engine::{Silent, Verdict, decide, explore};
 use quorate::model::{
     Budget, Disk, Environment, FaultOptions, Property, Protocol, Reductions, Roster, StoragePart, Symmetry, Time,
     Timing,
@@ -60,6 +60,11 @@ impl Protocol for Writers {
 
     fn symmetry(&self) -> Option<Symmetry<Self>> {
         Some(Symmetry::of_roles(&self.roster(), &["n"]))
+    }
+
+    /// A torn save has the new vote and the old log.
+    fn tear(&self, before: Option<&(u8, u8)>, saved: &(u8, u8)) -> Vec<(u8, u8)> {
+        vec![(saved.0, before.map_or(0, |before| before.1))]
     }
 
     fn storage_parts(&self) -> Vec<StoragePart<(u8, u8)>> {
@@ -201,6 +206,27 @@ fn a_power_failure_takes_each_part_back_as_far_as_its_sync() {
 }
 
 #[test]
+fn a_power_failure_and_a_torn_save_have_their_own_budgets_and_counts() {
+    let mut environment = losing_power();
+    (environment.crashes.restart, environment.torn_saves.total) = (false, Budget::AtMost(1));
+    let cluster = Cluster::new(Writers { count: 1, writes: &[Write::Save(7, 2)] }, &environment).unwrap();
+    let (start, mut successors) = (cluster.initial().remove(0), Successors::default());
+    cluster.successors(&start, &mut successors);
+    let alike = successors.iter().enumerate().filter(|(ix, _)| cluster.action(&start, *ix).subject() == "n: (7, 0)");
+    let spent = alike.map(|(ix, successor)| {
+        let mut next = start.clone();
+        successor.apply(&mut next);
+        let spent = cluster.snapshot(&next).budgets.into_iter().filter(|(_, left)| *left == 0);
+        format!("{}: {}", successors.kind(ix).word(), spent.map(|(name, _)| name).collect::<String>())
+    });
+    assert_eq!(spent.collect::<Vec<_>>(), ["tear-save: torn saves", "power-failure: power failures"]);
+    let found = decide(&cluster, &everything(1), &Silent);
+    let counts = found.first().subtotals.by_kind(found.statistics()).into_iter().filter(|(_, count)| *count > 0);
+    let counts: Vec<_> = counts.map(|(kind, count)| (kind.word(), count)).collect();
+    assert_eq!(counts, [("crash", 1), ("tear-save", 1), ("power-failure", 3)]);
+}
+
+#[test]
 fn a_sync_of_an_unknown_part_fails_the_handler() {
     let writes = &[Write::Save(0, 1), Write::Sync("wal")];
     let cluster = Cluster::new(Writers { count: 1, writes }, &losing_power()).unwrap();
@@ -226,7 +252,6 @@ fn contradictory_and_oversized_settings_are_refused() {
         (cutting(&["n0 <-> n0"]), "always reaches itself"),
         (changed(cutting(&["n0 -> n1"]), |it| it.partitions.sides = 3), "names the links itself"),
         (changed(losing_power(), |it| it.crashes.total = Budget::NEVER), "need crashes"),
-        (changed(losing_power(), |it| it.lost_saves.total = Budget::Unlimited), "cannot be combined"),
         (changed(losing_power(), |it| it.assume[0].push('}')), "there is no assumption"),
     ] {
         let error = Cluster::new(Writers { count: 7, writes: &[] }, &environment).err().unwrap();

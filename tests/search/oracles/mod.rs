@@ -17,7 +17,7 @@
 //! | `changed_code` | resuming with changed code, against a new search |
 //! | `interrupted` | crashes within a step, and crashes that lose several saves |
 //! | `links_and_disks` | cut links, bounded partitions, failed saves and power failures |
-//! | `connections` | connections that close |
+//! | `connections` | connections that close, and pools |
 //! | `declarations` | wrong declarations for reductions are detected |
 //! | `drawn_runs` | every kind of property of random protocols, against the written definition |
 //! | `missed` | small protocols whose verdicts depend on a message that arrives in vain |
@@ -30,6 +30,7 @@
 //! | `small` | small actors in every environment, random actors in random ones |
 //! | `stateright` | stateright's examples, counted by stateright and by us |
 //! | `ticks` | timed mode and Zeno runs |
+//! | `timeouts` | timers that wait for an answer |
 //! | `tla_examples` | more specifications of tlaplus/Examples, with the counts and the verdicts of TLC |
 //! | `tla_paxos` | Paxos and Voting of tlaplus/Examples, with the counts of TLC |
 //! | `torn_saves` | torn saves that break symmetry |
@@ -69,6 +70,7 @@ mod small;
 mod stateright;
 mod textbook;
 mod ticks;
+mod timeouts;
 mod tla_examples;
 mod tla_paxos;
 mod torn_saves;

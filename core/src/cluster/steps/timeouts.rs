@@ -7,7 +7,6 @@
 use super::Steps;
 use super::moves::{Delivery, Move, read_moves};
 use crate::cluster::nodes::NodeEvent;
-use crate::cluster::rules::message_of;
 use crate::system::{StepKind, Successors, Word};
 
 impl Steps {
@@ -26,22 +25,26 @@ impl Steps {
     /// The result is the same whether or not ignored messages are consumed, so that a path of one mode is one of the other.
     fn is_stalled(&self, state: &[Word]) -> bool {
         let (words, mut out) = (self.words(), Successors::default());
-        let is_new = |(to, bundle): (usize, u32)| {
-            let is_in_flight = |it: &u32| words.inbox(to, state[to]).iter().any(|flight| message_of(*flight) == *it);
-            !self.graphs().bundle(to, bundle).iter().all(is_in_flight)
+        let (keeps_delivered, node_count) = (self.rules().inbox().keeps_delivered, self.rules().node_count());
+        // Where delivered messages stay in flight, an arrival by itself is no progress, and an inbox only grows.
+        let is_progress = |&(at, word): &(u32, Word)| {
+            let (at, before) = (at as usize, state[at as usize]);
+            at < node_count
+                && (words.state_number(at, word) != words.state_number(at, before)
+                    || words.inbox(at, word).len() > words.inbox(at, before).len())
         };
-        let makes_progress = |node: usize, step: &Move<'_>| {
-            let is_ordinary = matches!(step.kind, StepKind::Deliver | StepKind::Timeout | StepKind::Choose);
-            if !self.rules().inbox().keeps_delivered {
-                return is_ordinary && step.delivery == Delivery::Plain;
-            }
-            let changes = words.state_number(node, step.word) != words.state_number(node, state[node]);
-            (is_ordinary || step.delivery == Delivery::Again) && (changes || step.sends().any(is_new))
+        let mut makes_progress = |node: usize, step: &Move<'_>| {
+            let is_ordinary = match step.delivery {
+                Delivery::Plain => matches!(step.kind, StepKind::Deliver | StepKind::Timeout | StepKind::Choose),
+                Delivery::Again => true,
+                Delivery::Ignored => false,
+            };
+            out.clear();
+            is_ordinary
+                && self.apply(node, step, state, &mut out)
+                && (!keeps_delivered || out.edits().iter().any(is_progress))
         };
-        (0..self.rules().node_count()).all(|node| {
-            let mut row = read_moves(self.moves(node, state[node]));
-            !row.any(|step| makes_progress(node, &step) && self.apply(node, &step, state, &mut out))
-        })
+        !(0..node_count).any(|node| read_moves(self.moves(node, state[node])).any(|step| makes_progress(node, &step)))
     }
 
     /// Frees the timers whose answer a step of `node` from this word shows to be in doubt: the step loses a message

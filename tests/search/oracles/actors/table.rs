@@ -48,6 +48,8 @@ pub struct Drawn {
     pub retransmitted: Vec<(u8, u8)>,
     /// The notice of each pair of nodes with a connection, in the order 01, 02, 12, 03 and so on.
     pub notices: Vec<Option<(u8, u8)>>,
+    /// Whether each pair has a pool, in the same order.
+    pub pools: Vec<bool>,
 }
 
 /// What the members of a role do.
@@ -119,6 +121,7 @@ pub fn drawn() -> impl Strategy<Value = Drawn> {
             goal: (0, 2),
             retransmitted: Vec::new(),
             notices: Vec::new(),
+            pools: Vec::new(),
             roles,
             arrivals,
             crash,
@@ -242,6 +245,7 @@ pub fn written(a: &str, b: &str) -> Drawn {
         goal: (0, 2),
         retransmitted: Vec::new(),
         notices: Vec::new(),
+        pools: Vec::new(),
     }
 }
 
@@ -442,6 +446,11 @@ impl Protocol for Drawn {
     fn closed(&self, one: Id, other: Id) -> Option<(u8, u8)> {
         let (one, other) = (usize::from(one), usize::from(other));
         *self.notices.get(other * (other - 1) / 2 + one)?
+    }
+
+    fn has_pool(&self, one: Id, other: Id) -> bool {
+        let (one, other) = (usize::from(one), usize::from(other));
+        self.pools.get(other * (other - 1) / 2 + one) == Some(&true)
     }
 
     fn tick_clock(&self, _: Id, state: &mut u8) {

@@ -1,6 +1,6 @@
 //! Connections: what closes them, and what is lost then.
 
-use quorate::model::Protocol;
+use quorate::model::{NetworkKind, Protocol};
 use quorate::{Envelope, Id};
 
 use super::{MsgOf, Reference, WorldOf};
@@ -19,6 +19,20 @@ impl<P: Protocol> Reference<P> {
 
     pub fn is_notice(&self, envelope: &Envelope<MsgOf<P>>) -> bool {
         self.notice(envelope.src, envelope.dst).as_ref() == Some(envelope)
+    }
+
+    /// Whether some messages keep their order.
+    pub fn has_channels(&self) -> bool {
+        let ids = || (0..self.roster.len()).map(Id::from);
+        self.environment.network == NetworkKind::Fifo
+            || ids().any(|one| ids().any(|other| self.are_connected(one, other)))
+    }
+
+    /// Whether a message may overtake other such messages on its channel.
+    pub fn is_loose(&self, envelope: &Envelope<MsgOf<P>>) -> bool {
+        let (low, high) = (envelope.src.min(envelope.dst), envelope.src.max(envelope.dst));
+        let is_pooled = low != high && self.protocol.has_pool(low, high);
+        (is_pooled || self.environment.network != NetworkKind::Fifo) && !self.is_notice(envelope)
     }
 
     /// Whether the sender writes to a connection that has closed, and does not know it yet.
@@ -47,7 +61,7 @@ impl<P: Protocol> Reference<P> {
         if world.nodes[usize::from(dst)].memory.is_none() {
             world.network.retain(|from, to| (from, to) != (src, dst));
         } else if !last.is_some_and(|last| self.is_notice(&last)) {
-            world.network.send(self.notice(src, dst).expect("they are connected"), false);
+            world.network.send(self.notice(src, dst).expect("they are connected"), false, false);
         }
     }
 }

@@ -1,6 +1,6 @@
 //! Global states and moves as plain data, for comparison with the cluster's.
 
-use quorate::model::{Budget, Clocks, NetworkKind, Protocol};
+use quorate::model::{Budget, Clocks, Protocol};
 use quorate::system::{Action, InFlight, NodeSnapshot, Snapshot, Value};
 use quorate::{Envelope, Id};
 use serde::Serialize;
@@ -28,13 +28,14 @@ impl<P: Protocol> Reference<P> {
         let pace = Pace::of(&self.environment);
         let flight = |(envelope, age): &(_, u8)| (self.in_flight(envelope), pace.left(*age));
         let mut network: Vec<(InFlight, u8)> = world.network.all().iter().map(flight).collect();
-        if self.environment.network == NetworkKind::Fifo {
+        if self.has_channels() {
             network.sort_by_key(|(message, _)| (message.from.clone(), message.to.clone()));
         } else {
             network.sort();
         }
         let longest = self.options.longest_partition.filter(|_| self.environment.partitions.total.allows_any());
         let longest = longest.unwrap_or(0);
+        let awaits = (0..self.roster.len()).any(|ix| self.awaits(ix.into()));
         let bounds = [
             ("loss", self.environment.loss.total, world.spent.losses),
             ("duplicates", self.environment.duplicates.total, world.spent.duplicates),
@@ -47,6 +48,7 @@ impl<P: Protocol> Reference<P> {
             ("failed saves", self.options.failed_saves.total, world.spent.failed_saves),
             ("power failures", self.options.power_failures.total, world.spent.power_failures),
             ("partition ticks", Budget::AtMost(longest), if world.just_healed { longest } else { world.partition_age }),
+            ("timeouts", if awaits { self.options.timeouts.total } else { Budget::NEVER }, world.spent.timeouts),
         ];
         let left = |(name, budget, spent): (&str, Budget, u32)| {
             let bound = budget.bound().filter(|bound| *bound > 0)?;
@@ -101,7 +103,9 @@ impl<P: Protocol> Reference<P> {
                 let InFlight { from, to, message } = self.in_flight(envelope);
                 Action::Drop { from, to, message }
             }
-            Move::Timeout(id, timer) => Action::Timeout { node: self.name(*id), timer: self.value(timer) },
+            Move::Timeout(id, timer) | Move::EarlyTimeout(id, timer) => {
+                Action::Timeout { node: self.name(*id), timer: self.value(timer) }
+            }
             Move::Choose(id, key, choice) => {
                 Action::Choose { node: self.name(*id), key: key.clone(), choice: self.value(choice) }
             }
@@ -113,7 +117,9 @@ impl<P: Protocol> Reference<P> {
             Move::LoseSaves(id, 1) => Action::LoseSave { node: self.name(*id) },
             Move::LoseSaves(id, saves) => Action::LoseSaves { node: self.name(*id), saves: *saves as u32 },
             Move::Interrupt(..) => panic!("it depends on the state"),
-            Move::TearSave(id, storage) => Action::TearSave { node: self.name(*id), storage: self.value(storage) },
+            Move::TearSave(id, storage) | Move::PowerFailure(id, storage) => {
+                Action::TearSave { node: self.name(*id), storage: self.value(storage) }
+            }
             Move::Pause(id) => Action::Pause { node: self.name(*id) },
             Move::Resume(id) => Action::Resume { node: self.name(*id) },
             Move::Partition(sides) => Action::Partition { sides: self.sides(sides) },

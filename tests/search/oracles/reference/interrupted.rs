@@ -62,7 +62,9 @@ impl<P: Protocol> Reference<P> {
                     | Move::Corrupt(Envelope { src, .. }, msg) => {
                         actor.on_msg(id, &mut state, *src, msg.clone(), &mut out);
                     }
-                    Move::Timeout(_, timer) => actor.on_timeout(id, &mut state, timer, &mut out),
+                    Move::Timeout(_, timer) | Move::EarlyTimeout(_, timer) => {
+                        actor.on_timeout(id, &mut state, timer, &mut out)
+                    }
                     Move::Choose(_, _, choice) | Move::FailSave(_, choice) => {
                         actor.on_random(id, &mut state, choice, &mut out);
                     }
@@ -91,7 +93,11 @@ impl<P: Protocol> Reference<P> {
     fn actor_of(step: &MoveOf<P::Actor>) -> Option<Id> {
         match step {
             Move::Deliver(envelope) | Move::Duplicate(envelope) | Move::Corrupt(envelope, _) => Some(envelope.dst),
-            Move::Timeout(id, _) | Move::Choose(id, _, _) | Move::FailSave(id, _) | Move::Restart(id) => Some(*id),
+            Move::Timeout(id, _)
+            | Move::EarlyTimeout(id, _)
+            | Move::Choose(id, _, _)
+            | Move::FailSave(id, _)
+            | Move::Restart(id) => Some(*id),
             _ => None,
         }
     }
@@ -141,9 +147,9 @@ impl<P: Protocol> Reference<P> {
             };
             let all = self.environment.within_steps() == WithinSteps::Messages;
             // Before the first effect, a crash takes only the message with it.
-            let uses_up = matches!(step, Move::Deliver(it) | Move::Corrupt(it, _) if !world.network.has_arrived(it));
+            let uses_up = matches!(step, Move::Deliver(it) | Move::Corrupt(it, _) if !world.network.has_arrived(it) && self.consumes(it));
             let has_point = effects.iter().any(|effect| all || matches!(effect, Effect::Save(_)));
-            if uses_up && has_point && self.consumes() && crashes.in_flight == InFlightAtCrash::Kept {
+            if uses_up && has_point && crashes.in_flight == InFlightAtCrash::Kept {
                 for end in self.crashes_of(world, id, &world.nodes[usize::from(id)]) {
                     interruptions.push(Move::Interrupt(Box::new(step.clone()), vec![], Box::new(end)));
                 }
@@ -168,7 +174,7 @@ impl<P: Protocol> Reference<P> {
     fn left_by(&self, node: &NodeOf<P::Actor>, end: &MoveOf<P::Actor>) -> Option<StorageOf<P>> {
         match end {
             Move::LoseSaves(_, count) => node.earlier_saves[*count - 1].clone(),
-            Move::TearSave(_, rest) => Some(rest.clone()),
+            Move::TearSave(_, rest) | Move::PowerFailure(_, rest) => Some(rest.clone()),
             _ => node.storage.clone(),
         }
     }
@@ -186,7 +192,7 @@ impl<P: Protocol> Reference<P> {
             Move::Deliver(Envelope { src, msg, .. })
             | Move::Duplicate(Envelope { src, msg, .. })
             | Move::Corrupt(Envelope { src, .. }, msg) => Cause::Deliver { src: *src, msg },
-            Move::Timeout(_, timer) => Cause::Timeout(timer),
+            Move::Timeout(_, timer) | Move::EarlyTimeout(_, timer) => Cause::Timeout(timer),
             Move::Choose(_, _, choice) | Move::FailSave(_, choice) => Cause::Choose(choice),
             _ => Cause::Restart,
         };
@@ -199,8 +205,9 @@ impl<P: Protocol> Reference<P> {
                 spend(&mut next.spent.corruptions, self.environment.corruptions.total);
             }
             Move::FailSave(..) => spend(&mut next.spent.failed_saves, self.options.failed_saves.total),
+            Move::EarlyTimeout(..) => spend(&mut next.spent.timeouts, self.options.timeouts.total),
             Move::Duplicate(_) => self.spend_duplicate(&mut next),
-            Move::Restart(_) if self.environment.bounds_delays() => next.network.send_again(|_, to| to == id),
+            Move::Restart(_) if self.environment.bounds_delays() => next.network.send_again(|it| it.dst == id),
             _ => {}
         }
         let Turn { node, mut sent } = turn;

@@ -67,7 +67,7 @@ impl<P: Protocol> Reference<P> {
     pub fn is_ignored(&self, world: &WorldOf<P>, action: &MoveOf<P::Actor>) -> bool {
         let holds_up = self.environment.network == NetworkKind::Fifo || self.environment.bounds_delays();
         // A no-op delivery is not a step if the message stays.
-        matches!(action, Move::Deliver(it) if !holds_up && self.deliver(world, it, &it.msg, true).is_none())
+        matches!(action, Move::Deliver(it) if !holds_up && !self.are_connected(it.src, it.dst) && self.deliver(world, it, &it.msg, true).is_none())
     }
 
     /// Whether a step other than a fault must happen in `world`. An ignored message need not arrive.

@@ -12,6 +12,7 @@
 //! | `interrupted` | crashes before the end of a step |
 //! | `disk` | failed saves, syncs, power failures |
 //! | `time` | ticks, clocks |
+//! | `timeouts` | timers that wait for an answer |
 //! | `judge` | what properties find in a global state |
 //! | `explain` | states and moves as plain data |
 
@@ -23,6 +24,7 @@ mod judge;
 mod network;
 mod state;
 mod time;
+mod timeouts;
 mod world;
 
 use std::borrow::Cow;
@@ -36,7 +38,7 @@ use stateright::Model;
 use stateright::actor::Command;
 
 pub use state::GlobalOf;
-use state::{Global, Memory, Node, NodeOf, Spent};
+use state::{Due, Global, Memory, Node, NodeOf, Spent};
 
 use disk::{SAVE_KEY, SYNC_PREFIX};
 use network::{Network, Pace};
@@ -65,6 +67,8 @@ pub enum Move<M, T, R, K> {
     Drop(Envelope<M>),
     /// The timer fires.
     Timeout(Id, T),
+    /// The timer fires although its answer can still come.
+    EarlyTimeout(Id, T),
     /// The choice under the key is made.
     Choose(Id, String, R),
     /// A save ends with this error.
@@ -75,6 +79,8 @@ pub enum Move<M, T, R, K> {
     LoseSaves(Id, usize),
     /// The node crashes, and this is in its storage instead of its last save.
     TearSave(Id, K),
+    /// The node crashes, and this is what remains of its writes.
+    PowerFailure(Id, K),
     /// The node restarts.
     Restart(Id),
     /// The node pauses.
@@ -108,6 +114,8 @@ impl<M, T, R, K> Move<M, T, R, K> {
             | Self::LoseSaves(..)
             | Self::Interrupt(..)
             | Self::TearSave(..)
+            | Self::PowerFailure(..)
+            | Self::EarlyTimeout(..)
             | Self::Pause(_)
             | Self::Partition(_)
             | Self::Cut(_)
@@ -196,7 +204,10 @@ impl<P: Protocol> Reference<P> {
         for command in out {
             match command {
                 Command::Send(dst, msg) => sent.push(Envelope { src: id, dst, msg }),
-                Command::SetTimer(timer, range) => drop(memory.timers.insert(timer, self.due(&range))),
+                Command::SetTimer(timer, range) => {
+                    let due = Due { awaited: self.awaited(id, &timer), ..self.due(&range) };
+                    memory.timers.insert(timer, due);
+                }
                 Command::CancelTimer(timer) => drop(memory.timers.remove(&timer)),
                 Command::ChooseRandom(key, _) if key.starts_with(SYNC_PREFIX) => self.sync(&mut node, &key),
                 Command::ChooseRandom(key, choices) if choices.is_empty() => drop(memory.choices.remove(&key)),
@@ -248,7 +259,8 @@ impl<P: Protocol> Reference<P> {
             let is_lost_across = is_cut && self.environment.partitions.in_flight == InFlightAcrossSides::Lost;
             let waits = self.are_connected(envelope.src, envelope.dst);
             if waits || (receiver.memory.is_some() || !losing) && !is_lost_across {
-                world.network.send(envelope, self.environment.keeps_delivered());
+                let is_loose = self.is_loose(&envelope);
+                world.network.send(envelope, self.environment.keeps_delivered(), is_loose);
             }
         }
     }
@@ -269,7 +281,7 @@ impl<P: Protocol> Reference<P> {
         let facts = self.facts(id, Cause::Deliver { src: envelope.src, msg }, before, &turn);
         // A corrupted message is consumed even if it is ignored.
         let is_gone = if *msg == envelope.msg {
-            self.consumes()
+            self.consumes(envelope)
         } else {
             !self.environment.keeps_delivered() || self.tracks_arrivals()
         };
@@ -304,8 +316,9 @@ impl<P: Protocol> Reference<P> {
     }
 
     /// Whether a no-op delivery consumes the message.
-    fn consumes(&self) -> bool {
+    fn consumes(&self, envelope: &Envelope<MsgOf<P>>) -> bool {
         self.environment.network == NetworkKind::Fifo
+            || self.are_connected(envelope.src, envelope.dst)
             || self.environment.no_op == NoOpDelivery::Consume
             || self.environment.bounds_delays()
     }
@@ -332,18 +345,22 @@ impl<P: Protocol> Reference<P> {
         let mut next = world.clone();
         next.network.remove(envelope);
         self.reset(&mut next, envelope.src, envelope.dst);
+        let ends = [envelope.src, envelope.dst];
+        Self::free_timers(&mut next, |id, peer| ends == [id, peer] || ends == [peer, id]);
         spend(&mut next.spent.losses, self.environment.loss.total);
         next
     }
 
-    fn timeout(&self, world: &WorldOf<P>, id: Id, timer: &<P::Actor as Actor>::Timer) -> Option<WorldOf<P>> {
+    fn timeout_turn(&self, world: &WorldOf<P>, id: Id, timer: &<P::Actor as Actor>::Timer) -> Option<Turn<P::Actor>> {
         let before = &world.nodes[usize::from(id)];
         let mut memory = before.memory.clone()?;
         memory.timers.remove(timer);
-        let turn = self.turn(id, before, memory, |actor, state, out| {
-            actor.on_timeout(id, state, timer, out);
-        });
-        let facts = self.facts(id, Cause::Timeout(timer), before, &turn);
+        Some(self.turn(id, before, memory, |actor, state, out| actor.on_timeout(id, state, timer, out)))
+    }
+
+    fn timeout(&self, world: &WorldOf<P>, id: Id, timer: &<P::Actor as Actor>::Timer) -> Option<WorldOf<P>> {
+        let turn = self.timeout_turn(world, id, timer)?;
+        let facts = self.facts(id, Cause::Timeout(timer), &world.nodes[usize::from(id)], &turn);
         Some(self.after(world.clone(), id, turn, &facts))
     }
 
@@ -375,7 +392,7 @@ impl<P: Protocol> Model for Reference<P> {
             (0..self.roster.len()).map(|ix| self.start(ix.into(), &Node::down(None))).collect();
         let mut world = Global {
             nodes: turns.iter().map(|turn| turn.node.clone()).collect(),
-            network: Network::empty(self.environment.network),
+            network: Network::empty(if self.has_channels() { NetworkKind::Fifo } else { self.environment.network }),
             history: self.protocol.history(),
             spent: Spent::default(),
             sides: vec![],
@@ -426,10 +443,15 @@ impl<P: Protocol> Model for Reference<P> {
                 moves.push(Move::Duplicate(envelope));
             }
         }
+        let mut waiting = Vec::new();
         for (ix, node) in world.nodes.iter().enumerate() {
             let Some(memory) = node.memory.as_ref().filter(|memory| memory.paused.is_none()) else { continue };
-            let ripe = memory.timers.iter().filter(|(_, due)| due.earliest == 0);
-            moves.extend(ripe.map(|(timer, _)| Move::Timeout(ix.into(), timer.clone())));
+            for (timer, due) in memory.timers.iter().filter(|(_, due)| due.earliest == 0) {
+                match due.awaited {
+                    0 => moves.push(Move::Timeout(ix.into(), timer.clone())),
+                    awaited => waiting.push((ix.into(), timer.clone(), awaited)),
+                }
+            }
             for (key, choices) in &memory.choices {
                 let (choices, errors) = choices.split_at(if key == SAVE_KEY { 1 } else { choices.len() });
                 if self.may_strike(&self.options.failed_saves, world.spent.failed_saves, ix.into()) {
@@ -438,6 +460,7 @@ impl<P: Protocol> Model for Reference<P> {
                 moves.extend(choices.iter().map(|choice| Move::Choose(ix.into(), key.clone(), choice.clone())));
             }
         }
+        self.timeouts(world, waiting, moves);
         self.crashes_and_restarts(world, moves);
         let interruptions = self.interruptions(world, moves);
         moves.extend(interruptions);
@@ -453,12 +476,13 @@ impl<P: Protocol> Model for Reference<P> {
             Move::Duplicate(envelope) => self.duplicate(world, &envelope),
             Move::Drop(envelope) => Some(self.lose(world, &envelope)),
             Move::Timeout(id, timer) => self.timeout(world, id, &timer),
+            Move::EarlyTimeout(id, timer) => self.time_out_early(world, id, &timer),
             Move::Choose(id, key, choice) => {
                 let (turn, facts) = self.choice_turn(world, id, &key, &choice)?;
                 Some(self.after(world.clone(), id, turn, &facts))
             }
             Move::FailSave(id, end) => self.fail_save(world, id, &end),
-            Move::Crash(id) | Move::LoseSaves(id, _) | Move::TearSave(id, _) => {
+            Move::Crash(id) | Move::LoseSaves(id, _) | Move::TearSave(id, _) | Move::PowerFailure(id, _) => {
                 let mut next = self.next_crash(world, action)?;
                 self.close_at_crash(&mut next, id);
                 Some(next)

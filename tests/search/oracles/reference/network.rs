@@ -13,8 +13,9 @@ pub enum Network<M: Ord> {
     /// The messages that were sent and not lost; of copies of the same age, one. Then those that have
     /// [arrived](Network::arrive) since they were last sent.
     Set(BTreeMap<Envelope<M>, Vec<u8>>, BTreeSet<Envelope<M>>),
-    /// The messages from one node to another, oldest first; at least one.
-    Channels(BTreeMap<(Id, Id), VecDeque<(M, u8)>>),
+    /// The messages from one node to another, oldest first; at least one. Each has its age, and whether it is *loose*.
+    /// Loose neighbours may arrive in any order, and are sorted.
+    Channels(BTreeMap<(Id, Id), VecDeque<(M, u8, bool)>>),
 }
 
 /// The bounds of a message's age.
@@ -65,15 +66,21 @@ impl<M: Ord + Clone> Network<M> {
             Self::Bag(copies) | Self::Set(copies, _) => {
                 copies.iter().map(|(envelope, ages)| (envelope.clone(), ages[ages.len() - 1])).collect()
             }
-            Self::Channels(channels) => channels
-                .iter()
-                .map(|(&(src, dst), queue)| (Envelope { src, dst, msg: queue[0].0.clone() }, queue[0].1))
-                .collect(),
+            Self::Channels(channels) => {
+                let mut heads: Vec<(Envelope<M>, u8)> = Vec::new();
+                for (&(src, dst), queue) in channels {
+                    let loose = queue.iter().take_while(|(.., is_loose)| *is_loose).count();
+                    let first = queue.iter().take(loose.max(1));
+                    heads.extend(first.map(|(msg, age, _)| (Envelope { src, dst, msg: msg.clone() }, *age)));
+                }
+                heads.dedup_by(|(later, _), (earlier, _)| later == earlier);
+                heads
+            }
         }
     }
 
     /// Puts a message in flight. On a network that keeps what it delivers, one that is there already suffices.
-    pub fn send(&mut self, envelope: Envelope<M>, keeps: bool) {
+    pub fn send(&mut self, envelope: Envelope<M>, keeps: bool, is_loose: bool) {
         match self {
             Self::Bag(copies) => copies.entry(envelope).or_default().insert(0, 0),
             Self::Set(copies, arrived) => {
@@ -84,7 +91,9 @@ impl<M: Ord + Clone> Network<M> {
                 }
             }
             Self::Channels(channels) => {
-                channels.entry((envelope.src, envelope.dst)).or_default().push_back((envelope.msg, 0));
+                let queue = channels.entry((envelope.src, envelope.dst)).or_default();
+                let overtaken = queue.iter().rev().take_while(|other| is_loose && other.2 && other.0 > envelope.msg);
+                queue.insert(queue.len() - overtaken.count(), (envelope.msg, 0, is_loose));
             }
         }
     }
@@ -116,8 +125,7 @@ impl<M: Ord + Clone> Network<M> {
             }
             Self::Channels(channels) => {
                 let queue = channels.get_mut(&(head.src, head.dst)).expect("a head is in flight");
-                let first = queue.pop_front();
-                assert!(first.is_some_and(|(msg, _)| msg == head.msg), "a head is first in its channel");
+                queue.remove(queue.iter().position(|(msg, ..)| *msg == head.msg).expect("a head is in flight"));
                 if queue.is_empty() {
                     channels.remove(&(head.src, head.dst));
                 }
@@ -137,19 +145,17 @@ impl<M: Ord + Clone> Network<M> {
     }
 
     /// Restarts the delay of messages that were blocked.
-    pub fn send_again(&mut self, waited: impl Fn(Id, Id) -> bool) {
+    pub fn send_again(&mut self, waited: impl Fn(&Envelope<M>) -> bool) {
         match self {
-            Self::Bag(copies) => {
-                let waiting = copies.iter_mut().filter(|(envelope, _)| waited(envelope.src, envelope.dst));
-                waiting.for_each(|(_, ages)| ages.fill(0));
-            }
+            Self::Bag(copies) => copies.iter_mut().filter(|(it, _)| waited(it)).for_each(|(_, ages)| ages.fill(0)),
             Self::Set(copies, _) => {
-                let waiting = copies.iter_mut().filter(|(envelope, _)| waited(envelope.src, envelope.dst));
-                waiting.for_each(|(_, ages)| *ages = vec![0]);
+                copies.iter_mut().filter(|(it, _)| waited(it)).for_each(|(_, ages)| *ages = vec![0])
             }
             Self::Channels(channels) => {
-                let waiting = channels.iter_mut().filter(|((src, dst), _)| waited(*src, *dst));
-                waiting.flat_map(|(_, queue)| queue).for_each(|(_, age)| *age = 0);
+                for (&(src, dst), queue) in channels {
+                    let waiting = queue.iter_mut().filter(|(msg, ..)| waited(&Envelope { src, dst, msg: msg.clone() }));
+                    waiting.for_each(|(_, age, _)| *age = 0);
+                }
             }
         }
     }
@@ -165,7 +171,7 @@ impl<M: Ord + Clone> Network<M> {
                     ages.dedup();
                 }
             }
-            Self::Channels(channels) => channels.values_mut().flatten().for_each(|(_, age)| older(age)),
+            Self::Channels(channels) => channels.values_mut().flatten().for_each(|(_, age, _)| older(age)),
         }
     }
 
@@ -179,7 +185,7 @@ impl<M: Ord + Clone> Network<M> {
             Self::Channels(channels) => channels
                 .iter()
                 .flat_map(|(&(src, dst), queue)| {
-                    queue.iter().map(move |(msg, age)| (Envelope { src, dst, msg: msg.clone() }, *age))
+                    queue.iter().map(move |(msg, age, _)| (Envelope { src, dst, msg: msg.clone() }, *age))
                 })
                 .collect(),
         }

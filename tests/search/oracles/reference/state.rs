@@ -60,6 +60,8 @@ pub struct Due {
     pub earliest: u32,
     /// The deadline, if any.
     pub latest: Option<u32>,
+    /// A bit for each node whose answer it waits for.
+    pub awaited: u64,
 }
 
 /// A clock that is not perfect.
@@ -112,6 +114,8 @@ pub struct Spent {
     pub failed_saves: u32,
     /// Crashes that lost unsynced writes.
     pub power_failures: u32,
+    /// Timers that fired although their answer could come.
+    pub timeouts: u32,
     /// Pauses.
     pub pauses: u32,
     /// Partitions.

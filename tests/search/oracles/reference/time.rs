@@ -13,12 +13,12 @@ use super::{Move, MoveOf, MsgOf, Reference, WorldOf};
 impl<P: Protocol> Reference<P> {
     pub fn due(&self, range: &Range<Duration>) -> Due {
         let Some(timing) = self.environment.timing().filter(|_| range.end > Duration::ZERO) else {
-            return Due { earliest: 0, latest: None };
+            return Due { earliest: 0, latest: None, awaited: 0 };
         };
         let (start, end, tick) = (range.start.as_micros(), range.end.as_micros(), u128::from(timing.tick_ms) * 1_000);
         let earliest = (start / tick) as u32;
         let latest = end / tick + u128::from(end % tick > 0);
-        Due { earliest, latest: Some(earliest.max(latest as u32)) }
+        Due { earliest, latest: Some(earliest.max(latest as u32)), awaited: 0 }
     }
 
     fn clocks(&self) -> Clocks {

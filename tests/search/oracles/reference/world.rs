@@ -76,19 +76,18 @@ impl<P: Protocol> Reference<P> {
         match action {
             Move::Crash(id) => Some(self.crash(world, id)),
             Move::LoseSaves(id, count) => Some(self.lose_saves(world, id, count)),
-            Move::TearSave(id, storage) => Some(self.tear_save(world, id, storage)),
+            Move::TearSave(id, storage) => {
+                let mut next = self.down_with(world, id, Some(storage));
+                spend(&mut next.spent.torn_saves, self.environment.torn_saves.total);
+                Some(next)
+            }
+            Move::PowerFailure(id, storage) => {
+                let mut next = self.down_with(world, id, Some(storage));
+                spend(&mut next.spent.power_failures, self.options.power_failures.total);
+                Some(next)
+            }
             _ => None,
         }
-    }
-
-    fn tear_save(&self, world: &WorldOf<P>, id: Id, storage: StorageOf<P>) -> WorldOf<P> {
-        let mut next = self.down_with(world, id, Some(storage));
-        if self.options.power_failures.total.allows_any() {
-            spend(&mut next.spent.power_failures, self.options.power_failures.total);
-        } else {
-            spend(&mut next.spent.torn_saves, self.environment.torn_saves.total);
-        }
-        next
     }
 
     fn down_with(&self, world: &WorldOf<P>, id: Id, storage: Option<StorageOf<P>>) -> WorldOf<P> {
@@ -109,8 +108,9 @@ impl<P: Protocol> Reference<P> {
         let facts = self.facts(id, Cause::Restart, before, &turn);
         let mut next = world.clone();
         if self.environment.bounds_delays() {
-            next.network.send_again(|_, to| to == id);
+            next.network.send_again(|it| it.dst == id);
         }
+        Self::free_timers(&mut next, |_, peer| peer == id);
         self.after(next, id, turn, &facts)
     }
 
@@ -148,7 +148,7 @@ impl<P: Protocol> Reference<P> {
             moves.extend(torn.into_iter().filter(|rest| rest != saved).map(|rest| Move::TearSave(id, rest)));
         }
         if self.may_strike(&self.options.power_failures, world.spent.power_failures, id) {
-            moves.extend(self.after_power_failure(node).into_iter().map(|rest| Move::TearSave(id, rest)));
+            moves.extend(self.after_power_failure(node).into_iter().map(|rest| Move::PowerFailure(id, rest)));
         }
         moves
     }
@@ -260,8 +260,9 @@ impl<P: Protocol> Reference<P> {
         let just_healed = self.options.longest_partition.is_some();
         let mut next = WorldOf::<P> { sides: vec![], cut: vec![], partition_age: 0, just_healed, ..world.clone() };
         if self.environment.bounds_delays() {
-            next.network.send_again(|from, to| !world.connects(from, to));
+            next.network.send_again(|it| !world.connects(it.src, it.dst) && !self.is_notice(it));
         }
+        Self::free_timers(&mut next, |id, peer| !world.connects(id, peer) || !world.connects(peer, id));
         next
     }
 
