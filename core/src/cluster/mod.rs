@@ -142,7 +142,6 @@
 //!
 //! In any other state it fires as an early timeout, which is a fault. The timer becomes an ordinary one when a message
 //! between its node and an awaited one is dropped, an awaited node restarts, or a partition between the two heals.
-//! Fairness treats it as enabled as long as its node takes steps, even if the budget is spent.
 //!
 //! # Time
 //!

@@ -178,11 +178,9 @@ fn stop(system: &dyn Explain, path: &Path, fairness: Fairness) -> Result<Ending,
     let mut possible: Vec<_> = expected.map(|(index, step)| (system.action(here, index), step.kind)).collect();
     possible.arrange_by(|(one, _), (other, _)| one.cmp(other));
     let owed = possible.iter().find(|(_, kind)| fairness.of_kind(*kind) > Level::Nothing);
-    let continues =
-        |one: &FairInstance| successors.leads_beyond(one.kind) && fairness.of_kind(one.kind) > Level::Nothing;
     match owed {
         Some((action, _)) => Err(format!("the run does not end there: {action} is possible")),
-        None if instances.ruled_out.iter().any(continues) => {
+        None if instances.ruled_out.iter().any(|one| fairness.of_kind(one.kind) > Level::Nothing) => {
             Err("the run does not end there: it continues outside the explored states".to_owned())
         }
         None => Ok(Ending::Stop { fairness, possible: possible.into_iter().map(|(action, _)| action).collect() }),

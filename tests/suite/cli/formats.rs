@@ -7,6 +7,7 @@ use serde_json::Value as Json;
 
 use super::specs::EVERY_OUTCOME;
 use super::{Project, stable};
+use crate::diary;
 use crate::schema::{SARIF, junit_violations, violations};
 
 const NONE: [String; 0] = [];
@@ -218,4 +219,20 @@ fn every_fault_of_the_table_is_in_the_schema_and_has_a_flag() {
 fn sorted(mut names: Vec<String>) -> Vec<String> {
     names.sort();
     names
+}
+
+#[test]
+fn statistics_name_a_power_failure() {
+    let project = Project::new("power-statistics");
+    let statistics = |format: &str| {
+        let check = "check diary --crashes 1 --power-failures 1 --torn-saves 1 --search full --keep-going --stats";
+        project.run_of(diary::CATALOGUE, &check.split(' ').chain([format]).collect::<Vec<_>>()).out
+    };
+    let document: Json = serde_json::from_str(&statistics("json")).unwrap();
+    assert_eq!(violations(&schema("statistics"), &document), NONE);
+    let (steps, actions) = (&document["checks"][0]["steps"], &document["checks"][0]["statistics"]["actions"]);
+    let count = steps["power-failure"].as_u64().unwrap();
+    assert!(count > 0 && steps["tear-save"] == 0 && actions["tear-save"] == count, "{document}");
+    let text = statistics("text");
+    assert!(text.contains(&format!("power-failure {count}")) && !text.contains("tear-save "), "{text}");
 }

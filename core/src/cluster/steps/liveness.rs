@@ -21,10 +21,6 @@ impl Steps {
                     let kind = if step.delivery == Delivery::Again { StepKind::Deliver } else { step.kind };
                     out.taken_by.push(instance(kind, node, number));
                 }
-                // No fair run keeps a timer set forever, even if the budget does not cover its timeout.
-                if step.kind == StepKind::EarlyTimeout && !self.is_timeout_free(node, step.number, state) {
-                    out.ruled_out.push(instance(step.kind, node, number));
-                }
             }
         }
         for step in self.global_steps(state) {

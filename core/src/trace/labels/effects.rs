@@ -15,15 +15,24 @@ use crate::trace::{Change, Part, Step};
 
 /// A longer value is left out of an effect, or reduced to the name of its variant.
 const VALUE_CHARS_MAX: usize = 22;
-/// The effect of a change that has no name, and values too long to show.
-pub(super) const UPDATES_STATE: &str = "updates its state";
-pub(super) const PANICS: &str = "panics with ";
-/// The verb of an effect that replaces a value.
-pub(super) const CHANGES: &str = "changes ";
+
+/// What an effect does, as far as its rank and its short form depend on that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Verb {
+    Panics,
+    /// It adds an element to a list.
+    Adds,
+    /// It replaces a value in the state. Its text reads well without the verb.
+    Changes,
+    /// It changes something that has no name, and values too long to show.
+    UpdatesState,
+    Other,
+}
 
 /// One thing that a node does in a step, such as `removes log[0], log[1]`.
 #[derive(Debug)]
 pub(super) struct Effect {
+    pub(super) verb: Verb,
     pub(super) text: String,
     /// The same with whole values.
     pub(super) full: String,
@@ -85,6 +94,7 @@ impl Ranking {
                 let [text, full] =
                     [text, whole(message)].map(|message| format!("{verb} {message} to {}", to.join(", ")));
                 effects.push(Effect {
+                    verb: Verb::Other,
                     text,
                     full,
                     message: Some(message.clone()),
@@ -105,9 +115,9 @@ impl Ranking {
         let is_data = matches!(first.part, Part::State | Part::Storage);
         let removes = is_data && changes.iter().all(|one| one.after.is_none() && one.path.ends_with(']'));
         let each = |chars_max| changes.iter().map(|change| words(change, chars_max, label)).collect::<Vec<_>>();
-        let text = match (each(VALUE_CHARS_MAX).as_slice(), place(first).rsplit_once('[')) {
+        let (verb, text) = match (each(VALUE_CHARS_MAX).as_slice(), place(first).rsplit_once('[')) {
             (all @ [_, _, ..], Some((list, _))) if removes => {
-                format!("removes {} entries from {list}{}", all.len(), saving(first))
+                (Verb::Other, format!("removes {} entries from {list}{}", all.len(), saving(first)))
             }
             (all, _) => all[0].clone(),
         };
@@ -126,12 +136,21 @@ impl Ranking {
             Part::Storage => 2,
             _ => 0,
         };
-        let (full, field) = (each(usize::MAX).join("; "), if is_data { field.to_owned() } else { String::new() });
-        Effect { text, full, message: None, part: Some(first.part), field, removes, weight }
+        let full: Vec<String> = each(usize::MAX).into_iter().map(|(_, text)| text).collect();
+        let (full, field) = (full.join("; "), if is_data { field.to_owned() } else { String::new() });
+        Effect { verb, text, full, message: None, part: Some(first.part), field, removes, weight }
     }
 }
 
 impl Effect {
+    /// The text for the note on a step, such as `term 1 -> 2`.
+    pub(super) fn note(&self) -> &str {
+        match self.verb {
+            Verb::Changes => self.text.split_once(' ').map_or(&self.text, |(_, object)| object),
+            _ => &self.text,
+        }
+    }
+
     /// A text that differs from that of `other`, which has the same [`text`](Self::text).
     pub(super) fn apart_from(&self, other: &Self) -> String {
         let differences = part_changes(None, Part::State, other.message.as_ref(), self.message.as_ref());
@@ -165,40 +184,48 @@ fn saving(change: &Change) -> &'static str {
     if change.part == Part::Storage { " on disk" } else { "" }
 }
 
-fn words(change: &Change, chars_max: usize, label: &dyn Fn(Labelled, &Value) -> String) -> String {
+fn words(change: &Change, chars_max: usize, label: &dyn Fn(Labelled, &Value) -> String) -> (Verb, String) {
+    let other = |text: String| (Verb::Other, text);
     let (place, short) = (place(change), |value: &Value| within(value, chars_max));
     let (verb, preposition, value) = match (&change.before, &change.after, change.part) {
-        (Some(timer), _, Part::Timers) => return format!("clears the timer {}", label(Labelled::Timer, timer)),
-        (_, Some(timer), Part::Timers) => return format!("sets the timer {}", label(Labelled::Timer, timer)),
+        (Some(timer), _, Part::Timers) => return other(format!("clears the timer {}", label(Labelled::Timer, timer))),
+        (_, Some(timer), Part::Timers) => return other(format!("sets the timer {}", label(Labelled::Timer, timer))),
         (_, Some(Value::Seq(options)), Part::Choices) => {
             let options: Vec<String> = options.iter().map(|option| label(Labelled::Choice, option)).collect();
-            return format!("may choose {}", options.join(" or "));
+            return other(format!("may choose {}", options.join(" or ")));
         }
-        (_, Some(option), Part::Choices) => return format!("may choose {}", label(Labelled::Choice, option)),
-        (Some(option), None, Part::Choices) => return format!("gives up the choice {}", whole(option)),
+        (_, Some(option), Part::Choices) => return other(format!("may choose {}", label(Labelled::Choice, option))),
+        (Some(option), None, Part::Choices) => return other(format!("gives up the choice {}", whole(option))),
         // The state of a node whose handler has panicked.
         (_, Some(Value::Text(how)), Part::State) if place.is_empty() && how.starts_with("panicked: ") => {
-            return how.replacen("panicked: ", PANICS, 1);
+            return (Verb::Panics, how.replacen("panicked: ", "panics with ", 1));
         }
         (Some(before), Some(after), part) => {
-            let verb = if part == Part::Storage { "saves " } else { CHANGES };
+            let (verb, word) = if part == Part::Storage { (Verb::Other, "saves") } else { (Verb::Changes, "changes") };
             let values = match unwrapped(before, after).each_ref().map(short) {
                 [Some(before), Some(after)] if before != after => format!("{before} -> {after}"),
                 [None, Some(after)] => format!("-> {after}"),
+                _ if place.is_empty() && part != Part::Storage => {
+                    return (Verb::UpdatesState, "updates its state".to_owned());
+                }
                 _ => {
-                    return format!("updates {}{}", if place.is_empty() { "its state" } else { place }, saving(change));
+                    return other(format!(
+                        "updates {}{}",
+                        if place.is_empty() { "its state" } else { place },
+                        saving(change)
+                    ));
                 }
             };
-            return format!("{verb}{}", format!("{place} {values}").trim_start());
+            return (verb, format!("{word} {}", format!("{place} {values}").trim_start()));
         }
         (None, Some(value), part) if place.is_empty() => {
             let verb = if part == Part::Storage { "saves" } else { "starts as" };
-            return format!("{verb} {}", short(value).unwrap_or_else(|| "its state".to_owned()));
+            return other(format!("{verb} {}", short(value).unwrap_or_else(|| "its state".to_owned())));
         }
-        (Some(_), None, _) if place.is_empty() => return format!("loses its state{}", saving(change)),
+        (Some(_), None, _) if place.is_empty() => return other(format!("loses its state{}", saving(change))),
         (None, Some(value), _) => ("adds", "to", value),
         (Some(value), None, _) => ("removes", "from", value),
-        (None, None, _) => return String::new(),
+        (None, None, _) => return other(String::new()),
     };
     // The position of an element means less than its value; the key of a map means more.
     let list = place.strip_suffix(']').and_then(|rest| rest.rsplit_once('['));
@@ -208,9 +235,11 @@ fn words(change: &Change, chars_max: usize, label: &dyn Fn(Labelled, &Value) -> 
         (value, Some((list, _))) if !list.is_empty() => {
             format!("{verb} {} {preposition} {list}", value.as_deref().unwrap_or("an entry"))
         }
-        (Some(value), _) if change.after.is_some() => format!("sets {place} = {value}"),
+        (Some(value), _) if change.after.is_some() => {
+            return other(format!("sets {place} = {value}{}", saving(change)));
+        }
         (Some(value), _) => format!("{verb} {place} = {value}"),
         (None, _) => format!("{verb} {place}"),
     };
-    text + saving(change)
+    (if change.after.is_some() { Verb::Adds } else { Verb::Other }, text + saving(change))
 }

@@ -5,7 +5,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::abbreviation::{Abbreviations, Use};
 use super::arrivals::arrivals;
-use super::effects::{CHANGES, Effect, PANICS, Ranking, UPDATES_STATE};
+use super::effects::{Effect, Ranking, Verb};
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::engine::Path;
 use crate::refusal::{Breakdown, Refusal};
@@ -226,8 +226,8 @@ impl Labels {
         let best = self
             .ranked(&step)
             .into_iter()
-            .find(|one| one.text != UPDATES_STATE && !matches!(one.part, Some(Part::Timers | Part::Choices)));
-        best.map(|best| best.text.strip_prefix(CHANGES).unwrap_or(&best.text).to_owned()).unwrap_or_default()
+            .find(|one| one.verb != Verb::UpdatesState && !matches!(one.part, Some(Part::Timers | Part::Choices)));
+        best.map(|best| best.note().to_owned()).unwrap_or_default()
     }
 
     /// The label of a message.
@@ -325,12 +325,10 @@ impl Labels {
     pub fn difference(&self, actual: &Step, correct: &Step) -> [Option<String>; 2] {
         let (extra, missing) = (self.only(actual, correct), self.only(correct, actual));
         // A panic says most, then lost data, then added data, and then messages: other nodes act on them.
-        let is_added = |effect: &Effect| {
-            effect.text.starts_with("adds ") && missing.iter().all(|other| other.field != effect.field)
-        };
-        let rank = |effect: &&Effect| {
-            (!effect.text.starts_with(PANICS), !effect.removes, !is_added(effect), effect.part.is_some())
-        };
+        let is_added =
+            |effect: &Effect| effect.verb == Verb::Adds && missing.iter().all(|other| other.field != effect.field);
+        let rank =
+            |effect: &&Effect| (effect.verb != Verb::Panics, !effect.removes, !is_added(effect), effect.part.is_some());
         let best = extra.iter().chain(&missing).min_by_key(rank);
         let counterpart =
             |effect: &&Effect| best.is_some_and(|best| (best.part, &best.field) == (effect.part, &effect.field));
