@@ -287,6 +287,14 @@ class Tasks(Case):
         """
         self.check(model, VIOLATED, "other -> other: stage 1")
 
+    def test_the_services_of_the_tutorial_hold_and_fail_with_their_deviations(self):
+        self.copy("examples/lease.py")
+        self.copy("examples/version.py")
+        self.quorate("check lease.py", HOLDS, "ticks of 5000 ms")
+        self.quorate("check lease.py --deviation no-deadline", VIOLATED, "SET lock worker0 NX EX 10")
+        self.quorate("check version.py", HOLDS)
+        self.quorate("check version.py --deviation no-version", VIOLATED, "both clients have the last seat")
+
     def test_reports_show_nothing_internal(self):
         self.copy("examples/counter.py")
         printed = self.quorate("check counter.py --verbose", VIOLATED)

@@ -66,6 +66,13 @@ def _ask(kind: str, action: str, fields: Json) -> Json:
     return refuse(answered["refusal"]) if "refusal" in answered else answered
 
 
+def _with_names(value: Any) -> Any:
+    """An encoded value with the name of each node in the place of its number, for a label."""
+    if type(value) is dict:
+        return repr(decode(value)) if "#node" in value else {key: _with_names(item) for key, item in value.items()}
+    return list(map(_with_names, value)) if type(value) is list else value
+
+
 def _run(kind: str, action: str, fields: Json) -> Json:
     """Computes the functions of rows that the action needs, one at a time."""
     results: list[Any] = []
@@ -191,9 +198,10 @@ class Store(Node):
     @classmethod
     def _label(cls, name: str, arguments: Json) -> Any:
         if name == "on_expiry":
-            return _ask(cls._kind, "label", {"timer": encode(arguments["timer"])})["label"]
+            return _ask(cls._kind, "label", {"timer": _with_names(encode(arguments["timer"]))})["label"]
         if name in ("execute", "execute_blocking") and arguments["request"] is not None:
-            return _ask(cls._kind, "label", {"command": encode(cls._for_label(arguments["request"]))})["label"]
+            command = _with_names(encode(cls._for_label(arguments["request"])))
+            return _ask(cls._kind, "label", {"command": command})["label"]
         closed = {"end_session": "closes its connection", "disconnected": "connection closed"}
         return {"execute_blocking": "next event", "fsync": "fsync", **closed}.get(name)
 
