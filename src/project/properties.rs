@@ -7,7 +7,7 @@ use super::workspace::Workspace;
 use crate::cluster::{AssumptionCard, Entry, HANDLERS_BEHAVE, Instance, Roles};
 use crate::model::{Defaults, DeviationCard, NetworkKind, Parameter, ProtocolInfo, Reductions};
 use crate::spec::{CheckRequest, named, suggestion};
-use crate::system::{Explain, ObservableCard, PropertyCard};
+use crate::system::{Action, Explain, ObservableCard, PropertyCard};
 
 /// Says so if a deviation is declared to break a property that its protocol does not have.
 pub(crate) fn unknown_target(entry: &dyn Entry) -> Option<String> {
@@ -144,6 +144,10 @@ impl Entry for SelectedProperties<'_> {
 
     fn not_explored(&self) -> Vec<&'static str> {
         self.entry.not_explored()
+    }
+
+    fn is_fault(&self, action: &Action) -> bool {
+        self.entry.is_fault(action)
     }
 
     fn observables(&self) -> Vec<ObservableCard> {

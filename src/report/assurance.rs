@@ -1,6 +1,6 @@
 //! The assumptions and limits behind the verdicts of a search.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
@@ -102,7 +102,7 @@ pub(super) fn footer(checked: &CheckResult, outcome: &CheckOutcome) -> Option<St
         (!assumptions.is_empty()).then(|| format!("assuming {}", assumptions.join(", "))),
     ];
     let line = parts.into_iter().flatten().collect::<Vec<_>>().join("; ");
-    Some((line + &omissions(outcome)).trim_start().to_owned()).filter(|lines| !lines.is_empty())
+    Some((line + &omissions(&outcome.not_explored)).trim_start().to_owned()).filter(|lines| !lines.is_empty())
 }
 
 /// The bound on early timeouts. It may be a default of the model, which the name of the check does not show.
@@ -112,17 +112,22 @@ fn timeouts(environment: &Environment) -> Option<String> {
 }
 
 /// An indented line for each behaviour that is not explored.
-fn omissions(outcome: &CheckOutcome) -> String {
-    outcome.not_explored.iter().map(|phrase| format!("\n  not explored: {phrase}")).collect()
+fn omissions(phrases: &[String]) -> String {
+    phrases.iter().map(|phrase| format!("\n  not explored: {phrase}")).collect()
 }
 
 /// For a report of several checks: a note for each protocol that has real nodes or behaviour that is not explored.
 pub(super) fn observation_notes(checks: &[CheckResult]) -> BTreeSet<String> {
-    let note = |checked: &CheckResult| {
-        let outcome = checked.outcome()?;
-        let clause = outcome.observation.map(|observation| format!(" {}", observation.clause()));
-        let note = clause.unwrap_or_default() + &omissions(outcome);
-        (!note.is_empty()).then(|| format!("{}:{note}", checked.check.instance.protocol))
-    };
-    checks.iter().filter_map(note).collect()
+    let mut protocols: BTreeMap<_, Vec<String>> = BTreeMap::new();
+    for (checked, outcome) in checks.iter().filter_map(|checked| Some((checked, checked.outcome()?))) {
+        let clause = outcome.observation.map(|observation| format!(" {}", observation.clause())).unwrap_or_default();
+        let phrases = protocols.entry((&checked.check.instance.protocol, clause)).or_default();
+        for phrase in &outcome.not_explored {
+            if !phrases.contains(phrase) {
+                phrases.push(phrase.clone());
+            }
+        }
+    }
+    let noted = protocols.iter().filter(|((_, clause), phrases)| !clause.is_empty() || !phrases.is_empty());
+    noted.map(|((protocol, clause), phrases)| format!("{protocol}:{clause}{}", omissions(phrases))).collect()
 }

@@ -43,7 +43,7 @@ impl Cause {
             None => None,
         };
         let panic = places.map(|places| format!("the code panics at {}", quote(&places.join(" or "))));
-        let clauses = [panic, deviation(trace, labels, catalogue), faults(&trace.steps, labels)];
+        let clauses = [panic, deviation(trace, labels, catalogue), faults(trace, labels, catalogue)];
         let mut clauses: Vec<String> = clauses.into_iter().flatten().collect();
         let is_schedule_only = clauses.is_empty();
         if is_schedule_only && labels.breakdown().is_some() {
@@ -166,9 +166,11 @@ fn difference(actual: &Step, correct: &Step, labels: &Labels) -> String {
     }
 }
 
-fn faults(steps: &[Step], labels: &Labels) -> Option<String> {
-    let kinds = steps.iter().enumerate().map(|(ix, step)| (labels.kind(ix, &step.action), step, ix + 1));
-    let mut faults = kinds.filter(|(kind, ..)| kind.is_fault());
+fn faults(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<String> {
+    let entry = find_entry(catalogue, &trace.instance.protocol);
+    let is_own_fault = |step: &Step| entry.is_some_and(|entry| entry.is_fault(&step.action));
+    let kinds = trace.steps.iter().enumerate().map(|(ix, step)| (labels.kind(ix, &step.action), step, ix + 1));
+    let mut faults = kinds.filter(|(kind, step, _)| kind.is_fault() || is_own_fault(step));
     let named = faults.by_ref().take(FAULTS_MAX);
     let mut parts: Vec<String> =
         named.map(|(kind, step, at)| format!("{} at step {at}", fault(kind, &labels.action(&step.action)))).collect();
@@ -183,7 +185,9 @@ fn fault(kind: StepKind, action: &Action) -> String {
         Action::LoseSave { node } | Action::LoseSaves { node, .. } => format!("{node} crashes and loses saved data"),
         Action::TearSave { node, .. } => format!("{node} crashes and loses part of what it saved"),
         Action::Choose { node, .. } if kind == StepKind::FailSave => format!("a save of {node} returns an error"),
-        Action::Timeout { node, .. } => format!("{node} times out before its answer arrives"),
+        Action::Timeout { node, .. } if kind == StepKind::EarlyTimeout => {
+            format!("{node} times out before its answer arrives")
+        }
         Action::Pause { node } => format!("{node} pauses"),
         Action::Drift { node, .. } => format!("the clock of {node} drifts"),
         Action::Partition { .. } => "the network is partitioned".to_owned(),

@@ -8,7 +8,7 @@ use super::census::CensusOf;
 use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use super::judge::{Failure, another_shape, failures_of};
 use super::unsupported::Unsupported;
-use super::warning::warnings_of;
+use super::warning::{Warning, warnings_of};
 use super::worker;
 use crate::auto::{Decided, Searches};
 use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance, handlers_behave, original_name};
@@ -20,7 +20,7 @@ use crate::exit::Exit;
 use crate::memory::{Meter, Resident};
 use crate::model::{Environment, NoOpDelivery};
 use crate::spec::{CheckRequest, Expected};
-use crate::system::{Explain, PropertyCard, PropertyKind, PropertySet};
+use crate::system::{Explain, Omissions, PropertyCard, PropertyKind, PropertySet};
 use crate::trace::{Bounds, NO_RETURN_STATES_MAX, Trace, analysed_within, breakdown, in_whole, until_stuck};
 
 /// Options for running a check. They do not affect verdicts or counts.
@@ -113,6 +113,7 @@ pub(crate) fn search_with(
     };
     let searched_at = Instant::now();
     let mut warnings = warnings_of(&check, entry, &*system, &searched, progress);
+    let Omissions { mut not_explored, notes } = searched.omissions(&*system);
     let mut decisions = searched.into_decisions();
     progress.phase(Phase::Explaining);
     warnings.extend(policy.census.notes(&check, &*system, &decisions));
@@ -120,7 +121,10 @@ pub(crate) fn search_with(
     let is_violated = |ix: usize| !properties[ix].kind.is_witness() && decisions.findings()[ix].is_some();
     let is_clean = decisions.has_seen_all() && !(0..properties.len()).any(is_violated);
     let fingerprint = is_clean.then(|| system.fingerprint()).flatten();
-    let not_explored = entry.not_explored().into_iter().map(str::to_owned).collect();
+    not_explored.splice(..0, entry.not_explored().into_iter().map(str::to_owned));
+    if !(0..properties.len()).any(is_violated) {
+        warnings.extend(notes.into_iter().map(|sentence| Warning::OfCode { sentence }));
+    }
     let (observation, refusal) = (system.observation(), system.refusal());
     let problems = if options.audit { system.audit() } else { Vec::new() };
     let found = decisions.findings().iter().map(|finding| finding.as_ref()?.path.clone());

@@ -24,6 +24,11 @@ pub enum Warning {
         /// What it lacked.
         reason: Vacuity,
     },
+    /// What the verdicts assume about real code, or what that code never does.
+    OfCode {
+        /// The note.
+        sentence: String,
+    },
     /// The search is the same without the deviations.
     NeverActed {
         /// Their names.
@@ -57,6 +62,7 @@ impl Warning {
     pub fn word(&self) -> &'static str {
         match self {
             Self::NotTested { .. } => "not-tested",
+            Self::OfCode { .. } => "code",
             Self::NeverActed { .. } => "never-acted",
             Self::UnusedAssumption { .. } => "unused-assumption",
             Self::Retransmission { .. } => "retransmission",
@@ -72,7 +78,11 @@ impl Warning {
     pub fn is_note(&self) -> bool {
         matches!(
             self,
-            Self::UnusedAssumption { .. } | Self::Retransmission { .. } | Self::NamedFacts | Self::Oversight(_)
+            Self::OfCode { .. }
+                | Self::UnusedAssumption { .. }
+                | Self::Retransmission { .. }
+                | Self::NamedFacts
+                | Self::Oversight(_)
         ) && self.lines().is_none()
     }
 
@@ -99,6 +109,7 @@ impl fmt::Display for Warning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotTested { property, reason } => write!(f, "{property} is not tested: {reason}"),
+            Self::OfCode { sentence } => f.write_str(sentence),
             Self::NeverActed { deviations } => {
                 write!(f, "{} never acted: the run without it is the same", deviations.join(" and "))
             }

@@ -12,7 +12,7 @@ use crate::engine::{
     Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason, StopWhen,
 };
 use crate::model::Reductions;
-use crate::system::{Explain, Oversight, PropertyCard, PropertySet, Successors, Vacuity};
+use crate::system::{Explain, Omissions, Oversight, PropertyCard, PropertySet, Successors, Vacuity};
 use crate::trace::{Bounds, minimise_within};
 
 /// How many candidates are tried to shorten a violation, and a witness.
@@ -49,6 +49,7 @@ pub(super) struct Coverage {
     pub(super) has_skipped_facts: bool,
     /// The code that no step has reached, and the durations that were ignored.
     pub(super) unused: Vec<Oversight>,
+    pub(super) omissions: Option<Omissions>,
     /// A hash of all calls of handlers and their results.
     pub(super) fingerprint: Option<u64>,
 }
@@ -168,6 +169,7 @@ impl<'a> Task<'a> {
             vacuities,
             has_skipped_facts,
             unused: part.system.unused(),
+            omissions: Some(part.system.omissions(true)),
             fingerprint,
         });
     }

@@ -29,7 +29,7 @@ use self::outline::Declaration;
 pub(crate) use self::outline::{ConditionInfo, MemberInfo, Outline, Reads};
 pub(crate) use self::typed::Erase;
 use crate::refusal::Breakdown;
-use crate::system::{Evidence, Linearization, Oversight, Value};
+use crate::system::{Evidence, Linearization, Omissions, Oversight, Value};
 
 /// An event for a node that is up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -219,6 +219,10 @@ pub(crate) trait Behaviour: Send + Sync {
     fn rename(&self, kind: Kind, number: u32, images: &[u8]) -> u32;
     /// A list of just the option at this index.
     fn single_option(&self, options: u32, place: u32) -> u32;
+    /// What the steps so far have left out of the protocol's code.
+    fn omissions(&self, _is_complete: bool) -> Omissions {
+        Omissions::default()
+    }
     /// Whether the sender of a message retransmits it in this state.
     fn retransmits(&self, sender: u32, message: u32) -> bool;
     /// Whether the protocol declares a message stale for a node.

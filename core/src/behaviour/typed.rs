@@ -24,7 +24,7 @@ use crate::model::{
 };
 use crate::store::{AnyValue, cast};
 use crate::system::words;
-use crate::system::{Evidence, Linearization};
+use crate::system::{Evidence, Linearization, Omissions};
 
 type StateOf<P> = <<P as Protocol>::Actor as Actor>::State;
 type StorageOf<P> = <<P as Protocol>::Actor as Actor>::Storage;
@@ -453,6 +453,10 @@ impl<P: Protocol> Behaviour for Typed<P> {
             next.record(fact);
         }
         self.data().number(Kind::History, &next)
+    }
+
+    fn omissions(&self, is_complete: bool) -> Omissions {
+        self.0.omissions(is_complete)
     }
 
     fn linearization(&self, history: u32) -> Option<Linearization> {

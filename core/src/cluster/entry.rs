@@ -9,7 +9,7 @@ use crate::model::{
     Defaults, Deviation, DeviationCard, Deviations, Environment, LogInvariant, NetworkKind, ParamValue, Parameter,
     Params, Protocol, ProtocolInfo, Reductions,
 };
-use crate::system::{Explain, ObservableCard, PropertyCard};
+use crate::system::{Action, Explain, ObservableCard, PropertyCard};
 
 /// One instance of a protocol, in names and plain data: what a check runs and what a trace was taken from.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,6 +87,12 @@ pub trait Entry: Sync {
     /// See [`Protocol::not_explored`].
     fn not_explored(&self) -> Vec<&'static str> {
         Vec::new()
+    }
+
+    /// See [`Protocol::is_fault`].
+    #[doc(hidden)]
+    fn is_fault(&self, _action: &Action) -> bool {
+        false
     }
 
     /// What can be measured of a run.
@@ -295,6 +301,10 @@ impl<P: Protocol> Entry for [P; 0] {
 
     fn not_explored(&self) -> Vec<&'static str> {
         P::not_explored()
+    }
+
+    fn is_fault(&self, action: &Action) -> bool {
+        P::is_fault(action)
     }
 
     fn observables(&self) -> Vec<ObservableCard> {

@@ -10,7 +10,7 @@ use crate::model::{Environment, Protocol, Reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
     Action, Batch, Census, Evidence, Explain, FairInstances, Label, Labeller, Linearization, NodeSystem,
-    ObservableCard, Observation, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, Successors,
+    ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, Successors,
     TransitionSystem, Vacuity, Word,
 };
 
@@ -109,6 +109,7 @@ impl<P: Protocol> Explain for Cluster<P> {
         fn has_failed_node(&self, state: &[Word]) -> bool;
         fn refusal(&self) -> Option<Refusal>;
         fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>>;
+        fn omissions(&self, is_complete: bool) -> Omissions;
         fn linearization(&self, state: &[Word]) -> Option<Linearization>;
         fn labeller(&self) -> Option<Box<dyn Labeller + '_>>;
         fn observables(&self) -> &[ObservableCard];

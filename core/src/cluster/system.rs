@@ -12,7 +12,7 @@ use super::verify::{audit, confirm_reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
     Action, Batch, Census, Evidence, Explain, FairInstances, Label, Labeller, Linearization, NodeSystem,
-    ObservableCard, Observation, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, Successors,
+    ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, Successors,
     TransitionSystem, Vacuity, Word,
 };
 
@@ -190,6 +190,10 @@ impl Explain for AnyCluster {
 
     fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
         Some(Box::new(Missed::of(self)?))
+    }
+
+    fn omissions(&self, is_complete: bool) -> Omissions {
+        self.steps.graphs().behaviour().omissions(is_complete)
     }
 
     fn linearization(&self, state: &[Word]) -> Option<Linearization> {

@@ -9,7 +9,7 @@ use super::{
     Cause, Defaults, Deviation, Deviations, Environment, Facts, History, LogInvariant, NetworkKind, Node, Params,
     ProtocolActor, Reductions, Renaming, Roster, Step, StoragePart,
 };
-use crate::system::{Evidence, Linearization, ObservableCard, PropertyCard};
+use crate::system::{Action, Evidence, Linearization, ObservableCard, Omissions, PropertyCard};
 
 /// The description of a protocol.
 #[derive(Clone, Copy, Debug)]
@@ -113,6 +113,19 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// verdicts.
     fn not_explored() -> Vec<&'static str> {
         Vec::new()
+    }
+
+    /// Like [`not_explored`](Self::not_explored), for what depends on the steps that this instance has taken.
+    /// `is_complete` is whether those are all its steps. The result must not depend on their order.
+    #[doc(hidden)]
+    fn omissions(&self, is_complete: bool) -> Omissions {
+        Omissions::default()
+    }
+
+    /// Whether a step is a fault that the protocol injects itself. Reports name it as a cause.
+    #[doc(hidden)]
+    fn is_fault(action: &Action) -> bool {
+        false
     }
 
     /// The history before the first step.

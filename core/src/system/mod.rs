@@ -18,6 +18,7 @@ mod linearization;
 mod nodes;
 mod observable;
 mod observation;
+mod omissions;
 mod property;
 mod snapshot;
 mod steps;
@@ -45,6 +46,8 @@ pub use linearization::Linearization;
 pub use nodes::{Delivery, NodeStep, NodeSystem, Receipt};
 pub use observable::{ObservableCard, ObservableKind};
 pub use observation::Observation;
+#[doc(hidden)]
+pub use omissions::Omissions;
 pub(crate) use property::KnownFindings;
 pub use property::{PropertyCard, PropertyKind, PropertySet, ShowsIn};
 pub use snapshot::{InFlight, NodeSnapshot, Snapshot};
@@ -425,6 +428,12 @@ pub trait Explain: TransitionSystem {
     fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
         crate::compat::defer!(self.second_search());
         None
+    }
+
+    /// After a search: what it has left out of the model's code. `is_complete` is whether it has taken every step.
+    #[doc(hidden)]
+    fn omissions(&self, is_complete: bool) -> Omissions {
+        Omissions::default()
     }
 
     /// A linearization of the client calls up to `state`. `None` if the model has no client calls.
