@@ -113,7 +113,7 @@ fn needed<'a>(graph: &'a BTreeMap<String, BTreeSet<String>>, file: &'a str) -> B
 
 #[test]
 fn files_have_no_import_cycles() {
-    for folder in ["core/src", "src", "models"] {
+    for folder in ["core/src", "src", "models", "tokio/src"] {
         let graph = graph(folder);
         for file in graph.keys() {
             let needed_by = |other: &&str| needed(&graph, other).contains(file.as_str());

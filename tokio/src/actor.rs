@@ -2,8 +2,10 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use quorate::machine::{Observed, RealNode};
+use quorate::model::Refusal;
 use quorate::stateright::actor::{Command, model_timeout};
 use quorate::{Actor, Id, Out};
 use serde::{Serialize, Serializer};
@@ -12,11 +14,12 @@ use crate::message::{Caller, Msg, Saved, Timer};
 use crate::node::Host;
 use crate::program::{Program, ReplyOf, RequestOf};
 use crate::service::Service;
+use crate::task::Connections;
 
 pub(crate) enum Member<P: Program> {
     Node(RealNode<Host<P>>),
     /// With its initial state.
-    Store(P::Service),
+    Store(P::Service, Connections),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -107,7 +110,7 @@ impl<P: Program> Actor for Member<P> {
                 forward(commands, out);
                 State::Node(state)
             }
-            (Self::Store(_), Some(Storage::Store(store))) | (Self::Store(store), _) => {
+            (Self::Store(..), Some(Storage::Store(store))) | (Self::Store(store, _), _) => {
                 store.expiring().into_iter().for_each(|name| out.set_timer(Timer::Expire(name), model_timeout()));
                 State::Store(store.clone())
             }
@@ -115,11 +118,19 @@ impl<P: Program> Actor for Member<P> {
     }
 
     fn on_msg(&self, me: Id, state: &mut Cow<'_, StateOf<P>>, from: Id, message: Self::Msg, out: &mut Out<Self>) {
-        let (State::Store(store), Msg::Request(tag, request)) = (&**state, &message) else {
+        let (Self::Store(_, connections), State::Store(store), Msg::Request(tag, request)) = (self, &**state, &message)
+        else {
             return self.on_node(state, out, |node, state, out| node.on_msg(me, state, from, message, out));
         };
         let (set, mut store) = (store.expiring(), store.clone());
-        let replies = store.handle(Caller { node: from, tag: *tag }, request);
+        let handle = || store.handle(Caller { node: from, tag: *tag }, request);
+        let replies = catch_unwind(AssertUnwindSafe(handle)).unwrap_or_else(|payload| {
+            let refusal = payload.downcast_ref::<Refusal>().filter(|refusal| refusal.place().is_none());
+            match refusal.zip(connections.place(from.into(), me.into())) {
+                Some((refusal, place)) => place.locate(refusal.clone()).raise(),
+                None => resume_unwind(payload),
+            }
+        });
         commit(state, store, &set, out);
         for (caller, reply) in replies {
             out.send(caller.node, Msg::Reply(caller.tag, reply));

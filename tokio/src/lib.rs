@@ -10,15 +10,17 @@
 //! runs its tasks until all of them wait. The state of a node is the list of its inputs since its last
 //! [checkpoint](Cx::checkpoint), so a program needs no observation. Quorate rebuilds a node by replaying its inputs.
 //!
-//! The same inputs can have several results: `select!` starts at a random branch, and an input can come early or late.
-//! These variants are tried for each step. They become separate states only when they behave differently.
+//! The same inputs can have several results: `select!` starts at a random branch, an input or a timer can be late,
+//! several can be ready together, and ready tasks can run in another order. These variants are tried for each step.
+//! They become separate states only when they behave differently.
 //!
 //! | file | contains |
 //! |---|---|
 //! | `protocol`, `actor` | a program as a protocol; its nodes and stores as actors |
 //! | `redis`, `objects` | the adapters |
-//! | `program` | what users implement: the program, and its properties |
-//! | `node` | one runtime, its connection to the search, and the variants of its steps |
+//! | `node` | one runtime, the variants of its steps, and what they omit |
+//! | `program` | what users implement and call: the program, its properties, and `Cx` |
+//! | `task` | what the tasks of a node share with the search; panics and refusals |
 //! | `service`, `message` | the types of calls; messages, timers and inputs |
 
 #[cfg(not(any(tokio_unstable, doc)))]
@@ -37,10 +39,10 @@ mod protocol;
 #[cfg(feature = "redis")]
 pub mod redis;
 mod service;
+mod task;
 
 pub use message::Caller;
-pub use node::{Cx, Failed, Responder};
-pub use program::{Clients, Nodes, Program, Property};
+pub use program::{Clients, Cx, Failed, Nodes, Program, Property, Responder};
 pub use protocol::entry;
 pub use quorate::model::NoDeviation;
 pub use service::{Rpc, Service};

@@ -56,6 +56,8 @@ pub(crate) enum Timer {
     Event(&'static str),
     /// Something in a store expires.
     Expire(String),
+    /// The tasks of a node get the replies that have arrived since they last ran.
+    Resume,
 }
 
 /// What a node keeps in a crash.

@@ -4,8 +4,7 @@
 //! [fail](Cx::try_call). The adapter then returns an error, or sends the request again, as the crate's
 //! client for S3 does after the status 500. So a conditional put can lose against its own first copy.
 //!
-//! Multipart uploads, copies, versions, attributes and conditions on times violate `handlers-behave`, with their name
-//! in the evidence.
+//! Multipart uploads, copies, versions, attributes and conditions on times are refused by name.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -22,9 +21,9 @@ use quorate_stores::objects::{Ask, Bucket, Bytes, Condition, Content, ETag, Repl
 use serde::{Serialize, Serializer};
 
 use crate::message::Caller;
-use crate::node::Cx;
-use crate::program::Program;
+use crate::program::{Cx, Program};
 use crate::service::Service;
+use crate::task::refuse;
 
 /// The name of the store in errors.
 const STORE: &str = "quorate";
@@ -61,13 +60,22 @@ impl Serialize for Objects {
 
 impl Service for Objects {
     const ROLE: Option<&'static str> = Some("bucket");
-    const NOT_EXPLORED: &'static [&'static str] =
-        &["the status 409 of an object store, lists of several pages, and times of modification"];
     type Request = Ask<Bytes>;
     type Reply = Reply<Bytes>;
 
     fn handle(&mut self, caller: Caller, ask: &Ask<Bytes>) -> Vec<(Caller, Reply<Bytes>)> {
         vec![(caller, self.0.apply(ask))]
+    }
+
+    fn not_explored(ask: &Ask<Bytes>) -> Vec<&'static str> {
+        match ask {
+            Ask::List(_) => vec!["lists of an object store that have several pages"],
+            Ask::Put { condition: Condition::IfNoneMatch | Condition::IfMatch(_), .. } => {
+                vec!["the status 409 for a conditional put that races with another write"]
+            }
+            Ask::Head(_) => vec!["times of modification: every object has the same one"],
+            _ => Vec::new(),
+        }
     }
 
     fn request_label(ask: &Ask<Bytes>) -> String {
@@ -106,11 +114,13 @@ fn short(content: &Bytes) -> String {
 }
 
 /// The first bucket.
+#[track_caller]
 pub fn connect<P: Program<Service = Objects>>(cx: &Cx<P>) -> Arc<dyn ObjectStore> {
     connect_to(cx, 0)
 }
 
 /// The bucket with this index in [`Program::stores`].
+#[track_caller]
 pub fn connect_to<P: Program<Service = Objects>>(cx: &Cx<P>, bucket: usize) -> Arc<dyn ObjectStore> {
     Arc::new(Client { cx: cx.clone(), bucket: cx.store(bucket) })
 }
@@ -139,7 +149,7 @@ impl<P: Program> fmt::Display for Client<P> {
 }
 
 fn lacks(what: &str) -> ! {
-    panic!("the model of the object store lacks {what}")
+    refuse(&format!("the model of the object store lacks {what}: use plain gets, puts, deletes and lists"))
 }
 
 fn generic(source: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Error {

@@ -6,13 +6,14 @@ use quorate::model::{
     self, Cause, Deviations, Environment, NetworkKind, ParamType, ParamValue, Parameter, Params, Protocol,
     ProtocolInfo, Roster, Step,
 };
-use quorate::system::{Evidence, PropertyKind, Value};
+use quorate::system::{Action, Evidence, Omissions, PropertyKind, Value};
 
 use crate::actor::{Member, State, Storage};
 use crate::message::{Msg, Timer};
-use crate::node::{Host, Setup};
+use crate::node::{Host, omissions};
 use crate::program::{Nodes, Program, Property, ReplyOf, RequestOf};
 use crate::service::Service;
+use crate::task::{Connections, Setup};
 
 /// The line of a program in the catalogue that `quorate::cli::main` takes.
 pub const fn entry<P: Program>() -> &'static dyn Entry {
@@ -44,6 +45,7 @@ struct Async<P: Program> {
     hosts: Vec<Host<P>>,
     /// The initial states.
     stores: Vec<P::Service>,
+    connections: Connections,
 }
 
 /// What properties read of a member: what a node shows and has saved, or the state of a store.
@@ -111,20 +113,23 @@ impl<P: Program> Protocol for Async<P> {
         }
         let stores = if P::Service::ROLE.is_some() { P::stores(&params) } else { Vec::new() };
         let (node_count, store_count) = (roster.len(), stores.len());
+        let connections = Connections::default();
         let host = |(me, member): (usize, &model::Member<()>)| {
             let (role, name, params) = (member.role, member.name.clone(), params.clone());
-            Host::new(Setup { me, role, name, params, failures, deviations, node_count, store_count })
+            let connections = connections.clone();
+            Host::new(Setup { me, role, name, params, failures, deviations, node_count, store_count, connections })
         };
         let hosts = roster.members().iter().enumerate().map(host).collect();
-        Ok(Self { params, roles, hosts, stores })
+        Ok(Self { params, roles, hosts, stores, connections })
     }
 
     fn roster(&self) -> Roster<Member<P>> {
         let mut nodes = self.hosts.iter().map(|host| Member::Node(RealNode(host.clone())));
         let add = |roster: Roster<_>, &(role, count)| roster.role(role, nodes.by_ref().take(count));
         let roster = self.roles.iter().fold(Roster::new(), add);
+        let stores = self.stores.iter().map(|store| Member::Store(store.clone(), self.connections.clone()));
         match P::Service::ROLE {
-            Some(role) => roster.role(role, self.stores.iter().cloned().map(Member::Store)),
+            Some(role) => roster.role(role, stores),
             None => roster,
         }
     }
@@ -142,17 +147,12 @@ impl<P: Program> Protocol for Async<P> {
         Err(format!("async programs do not support {refusal}"))
     }
 
-    fn not_explored() -> Vec<&'static str> {
-        let time = match P::TIME_PASSES {
-            true => "timers that fire late, and inputs that come neither at once nor just before a timer",
-            false => "the passing of time: no `sleep` or `timeout` ends",
-        };
-        let always = [
-            "other orders of the tasks of one node, inputs that arrive while they run, and threads",
-            "`std::time::Instant` and `SystemTime`, which do not follow tokio's clock",
-            "`select!` with over 8 branches, and branches or delays that matter only in combination",
-        ];
-        [&always[..], &[time], P::Service::NOT_EXPLORED].concat()
+    fn omissions(&self, is_complete: bool) -> Omissions {
+        omissions::<P>(self.hosts.iter().map(Host::journal), is_complete)
+    }
+
+    fn is_fault(action: &Action) -> bool {
+        matches!(action, Action::Timeout { timer: Value::Variant { name, .. }, .. } if name == "Fail")
     }
 
     fn history(&self) {}
@@ -174,6 +174,7 @@ impl<P: Program> Protocol for Async<P> {
             Timer::Fail(to, _) => format!("a call to {to:?} fails"),
             Timer::Event(name) => (*name).to_owned(),
             Timer::Expire(name) => format!("{name} expires"),
+            Timer::Resume => "its tasks run".to_owned(),
         })
     }
 

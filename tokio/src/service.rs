@@ -15,7 +15,8 @@ use crate::message::Caller;
 pub trait Service: Datum + Default {
     /// The role of the stores in reports. `None` if there are none.
     const ROLE: Option<&'static str>;
-    /// Behaviour of the real store that the model lacks. Reports list it with the verdicts.
+    /// Behaviour of the real store that the model lacks. Reports list it with the verdicts if a node has called
+    /// the store.
     const NOT_EXPLORED: &'static [&'static str] = &[];
     /// What a node sends.
     type Request: Datum + Ord;
@@ -23,7 +24,16 @@ pub trait Service: Datum + Default {
     type Reply: Datum + Ord;
 
     /// Handles a request, and returns the replies that are due.
+    ///
+    /// If the model lacks the request, raise a [`Refusal`](quorate::model::Refusal). It gets the line at which the
+    /// caller has connected.
     fn handle(&mut self, caller: Caller, request: &Self::Request) -> Vec<(Caller, Self::Reply)>;
+
+    /// What the model omits for this request. Reports list it with the verdicts if a node has sent the request.
+    fn not_explored(request: &Self::Request) -> Vec<&'static str> {
+        let _ = request;
+        Self::NOT_EXPLORED.to_vec()
+    }
 
     /// The names of what may expire now.
     fn expiring(&self) -> BTreeSet<String> {

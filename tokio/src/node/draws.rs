@@ -9,6 +9,8 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use tokio::runtime::{Builder, RngSeed};
 
+use crate::task::refuse;
+
 /// The range of the numbers is split into this many equal buckets. Each of up to 8 branches has a whole bucket.
 pub(super) const BUCKETS: u8 = 16;
 /// The first length of each stream.
@@ -94,7 +96,7 @@ impl Draws {
             }
             self.drawn.entry(poll).or_default().insert(ix, bucket(number));
         }
-        panic!("a task has run `select!` {DRAWS_MAX} times without waiting: bound its loop");
+        refuse(&format!("a task has run `select!` {DRAWS_MAX} times without waiting: bound its loop"));
     }
 
     pub(super) fn into_drawn(self) -> Buckets {

@@ -1,6 +1,7 @@
 //! The pipe between a real connection and the calls of its node.
 
 use std::io;
+use std::panic::Location;
 use std::time::Duration;
 
 use ::redis::aio::MultiplexedConnection;
@@ -10,14 +11,15 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::server::Redis;
 use super::wire::{Body, Command, Reply, Request, Resp, Text, Turn};
-use crate::node::Cx;
-use crate::program::Program;
+use crate::program::{Cx, Program};
+use crate::task::{Site, refuse_at};
 
 const PIPE_BYTES: usize = 1 << 20;
 
 /// A connection to the first server, with the default settings of the crate `redis`.
-pub async fn connect<P: Program<Service = Redis>>(cx: &Cx<P>) -> MultiplexedConnection {
-    Options::default().connect(cx).await
+#[track_caller]
+pub fn connect<P: Program<Service = Redis>>(cx: &Cx<P>) -> impl Future<Output = MultiplexedConnection> {
+    Options::default().open(cx, cx.store(0), Location::caller())
 }
 
 /// The settings of a connection.
@@ -49,11 +51,16 @@ impl Options {
     }
 
     /// Opens the connection. That takes no step, and never fails.
-    pub async fn connect<P: Program<Service = Redis>>(&self, cx: &Cx<P>) -> MultiplexedConnection {
+    #[track_caller]
+    pub fn connect<P: Program<Service = Redis>>(&self, cx: &Cx<P>) -> impl Future<Output = MultiplexedConnection> {
+        self.clone().open(cx, cx.store(self.server), Location::caller())
+    }
+
+    async fn open<P: Program<Service = Redis>>(self, cx: &Cx<P>, server: usize, site: Site) -> MultiplexedConnection {
         let (near, far) = tokio::io::duplex(PIPE_BYTES);
-        tokio::spawn(Pipe::open(cx, self).serve(far));
+        tokio::spawn(Pipe::open(cx, &self, server, site).serve(far));
         let info = RedisConnectionInfo::default().set_skip_set_lib_name();
-        let connected = MultiplexedConnection::new_with_config(&info, near, self.config.clone()).await;
+        let connected = MultiplexedConnection::new_with_config(&info, near, self.config).await;
         let (connection, driver) = connected.expect("a connection without a handshake");
         tokio::spawn(driver);
         connection
@@ -67,18 +74,19 @@ struct Pipe<P: Program> {
     cx: Cx<P>,
     server: usize,
     lane: usize,
+    /// Where the program has connected.
+    site: Site,
     is_random: Option<fn(&[u8]) -> bool>,
 }
 
 impl<P: Program<Service = Redis>> Pipe<P> {
-    fn open(cx: &Cx<P>, options: &Options) -> Self {
-        let server = cx.store(options.server);
+    fn open(cx: &Cx<P>, options: &Options, server: usize, site: Site) -> Self {
         let view = &mut cx.shared().view;
         let is_busy = |lane: usize| view.lanes[lane].is_open || view.calls.values().any(|call| call.lane == Some(lane));
         let lane = (0..view.lanes.len()).find(|lane| !is_busy(*lane)).unwrap_or(view.lanes.len());
         view.lanes.resize_with(view.lanes.len().max(lane + 1), Default::default);
         (view.lanes[lane].is_open, view.lanes[lane].sent_count) = (true, 0);
-        Self { cx: cx.clone(), server, lane, is_random: options.is_random }
+        Self { cx: cx.clone(), server, lane, site, is_random: options.is_random }
     }
 
     /// Ends when the application drops the connection, or when a call fails.
@@ -109,7 +117,10 @@ impl<P: Program<Service = Redis>> Pipe<P> {
                 }
                 ("EXEC", Some(queued)) => self.send(Body::Transaction(queued)),
                 ("DISCARD", Some(_)) => self.send(Body::Command(vec![Text::of("UNWATCH")])),
-                ("MULTI" | "WATCH", Some(_)) => panic!("the model of Redis lacks `{name}` within a transaction"),
+                ("MULTI" | "WATCH", Some(_)) => refuse_at(
+                    self.site,
+                    &format!("the model of Redis lacks `{name}` within a transaction: send it before `MULTI`"),
+                ),
                 (_, Some(queued)) => {
                     transaction = Some([queued, vec![command]].concat());
                     at_once(Resp::Status("QUEUED".to_owned()))

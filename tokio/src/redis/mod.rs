@@ -2,13 +2,14 @@
 //!
 //! Set `type Service = Redis`, and get a connection from [`connect`]. Each command is a call that may
 //! [fail](crate::Cx::try_call), which breaks the connection. The commands of a connection run in order. A key with
-//! a time to live may expire at any moment. Scripts run in Lua 5.1. A command that the model lacks violates
-//! `handlers-behave`, with its name in the evidence.
+//! a time to live may expire at any moment. Scripts run in Lua 5.1. A command that the model lacks is
+//! refused by name.
 //!
 //! | file | contains |
 //! |---|---|
 //! | `connection` | the pipe between the real connection and the calls |
 //! | `server` | the order of requests, transactions, and what properties can read |
+//! | `omissions` | what the model omits for a request |
 //! | `script` | Lua |
 //! | `keys` | the commands on keys |
 //! | `wire` | requests and replies |
@@ -17,6 +18,7 @@
 mod conformance;
 mod connection;
 mod keys;
+mod omissions;
 mod script;
 mod server;
 mod wire;

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use quorate::model::Refusal;
 use serde::{Serialize, Serializer};
 
 use super::keys::{Data, Executed, Keys, Problem, number};
-use super::script;
 use super::wire::{Body, Reply, Request, Resp, Text, Turn};
+use super::{omissions, script};
 use crate::message::Caller;
 use crate::service::Service;
 
@@ -144,14 +145,15 @@ fn reply(executed: Executed) -> Resp {
     match executed {
         Ok(reply) => reply,
         Err(Problem::Error(message)) => Resp::error(&message),
-        Err(Problem::Lacks(what)) => panic!("the model of Redis lacks {what}"),
+        Err(Problem::Lacks(what)) => {
+            Refusal::new(format!("the model of Redis lacks {what}: use another command, or write your own `Service`"))
+                .raise()
+        }
     }
 }
 
 impl Service for Redis {
     const ROLE: Option<&'static str> = Some("redis");
-    const NOT_EXPLORED: &'static [&'static str] =
-        &["a Redis that loses writes or scripts, and a `TTL` or `PTTL` below the time that was set"];
     type Request = Request;
     type Reply = Reply;
 
@@ -166,6 +168,10 @@ impl Service for Redis {
             let Some((caller, request)) = next else { return replies };
             replies.push((caller, Reply(self.run(id, &request))));
         }
+    }
+
+    fn not_explored(request: &Request) -> Vec<&'static str> {
+        omissions::of(request)
     }
 
     fn expiring(&self) -> BTreeSet<String> {

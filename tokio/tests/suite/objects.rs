@@ -80,10 +80,16 @@ async fn tour(store: &dyn ObjectStore) -> Result<Vec<String>> {
 
 #[test]
 fn requests_have_the_results_of_the_store_in_memory() {
-    Report::of(entry::<Tour>(), "").passes().says("not explored: the passing of time");
+    Report::of(entry::<Tour>(), "").passes().omits(&[
+        "lists of an object store",
+        "the status 409",
+        "times of modification",
+    ]);
 }
 
 #[test]
 fn what_the_model_lacks_is_named() {
-    Report::of(entry::<Tour>(), "--deviation copy").fails("the model of the object store lacks `copy`");
+    Report::of(entry::<Tour>(), "--deviation copy")
+        .refuses("the model of the object store lacks `copy`")
+        .points_at("store.copy");
 }

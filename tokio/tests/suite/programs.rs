@@ -1,24 +1,20 @@
 //! Two clients and a server that counts calls. Each case is a client, with the report that it must get.
 
 use std::future::ready;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
+use futures_util::FutureExt;
+use quorate::model::Refusal;
 use quorate_tokio::{Cx, NoDeviation, Nodes, Program, Property, Rpc, entry};
 use tokio::select;
 use tokio::time::{Instant, sleep, timeout};
 
-use crate::Report;
+use crate::{Params, Report};
 
 const BAD: u64 = 99;
 const VIOLATED: &str = "never-bad is violated";
 const HALF_A_MINUTE: Duration = Duration::from_secs(30);
-
-quorate::params! {
-    struct Params {
-        /// The index of the case.
-        pub case: usize = 0, in 0..=99;
-    }
-}
 
 struct Cases;
 
@@ -128,9 +124,13 @@ cases! { cx, first;
         cx.call(0, 0).await;
         bad_if(is_late)
     }, "" => fails(VIOLATED).says("30 days have passed");
-    a_reply_within_its_timeout_is_not_later_than_that: {
+    a_timeout_can_return_a_reply_after_its_deadline: {
         let start = Instant::now();
         bad_if(timeout(HALF_A_MINUTE, cx.call(0, 0)).await.is_ok() && start.elapsed() > HALF_A_MINUTE)
+    }, "" => fails(VIOLATED).says("a timer is overdue");
+    a_timeout_does_not_end_before_its_deadline: {
+        let start = Instant::now();
+        bad_if(timeout(HALF_A_MINUTE, cx.call(0, 0)).await.is_err() && start.elapsed() < HALF_A_MINUTE)
     }, "" => passes();
     the_delays_of_several_calls_add_up: {
         let start = Instant::now();
@@ -140,24 +140,32 @@ cases! { cx, first;
         bad_if(start.elapsed() > Duration::from_secs(89))
     }, "" => fails(VIOLATED);
     a_timeout_races_with_the_reply: bad_if(timeout(HALF_A_MINUTE, cx.call(0, 0)).await.is_err()), "" => fails(VIOLATED);
-    timers_expire_in_order: select! { () = sleep(HALF_A_MINUTE) => 0, () = sleep(2 * HALF_A_MINUTE) => BAD }, "" => passes();
+    timers_expire_in_order: select! { biased; () = sleep(HALF_A_MINUTE) => 0, () = sleep(2 * HALF_A_MINUTE) => BAD },
+        "" => passes();
+    two_timers_can_be_ready_together: select! { () = sleep(HALF_A_MINUTE) => 0, () = sleep(2 * HALF_A_MINUTE) => BAD },
+        "" => fails(VIOLATED).says("a timer is overdue");
     the_real_clock_is_named_in_the_verdict: {
         let start = std::time::Instant::now();
         sleep(20 * HALF_A_MINUTE).await;
         bad_if(start.elapsed() > 10 * HALF_A_MINUTE)
-    }, "" => passes().says("not explored: `std::time::Instant`"),
-        "--output json" => says("\"not_explored\"").says("`std::time::Instant`");
+    }, "" => passes().says("`std::time::Instant`"),
+        "--output json" => says("`std::time::Instant`");
     a_race_between_tasks_is_named_in_the_verdict: {
         let (sender, mut receiver) = tokio::sync::mpsc::unbounded_channel();
         _ = [0, BAD].map(|value| (sender.clone(), value)).map(|(sender, value)| tokio::spawn(async move { sender.send(value) }));
         receiver.recv().await.unwrap_or_default()
-    }, "" => passes().says("not explored: other orders of the tasks of one node");
+    }, "" => passes().says("not explored: tasks that run in parallel");
     the_order_of_a_hash_set_is_refused: std::collections::HashSet::<u64>::from_iter(100..1000).into_iter().take(4).sum(),
-        "" => fails("not deterministic").says("HashMap");
+        "" => refuses("not deterministic").says("HashMap");
     a_rare_order_of_a_hash_set_is_no_silent_pass: std::collections::HashSet::from([1, 2]).into_iter().next().unwrap_or(0),
-        "" => fails("not deterministic");
+        "" => refuses("not deterministic");
     the_panic_of_a_detached_task_is_a_violation: (tokio::spawn(async { panic!("lost in a task") }), 0).1,
-        "" => fails("lost in a task").says("handlers-behave is violated");
+        "" => fails("lost in a task").says("handlers-behave is violated").points_at("panic!");
+    a_caught_panic_does_not_hide_a_later_one: {
+        _ = catch_unwind(|| panic!("a caught panic"));
+        assert_eq!(first, BAD, "the second panic");
+        0
+    }, "" => fails("the second panic").says("handlers-behave is violated").points_at("assert_eq!");
     a_checkpoint_that_omits_a_reply_is_refused: (cx.checkpoint(&()), cx.call(0, 0).await, first).2, "" => fails("incomplete");
     a_checkpoint_does_not_hide_a_timer: {
         cx.checkpoint(&());
@@ -195,23 +203,46 @@ cases! { cx, first;
         1 => BAD,
         _ => (cx.checkpoint(&()), cx.call(0, 0).await, cx.call(0, 0).await, first).3,
     }, "" => fails(VIOLATED), "--keep-going" => fails(VIOLATED);
-    a_blocking_task_is_refused: tokio::task::spawn_blocking(|| BAD).await.unwrap_or_default(), "" => fails("`spawn_blocking`"),
-        "--property never-bad" => fails("`spawn_blocking`");
-    a_task_that_never_waits_is_refused: loop { tokio::task::yield_now().await }, "" => fails("a task never waits");
-    a_loop_without_a_checkpoint_is_refused: loop { sleep(HALF_A_MINUTE).await }, "" => fails("without a checkpoint");
+    a_blocking_task_is_refused: tokio::task::spawn_blocking(|| BAD).await.unwrap_or_default(), "" => refuses("`spawn_blocking`"),
+        "--property never-bad" => refuses("`spawn_blocking`");
+    a_task_that_never_waits_is_refused: loop { tokio::task::yield_now().await }, "" => refuses("a task never waits");
+    a_loop_without_a_checkpoint_is_refused: loop { sleep(HALF_A_MINUTE).await }, "" => refuses("without a checkpoint").points_at("client(cx.params().case");
     a_loop_with_a_checkpoint_is_finite: loop {
         cx.checkpoint(&());
         sleep(HALF_A_MINUTE).await;
     }, "" => passes();
-    a_socket_is_refused: (tokio::net::TcpListener::bind("127.0.0.1:0").await, 0).1, "" => fails("a real socket");
-    a_value_that_no_property_can_see_is_refused: (cx.show(BAD), 0).1, "" => fails("no property can see 99");
-    a_call_to_an_unknown_node_is_refused: cx.call(7, 0).await, "" => fails("there is no node 7");
+    a_socket_is_refused: (tokio::net::TcpListener::bind("127.0.0.1:0").await, 0).1,
+        "" => refuses("a real socket").points_at("TcpListener::bind");
+    a_socket_in_a_detached_task_is_refused: {
+        tokio::spawn(async {
+            _ = tokio::net::UdpSocket::bind("127.0.0.1:0").await;
+        });
+        0
+    }, "" => refuses("a real socket").points_at("UdpSocket::bind");
+    a_caught_socket_is_refused: {
+        _ = AssertUnwindSafe(async { tokio::net::UdpSocket::bind("127.0.0.1:0").await }).catch_unwind().await;
+        0
+    }, "" => refuses("a real socket").points_at("AssertUnwindSafe");
+    a_caught_refusal_is_reported: {
+        cx.show(1);
+        _ = catch_unwind(AssertUnwindSafe(|| cx.show(2)));
+        1
+    }, "" => refuses("no property can see 1").points_at("cx.show(2)");
+    a_program_can_raise_a_refusal: Refusal::new("no model of this").raise(), "" => refuses("no model of this");
+    two_waits_for_one_event_are_refused: (tokio::join!(cx.event("go"), cx.event("go")), 0).1,
+        "" => refuses("two tasks wait").points_at("cx.event");
+    an_event_beside_a_call_is_named: (tokio::join!(cx.event("go"), cx.call(0, 0)), 0).1,
+        "" => passes().omits(&["a request or an event"]);
+    a_server_and_its_plain_clients_omit_nothing: 0, "" => passes().omits(&[]).lacks("never ends");
+    a_value_that_no_property_can_see_is_refused: (cx.show(BAD), 0).1, "" => refuses("no property can see 99").points_at("cx.show(client(");
+    a_call_to_an_unknown_node_is_a_violation: cx.call(7, 0).await,
+        "" => fails("there is no node 7").says("is violated").points_at("cx.call(7");
     every_combination_of_choices_is_explored: bad_if([cx.choose(3), cx.choose(2), cx.choose(3)] == [2, 1, 1]),
         "" => fails(VIOLATED).says("`choose` returns 2");
     a_failed_call_may_take_effect_later: {
         let has_failed = cx.me() == 1 && cx.try_call(0, 10).await.is_err();
         bad_if(has_failed && cx.call(0, 0).await < 10 && cx.call(0, 0).await >= 10)
-    }, "" => passes(), "-p failures=1" => fails(VIOLATED).says("a call to server fails");
+    }, "" => passes(), "-p failures=1" => fails(VIOLATED).says("a call to server fails` at step").lacks("no injected fault");
     failures_have_a_budget: bad_if(cx.try_call(0, 0).await.is_err() && cx.try_call(0, 0).await.is_err()),
         "-p failures=1" => passes(), "-p failures=2" => fails(VIOLATED);
     the_disk_survives_a_crash: {
@@ -248,7 +279,10 @@ impl Program for Waiting {
 
     async fn run(cx: Cx<Self>) {
         if cx.role() == "client" {
-            cx.call(0, ()).await;
+            match cx.params().case {
+                0 => cx.call(0, ()).await,
+                _ => select! { () = cx.call(0, ()) => {}, () = cx.call(0, ()) => {} },
+            }
             return cx.show(true);
         }
         loop {
@@ -278,4 +312,9 @@ fn a_call_is_answered_unless_a_fault_loses_it() {
                 .says(&format!("{property} is violated"));
         }
     }
+}
+
+#[test]
+fn a_reply_that_waits_for_a_lost_one_is_no_deadlock() {
+    Report::of(entry::<Waiting>(), "-p case=1 --loss 1").passes();
 }

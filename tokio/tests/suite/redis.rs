@@ -133,10 +133,12 @@ fn check(args: &str) -> Report {
 
 #[test]
 fn what_the_model_lacks_is_named() {
-    check("unknown-command").fails("the model of Redis lacks the command `XLEN` with 1 argument");
-    check("unknown-in-script").fails("lacks the command `TIME`");
-    check("unknown-library").fails("lacks `cjson` in scripts");
-    check("endless-script").fails("more than 1000000 instructions");
+    check("unknown-command")
+        .refuses("the model of Redis lacks the command `XLEN` with 1 argument")
+        .points_at("let redis = &mut options.connect");
+    check("unknown-in-script").refuses("lacks the command `TIME`");
+    check("unknown-library").refuses("lacks `cjson` in scripts");
+    check("endless-script").refuses("more than 1000000 instructions");
 }
 
 #[test]
@@ -160,7 +162,7 @@ fn a_command_can_be_overtaken_only_on_another_connection() {
 
 #[test]
 fn a_random_token_is_refused_until_it_is_declared() {
-    check("token").fails("sends another `SET key …`");
+    check("token").refuses("sends another `SET key …`");
     check("declared-token").passes();
     check("declared-token -p clients=2").fails(VIOLATED).says("SET key client0#1");
 }

@@ -1,13 +1,26 @@
 //! What users implement: a program, and its properties.
+//!
+//! [`Program`] and [`Cx`] name one another, so both are defined here. The methods of `Cx` are in `cx`.
+
+mod cx;
+
+use std::sync::{Arc, Mutex};
 
 use quorate::model::{Datum, Deviation, Params};
 use quorate::system::PropertyKind;
 
-use crate::node::Cx;
+pub use self::cx::{Failed, Responder};
+use crate::message::Input;
 use crate::service::Service;
+use crate::task::{Outcome, Setup, Shared, View};
 
 pub(crate) type RequestOf<P> = <<P as Program>::Service as Service>::Request;
 pub(crate) type ReplyOf<P> = <<P as Program>::Service as Service>::Reply;
+pub(crate) type InputOf<P> = Input<RequestOf<P>, ReplyOf<P>, <P as Program>::Disk>;
+pub(crate) type ViewOf<P> = View<RequestOf<P>, <P as Program>::Disk, <P as Program>::Shown>;
+pub(crate) type OutcomeOf<P> = Outcome<RequestOf<P>, ReplyOf<P>, <P as Program>::Disk, <P as Program>::Shown>;
+pub(crate) type SetupOf<P> = Setup<<P as Program>::Params, <P as Program>::Deviation>;
+pub(crate) type SharedOf<P> = Shared<<P as Program>::Service, <P as Program>::Disk, <P as Program>::Shown>;
 
 /// A distributed program. Every node runs [`run`](Self::run), and runs it again after a crash.
 ///
@@ -19,6 +32,9 @@ pub trait Program: Sized + Send + Sync + 'static {
     const NAME: &'static str;
     /// Whether time passes. Without it `sleep` and `timeout` never end, steps are cheaper, and reports say so.
     const TIME_PASSES: bool = true;
+    /// Whether the search tries races within a node: other orders of ready tasks, inputs that are ready together, and
+    /// timers that end late. Without them the search is smaller, and reports say what it omits.
+    const RACES: bool = Self::TIME_PASSES;
     /// The most inputs of a node between two checkpoints. One more is refused as a loop without an end.
     const INPUTS_MAX: usize = 64;
 
@@ -47,6 +63,13 @@ pub trait Program: Sized + Send + Sync + 'static {
 
     /// The properties, in the order of reports.
     fn properties() -> Vec<Property<Self>>;
+}
+
+/// A node's connection to the other nodes, its disk and the properties. Clone it for other tasks.
+pub struct Cx<P: Program> {
+    setup: Arc<SetupOf<P>>,
+    shared: Arc<Mutex<SharedOf<P>>>,
+    is_restart: bool,
 }
 
 quorate::params! {

@@ -7,27 +7,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::Poll;
 
 use quorate::Id;
-use quorate::model::Deviations;
 use quorate::system::Value;
 use serde::Serialize;
 use tokio::sync::oneshot;
 
-use super::shared::Shared;
+use super::{Cx, Program, ReplyOf, RequestOf, SetupOf, SharedOf};
 use crate::message::{Caller, Saved};
-use crate::program::{Program, ReplyOf, RequestOf};
-
-/// What a node knows from the start.
-pub(crate) struct Setup<P: Program> {
-    pub(crate) me: usize,
-    pub(crate) role: &'static str,
-    pub(crate) name: String,
-    pub(crate) params: P::Params,
-    pub(crate) failures: usize,
-    pub(crate) deviations: Deviations<P::Deviation>,
-    /// The number of nodes that run the program. The stores have the next ids.
-    pub(crate) node_count: usize,
-    pub(crate) store_count: usize,
-}
+use crate::task::{Shared, Site, mark, refuse_at};
 
 /// The error of [`Cx::try_call`]. The request may have arrived, may arrive later, or may never arrive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,13 +28,6 @@ impl fmt::Display for Failed {
 
 impl std::error::Error for Failed {}
 
-/// A node's connection to the other nodes, its disk and the properties. Clone it for other tasks.
-pub struct Cx<P: Program> {
-    setup: Arc<Setup<P>>,
-    shared: Arc<Mutex<Shared<P>>>,
-    is_restart: bool,
-}
-
 impl<P: Program> Clone for Cx<P> {
     fn clone(&self) -> Self {
         Self { setup: Arc::clone(&self.setup), shared: Arc::clone(&self.shared), is_restart: self.is_restart }
@@ -62,18 +41,22 @@ impl<P: Program> fmt::Debug for Cx<P> {
 }
 
 impl<P: Program> Cx<P> {
-    pub(super) fn new(setup: &Arc<Setup<P>>, saved: Saved<P::Disk>, is_restart: bool) -> Self {
+    pub(crate) fn new(setup: &Arc<SetupOf<P>>, saved: Saved<P::Disk>, is_restart: bool) -> Self {
         let shared = Shared::new(saved, is_restart, setup.failures);
         Self { setup: Arc::clone(setup), shared: Arc::new(Mutex::new(shared)), is_restart }
     }
 
     /// The index of this node.
+    #[track_caller]
     pub fn me(&self) -> usize {
+        here();
         self.setup.me
     }
 
     /// Its role.
+    #[track_caller]
     pub fn role(&self) -> &'static str {
+        here();
         self.setup.role
     }
 
@@ -83,7 +66,9 @@ impl<P: Program> Cx<P> {
     }
 
     /// The parameters of the check.
+    #[track_caller]
     pub fn params(&self) -> &P::Params {
+        here();
         &self.setup.params
     }
 
@@ -101,29 +86,55 @@ impl<P: Program> Cx<P> {
     ///
     /// # Panics
     /// If there is no such store.
+    #[track_caller]
     pub fn store(&self, index: usize) -> usize {
         let count = self.setup.store_count;
         assert!(index < count, "there is no store {index}: `Program::stores` returns {count}");
-        self.setup.node_count + index
+        let address = self.setup.node_count + index;
+        self.setup.connections.add(self.setup.me, address, here());
+        address
     }
 
     /// Sends a request, and waits for its reply. It waits forever if a fault loses one of them.
-    pub async fn call(&self, to: usize, request: RequestOf<P>) -> ReplyOf<P> {
-        let reply = self.shared().call(self.address(to), request, false, None);
-        reply.await.expect("this call cannot fail")
+    #[track_caller]
+    pub fn call(&self, to: usize, request: RequestOf<P>) -> impl Future<Output = ReplyOf<P>> {
+        let reply = self.send(to, request, false);
+        async { reply.await.expect("this call cannot fail") }
     }
 
     /// Like [`call`](Self::call), but it may fail at any moment, as often as the parameter `failures` allows.
     ///
     /// # Errors
     /// [`Failed`]: the outcome is unknown.
-    pub async fn try_call(&self, to: usize, request: RequestOf<P>) -> Result<ReplyOf<P>, Failed> {
-        let reply = self.shared().call(self.address(to), request, true, None);
-        reply.await.map_err(|_| Failed)
+    #[track_caller]
+    pub fn try_call(&self, to: usize, request: RequestOf<P>) -> impl Future<Output = Result<ReplyOf<P>, Failed>> {
+        self.send(to, request, true)
+    }
+
+    #[track_caller]
+    fn send(
+        &self,
+        to: usize,
+        request: RequestOf<P>,
+        may_fail: bool,
+    ) -> impl Future<Output = Result<ReplyOf<P>, Failed>> {
+        let (to, site) = (self.address(to), Location::caller());
+        async move {
+            mark(site);
+            let reply = self.shared().call(to, request, may_fail, None);
+            reply.await.map_err(|_| Failed)
+        }
     }
 
     /// Waits for the next request. It is cancel safe.
-    pub async fn accept(&self) -> (RequestOf<P>, Responder<P>) {
+    #[track_caller]
+    pub fn accept(&self) -> impl Future<Output = (RequestOf<P>, Responder<P>)> {
+        here();
+        self.shared().takes_requests = true;
+        self.next_request()
+    }
+
+    async fn next_request(&self) -> (RequestOf<P>, Responder<P>) {
         poll_fn(|task| {
             let mut shared = self.shared();
             let Some((caller, request)) = shared.view.queue.pop_front() else {
@@ -142,26 +153,35 @@ impl<P: Program> Cx<P> {
     pub async fn serve<S: Serialize>(&self, mut state: S, mut handle: impl FnMut(&mut S, RequestOf<P>) -> ReplyOf<P>) {
         loop {
             self.checkpoint(&state);
-            let (request, responder) = self.accept().await;
+            let (request, responder) = self.next_request().await;
             responder.send(handle(&mut state, request));
         }
     }
 
     /// Waits for a local event, which may happen at any moment. Use it for work that takes time.
-    pub async fn event(&self, name: &'static str) {
-        self.event_if(name, |_| true).await;
+    #[track_caller]
+    pub fn event(&self, name: &'static str) -> impl Future<Output = ()> {
+        self.event_if(name, |_| true)
     }
 
     /// Like [`event`](Self::event), but it happens only while `guard` is true of what the node shows.
     ///
-    /// # Panics
-    /// If another task waits for an event with this name.
-    pub async fn event_if(&self, name: &'static str, guard: impl Fn(&P::Shown) -> bool + Send + 'static) {
-        let (sender, happened) = oneshot::channel();
-        let other = self.shared().events.insert(name, (Box::new(guard), sender));
-        let is_alone = other.is_none_or(|(_, other)| other.is_closed());
-        assert!(is_alone, "two tasks wait for the event `{name}`: give each its own name");
-        _ = happened.await;
+    /// Only one task may wait for an event with this name.
+    #[track_caller]
+    pub fn event_if(
+        &self,
+        name: &'static str,
+        guard: impl Fn(&P::Shown) -> bool + Send + 'static,
+    ) -> impl Future<Output = ()> {
+        let site = here();
+        async move {
+            let (sender, happened) = oneshot::channel();
+            let other = self.shared().events.insert(name, (Box::new(guard), sender));
+            if other.is_some_and(|(_, other)| !other.is_closed()) {
+                refuse_at(site, &format!("two tasks wait for the event `{name}`: give each its own name"));
+            }
+            _ = happened.await;
+        }
     }
 
     /// Waits until all other tasks of the node wait: the end of this step, or of the next one if it has already
@@ -176,23 +196,27 @@ impl<P: Program> Cx<P> {
     ///
     /// # Panics
     /// If `options` is 0.
+    #[track_caller]
     pub fn choose(&self, options: u32) -> u32 {
+        here();
         assert!(options > 0, "`choose` needs at least one option");
         self.shared().choose(options, &[])
     }
 
     /// Like [`choose`](Self::choose), with a name for each option. Reports show the name.
+    #[track_caller]
     pub fn choose_as(&self, names: &[&'static str]) -> usize {
+        here();
         assert!(!names.is_empty(), "`choose_as` needs at least one option");
         self.shared().choose(names.len() as u32, names) as usize
     }
 
     /// Sets what properties see of this node.
     ///
-    /// # Panics
-    /// If it replaces a value that was set in the same step, because no property could see that value.
+    /// Replacing a value that was set in the same step is refused, because no property could see that value.
+    #[track_caller]
     pub fn show(&self, shown: P::Shown) {
-        self.shared().show(shown);
+        self.shared().show(shown, here());
     }
 
     /// Declares that the future of the *whole node* depends only on this line, on `state`, on what is shown and saved,
@@ -202,7 +226,7 @@ impl<P: Program> Cx<P> {
     #[track_caller]
     pub fn checkpoint(&self, state: &impl Serialize) {
         let state = Value::of(state);
-        self.shared().checkpoint(Location::caller(), state);
+        self.shared().checkpoint(here(), state);
     }
 
     /// What was saved last.
@@ -211,7 +235,9 @@ impl<P: Program> Cx<P> {
     }
 
     /// Changes the disk atomically.
+    #[track_caller]
     pub fn save(&self, change: impl FnOnce(&mut P::Disk)) {
+        here();
         let mut disk = self.disk();
         change(&mut disk);
         let mut shared = self.shared();
@@ -219,15 +245,24 @@ impl<P: Program> Cx<P> {
         shared.save();
     }
 
+    #[track_caller]
     fn address(&self, to: usize) -> Id {
         let count = self.setup.node_count + self.setup.store_count;
         assert!(to < count, "there is no node {to} to call: the nodes are numbered from 0 to {}", count - 1);
         Id::from(to)
     }
 
-    pub(crate) fn shared(&self) -> MutexGuard<'_, Shared<P>> {
+    pub(crate) fn shared(&self) -> MutexGuard<'_, SharedOf<P>> {
         self.shared.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// The caller's line. It locates a later refusal that has no line of its own.
+#[track_caller]
+fn here() -> Site {
+    let site = Location::caller();
+    mark(site);
+    site
 }
 
 /// Answers one request. If it is dropped, the caller gets no reply.
