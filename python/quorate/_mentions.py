@@ -18,6 +18,8 @@ class Mentions:
     def __init__(self) -> None:
         self.names: set[str] = set()
         """The variables that the model reads."""
+        self.called: set[str] = set()
+        """Those that it calls."""
         self.attributes: set[tuple[str, str]] = set()
         """Each `owner.attribute`. The owner is "" unless it is a variable."""
         self.durations: list[tuple[str, Any, int]] = []
@@ -30,9 +32,9 @@ class Mentions:
         """The globals of each file."""
 
     def uses(self, *names: str) -> bool:
-        """Whether the model refers to one of these functions of the library, under any name."""
+        """Whether the model calls one of these functions of the library, under any name."""
         for scope in self.scopes.values():
-            used = [scope[name] for name in self.names if type(scope.get(name)) in (FunctionType, type)]
+            used = [scope[name] for name in self.called if type(scope.get(name)) in (FunctionType, type)]
             if any(it.__name__ in names and it.__module__.startswith("quorate.") for it in used):
                 return True
             if any(name in names and scope.get(owner) is sys.modules["quorate"] for owner, name in self.attributes):

@@ -130,6 +130,7 @@ class _Rewriter(ast.NodeTransformer):
     def visit_Call(self, node: Any) -> Any:
         self.generic_visit(node)
         name = getattr(node.func, "id", None) or getattr(node.func, "attr", "")
+        self.mentions.called.add(getattr(node.func, "id", ""))
         first, unit = _DURATIONS.get(name, (len(node.args), 0))
         found = [(it, unit) for it in node.args[first:]]
         found += [(it.value, _UNITS[it.arg]) for it in node.keywords if it.arg in _UNITS]

@@ -4,15 +4,16 @@ from __future__ import annotations
 
 from ._context import context, emit, refuse
 from ._environment import NOTICE, check_duration, settings
-from ._frames import Resumable, loose
+from ._frames import Resumable, loose, refuse_at
 from ._labels import arguments_of, label
 from ._mentions import is_expected
 from ._nodes import RETURN, SAVE_ENDS, Node, actions, background, corruptions, message_name
 from ._tasks.calls import answer, kept, reply_to, tentative
-from ._tasks.heap import Reader, Writer
 from ._tasks.loop import Loop, choice_key
-from ._tasks.task import key_of
+from ._tasks.reader import Reader
+from ._tasks.task import Task, key_of
 from ._tasks.waits import Wait, running
+from ._tasks.writer import Writer
 from ._values import Seen, encode, encode_named, fields_of, has_mutable_part, members, restore
 
 TYPE_CHECKING = False
@@ -197,6 +198,8 @@ def _state(node: Any, loop: Loop) -> Json:
     for value, place in list(loose.values()):
         if not writer.holds(value):
             value.dropped(place)
+        elif id(value) in seen and not isinstance(value, Task):
+            refuse_at(place, "this call has no value without `await`; add it, or use `spawn(...)` to keep the call")
         elif id(value) in tentative:
             tentative[id(value)].clear()
     return {**state, TASKS: tasks} if tasks else state

@@ -18,7 +18,8 @@ sys.path.insert(0, str(PYTHON))
 from quorate import _frames, _load, _order, _values, asynccontextmanager  # noqa: E402
 from quorate._context import ModelError  # noqa: E402
 from quorate._rewrite import compile_model  # noqa: E402
-from quorate._tasks.heap import Reader, Writer  # noqa: E402
+from quorate._tasks.reader import Reader  # noqa: E402
+from quorate._tasks.writer import Writer  # noqa: E402
 from quorate._values import decode, encode  # noqa: E402
 
 PROGRAMS = int(os.environ.get("QUORATE_TEST_PROGRAMS", 60))
@@ -137,6 +138,14 @@ class Await(unittest.TestCase):
             with self.subTest(statement), self.assertRaises(SyntaxError) as raised:
                 compile_model(f"async def run(self):\n    {statement}", "model.py")
             self.assertEqual((raised.exception.lineno, "`await`" in raised.exception.msg), (2, True))
+
+
+class Package(unittest.TestCase):
+    def test_the_binary_embeds_every_module(self):
+        listed = (PYTHON.parent / "src/external/launch.rs").read_text()
+        for path in (PYTHON / "quorate").rglob("*.py"):
+            name = path.relative_to(PYTHON / "quorate").with_suffix("").as_posix()
+            self.assertTrue(f'"{name}"' in listed or name == "_boot", name)
 
 
 class Values(unittest.TestCase):

@@ -61,6 +61,7 @@ class Tasks(Case):
             "row = server.echo(1)",
             "if server.echo(1) is None: pass",
             "rows = [server.echo(1)]; await sleep(); assert rows[0] is not None",
+            "self.value = server.echo(1)",
             "sleep(1)",
             "wait_for(server.count(), 1)",
         ):
@@ -276,6 +277,27 @@ class Tasks(Case):
         """
         self.check(model, HOLDS)
         self.check(model, HOLDS, options="-p limit=2")
+
+    def test_objects_and_exceptions_can_be_in_fields(self):
+        model = """
+            class Phase: pass
+            IDLE, BUSY = Phase(), Phase()
+            class Counter:
+                def __init__(self): self.total = 0
+                async def add(self): self.total += await server.echo(1)
+            class Client(Node):
+                phase, counter, error, lock = IDLE, Counter(), None, Lock()
+                async def add(self):
+                    async with self.lock if LOCKED else Lock(): await self.counter.add()
+                async def run(self):
+                    self.phase = BUSY
+                    *_, self.error = await gather(self.add(), self.add(), server.refuse(), return_exceptions=True)
+            client, LOCKED = Client.one(), param("locked", True)
+            @no_deadlock
+            def done(): return client.phase is BUSY and client.counter.total == 2 and client.error.args == ("no", 1)
+        """
+        self.check(model, HOLDS)
+        self.check(model, VIOLATED, options="-p locked=false")
 
     def test_a_label_belongs_to_its_role(self):
         model = """

@@ -9,7 +9,7 @@ that can continue does so in a step of its own, so that every message, timer and
 | `calls` | calls to other nodes, and their answers |
 | `task` | a task, with its cancellation and its timeouts |
 | `loop` | the scheduler of one node |
-| `heap` | all of that as a value in the state |
+| `writer`, `reader` | all of that as a value in the state |
 | `aio` | timeouts, `gather`, `Lock` and `Event`; loaded on first use |
 """
 

@@ -9,17 +9,15 @@ from __future__ import annotations
 import gc
 from types import BuiltinFunctionType, CellType, FunctionType, MethodType
 
-from .._context import ModelError, context, refuse
-from .._frames import Frame, code_numbers, codes, plans, raise_at
-from .._order import Dict, Set, items_of, orders
+from .._context import ModelError, refuse
+from .._frames import Frame, code_numbers, raise_at
+from .._order import Dict, Set, orders
 from .._values import (
     Handle,
     NodeId,
     Opaque,
     constant_numbers,
-    decode,
     encode,
-    find,
     is_plain_class,
     is_value_class,
     members,
@@ -27,7 +25,6 @@ from .._values import (
 )
 from .loop import Loop
 from .task import Task
-from .waits import Future, running
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -39,12 +36,13 @@ if TYPE_CHECKING:
     Json = dict[str, Any]
 
 _SCALARS = frozenset([type(None), bool, str])
-_SEQUENCE_ITERATORS = frozenset(type(iter(it)) for it in ([], (), range(0), "", "é"))
+_SEQUENCE_ITERATORS = frozenset(type(iter(it)) for it in ([0], (0,), range(0), "", "é"))
 _DICT_VIEWS = {type(getattr({}, name)()): name for name in ("keys", "values", "items")}
 _DICT_ITERATORS = {type(iter(getattr({}, name)())): name for name in ("keys", "values", "items")}
 _REDUCIBLE = ("builtins", "collections", "functools")
 """The modules whose objects say what they hold, as they do for `pickle`."""
-_COUNTS = ("restarts", "closed_sessions", "choices", "action_counts")
+COUNTS = ("restarts", "closed_sessions", "choices", "action_counts")
+"""The attributes of a loop that are plain values."""
 
 
 class DictIterator:
@@ -84,7 +82,7 @@ class Writer:
         return id(value) in self.seen or id(value) in self.of_fields
 
     def loop(self, loop: Loop) -> Json:
-        state = {name: encode(getattr(loop, name)) for name in _COUNTS if getattr(loop, name)}
+        state = {name: encode(getattr(loop, name)) for name in COUNTS if getattr(loop, name)}
         tasks = []
         for task in loop.ordered():
             self.owner = encode(task.key)
@@ -272,154 +270,3 @@ def _paths(value: Any, path: list[Any]) -> Iterator[tuple[int, list[Any]]]:
     if not isinstance(value, Handle):
         for step, part in members(value):
             yield from _paths(part, [*path, [encode(step)] if isinstance(value, dict) else step])
-
-
-class Reader:
-    """Decodes what `Writer` has written, on top of the fields of the node."""
-
-    def __init__(self, node: Any, state: Json) -> None:
-        self.node, self.state, self.loop = node, state, Loop()
-        self.table = {repr(name): contents for name, contents in self.entries("shared")}
-        self.made: dict[Any, Any] = {}
-
-    def entries(self, name: str) -> Any:
-        return self.state[name]["#map"] if name in self.state else ()
-
-    def read(self) -> Loop:
-        running.loop = loop = self.loop
-        for name in _COUNTS:
-            if name in self.state:
-                value = decode(self.state[name])
-                setattr(loop, name, dict(dict.items(value)) if isinstance(value, dict) else value)
-        if "abandoned" in self.state:
-            loop.calls.open.update(dict.fromkeys(items_of(decode(self.state["abandoned"]))))
-        handles = [(self.follow(path), contents) for path, contents in self.entries("handles")]
-        loop.tasks.update((decode(contents["task"]), stub) for stub, contents in handles if "task" in contents)
-        tasks = [(decode(key), attributes) for key, attributes in self.entries("tasks")]
-        for key, _ in tasks:
-            task = loop.tasks.setdefault(key, Task())
-            task.key, task.name = key, key[0]
-        for key, attributes in tasks:
-            self.fill(loop.tasks[key], attributes)
-        for stub, contents in handles:
-            if "object" in contents:
-                self.fill(stub, contents["object"][1])
-        loop.calls.held = [self.value(entry) for entry in self.state.get("held", ())]
-        return loop
-
-    def follow(self, path: list[Any]) -> Any:
-        value = self.node
-        for step in path:
-            value = getattr(value, step) if type(step) is str else value[step if type(step) is int else decode(step[0])]
-        return value
-
-    def value(self, value: Any) -> Any:
-        if type(value) is not dict:
-            return value
-        ((tag, inner),) = value.items()
-        match tag:
-            case "new":
-                return self.make(inner, None)
-            case "self":
-                return self.node
-            case "#node":
-                return context.nodes[inner]
-            case "#tuple":
-                return tuple(map(self.value, inner))
-            case "shared":
-                name = repr(inner)
-                return self.made[name] if name in self.made else self.make(self.table[name], name)
-            case "task":
-                return self.loop.tasks[decode(inner)]
-            case "field":
-                return self.follow(inner)
-            case "data":
-                return decode(inner)
-            case "name":
-                return find(inner)
-            case "literal":
-                return eval(inner, {"inf": float("inf"), "nan": float("nan")})
-            case "member":
-                return find(inner[0])(self.value(inner[1]))
-            case "named":
-                return tuple.__new__(find(inner[0]), self.value(inner[1]))
-            case "view":
-                return getattr(self.value(inner[0]), inner[1])()
-        owner, method = map(self.value, inner)
-        return getattr(owner, method) if type(method) is str else MethodType(method, owner)
-
-    def make(self, contents: Json, name: str | None) -> Any:
-        """Enters the object under its name before its parts are read, since they may refer to it."""
-        ((tag, inner),) = contents.items()
-        made: Any
-        match tag:
-            case "frame":
-                plan = plans[inner["plan"]]
-                self.made[name] = made = plan.kind(plan, None)  # type: ignore[arg-type]
-                self.frame(made, inner)
-            case "object" | "error":
-                kind = find(inner[0])
-                self.made[name] = made = object.__new__(kind) if tag == "object" else kind.__new__(kind)
-                if tag == "error":
-                    made.args = self.value(inner[1])
-                self.fill(made, inner[-1])
-            case "cell":
-                self.made[name] = made = CellType()
-                for item in inner:
-                    made.cell_contents = self.value(item)
-            case "list":
-                self.made[name] = made = []
-                made += map(self.value, inner)
-            case "dict" | "map":
-                self.made[name] = made = {} if tag == "dict" else Dict()
-                for key, item in inner if tag == "dict" else inner["#map"]:
-                    made[decode(key)] = self.value(item)
-                if tag == "map":
-                    made.origin = id(inner)
-            case _:
-                self.made[name] = made = self.make_whole(tag, inner)
-        return made
-
-    def make_whole(self, tag: str, inner: Any) -> Any:
-        if tag == "set":
-            return decode(inner)
-        if tag == "closure":
-            function = FunctionType(*codes[inner[0]], closure=tuple(map(self.value, inner[1])))
-            function.__defaults__, function.__kwdefaults__ = self.value(inner[2])
-            return function
-        if tag == "iterator":
-            if "list" not in inner:
-                return iter(self.value(inner["rest"]))
-            source = self.value(inner["list"])
-            iterator: Any = iter(source)
-            iterator.__setstate__(inner["index"])
-            return iterator
-        make, args, state, items, pairs = self.value(inner)
-        made = make(*args)
-        if state is not None:
-            made.__setstate__(state)
-        for item in items:
-            made.append(item)
-        for key, item in pairs:
-            made[key] = item
-        return made
-
-    def fill(self, made: Any, attributes: Json) -> None:
-        for name, item in attributes.items():
-            object.__setattr__(made, name, self.value(item))
-        if isinstance(made, Future):
-            made.revived()
-
-    def frame(self, frame: Frame, state: Json) -> None:
-        frame.block = state.get("at")
-        if frame.block is not None:
-            (code, scope), variables, private = codes[state["code"]], state["with"], frame.plan.private
-            cells = [
-                CellType()
-                if name not in variables
-                else CellType(self.value(variables[name]))
-                if name in private
-                else self.value(variables[name])
-                for name in code.co_freevars
-            ]
-            frame.step, frame.inner = FunctionType(code, scope, closure=tuple(cells)), self.value(state.get("inner"))
