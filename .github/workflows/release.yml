@@ -31,6 +31,8 @@ jobs:
       - uses: actions/setup-python@v5
         with:
           python-version: "3.12"
+      # On Linux the action builds as root, and looks for `--out` from the wrong folder when it restores the owner.
+      - run: mkdir dist
       - uses: PyO3/maturin-action@v1
         with:
           working-directory: python
