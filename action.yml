@@ -49,6 +49,8 @@ runs:
         INPUT_MERGE: ${{ inputs.merge }}
       run: |
         mkdir -p "$INPUT_OUTPUT"
+        # In a container the checkout belongs to another user.
+        export QUORATE_SAFE_ROOTS="${QUORATE_SAFE_ROOTS:-$PWD:${GITHUB_WORKSPACE:-}}"
         # An input that is not given leaves the choice to the job's variables and to quorate.toml.
         for name in SIZE PROFILE TIME_IN_ALL; do
           input="INPUT_$name"

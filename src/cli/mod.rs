@@ -12,6 +12,7 @@
 //! | `output/` | reports and their destinations; artifacts |
 //! | `saved`, `stream`, `unpacking` | traces, reports and codes as input; logs and histories as input |
 //! | `models`, `loading`, `watch` | the models in files that a command names; running them; checking them again when they change |
+//! | `trust` | projects of other users |
 //! | `bounded` | the limits of the commands that read them |
 //! | `hardware`, `workers`, `walkers` | the disk and the workers of a search; random walks in child processes |
 //! | `assert` | a spec as a test |
@@ -34,6 +35,7 @@ mod stream;
 mod terminal;
 #[cfg(test)]
 mod tests;
+mod trust;
 #[cfg(feature = "cli")]
 mod unpacking;
 mod walkers;
@@ -64,6 +66,7 @@ use crate::cluster::Entry;
 use crate::exit::Exit;
 pub use crate::program::Program;
 use crate::project::profile::variable;
+use crate::project::trust::{SAFE_ROOTS, Trust};
 use crate::project::{CheckPlan, Error, Selection, Workspace};
 use crate::report;
 use crate::report::{Detail, Layout};
@@ -169,7 +172,11 @@ impl<'c> Session<'c> {
         let parsed =
             added::command_line().try_get_matches_from(&args).and_then(|matches| match added::find(&matches) {
                 Some((subcommand, args)) => Ok(added::run(self, subcommand, args, &mut streams)),
-                None => Ok(commands::run(self, Cli::from_arg_matches(&matches)?, command, &mut streams)),
+                None => {
+                    let cli = Cli::from_arg_matches(&matches)?;
+                    let admitted = trust::admit(self, &cli, &mut streams);
+                    Ok(admitted.and_then(|session| commands::run(&session, cli, command, &mut streams)))
+                }
             });
         let exit = match parsed {
             Ok(ended) => ended.unwrap_or_else(|error| streams.error(&error)),
@@ -195,7 +202,8 @@ impl<'c> Session<'c> {
     }
 
     fn workspace(&self) -> Workspace<'_> {
-        Workspace::new(self.catalogue, &self.folder)
+        let trust = Trust::Own { safe_roots: self.variable(SAFE_ROOTS), sudo_user: self.variable("SUDO_UID") };
+        Workspace::new(self.catalogue, &self.folder).trusting(trust)
     }
 
     fn variable(&self, name: &str) -> Option<&str> {

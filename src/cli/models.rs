@@ -1,12 +1,14 @@
 //! The models in files that a command names.
 
+use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 use std::time::Duration;
 
 use super::Session;
-use super::args::{Cli, Command, TraceCommand};
-use super::saved::is_run;
+use super::args::{Cli, Command, ReportCommand, TraceCommand};
+use super::saved::{self, is_run};
 use crate::project::{Workspace, find, models};
+use crate::run::share;
 
 /// A file to load.
 pub(super) struct Wanted {
@@ -35,25 +37,42 @@ pub(super) struct Named {
 }
 
 /// What a command works on.
-struct Targets<'a> {
+pub(super) struct Targets<'a> {
     /// Protocols, models and specs.
-    words: Vec<&'a str>,
-    /// Whether it uses the specs of the project, and whether it cannot do without their models.
-    project: Option<bool>,
+    pub(super) words: Vec<&'a str>,
+    pub(super) scope: Scope<'a>,
 }
 
-fn targets(command: Option<&Command>) -> Targets<'_> {
+/// Which models of the project a command runs.
+pub(super) enum Scope<'a> {
+    /// None, and it does not read the project.
+    Nothing,
+    /// Only those that its words name.
+    Words,
+    /// Those that these traces, reports or codes name.
+    Runs(Vec<&'a str>),
+    /// Those that these shares name.
+    Shares(&'a [PathBuf]),
+    /// All, because the command is about the project.
+    Project { needs_all: bool },
+}
+
+pub(super) fn targets(command: Option<&Command>) -> Targets<'_> {
     fn of<'a>(words: impl IntoIterator<Item = &'a String>) -> Targets<'a> {
         let words: Vec<&str> = words.into_iter().map(String::as_str).collect();
-        Targets { project: words.is_empty().then_some(true), words }
+        Targets { scope: if words.is_empty() { Scope::Project { needs_all: true } } else { Scope::Words }, words }
     }
-    let any_of_project = Targets { words: Vec::new(), project: Some(false) };
+    fn of_runs<'a>(sources: impl IntoIterator<Item = &'a String>) -> Targets<'a> {
+        Targets { words: Vec::new(), scope: Scope::Runs(sources.into_iter().map(String::as_str).collect()) }
+    }
+    let only = |scope| Targets { words: Vec::new(), scope };
     let Some(command) = command else { return of([]) };
     match command {
         Command::Check(args) => of(&args.targets),
         Command::Simulate(args) if !args.share.job_from_stdin => of(&args.targets),
         Command::Audit(args) => of(&args.targets),
-        Command::Explore(args) if args.target.as_deref().is_none_or(is_run) => any_of_project,
+        Command::Explore(args) if args.target.is_none() => only(Scope::Project { needs_all: false }),
+        Command::Explore(args) if args.target.as_deref().is_some_and(is_run) => of_runs(&args.target),
         Command::Explore(args) => of(&args.target),
         Command::Show(args) => of([&args.protocol]),
         Command::Variants(args) => of([&args.protocol]),
@@ -61,10 +80,19 @@ fn targets(command: Option<&Command>) -> Targets<'_> {
         Command::Trace(TraceCommand::Check(args)) => of([&args.own.protocol]),
         Command::Trace(TraceCommand::Template(args)) => of([&args.own.protocol]),
         Command::Trace(TraceCommand::Compare(args)) => of([&args.own.implementation, &args.own.model]),
-        Command::Trace(_) | Command::Replay(_) | Command::Report(_) | Command::List(_) => any_of_project,
+        Command::Trace(TraceCommand::Diff { before, after }) => of_runs([before, after]),
+        Command::Trace(
+            TraceCommand::Show { trace, .. }
+            | TraceCommand::Minimise { trace, .. }
+            | TraceCommand::Convert { trace, .. }
+            | TraceCommand::ToTest { trace, .. },
+        ) => of_runs([trace]),
+        Command::Replay(args) => of_runs(&args.files),
+        Command::Report(ReportCommand::Merge(args)) => only(Scope::Shares(&args.files)),
+        Command::List(_) | Command::Incidents(_) => only(Scope::Words),
         #[cfg(feature = "cli")]
-        Command::Extra(super::args::extras::Extra::Docs(_)) => any_of_project,
-        _ => Targets { words: Vec::new(), project: None },
+        Command::Extra(super::args::extras::Extra::Docs(_)) => only(Scope::Project { needs_all: false }),
+        _ => only(Scope::Nothing),
     }
 }
 
@@ -96,6 +124,30 @@ fn shortened(workspace: Workspace<'_>, path: &Path) -> PathBuf {
     if models::is_model(workspace, &short.to_string_lossy()) { short } else { Path::new(".").join(short) }
 }
 
+impl Scope<'_> {
+    /// The protocols of the saved runs. A pipe can be read only once, so its models must be named.
+    fn protocols(&self, session: &Session<'_>) -> Vec<String> {
+        let workspace = session.workspace();
+        let is_pipe = |path: &Path| {
+            workspace.path(path).metadata().is_ok_and(|file| !file.is_file()) || path.starts_with("/dev/stdin")
+        };
+        match self {
+            Self::Runs(sources) => {
+                let sources = sources.iter().filter(|source| !is_pipe(source.as_ref()));
+                sources.flat_map(|source| saved::protocols(session, source)).collect()
+            }
+            Self::Shares(files) if !files.iter().any(|file| is_pipe(file)) => share::protocols(workspace, files),
+            Self::Shares(_) | Self::Nothing | Self::Words | Self::Project { .. } => Vec::new(),
+        }
+    }
+}
+
+/// The models that the specs of the project name, and that are not loaded.
+pub(super) fn not_loaded(workspace: Workspace<'_>) -> BTreeSet<PathBuf> {
+    let named = find::project_specs(workspace).into_iter().flat_map(|spec| models::in_spec(workspace, &spec));
+    named.filter(|(name, _)| workspace.entry(name).is_none()).map(|(_, path)| shortened(workspace, &path)).collect()
+}
+
 impl Named {
     /// Only reads specs, and runs nothing.
     pub(super) fn by(session: &Session<'_>, cli: &Cli) -> Self {
@@ -105,19 +157,26 @@ impl Named {
         for file in files.into_iter().chain(cli.load.iter().map(String::as_str)) {
             named.add(workspace, file.to_owned(), file.as_ref(), Some(true));
         }
-        let project = || find::root(workspace).and_then(|root| find::project_manifests(workspace, root.as_ref()));
-        // A trace needs one model. If the user has named it, there is no reason to run the others.
-        let of_project = targets.project.filter(|is_needed| *is_needed || cli.load.is_empty());
+        let mut protocols = targets.scope.protocols(session);
+        // A trace has only the name of its model's file. If the user has named such a file, that is the one.
+        let has_name = |path: &Path, name: &String| path.file_name() == Some(name.as_ref());
+        protocols
+            .retain(|name| workspace.entry(name).is_none() && !named.models.iter().any(|it| has_name(&it.path, name)));
+        let of_project = match targets.scope {
+            Scope::Project { needs_all } => Some(needs_all).filter(|_| needs_all || cli.load.is_empty()),
+            Scope::Nothing | Scope::Words | Scope::Runs(_) | Scope::Shares(_) => None,
+        };
         let own = others.into_iter().filter(|word| workspace.path(word).exists());
         named.specs = own.filter_map(|word| find::target(workspace, word).ok()).flatten().collect();
         let mut specs: Vec<_> = named.specs.iter().map(|spec| (spec.clone(), Some(true))).collect();
-        if of_project.is_some() || !named.models.is_empty() {
-            let all = project().unwrap_or_default();
+        if of_project.is_some() || !named.models.is_empty() || !protocols.is_empty() {
+            let all = find::project_specs(workspace);
             specs.extend(all.iter().map(|spec| (spec.clone(), of_project)));
             named.specs.extend(all);
         }
         for (spec, is_needed) in specs {
             for (spelling, path) in models::in_spec(workspace, &spec) {
+                let is_needed = is_needed.or(protocols.iter().any(|name| has_name(&path, name)).then_some(false));
                 named.add(
                     workspace,
                     spelling.clone(),

@@ -77,6 +77,15 @@ pub(crate) fn load(session: &Session<'_>, source: &str) -> Result<Vec<Saved>, Er
     Ok(runs)
 }
 
+/// The protocols of the runs in `source`. None if it is invalid, which [`load`] reports.
+pub(crate) fn protocols(session: &Session<'_>, source: &str) -> Vec<String> {
+    let protocol = |saved| match saved {
+        Saved::Trace(found) => Some(found.trace.instance.protocol),
+        Saved::Code(code) => Some(Code::parse(&code).ok()?.instance.protocol),
+    };
+    load(session, source).into_iter().flatten().filter_map(protocol).collect()
+}
+
 fn parse(text: &str, place: String) -> Result<Saved, Error> {
     Ok(Saved::Trace(Box::new(Found { trace: Trace::parse(text, &place)?, place })))
 }

@@ -5,6 +5,7 @@ use std::path::{Component, Path, PathBuf};
 
 use super::error::Error;
 use super::models;
+use super::trust::is_same_file;
 use super::workspace::Workspace;
 use crate::program;
 use crate::sort::Arrange;
@@ -23,10 +24,38 @@ pub(crate) struct Root {
     pub(crate) project: Project,
 }
 
-/// The nearest folder, here or above, that has `quorate.toml` or a specs folder.
+/// A project that is not used, because another user controls it.
+pub(crate) struct Foreign {
+    pub(crate) root: PathBuf,
+    /// The folder or the file that has another owner.
+    pub(crate) part: PathBuf,
+}
+
+impl Foreign {
+    /// Whether a path is the project, its specs folder, or in that folder. Any other path below it may be the user's own.
+    pub(crate) fn is_named_by(&self, path: &Path) -> bool {
+        let is_in_specs = |path: PathBuf| path.ancestors().any(|folder| is_same_file(folder, &self.root.join(SPECS)));
+        // The other user can point a link named `specs` at any folder.
+        is_same_file(path, &self.root)
+            || !self.root.join(SPECS).is_symlink() && path.canonicalize().is_ok_and(is_in_specs)
+    }
+}
+
+/// The nearest folder, here or above, that has `quorate.toml` or a specs folder, and how far above it is.
+fn nearest_root(workspace: Workspace<'_>) -> Option<(usize, &Path)> {
+    let is_root = |folder: &Path| folder.join(SPECS).is_dir() || folder.join(PROJECT).is_file();
+    workspace.folder.ancestors().enumerate().find(|(_, folder)| is_root(folder))
+}
+
+/// The nearest project, if it may not be used.
+pub(crate) fn foreign_root(workspace: Workspace<'_>) -> Option<Foreign> {
+    let (_, root) = nearest_root(workspace)?;
+    Some(Foreign { part: workspace.trust.foreign_part(root, &[SPECS, PROJECT])?, root: root.to_owned() })
+}
+
+/// The nearest project, unless it is [foreign](foreign_root).
 pub(crate) fn root(workspace: Workspace<'_>) -> Result<Option<Root>, Error> {
-    let is_root = |folder: &&Path| folder.join(SPECS).is_dir() || folder.join(PROJECT).is_file();
-    let Some(ups) = workspace.folder.ancestors().position(|folder| is_root(&folder)) else { return Ok(None) };
+    let Some((ups, _)) = nearest_root(workspace).filter(|_| foreign_root(workspace).is_none()) else { return Ok(None) };
     let folder: PathBuf = std::iter::repeat_n(Component::ParentDir, ups).collect();
     let file = folder.join(PROJECT);
     if !workspace.path(&file).is_file() {
@@ -35,6 +64,11 @@ pub(crate) fn root(workspace: Workspace<'_>) -> Result<Option<Root>, Error> {
     let source = Source::file(file.display().to_string(), workspace.read(&file)?.text);
     let project = spec::read_project(source)?;
     Ok(Some(Root { folder, project }))
+}
+
+/// The specs of the nearest project, also those of models that are not loaded. None if they cannot be found.
+pub(crate) fn project_specs(workspace: Workspace<'_>) -> Vec<PathBuf> {
+    root(workspace).and_then(|root| project_manifests(workspace, root.as_ref())).unwrap_or_default()
 }
 
 /// The `quorate.toml` of a project, if it has one.

@@ -14,6 +14,7 @@ pub(crate) mod recipes;
 pub(crate) mod scaffold;
 mod select;
 pub(crate) mod text;
+pub(crate) mod trust;
 mod workspace;
 
 pub use error::Error;

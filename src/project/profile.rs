@@ -7,6 +7,7 @@ use toml_edit::{Array, Value};
 
 use super::error::Error;
 use super::find::Root;
+use super::trust::SAFE_ROOTS;
 use crate::spec::{self, PROFILE_KEYS, Profile, Project, Source, nearest, suggestion};
 
 /// The prefix of environment variables. The rest of the name is a profile key.
@@ -92,7 +93,7 @@ fn environment(variables: &Variables) -> Result<Profile, Error> {
 /// Notes unknown `QUORATE_` variables, which are probably typos.
 pub(super) fn note_unknown(variables: &Variables, note: &mut dyn FnMut(&str)) {
     let known: Vec<String> = PROFILE_KEYS.iter().map(|key| format!("{PREFIX}{}", key.to_uppercase())).collect();
-    let known = || known.iter().map(String::as_str).chain([PROFILE, SECRET, PYTHON, MODEL_TIMEOUT]);
+    let known = || known.iter().map(String::as_str).chain([PROFILE, SECRET, PYTHON, MODEL_TIMEOUT, SAFE_ROOTS]);
     for name in variables.keys().filter(|name| name.starts_with(PREFIX) && !known().any(|known| known == *name)) {
         let near = nearest(name, known()).map(|near| format!(", did you mean {near}?")).unwrap_or_default();
         note(&format!("unknown variable {name}{near}"));

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use super::error::Error;
 use super::files;
 use super::text::Text;
+use super::trust::Trust;
 use crate::cluster::{Entry, accepted_names, find_entry};
 use crate::spec::{named, suggestion};
 use crate::text::visible::visible;
@@ -14,12 +15,17 @@ use crate::text::visible::visible;
 pub struct Workspace<'a> {
     pub(crate) catalogue: &'a [&'a dyn Entry],
     pub(super) folder: &'a Path,
+    pub(super) trust: Trust<'a>,
 }
 
 impl<'a> Workspace<'a> {
     /// The project is the nearest folder with `quorate.toml` or `specs`: `folder`, or one above it.
     pub fn new(catalogue: &'a [&'a dyn Entry], folder: &'a Path) -> Self {
-        Self { catalogue, folder }
+        Self { catalogue, folder, trust: Trust::All }
+    }
+
+    pub(crate) fn trusting(self, trust: Trust<'a>) -> Self {
+        Self { trust, ..self }
     }
 
     /// Looks up a protocol with [`named`].

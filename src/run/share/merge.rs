@@ -27,6 +27,15 @@ pub(crate) enum MergedShares {
     },
 }
 
+/// The protocols of the checks in these shares. None if they are invalid, which [`merge_shares`] reports.
+pub(crate) fn protocols(workspace: Workspace<'_>, files: &[PathBuf]) -> Vec<String> {
+    let checks = read_all(workspace, files).into_iter().flatten().flat_map(|share| match share.results {
+        Results::Searches(searches) => searches.records.into_iter().map(|(_, record)| record.check).collect(),
+        Results::Walks(walks) => walks.results.into_iter().map(|(job, _)| job.check).collect::<Vec<_>>(),
+    });
+    checks.map(|check| check.instance.protocol).collect()
+}
+
 /// Reads the JSON reports of all shares of a run.
 ///
 /// # Errors

@@ -7,7 +7,7 @@ mod record;
 mod walks;
 
 pub use file::Partition;
-pub(crate) use merge::{MergedShares, merge_shares};
+pub(crate) use merge::{MergedShares, merge_shares, protocols};
 pub use partition::{Assignment, Timings};
 pub(crate) use walks::{Answer, WalkJob};
 
