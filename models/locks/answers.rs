@@ -102,6 +102,12 @@ impl Answers {
         self.complete();
     }
 
+    /// Whether this state shows that a call was answered. Answers are not kept, but a granted one leaves a holder.
+    pub(super) fn shows_answer(&self) -> bool {
+        let mut holders = self.explanations.iter().filter_map(|explanation| explanation.holder);
+        self.unexplained.is_some() || holders.any(|holder| !self.open.contains(&(holder, Want::Lock)))
+    }
+
     fn answered(&mut self, call: (Grant, Want), answer: Option<bool>) {
         if !self.open.remove(&call) {
             return;

@@ -125,6 +125,7 @@ pub(super) fn no_waiter<P: Lock>() -> Property<P> {
 pub(super) fn linearizable<P: Protocol>(of: fn(&P::History) -> Option<&Answers>) -> Property<P> {
     let about = "With `answers`, clients get the answers of a single lock, which may also expire";
     Property::always("linearizable", about).by_history(move |_, history| {
+        quorate::model::count_answers(of(history).is_some_and(Answers::shows_answer).into());
         let (grant, want, answer) = of(history)?.unexplained?;
         let what = match (want, answer) {
             (Want::Lock, true) => "that it has the lock",

@@ -156,7 +156,7 @@ quorate::protocol! {
         renew = 0 in 0..=20,
         /// The time to live in ticks, in timed mode. With 0 a key may expire at any moment.
         ttl = 0 in 0..=20,
-        /// Whether replies are recorded for `linearizable`, which otherwise holds vacuously. This adds states.
+        /// Whether replies are recorded for `linearizable`, which is otherwise not tested. This adds states.
         answers = false,
     }
 

@@ -21,6 +21,7 @@
 //! | `raft` | Raft's starting situations are reachable |
 //! | `runners` | runs in several processes, and the scripts for CI systems |
 //! | `tendermint` | the smaller model for safety loses no lock or decision |
+//! | `vacuity` | no property of linearizability holds without an answer |
 //! | `write_ahead` | protocols save before they send |
 
 #![allow(clippy::unwrap_used, reason = "in a test a panic is the message")]
@@ -46,4 +47,5 @@ mod raft;
 mod runners;
 mod searches;
 mod tendermint;
+mod vacuity;
 mod write_ahead;

@@ -65,8 +65,10 @@ fn is_constant(judge: &Judge, condition: &CachedCondition, start: &[Word]) -> bo
     }
 }
 
-/// Whether a condition looks for a linearization in every history, and never among calls that have an answer.
+/// Whether a condition looks for a linearization, and never among calls that have an answer. It may skip some histories,
+/// such as those without calls.
 fn has_no_answer(judge: &Judge, condition: &CachedCondition) -> bool {
     let answers = |history| judged_answers(|| drop(judge.evaluate(condition.ix, View::History(history))));
-    judge.graphs().histories().all(|history| answers(history) == Some(0))
+    let mut counts = judge.graphs().histories().filter_map(answers).peekable();
+    counts.peek().is_some() && counts.all(|count| count == 0)
 }

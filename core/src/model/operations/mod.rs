@@ -150,7 +150,7 @@ impl<O: Datum, A: Datum> Operations<O, A> {
     /// of them as possible. A call without an answer is in it only if it changes the object. The same history always
     /// gives the same order.
     pub fn linearization<S: Sequential<Operation = O, Answer = A>>(&self, object: S) -> Linearization {
-        count_judged(self.0.values().map(|calls| returned(calls)).sum());
+        count_answers(self.0.values().map(|calls| returned(calls)).sum());
         judge::search(self, object)
     }
 }
@@ -160,7 +160,11 @@ thread_local! {
     static JUDGED: Cell<Option<usize>> = const { Cell::new(None) };
 }
 
-fn count_judged(answers: usize) {
+/// Tells the checker that the running condition judges so many answers of calls.
+///
+/// A property whose condition calls this, and never with more than 0, is *not tested*. [`Operations`] calls it. So should a
+/// condition that checks linearizability in another way, also when it has nothing to check.
+pub fn count_answers(answers: usize) {
     JUDGED.set(Some(JUDGED.get().unwrap_or(0).saturating_add(answers)));
 }
 
