@@ -2,47 +2,74 @@
 
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Cursor, Read, Seek, Write};
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::time::Duration;
 
+use super::bounded::Reading;
 use super::{Error, Session, unpacking};
-use crate::project::text::{Text, is_utf_16};
+use crate::project::text::Utf16;
 
 /// Formats that are recognised but not read, by their first bytes, with a command that unpacks them.
 const OTHER_FORMATS: [(&[u8], &str); 3] =
     [(b"\xFD7zXZ", "xz -dc"), (b"BZh9", "bzip2 -dc"), (b"PK\x03\x04", "unzip -p")];
+/// So much of a pipe is copied, to quote its lines. An endless one must not fill the disk.
+const COPY_BYTES_MAX: u64 = 1 << 30;
+const CHUNK_BYTES: usize = 64 << 10;
+/// How often the limits are checked while a pipe is silent.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-/// An input that can be read again, to quote one of its lines.
-pub(crate) struct Stream {
-    pub(crate) name: String,
-    pub(crate) text: Box<dyn BufRead>,
+/// An input that fails when a limit is reached.
+pub(super) struct Stream {
+    pub(super) name: String,
+    pub(super) text: Box<dyn BufRead>,
     /// The file, or a copy of what was read from a pipe.
-    kept: File,
+    kept: Option<File>,
+}
+
+/// Whether an input is read again, to quote one of its lines.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Readings {
+    #[cfg(feature = "cli")]
+    One,
+    Several,
 }
 
 impl Stream {
     /// `-` is standard input.
-    pub(crate) fn open(session: &Session<'_>, path: &Path) -> Result<Self, Error> {
+    pub(super) fn open(
+        session: &Session<'_>,
+        path: &Path,
+        readings: Readings,
+        limits: &Rc<Reading>,
+    ) -> Result<Self, Error> {
+        let file = (path != Path::new("-")).then(|| session.folder.join(path));
+        let name = if file.is_some() { path.display().to_string() } else { "stdin".to_owned() };
         let open = || {
-            let file = (path != Path::new("-")).then(|| File::open(session.folder.join(path))).transpose()?;
-            let name = if file.is_some() { path.display().to_string() } else { "stdin".to_owned() };
-            let pipe: Box<dyn Read> = match file {
+            let (bytes, kept): (Box<dyn Read>, _) = match file {
                 Some(file) if file.metadata()?.is_file() => {
-                    return Ok(Self { name, kept: file.try_clone()?, text: text(file)? });
+                    let file = File::open(file)?;
+                    (Box::new(file.try_clone()?), Some(file))
                 }
-                Some(file) => Box::new(file),
-                None => Box::new(io::stdin()),
+                pipe => {
+                    let kept = (readings == Readings::Several).then(tempfile::tempfile).transpose()?;
+                    let copy = kept.as_ref().map(File::try_clone).transpose()?;
+                    (Box::new(Pipe::open(pipe, copy, Rc::clone(limits))?), kept)
+                }
             };
-            let kept = tempfile::tempfile()?;
-            Ok(Self { name, text: text(Copying { pipe, copy: kept.try_clone()? })?, kept })
+            // Few bytes may unpack to many, and many to none.
+            let limited = |bytes| Limited { bytes, limits: Rc::clone(limits) };
+            let text = BufReader::new(limited(Box::new(text(limited(bytes))?)));
+            Ok(Self { name, text: Box::new(text), kept })
         };
         open().map_err(|error| Error::File { verb: "read", path: path.to_owned(), error })
     }
 
-    /// The text from its start. Call it only after the first reading has ended.
-    pub(crate) fn again(&self) -> io::Result<Box<dyn BufRead>> {
-        let mut file = self.kept.try_clone()?;
-        file.rewind()?;
-        text(file)
+    /// The text from its start, without limits. Call it only after the first reading has ended.
+    pub(super) fn again(&self) -> Option<Box<dyn BufRead>> {
+        let mut file = self.kept.as_ref()?.try_clone().ok()?;
+        file.rewind().and_then(|()| text(file)).ok()
     }
 }
 
@@ -52,17 +79,15 @@ fn text(bytes: impl Read + 'static) -> io::Result<Box<dyn BufRead>> {
     if let Some((_, command)) = OTHER_FORMATS.iter().find(|(start, _)| head.starts_with(start)) {
         return Err(io::Error::other(format!("only gzip and zstd are unpacked; pipe `{command}` into `-`")));
     }
-    let (head, mut bytes) = peek(match head[..] {
+    let (head, bytes) = peek(match head[..] {
         [0x1F, 0x8B, ..] => unpacking::gzip(bytes)?,
         [0x28, 0xB5, 0x2F, 0xFD, ..] => unpacking::zstd(bytes)?,
         _ => bytes,
     })?;
-    if !is_utf_16(&head) {
-        return Ok(bytes);
-    }
-    let mut all = Vec::new();
-    bytes.read_to_end(&mut all)?;
-    Ok(Box::new(Cursor::new(Text::decode(all)?.text)))
+    Ok(match Utf16::of(&head) {
+        Some(encoding) => Box::new(BufReader::new(encoding.decoder(bytes))),
+        None => bytes,
+    })
 }
 
 /// The first bytes, and all of them.
@@ -72,14 +97,70 @@ fn peek(mut bytes: Box<dyn Read>) -> io::Result<(Vec<u8>, Box<dyn BufRead>)> {
     Ok((head.clone(), Box::new(BufReader::new(Cursor::new(head).chain(bytes)))))
 }
 
-struct Copying {
-    pipe: Box<dyn Read>,
-    copy: File,
+struct Limited {
+    bytes: Box<dyn Read>,
+    limits: Rc<Reading>,
 }
 
-impl Read for Copying {
+impl Read for Limited {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let count = self.pipe.read(buffer)?;
-        self.copy.write_all(&buffer[..count]).map(|()| count)
+        self.limits.check().and_then(|()| self.bytes.read(buffer))
+    }
+}
+
+/// Opening a pipe and reading it can block for any time, so another thread does both. It ends with the pipe, or with the
+/// first chunk that is not wanted.
+struct Pipe {
+    chunks: Receiver<io::Result<Vec<u8>>>,
+    chunk: Cursor<Vec<u8>>,
+    copy: Option<File>,
+    copied_bytes: u64,
+    limits: Rc<Reading>,
+}
+
+impl Pipe {
+    /// Standard input without a path.
+    fn open(path: Option<PathBuf>, copy: Option<File>, limits: Rc<Reading>) -> io::Result<Self> {
+        let (sender, chunks) = mpsc::sync_channel(1);
+        std::thread::Builder::new().name("input".to_owned()).spawn(move || {
+            let forward = || {
+                let mut pipe: Box<dyn Read> = match path {
+                    Some(path) => Box::new(File::open(path)?),
+                    None => Box::new(io::stdin()),
+                };
+                let mut buffer = vec![0; CHUNK_BYTES];
+                loop {
+                    match pipe.read(&mut buffer) {
+                        Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
+                        Ok(count) if count > 0 && sender.send(Ok(buffer[..count].to_vec())).is_ok() => {}
+                        ended => return ended.map(drop),
+                    }
+                }
+            };
+            if let Err(error) = forward() {
+                let _ = sender.send(Err(error));
+            }
+        })?;
+        Ok(Self { chunks, chunk: Cursor::default(), copy, copied_bytes: 0, limits })
+    }
+}
+
+impl Read for Pipe {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        while self.chunk.fill_buf()?.is_empty() {
+            match self.chunks.recv_timeout(POLL_INTERVAL) {
+                Ok(chunk) => {
+                    let chunk = chunk?;
+                    self.copied_bytes += chunk.len() as u64;
+                    // Without the copy, a report only lacks its quotes.
+                    self.copy.take_if(|copy| self.copied_bytes > COPY_BYTES_MAX || copy.write_all(&chunk).is_err());
+                    self.chunk = Cursor::new(chunk);
+                }
+                Err(RecvTimeoutError::Timeout) => self.limits.check()?,
+                // Ctrl-C also ends the program that writes to the pipe, and the input is then incomplete.
+                Err(RecvTimeoutError::Disconnected) => return self.limits.check().map(|()| 0),
+            }
+        }
+        self.chunk.read(buffer)
     }
 }

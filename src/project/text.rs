@@ -3,7 +3,7 @@
 //! Specs, `quorate.toml`, traces and reports are all read here. A file is UTF-8, with or without a byte-order mark,
 //! or UTF-16, which is what `>` writes in Windows PowerShell.
 
-use std::io;
+use std::io::{self, BufRead, Cursor, Read};
 
 /// The text of a file and its encoding.
 #[derive(Debug)]
@@ -25,9 +25,51 @@ enum Unit {
 const MARKS: [(Unit, &[u8]); 3] =
     [(Unit::Utf8, &[0xEF, 0xBB, 0xBF]), (Unit::Utf16Le, &[0xFF, 0xFE]), (Unit::Utf16Be, &[0xFE, 0xFF])];
 
-/// Whether a file that begins with these bytes is UTF-16.
-pub(crate) fn is_utf_16(head: &[u8]) -> bool {
-    encoding(head).0 != Unit::Utf8
+/// The encoding of a stream in UTF-16.
+#[derive(Clone, Copy)]
+pub(crate) struct Utf16(Unit);
+
+impl Utf16 {
+    /// `None` unless a stream that begins with these bytes is UTF-16.
+    pub(crate) fn of(head: &[u8]) -> Option<Self> {
+        Some(encoding(head).0).filter(|unit| *unit != Unit::Utf8).map(Self)
+    }
+
+    /// The stream in UTF-8. Half a character is replaced, and a byte-order mark stays.
+    pub(crate) fn decoder(self, bytes: impl Read) -> impl Read {
+        Decoder { bytes, unit: self.0, undecoded: Vec::new(), decoded: Cursor::default() }
+    }
+}
+
+struct Decoder<R> {
+    bytes: R,
+    unit: Unit,
+    undecoded: Vec<u8>,
+    decoded: Cursor<String>,
+}
+
+impl<R: Read> Read for Decoder<R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        const CHUNK_BYTES: usize = 8 << 10;
+        if self.decoded.fill_buf()?.is_empty() {
+            let count = self.bytes.by_ref().take(CHUNK_BYTES as u64).read_to_end(&mut self.undecoded)?;
+            let mut units: Vec<u16> = self.undecoded.as_chunks().0.iter().map(|pair| self.unit.number(*pair)).collect();
+            // The other half of a surrogate pair is in the next chunk.
+            units.pop_if(|last| count == CHUNK_BYTES && (0xD800..0xDC00).contains(last));
+            self.undecoded.drain(..2 * units.len());
+            self.decoded = Cursor::new(String::from_utf16_lossy(&units));
+        }
+        self.decoded.read(buffer)
+    }
+}
+
+impl Unit {
+    fn number(self, pair: [u8; 2]) -> u16 {
+        match self {
+            Self::Utf16Be => u16::from_be_bytes(pair),
+            Self::Utf8 | Self::Utf16Le => u16::from_le_bytes(pair),
+        }
+    }
 }
 
 impl Text {
@@ -52,12 +94,8 @@ impl Text {
             }
             Unit::Utf16Le | Unit::Utf16Be => {
                 let (pairs, rest) = bytes[mark.len()..].as_chunks::<2>();
-                let number = |pair: &[u8; 2]| match unit {
-                    Unit::Utf16Be => u16::from_be_bytes(*pair),
-                    Unit::Utf8 | Unit::Utf16Le => u16::from_le_bytes(*pair),
-                };
                 let mut text = String::with_capacity(pairs.len());
-                for letter in char::decode_utf16(pairs.iter().map(number)) {
+                for letter in char::decode_utf16(pairs.iter().map(|pair| unit.number(*pair))) {
                     let half = |_| wrong(&text, "half a character of UTF-16; save the file as UTF-8".to_owned());
                     let letter = letter.map_err(half)?;
                     text.push(letter);
@@ -121,6 +159,14 @@ mod tests {
             assert_eq!(read.text, text);
             assert_eq!(read.encode(text), bytes, "written as it was read");
         }
+    }
+
+    #[test]
+    fn stream_in_utf_16_keeps_characters_that_span_chunks() {
+        let text = "a😀".repeat(10_000);
+        let (bytes, mut read) = (utf16(&text), String::new());
+        Utf16::of(&bytes).unwrap().decoder(&bytes[..]).read_to_string(&mut read).unwrap();
+        assert!(read == text);
     }
 
     #[test]

@@ -8,7 +8,7 @@ use super::logs::{painted, reason, shown};
 use super::numbers::{count, counted};
 use super::visible;
 use crate::logs::Verdict;
-use crate::logs::history::{Call, History, Outcome, Unexplained};
+use crate::logs::history::{Call, Doubt, History, Outcome, Unexplained};
 
 /// Whether the history in `file` is linearizable.
 pub fn checked(outcome: &Outcome, history: &History, file: &str) -> String {
@@ -16,7 +16,9 @@ pub fn checked(outcome: &Outcome, history: &History, file: &str) -> String {
     if let Some(unexplained) = &outcome.unexplained {
         write_unexplained(&mut out, unexplained);
     } else {
-        let reason = reason(&outcome.verdict).map(|reason| format!(": {reason}"));
+        let is_untested = history.doubts().contains(&Doubt::NoAnswer);
+        let untested = is_untested.then_some("not tested, because no call succeeded");
+        let reason = reason(&outcome.verdict).or(untested).map(|reason| format!(": {reason}"));
         let _ = writeln!(out, "{}", reason.unwrap_or_default());
     }
     let [calls, keys, states] =
@@ -43,6 +45,7 @@ pub fn checked_json(outcome: &Outcome, history: &History) -> Json {
         "calls": history.call_count(),
         "keys": history.key_count(),
         "skipped_lines": history.skipped(),
+        "warnings": history.doubts().iter().map(Doubt::to_string).collect::<Vec<_>>(),
         "states": outcome.states,
         "unexplained": outcome.unexplained,
     })

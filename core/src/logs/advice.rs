@@ -1,4 +1,4 @@
-//! The parameters and fault budgets with which a line would be explained.
+//! The parameters, fault budgets and options with which a line would be explained.
 
 use super::log::Log;
 use super::model::Model;
@@ -54,6 +54,11 @@ pub fn advice(
         if options.len() < OPTIONS_MAX && advisor.explains(&instance) {
             options.push(format!("{flag} {more}"));
         }
+    }
+    // Without `complete` events, a node may take any steps anyway. A misspelt `unlogged` name is the better advice.
+    if !log.begins_midway && !model.mapping.complete.is_empty() && outcome.misspelling.is_none() {
+        let midway = log.clone().midway();
+        options.extend(Advisor { log: &midway, ..advisor }.explains(&model.instance).then(|| "--midway".to_owned()));
     }
     options
 }

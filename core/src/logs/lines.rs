@@ -6,6 +6,7 @@ use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
 use serde_json::Value as Json;
 
+use super::contents::Contents;
 use super::line::{Event, Line};
 use super::pattern::{Extent, FieldPath, Pattern, Requirement};
 
@@ -55,6 +56,7 @@ pub(super) struct Lines {
     values: IndexSet<Arc<Json>, FxBuildHasher>,
     /// Names in the values, and what replaces them.
     names: Vec<(String, String)>,
+    contents: Contents,
 }
 
 impl Lines {
@@ -87,8 +89,8 @@ impl Lines {
     }
 
     /// Replaces these names in the values of all lines.
-    pub(super) fn rename(&mut self, names: &[(String, String)]) {
-        self.names = names.to_vec();
+    pub(super) fn rename(&mut self, names: &[(String, String)], contents: Contents) {
+        (self.names, self.contents) = (names.to_vec(), contents);
     }
 
     pub(super) fn get(&self, line_ix: usize) -> Line {
@@ -101,9 +103,8 @@ impl Lines {
                 let (path, extent) = self.places[next() as usize].clone();
                 Requirement { path, expected: self.value(next()), extent }
             });
-            let mut pattern: Pattern = requirements.collect();
-            pattern.rename(&self.names);
-            pattern
+            let pattern: Pattern = requirements.collect();
+            if self.names.is_empty() { pattern } else { self.contents.renamed(&pattern, &self.names) }
         });
         let (number, time_ns, node, event) = (head.number, head.time_ns(), head.node(), head.event);
         Line { number, time_ns, node, event, from, to, input, before, state, rest }

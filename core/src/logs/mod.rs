@@ -24,7 +24,7 @@
 //! | `breach` | logged states that violate a property by themselves |
 //! | `mismatch`, `misspelling`, `advice` | why a line is not explained; its unknown names; parameters that explain it |
 //! | `compare`, `coverage` | the search for a run of an implementation that a model cannot follow; what it leaves out |
-//! | `template`, `vocabulary` | a mapping to begin with; the names that a protocol uses |
+//! | `template`, `vocabulary`, `contents` | a mapping to begin with; the names that a protocol uses; its fields with nodes |
 //! | `history` | the linearizability of recorded calls |
 //! | `log`, `reader`, `lines`, `place` | a log and its order; reading it; storing its lines; where they are |
 //! | `model` | the steps that explain a line, and those that need no line |
@@ -36,6 +36,7 @@
 mod advice;
 mod breach;
 mod compare;
+mod contents;
 mod coverage;
 #[cfg(feature = "histories")]
 pub mod history;

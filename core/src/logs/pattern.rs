@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 use serde::Serialize;
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 
 use super::spelling::is_same;
 use super::text::fields::{DEPTH_MAX, too_deep};
@@ -171,22 +171,6 @@ impl Pattern {
             keys.split('.').all(|key| own.next().is_some_and(|own| is_same(own, key))) && own.next().is_none()
         };
         self.0.iter().find(is_there).map(|one| &*one.expected)
-    }
-
-    /// Replaces names.
-    pub(super) fn rename(&mut self, names: &[(String, String)]) {
-        fn renamed(json: &Json, names: &[(String, String)]) -> Json {
-            match json {
-                Json::Array(items) => items.iter().map(|item| renamed(item, names)).collect(),
-                _ => names.iter().find(|(old, _)| json == old).map_or_else(|| json.clone(), |(_, new)| json!(new)),
-            }
-        }
-        for one in self.0.iter_mut().filter(|_| !names.is_empty()) {
-            let new = renamed(&one.expected, names);
-            if new != *one.expected {
-                one.expected = Arc::new(new);
-            }
-        }
     }
 
     /// How far `value` is from matching: the sum of the differences of numbers, and how many other fields differ.

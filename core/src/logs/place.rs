@@ -3,6 +3,7 @@
 use std::io::BufRead;
 
 use super::line::LogError;
+use super::text::notation::JSON;
 use super::text::records::Records;
 
 /// Where a record of a log is.
@@ -27,7 +28,7 @@ impl Place {
 
     /// Reads the record again from the start of its file, because a log does not keep its text.
     pub fn text(&self, file: &mut dyn BufRead) -> Option<String> {
-        let mut records = Records::new(file).ok()?;
+        let mut records = Records::new(file, &JSON);
         for _ in 0..self.record {
             records.next().ok()??;
         }

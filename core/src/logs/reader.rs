@@ -13,9 +13,11 @@ use super::model::Model;
 use super::pattern::Extent;
 use super::place::{Place, Places};
 use super::text::fields::{Fields, Form, unwrapped};
+use super::text::notation::JSON;
 use super::text::parsed::Parsed;
 use super::text::records::Records;
 use super::text::time::{SECOND_NS, nanoseconds};
+use super::vocabulary::Vocabulary;
 
 /// What is known about a log besides its lines.
 #[derive(Clone, Debug, Default)]
@@ -60,7 +62,7 @@ impl<'m> Reader<'m> {
     pub(super) fn read(&mut self, name: Option<&str>, input: &mut dyn BufRead) -> Result<(), LogError> {
         name.into_iter().for_each(|name| self.summary.places.begin_file(name));
         let (in_file, stem) = (|error: LogError| error.in_file(name), name.map(stem));
-        let mut records = Records::new(input).map_err(in_file)?;
+        let mut records = Records::new(input, &JSON);
         while let Some((line, text)) = records.next().map_err(in_file)? {
             let number = self.summary.places.add(line);
             self.record(number, &unwrapped(&text), stem)
@@ -124,9 +126,8 @@ impl<'m> Reader<'m> {
     }
 
     pub(super) fn finish(self) -> Result<(Lines, Summary), LogError> {
-        let Self { model, translator, mut lines, summary } = self;
-        let usage = translator.usage();
-        if let Some((number, problem)) = usage.typo() {
+        let Self { model, mut translator, mut lines, summary } = self;
+        if let Some((number, problem)) = translator.usage().typo() {
             return Err(summary.places.get(number).error(problem));
         }
         if lines.heads.is_empty() {
@@ -138,9 +139,19 @@ impl<'m> Reader<'m> {
                 _ => LogError::Empty,
             });
         }
-        // A name may be a value, such as a vote, before any line shows that it is a node.
-        let new_nodes = translator.new_nodes();
-        lines.rename(&new_nodes);
+        if model.mapping.takes_new_nodes {
+            // A name may be a value, such as a vote, before any line shows that it is a node. Perhaps no line does.
+            let contents = Vocabulary::of(model).contents;
+            for line in (0..lines.len()).map(|line_ix| lines.get(line_ix)) {
+                if translator.free_node().is_none() {
+                    break;
+                }
+                let patterns = [&line.input, &line.before, &line.state, &line.rest];
+                patterns.into_iter().flat_map(|one| contents.names(one)).for_each(|name| translator.add_node(name));
+            }
+            lines.rename(&translator.new_nodes(), contents);
+        }
+        let (usage, new_nodes) = (translator.usage(), translator.new_nodes());
         Ok((
             lines,
             Summary {

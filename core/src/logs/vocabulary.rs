@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{RngCore, SeedableRng};
 
+use super::contents::Contents;
 use super::model::Model;
 use super::pattern::{fields, name_of};
 use crate::behaviour::{Input, Kind};
@@ -23,6 +24,7 @@ pub(super) struct Vocabulary {
     pub(super) saved: Paths,
     /// The fields of each message, timer and choice, by key and name.
     pub(super) inputs: BTreeMap<(&'static str, String), Paths>,
+    pub(super) contents: Contents,
 }
 
 impl Vocabulary {
@@ -33,6 +35,7 @@ impl Vocabulary {
             for _ in 0..WALK_STEPS {
                 for state in model.nodes(None).filter_map(|node| model.node_state(&words, node)) {
                     collect(&state, vec!["state".to_owned()], &mut vocabulary.state);
+                    vocabulary.contents.add("", &state);
                 }
                 for storage in
                     model.nodes(None).filter_map(|node| model.cluster.stepper().surroundings(&words, node).storage)
@@ -62,6 +65,7 @@ impl Vocabulary {
             Input::Option { .. } => "choice",
         };
         let value = model.input(input);
+        self.contents.add("", &value);
         let Some(name) = name_of(&value) else { return };
         let paths = self.inputs.entry((key, name.to_owned())).or_default();
         if !value.is_simple() {

@@ -57,6 +57,9 @@ pub(crate) struct HistoryArgs {
     /// The value of every key before the first call
     #[arg(long, value_name = "VALUE", default_value = "nil", allow_negative_numbers = true)]
     pub(crate) initial: String,
+    /// Turn warnings into errors: no answer is judged, or calls have no key
+    #[arg(long)]
+    pub(crate) strict: bool,
     #[command(flatten)]
     pub(crate) limits: LimitArgs,
     /// Output format

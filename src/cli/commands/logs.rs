@@ -1,13 +1,14 @@
 //! `quorate trace check`, `trace template` and `trace compare`.
 
 use std::io::BufRead;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use super::explore;
 use crate::cli::args::logs::{CheckArgs, CompareArgs, Output, SharedArgs, TemplateArgs};
 use crate::cli::args::{ExploreArgs, InstanceArgs, WithInstance};
 use crate::cli::bounded::Bounded;
-use crate::cli::stream::Stream;
+use crate::cli::stream::{Readings, Stream};
 use crate::cli::{Error, Session, Streams};
 use crate::cluster::Entry;
 use crate::exit::Exit;
@@ -24,15 +25,23 @@ pub(super) fn check(
     args: &WithInstance<CheckArgs>,
     streams: &mut Streams<'_>,
 ) -> Result<Exit, Error> {
-    let CheckArgs { logs: paths, protocol, shared, .. } = &args.own;
+    let CheckArgs { protocol, shared, .. } = &args.own;
     let entry = session.workspace().protocol(protocol)?;
-    let model = model(session, entry, &args.instance, mapping(session, shared)?.unwrap_or_default())?;
+    let mapping = mapping(session, shared)?.unwrap_or_default();
+    let needs_start = !args.own.midway && !mapping.complete.is_empty();
+    let model = model(session, entry, &args.instance, mapping)?;
     let bounded = Bounded::new(session, &shared.limits);
-    let mut files = paths.iter().map(|path| Stream::open(session, path)).collect::<Result<Vec<_>, _>>()?;
-    let log = read(&model, &mut files, &args.own, &bounded).map_err(|error| bounded.unreadable(error))?;
+    let (log, files) = match read(session, &model, &args.own, &bounded) {
+        Ok(read) => read,
+        Err(error) => return bounded.unreadable(error),
+    };
     let at = |place: &Place| format!("{}: line {}", place.file().unwrap_or_default().1, place.line());
     let damage = log.first_skipped().and_then(|one| Some(format!("{}: {}", at(&one.place), one.damage.as_ref()?)));
-    warn(&[damage.into_iter().collect(), unused(log.unused_rules(), log.missing_fields())].concat(), shared, streams)?;
+    warn(
+        &[damage.into_iter().collect(), unused(log.unused_rules(), log.missing_fields())].concat(),
+        shared.strict,
+        streams,
+    )?;
     let states_max = shared.limits.max_states;
     let mut outcome = bounded.search(|bounds| logs::check(&model, &log, states_max, bounds));
     bounded.explain(&mut outcome.verdict);
@@ -41,7 +50,7 @@ pub(super) fn check(
         return Err(usage(&format!("{}: {problem}", at(&mismatch.place))));
     }
     let name = entry.card().name;
-    let quote = |place: &Place| place.text(&mut *files[place.file()?.0].again().ok()?);
+    let quote = |place: &Place| place.text(&mut *files[place.file()?.0].again()?);
     let code = || {
         let advice = "a limit was reached while the run was rebuilt; raise --memory or --time, or shorten the log";
         bounded.search(|bounds| outcome.code_within(&model, bounds)).ok_or_else(|| Error::Undecided(advice.to_owned()))
@@ -54,7 +63,9 @@ pub(super) fn check(
     let note = match outcome.verdict {
         _ if !advice.is_empty() => Some(format!("the model explains this line with `{}`", advice.join("`, or with `"))),
         Verdict::Rejected if outcome.breach.is_none() => {
-            Some(format!("parameters and fault budgets bound the runs; see `quorate show {name}`"))
+            let midway =
+                if needs_start { "\n  if the log lacks the start of the run, or a node, add `--midway`" } else { "" };
+            Some(format!("parameters and fault budgets bound the runs; see `quorate show {name}`{midway}"))
         }
         Verdict::Accepted | Verdict::Rejected => None,
         Verdict::Undecided(_) => Some("`complete` in the mapping, and a smaller skew, shorten the search".to_owned()),
@@ -69,19 +80,25 @@ pub(super) fn check(
         code => code?,
     };
     // The explorer needs their memory.
-    drop((model, log));
+    drop((model, log, files));
     finish(session, &outcome.verdict, code, failure, bounded, streams)
 }
 
-fn read(model: &Model, files: &mut [Stream], args: &CheckArgs, bounded: &Bounded<'_>) -> Result<Log, Error> {
+fn read(
+    session: &Session<'_>,
+    model: &Model,
+    args: &CheckArgs,
+    bounded: &Bounded<'_>,
+) -> Result<(Log, Vec<Stream>), Error> {
+    let open = |path: &PathBuf| Stream::open(session, path, Readings::Several, bounded.reading());
+    let mut files = args.logs.iter().map(open).collect::<Result<Vec<_>, _>>()?;
     let skew = args.skew.or((files.len() > 1).then_some(Duration::ZERO));
-    let mut inputs: Vec<_> = files.iter_mut().map(|file| (file.name.as_str(), bounded.input(&mut file.text))).collect();
-    let log = Log::read(model, inputs.iter_mut().map(|(name, text)| (*name, text as &mut dyn BufRead)));
+    let log = Log::read(model, files.iter_mut().map(|file| (file.name.as_str(), &mut file.text as &mut dyn BufRead)));
     let log = log.and_then(|log| skew.into_iter().try_fold(log, Log::with_skew)).map_err(|error| match error {
-        LogError::Empty => usage(&format!("{}: {error}", inputs[0].0)),
+        LogError::Empty => usage(&format!("{}: {error}", files[0].name)),
         _ => usage(&error.to_string()),
     })?;
-    Ok(if args.midway { log.midway() } else { log })
+    Ok((if args.midway { log.midway() } else { log }, files))
 }
 
 pub(super) fn template(
@@ -110,7 +127,7 @@ pub(super) fn compare(
     let mut comparison = comparison.map_err(|error| usage(&error.to_string()))?;
     bounded.explain(&mut comparison.verdict);
     if comparison.verdict == Verdict::Accepted {
-        warn(&unused(&comparison.unused_rules, &comparison.missing_fields), shared, streams)?;
+        warn(&unused(&comparison.unused_rules, &comparison.missing_fields), shared.strict, streams)?;
     }
     let names = entries.map(|entry| entry.card().name);
     let sides = if names[0] == names[1] { ["the implementation", "the model"] } else { names };
@@ -159,8 +176,8 @@ fn unused(rules: &[String], fields: &[String]) -> Vec<String> {
     rules.iter().map(|rule| format!("{rule} matches no line")).chain(fields).collect()
 }
 
-fn warn(warnings: &[String], args: &SharedArgs, streams: &mut Streams<'_>) -> Result<(), Error> {
-    if args.strict && !warnings.is_empty() {
+pub(super) fn warn(warnings: &[String], is_strict: bool, streams: &mut Streams<'_>) -> Result<(), Error> {
+    if is_strict && !warnings.is_empty() {
         return Err(usage(&warnings.join("; ")));
     }
     for warning in warnings {

@@ -3,16 +3,14 @@
 use std::io::BufRead;
 
 use indexmap::IndexMap;
-use rustc_hash::FxHashMap;
 use serde::Serialize;
-use serde_json::Value as Json;
 
-use super::events::{Event, Phase, Problem};
-use super::object::{Effect, Function, Object, Value, Values, text};
+use super::datum::Datum;
+use super::events::{Event, Phase};
+use super::object::{Effect, Function, Object, Value, Values};
+use super::pairs::{self, Pair, Placed, Skipped, error};
 use crate::logs::line::LogError;
 use crate::logs::mapping::translate::word;
-use crate::logs::text::fields::unwrapped;
-use crate::logs::text::records::Records;
 
 /// The calls that clients made to an [`Object`].
 #[derive(Clone, Debug)]
@@ -21,9 +19,9 @@ pub struct History {
     pub(super) keys: IndexMap<Option<String>, Vec<Call>>,
     pub(super) values: Values,
     pub(super) initial: Value,
+    object: Object,
     call_count: usize,
-    skipped: usize,
-    first_skipped: Option<(usize, String)>,
+    skipped: Skipped,
 }
 
 /// One call.
@@ -47,88 +45,51 @@ pub struct Call {
     pub(super) effect: Effect,
 }
 
-/// An invocation or a completion, with its line and its number.
-struct Placed {
-    event: Event,
-    line: usize,
-    number: usize,
+/// Why a verdict may say less than it seems to.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[doc(hidden)]
+#[non_exhaustive]
+pub enum Doubt {
+    #[error("nothing was judged: every call failed, timed out or never returned")]
+    NoAnswer,
+    #[error("no answer was judged: only writes returned, and these fit every order")]
+    OnlyWrites,
+    #[error("no call has a key, so all are judged as calls of one key; a key is the field `key`, or `[key value]`")]
+    NoKey,
+    #[error("line {0}: this call has no key, but others have; calls without one are judged as a key of their own")]
+    SomeWithoutKey(usize),
 }
 
-/// An invocation, and its completion if there is one.
-type Pair = (Placed, Option<Placed>);
-
 impl History {
-    /// Reads a history whose lines are in the order of time.
+    /// Reads a history whose records are in the order of time.
     ///
     /// # Errors
-    /// If a line other than the last is damaged, a call does not fit the object, or there is no call.
+    /// If a record other than the last is damaged, a call does not fit the object, or there is no call.
     pub fn read(object: Object, input: &mut dyn BufRead) -> Result<Self, LogError> {
-        let (keys, values) = (IndexMap::new(), Values::new(object));
-        let mut history = Self { keys, values, initial: Values::NIL, call_count: 0, skipped: 0, first_skipped: None };
-        let mut pairs = history.pairs(input)?;
-        let function = |placed: &Placed| {
+        let (pairs, skipped) = pairs::read(object, input)?;
+        let (keys, values, call_count) = (IndexMap::new(), Values::new(object), pairs.len());
+        let mut history = Self { keys, values, initial: Values::NIL, object, call_count, skipped };
+        let function = |(placed, _): &Pair| {
             word("function", &placed.event.function, object.functions()).map_err(|problem| error(placed.line, problem))
         };
-        let functions = pairs.iter().map(|(invocation, _)| function(invocation)).collect::<Result<Vec<_>, _>>()?;
+        let functions = pairs.iter().map(function).collect::<Result<Vec<_>, _>>()?;
         let has_tuples =
             pairs.iter().zip(&functions).any(|((invocation, _), function)| shows_tuple(&invocation.event, *function));
-        for ((invocation, completion), function) in pairs.iter_mut().zip(functions) {
+        if !has_tuples {
+            refuse_misspelt_keys(&pairs)?;
+        }
+        for ((mut invocation, completion), function) in pairs.into_iter().zip(functions) {
             if completion.as_ref().is_some_and(|one| one.event.phase == Phase::Fail) {
                 continue;
             }
-            let mut success = completion.as_mut().filter(|one| one.event.phase == Phase::Ok);
+            let mut success = completion.filter(|one| one.event.phase == Phase::Ok);
             if has_tuples {
-                split_tuple(invocation)?;
-                success.iter_mut().filter(|_| function == Function::Read).try_for_each(|one| split_tuple(one))?;
+                split_tuple(&mut invocation)?;
+                success.iter_mut().filter(|_| function == Function::Read).try_for_each(split_tuple)?;
             }
-            history.add(function, invocation, success.as_deref())?;
+            history.add(function, &invocation, success.as_ref())?;
         }
-        history.call_count = pairs.len();
         Ok(history)
-    }
-
-    fn pairs(&mut self, input: &mut dyn BufRead) -> Result<Vec<Pair>, LogError> {
-        let (mut pairs, mut open) = (Vec::<Pair>::new(), FxHashMap::default());
-        let (mut records, mut damage) = (Records::new(input)?, None);
-        for number in 0.. {
-            let Some((line, text)) = records.next()? else { break };
-            // Without a lost call the verdict could be wrong either way. The end of a history may be cut anywhere.
-            damage.take().map_or(Ok(()), Err)?;
-            let event = match Event::parse(&unwrapped(&text)) {
-                Ok(event) => event,
-                Err(Problem::Content(problem)) => return Err(error(line, problem)),
-                Err(Problem::Syntax(problem)) if text.ends_with('}') => return Err(error(line, problem)),
-                Err(Problem::Syntax(problem)) => {
-                    damage = Some(error(line, problem));
-                    None
-                }
-            };
-            let Some(event) = event else {
-                self.skipped += 1;
-                self.first_skipped.get_or_insert_with(|| (line, text.into_owned()));
-                continue;
-            };
-            if event.phase == Phase::Invoke {
-                // An earlier call of this process that is still open never returns.
-                open.insert(event.process.clone(), pairs.len());
-                pairs.push((Placed { event, line, number }, None));
-                continue;
-            }
-            let pair = open.remove(&event.process).map(|ix| &mut pairs[ix]);
-            let Some((_, completion)) = pair.filter(|(invocation, _)| invocation.event.function == event.function)
-            else {
-                let Event { process, function, .. } = event;
-                return Err(error(line, format!("process {process} completes a `{function}` that it has not invoked")));
-            };
-            *completion = Some(Placed { event, line, number });
-        }
-        if pairs.is_empty() {
-            let problem = "no call; expected lines with `process`, `type`, `f` and `value`".to_owned();
-            return Err(
-                damage.unwrap_or_else(|| error(self.first_skipped.as_ref().map_or(1, |(line, _)| *line), problem))
-            );
-        }
-        Ok(pairs)
     }
 
     fn add(&mut self, function: Function, invocation: &Placed, success: Option<&Placed>) -> Result<(), LogError> {
@@ -139,12 +100,14 @@ impl History {
             (Function::Write, _) => Effect::Write(values.number(value(invocation)?)),
             (Function::Append, _) => Effect::Append(values.number(value(invocation)?)),
             (Function::Delete, _) => Effect::Write(Values::NIL),
-            (Function::Cas, _) => match value(invocation)?.as_array().map(Vec::as_slice) {
+            (Function::Cas, _) => match value(invocation)?.as_pair() {
                 Some([old, new]) => Effect::Swap(values.number(old), values.number(new)),
-                _ => return Err(error(invocation.line, "the value of a `cas` must be a pair: old and new".to_owned())),
+                None => {
+                    return Err(error(invocation.line, "the value of a `cas` must be a pair: old and new".to_owned()));
+                }
             },
-            (Function::Acquire, _) => Effect::Swap(Values::NIL, values.number(&"held".into())),
-            (Function::Release, _) => Effect::Swap(values.number(&"held".into()), Values::NIL),
+            (Function::Acquire, _) => Effect::Swap(Values::NIL, values.number(&Datum::word("held"))),
+            (Function::Release, _) => Effect::Swap(values.number(&Datum::word("held")), Values::NIL),
         };
         let Event { process, function: name, key, .. } = &invocation.event;
         let operation = match (function, effect) {
@@ -172,7 +135,7 @@ impl History {
     /// Starts every key with this value instead of `nil`.
     #[must_use]
     pub fn with_initial(mut self, value: &str) -> Self {
-        self.initial = if value == "nil" { Values::NIL } else { self.values.number(&value.into()) };
+        self.initial = if value == "nil" { Values::NIL } else { self.values.number(&Datum::Text(value.to_owned())) };
         self
     }
 
@@ -188,42 +151,64 @@ impl History {
 
     /// The number of lines that are no calls of clients.
     pub fn skipped(&self) -> usize {
-        self.skipped
+        self.skipped.count
     }
 
     /// The number and the text of the first such line.
     pub fn first_skipped(&self) -> Option<(usize, &str)> {
-        self.first_skipped.as_ref().map(|(line, text)| (*line, text.as_str()))
+        self.skipped.first.as_ref().map(|(line, text)| (*line, text.as_str()))
+    }
+
+    #[doc(hidden)]
+    pub fn doubts(&self) -> Vec<Doubt> {
+        let mut answered = self.keys.values().flatten().filter(|call| call.returned.is_some()).peekable();
+        let of_answers = match answered.peek() {
+            None => Some(Doubt::NoAnswer),
+            Some(_) => answered.all(|call| call.effect.needed().is_none()).then_some(Doubt::OnlyWrites),
+        };
+        let of_keys = self.keys.get(&None).and_then(|calls| match self.keys.len() {
+            1 => (self.object == Object::KeyValue).then_some(Doubt::NoKey),
+            _ => Some(Doubt::SomeWithoutKey(calls.first()?.invoked)),
+        });
+        of_answers.into_iter().chain(of_keys).collect()
     }
 }
 
-fn error(number: usize, problem: String) -> LogError {
-    LogError::Line { number, problem }
-}
-
-fn value(placed: &Placed) -> Result<&Json, LogError> {
+fn value(placed: &Placed) -> Result<&Datum, LogError> {
     let missing =
         || error(placed.line, format!("this `{}` needs a `value`; write null for none", placed.event.function));
     placed.event.value.as_ref().ok_or_else(missing)
 }
 
+/// Fails if a field that is named like `key` tells calls apart, which would be judged as calls of one key.
+fn refuse_misspelt_keys(pairs: &[Pair]) -> Result<(), LogError> {
+    let mut invocations = pairs.iter().map(|(invocation, _)| invocation);
+    let first = invocations.clone().find_map(|one| Some((one.line, one.event.key_lookalike.as_deref()?)));
+    match first {
+        Some((line, field)) if invocations.any(|one| one.event.key_lookalike.as_deref() != Some(field)) => {
+            Err(error(line, format!("this call has no key: expected the field `key`, not `{}`", field.0)))
+        }
+        _ => Ok(()),
+    }
+}
+
 /// Whether an invocation shows that values are `[key value]`, as Jepsen writes independent keys.
 fn shows_tuple(invocation: &Event, function: Function) -> bool {
-    let Some([key, value]) = invocation.value.as_ref().and_then(Json::as_array).map(Vec::as_slice) else {
+    let Some([key, value]) = invocation.value.as_ref().and_then(Datum::as_pair) else {
         return false;
     };
     match function {
         _ if invocation.key.is_some() => false,
-        Function::Read | Function::Delete | Function::Acquire | Function::Release => value.is_null(),
-        Function::Cas => value.is_array() && !key.is_array() && !key.is_null(),
+        Function::Read | Function::Delete | Function::Acquire | Function::Release => *value == Datum::Nil,
+        Function::Cas => matches!(value, Datum::List(_)) && !matches!(key, Datum::List(_) | Datum::Nil),
         Function::Write | Function::Append => false,
     }
 }
 
 fn split_tuple(placed: &mut Placed) -> Result<(), LogError> {
-    let Some([key, value]) = placed.event.value.as_ref().and_then(Json::as_array).map(Vec::as_slice) else {
+    let Some([key, value]) = placed.event.value.as_ref().and_then(Datum::as_pair) else {
         return Err(error(placed.line, "expected `[key value]`, as in the other calls".to_owned()));
     };
-    (placed.event.key, placed.event.value) = (text(key), Some(value.clone()));
+    (placed.event.key, placed.event.value) = (key.text(), Some(value.clone()));
     Ok(())
 }

@@ -1,101 +1,182 @@
-//! Reads EDN, the notation of Clojure, as JSON. Keywords and symbols become strings, and tags are dropped.
+//! Reads EDN, the notation of Clojure. Keywords and symbols become text, and tags are dropped.
 //!
 //! **Source.** <https://github.com/edn-format/edn>. Jepsen also prints things that are no EDN, such as `#object[…]` in
 //! exceptions, so any unknown word is a symbol here.
+//!
+//! Valid JSON is read here too, because `serde_json` rounds large numbers.
 
-use serde_json::Value as Json;
-
+use super::datum::Datum;
 use crate::logs::text::fields::{DEPTH_MAX, too_deep};
+use crate::logs::text::notation::{Notation, Reach, json_value};
 
-/// The value at the start of `text`, and what follows it.
-pub(super) fn value(text: &str) -> Result<(Json, &str), String> {
-    let mut parser = Parser(text);
-    Ok((parser.value(0)?, parser.0))
+/// EDN and JSON.
+pub(super) const NOTATION: Notation = Notation { key_starts: &['"', ':'], has_comment_lines: true, map, annotation };
+
+/// Whether the map at the start of `text` is in JSON. One that is empty so far is in both notations.
+pub(super) fn is_json(text: &str) -> bool {
+    text.strip_prefix('{').is_some_and(|rest| rest.trim_ascii_start().starts_with('"'))
 }
 
-/// The text that is not read yet.
-struct Parser<'t>(&'t str);
+fn map(text: &str) -> Reach {
+    if is_json(text) { json_value(text) } else { Parser::new(text, Mode::Skip).reach(text) }
+}
+
+/// A discarded value, or the tag of a map or of a list.
+fn annotation(text: &str) -> Option<Reach> {
+    if let Some(rest) = text.strip_prefix("#_") {
+        return Some(Parser::new(rest, Mode::Skip).reach(text));
+    }
+    let mut parser = Parser::new(Some(text).filter(|text| is_tag(text))?, Mode::Skip);
+    parser.word();
+    let tagged = parser.rest.trim_ascii_start();
+    (tagged.starts_with(['{', '[', '(']) || is_tag(tagged)).then_some(Reach::Whole(text.len() - parser.rest.len()))
+}
+
+fn is_tag(text: &str) -> bool {
+    text.strip_prefix('#').is_some_and(|rest| rest.starts_with(|first: char| first.is_alphabetic() || first == ':'))
+}
+
+/// The value at the start of `text`, and what follows it.
+pub(super) fn value(text: &str) -> Result<(Datum, &str), String> {
+    if !is_json(text) {
+        return Parser::new(text, Mode::Edn).finish();
+    }
+    if let Some(Err(error)) = serde_json::Deserializer::from_str(text).into_iter::<serde::de::IgnoredAny>().next() {
+        return Err(format!("invalid JSON: {}", error.to_string().replace(" line 1 column ", " column ")));
+    }
+    Parser::new(text, Mode::Json).finish()
+}
+
+/// The EDN value at the start of `text`, even if it is a map whose keys are strings.
+pub(super) fn edn_value(text: &str) -> Result<(Datum, &str), String> {
+    Parser::new(text, Mode::Edn).finish()
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mode {
+    Edn,
+    /// A colon is a space.
+    Json,
+    /// Only the end of a value matters.
+    Skip,
+}
+
+struct Parser<'t> {
+    /// The text that is not read yet.
+    rest: &'t str,
+    mode: Mode,
+}
 
 impl<'t> Parser<'t> {
-    fn value(&mut self, depth: usize) -> Result<Json, String> {
-        if depth > DEPTH_MAX {
-            return Err(too_deep());
-        }
-        match self.peek()? {
-            '[' => self.items(']', depth).map(Json::Array),
-            '(' => self.items(')', depth).map(Json::Array),
+    fn new(rest: &'t str, mode: Mode) -> Self {
+        Self { rest, mode }
+    }
+
+    fn finish(mut self) -> Result<(Datum, &'t str), String> {
+        Ok((self.value(0)?, self.rest))
+    }
+
+    /// The end of the next value in `text`, of which the parser has the end.
+    fn reach(mut self, text: &str) -> Reach {
+        let is_whole = self.value(0).is_ok();
+        let offset = text.len() - self.rest.len();
+        if is_whole { Reach::Whole(offset) } else { Reach::Damaged(offset) }
+    }
+
+    fn value(&mut self, depth: usize) -> Result<Datum, String> {
+        match self.peek(depth)? {
+            '[' => self.items(']', depth).map(Datum::List),
+            '(' => self.items(')', depth).map(Datum::List),
             '{' => {
-                let items = self.items('}', depth)?;
-                let (pairs, []) = items.as_chunks() else { return Err("invalid EDN: a key has no value".to_owned()) };
-                let key = |key: &Json| key.as_str().map_or_else(|| key.to_string(), str::to_owned);
-                Ok(pairs.iter().map(|[name, value]| (key(name), value.clone())).collect())
+                let mut items = self.items('}', depth)?.into_iter();
+                let mut entries = Vec::with_capacity(items.len() / 2);
+                while let Some(key) = items.next() {
+                    entries.push((key, items.next().ok_or("invalid EDN: a key has no value")?));
+                }
+                Ok(Datum::map(entries))
             }
             '"' => self.string(),
-            '#' if self.0.starts_with("#{") => {
-                self.0 = &self.0[1..];
+            '#' if self.rest.starts_with("#{") => {
+                self.rest = &self.rest[1..];
                 let mut items = self.items('}', depth)?;
-                items.sort_by_cached_key(Json::to_string);
-                Ok(Json::Array(items))
+                items.sort_unstable();
+                Ok(Datum::List(items))
             }
-            '#' if !self.0.starts_with("##") => {
+            '#' if is_tag(self.rest) || self.rest[1..].starts_with(['"', '(', '[']) => {
                 self.word();
                 self.value(depth + 1)
             }
             end @ (']' | ')' | '}') => Err(format!("invalid EDN: unexpected `{end}`")),
-            _ => Ok(match self.word() {
-                "nil" => Json::Null,
-                word => {
-                    word.trim_end_matches(['N', 'M']).parse().unwrap_or_else(|_| word.trim_start_matches(':').into())
-                }
+            _ => Ok(match (self.word(), self.mode) {
+                (_, Mode::Skip) => Datum::Nil,
+                (word, Mode::Edn | Mode::Json) => Datum::word(word),
             }),
         }
     }
 
-    /// The next letter that is no space and in no comment.
-    fn peek(&mut self) -> Result<char, String> {
+    /// The next letter that is no space, and in no comment or discarded value.
+    fn peek(&mut self, depth: usize) -> Result<char, String> {
+        if depth > DEPTH_MAX {
+            return Err(too_deep());
+        }
         loop {
-            self.0 = self.0.trim_start_matches(is_space);
-            match self.0.chars().next() {
-                Some(';') => self.0 = self.0.split_once('\n').unwrap_or_default().1,
+            self.rest = self.rest.trim_start_matches(|letter| self.is_space(letter));
+            match self.rest.chars().next() {
+                Some(';') => self.rest = self.rest.trim_start_matches(|letter| !matches!(letter, '\n' | '\r')),
+                Some('#') if self.rest.starts_with("#_") => {
+                    self.rest = &self.rest[2..];
+                    self.value(depth + 1)?;
+                }
                 next => return next.ok_or_else(|| "invalid EDN: it ends too early".to_owned()),
             }
         }
     }
 
-    fn items(&mut self, end: char, depth: usize) -> Result<Vec<Json>, String> {
-        self.0 = &self.0[1..];
+    fn items(&mut self, end: char, depth: usize) -> Result<Vec<Datum>, String> {
+        self.rest = &self.rest[1..];
         let mut items = Vec::new();
-        while self.peek()? != end {
-            items.push(self.value(depth + 1)?);
+        while self.peek(depth)? != end {
+            let item = self.value(depth + 1)?;
+            items.extend((self.mode != Mode::Skip).then_some(item));
         }
-        self.0 = &self.0[1..];
+        self.rest = &self.rest[1..];
         Ok(items)
     }
 
     fn word(&mut self) -> &'t str {
         // A backslash quotes one letter.
-        let mut letters = self.0.char_indices().skip(if self.0.starts_with('\\') { 2 } else { 1 });
-        let end = letters.find(|(_, letter)| is_space(*letter) || "[](){}\";".contains(*letter));
+        let mut letters = self.rest.char_indices().skip(if self.rest.starts_with('\\') { 2 } else { 1 });
+        let ends = |letter| self.is_space(letter) || matches!(letter, '[' | ']' | '(' | ')' | '{' | '}' | '"' | ';');
+        let end = letters.find(|(_, letter)| ends(*letter)).map_or(self.rest.len(), |(at, _)| at);
         let word;
-        (word, self.0) = self.0.split_at(end.map_or(self.0.len(), |(at, _)| at));
+        (word, self.rest) = self.rest.split_at(end);
         word
     }
 
     /// Strings have the escapes of JSON, and may contain line breaks.
-    fn string(&mut self) -> Result<Json, String> {
+    fn string(&mut self) -> Result<Datum, String> {
         let mut is_escaped = true;
         let is_end = |letter| {
             let is_end = letter == '"' && !is_escaped;
             is_escaped = letter == '\\' && !is_escaped;
             is_end
         };
-        let end = self.0.find(is_end).ok_or("invalid EDN: a string does not end")?;
+        let Some(end) = self.rest.find(is_end) else {
+            self.rest = "";
+            return Err("invalid EDN: a string does not end".to_owned());
+        };
         let quoted;
-        (quoted, self.0) = self.0.split_at(end + 1);
-        Ok(quoted.parse().unwrap_or_else(|_| quoted[1..end].into()))
+        (quoted, self.rest) = self.rest.split_at(end + 1);
+        if self.mode == Mode::Skip {
+            return Ok(Datum::Nil);
+        }
+        let inner = &quoted[1..end];
+        let unescaped =
+            || serde_json::from_str(&quoted.replace('\n', "\\n").replace('\r', "\\r").replace('\t', "\\t")).ok();
+        Ok(Datum::Text(inner.contains('\\').then(unescaped).flatten().unwrap_or_else(|| inner.to_owned())))
     }
-}
 
-fn is_space(letter: char) -> bool {
-    letter.is_whitespace() || letter == ','
+    fn is_space(&self, letter: char) -> bool {
+        letter.is_whitespace() || letter == ',' || letter == ':' && self.mode == Mode::Json
+    }
 }

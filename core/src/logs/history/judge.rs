@@ -29,6 +29,11 @@ const CONTEXT_CALLS: usize = 8;
 /// How many of the values that were possible there are reported.
 const VALUES_MAX: usize = 8;
 
+/// The configurations of each key in the first round, and the factor for the next. A search begins again in each round,
+/// so that only one is in memory.
+const FIRST_BUDGET: usize = 1 << 13;
+const BUDGET_GROWTH: usize = 4;
+
 /// The result of [`check`].
 #[derive(Clone, Debug)]
 #[non_exhaustive]
@@ -62,23 +67,33 @@ pub struct Unexplained {
 
 /// Decides whether `history` is linearizable. The search of each key visits at most `states_max` configurations, plus
 /// some for each call.
+///
+/// One key can take longer than all others, and one is enough to reject a history. So the keys take turns, with a budget
+/// that grows in each round. The round that rejects a key is the last, and its earliest failure is reported.
 pub fn check(history: &History, states_max: usize, bounds: &Bounds<'_>) -> Outcome {
     let mut outcome = Outcome { verdict: Verdict::Accepted, unexplained: None, states: 0 };
     let mut values = history.values.clone();
-    for (key, calls) in &history.keys {
-        let limits = Limits { states_max: states_max.saturating_add(4 * calls.len()), bounds, states: 0, bytes: 0 };
-        let mut search = Search::new(calls, &mut values, limits);
-        match search.run(history.initial) {
-            Break(Verdict::Accepted) => {}
-            Break(undecided) => outcome.verdict = undecided,
-            Continue(()) => {
-                let found = search.unexplained(key.clone());
-                if outcome.unexplained.as_ref().is_none_or(|first| found.call.span.1 < first.call.span.1) {
-                    outcome.unexplained = Some(found);
-                }
+    // Each with the states of its latest search.
+    let mut open: Vec<_> = history.keys.iter().map(|(key, calls)| (key, calls, 0)).collect();
+    let mut budget = FIRST_BUDGET;
+    while !open.is_empty() && outcome.unexplained.is_none() {
+        budget = if open.len() == 1 { states_max } else { budget.min(states_max) };
+        open.retain_mut(|(key, calls, states)| {
+            values.truncate(history.values.count());
+            let limits = Limits { states_max: budget.saturating_add(4 * calls.len()), bounds, states: 0, bytes: 0 };
+            let end = outcome.unexplained.as_ref().and_then(|first| first.call.span.1);
+            let mut search = Search::new(calls, end, &mut values, limits);
+            let ended = search.run(history.initial);
+            outcome.states = outcome.states - std::mem::replace(states, search.visits.len()) + search.visits.len();
+            match ended {
+                Break(Verdict::Accepted) => {}
+                Break(_) if budget < states_max && search.limits.states > search.limits.states_max => return true,
+                Break(undecided) => outcome.verdict = undecided,
+                Continue(()) => outcome.unexplained = Some(search.unexplained((*key).clone())),
             }
-        }
-        outcome.states += search.visits.len();
+            false
+        });
+        budget = budget.saturating_mul(BUDGET_GROWTH);
     }
     if outcome.unexplained.is_some() {
         outcome.verdict = Verdict::Rejected;
@@ -113,6 +128,8 @@ struct Search<'a> {
     calls: &'a [Call],
     /// The calls that return, in the order of their returns.
     returns: Vec<u32>,
+    /// How many of them must be passed.
+    goal: usize,
     /// The calls that never return, in classes of equal effect.
     classes: IndexMap<Effect, Vec<u32>, FxBuildHasher>,
     values: &'a mut Values,
@@ -123,14 +140,16 @@ struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    fn new(calls: &'a [Call], values: &'a mut Values, limits: Limits<'a>) -> Self {
+    /// Only the returns before the event with the number `end` must be explained.
+    fn new(calls: &'a [Call], end: Option<usize>, values: &'a mut Values, limits: Limits<'a>) -> Self {
         let (mut returns, mut classes) = (Vec::new(), IndexMap::<_, Vec<_>, _>::default());
         for (ix, call) in (0..).zip(calls) {
             if call.span.1.is_some() { &mut returns } else { classes.entry(call.effect).or_default() }.push(ix);
         }
         returns.sort_unstable_by_key(|ix| calls[*ix as usize].span.1);
+        let goal = returns.partition_point(|ix| end.is_none() || calls[*ix as usize].span.1 < end);
         let (visits, used, seen) = (Vec::new(), vec![Used::default()], FxHashMap::default());
-        Self { calls, returns, classes, values, limits, visits, used, seen }
+        Self { calls, returns, goal, classes, values, limits, visits, used, seen }
     }
 
     /// Continues if no order is left.
@@ -174,10 +193,7 @@ impl<'a> Search<'a> {
             Some((*calls.get(count_of(used, class) as usize).filter(|ix| **ix < invoked)?, Some(class)))
         };
         let mut moves: Vec<_> = begun.filter_map(next).chain(waiting.iter().map(|ix| (*ix, None))).collect();
-        let needed = |ix: &u32| match effect(ix) {
-            Effect::Read(old) | Effect::Swap(old, _) => Some(old),
-            Effect::Write(_) | Effect::Append(_) => None,
-        };
+        let needed = |ix: &u32| effect(ix).needed();
         // A call that never returns can wait until some call needs its value, unless appends build on values.
         let is_useful = |ix: &u32| {
             let (Effect::Write(new) | Effect::Swap(_, new)) = effect(ix) else { return true };
@@ -222,7 +238,7 @@ impl<'a> Search<'a> {
     ) -> ControlFlow<Verdict, bool> {
         loop {
             let Configuration { passed, waiting, .. } = &mut configuration;
-            let Some(next) = self.returns.get(*passed) else { return Break(Verdict::Accepted) };
+            let Some(next) = self.returns[..self.goal].get(*passed) else { return Break(Verdict::Accepted) };
             if waiting.contains(next) {
                 break;
             }

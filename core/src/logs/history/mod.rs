@@ -16,20 +16,22 @@
 //! |---|---|
 //! | `judge` | the search for an order of the calls of one key |
 //! | `replay` | the calls before an unexplained one, as a protocol for the explorer |
-//! | `calls` | a history: invocations paired with their completions |
-//! | `events`, `edn` | the lines of a history; Clojure's notation |
+//! | `calls`, `pairs` | a history; invocations paired with their completions |
+//! | `events`, `edn`, `datum` | the records of a history; Clojure's notation; its values |
 //! | `object` | what the calls do |
 
 mod calls;
+mod datum;
 mod edn;
 mod events;
 mod judge;
 mod object;
+mod pairs;
 mod replay;
 #[cfg(test)]
 mod tests;
 
-pub use calls::{Call, History};
+pub use calls::{Call, Doubt, History};
 pub use judge::{Outcome, Unexplained, check};
 pub use object::Object;
 pub use replay::Replay;

@@ -2,9 +2,8 @@
 
 use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
-use serde_json::Value as Json;
 
-use crate::logs::text::parsed::whole;
+use super::datum::Datum;
 
 /// What the calls of a history are made to. Each key has its own object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,6 +63,16 @@ pub(super) enum Effect {
     Append(Value),
 }
 
+impl Effect {
+    /// The value that the object must have.
+    pub(super) fn needed(self) -> Option<Value> {
+        match self {
+            Self::Read(old) | Self::Swap(old, _) => Some(old),
+            Self::Write(_) | Self::Append(_) => None,
+        }
+    }
+}
+
 /// Numbers for values. A value is its text, so `1`, `1.0` and `"1"` are equal.
 #[derive(Clone, Debug)]
 pub(super) struct Values {
@@ -80,8 +89,8 @@ impl Values {
         Self { texts: [None].into_iter().collect(), object, bytes: 0 }
     }
 
-    pub(super) fn number(&mut self, json: &Json) -> Value {
-        self.of_text(text(json))
+    pub(super) fn number(&mut self, datum: &Datum) -> Value {
+        self.of_text(datum.text())
     }
 
     fn of_text(&mut self, text: Option<String>) -> Value {
@@ -100,6 +109,15 @@ impl Values {
         self.texts[value as usize].as_deref()
     }
 
+    pub(super) fn count(&self) -> usize {
+        self.texts.len()
+    }
+
+    /// Forgets all values but the first `count`. [`bytes`](Self::bytes) still counts them.
+    pub(super) fn truncate(&mut self, count: usize) {
+        self.texts.truncate(count);
+    }
+
     pub(super) fn bytes(&self) -> usize {
         self.bytes
     }
@@ -115,14 +133,5 @@ impl Values {
                 Some(self.of_text(Some(parts.concat())))
             }
         }
-    }
-}
-
-/// `None` for `nil`.
-pub(super) fn text(json: &Json) -> Option<String> {
-    match json {
-        Json::Null => None,
-        Json::String(text) => Some(text.clone()),
-        _ => Some(whole(json).map_or_else(|| json.to_string(), |number| number.to_string())),
     }
 }

@@ -69,8 +69,8 @@ fn oracle(lines: &[Line]) -> Option<usize> {
     first.map(|ix| ix + 1)
 }
 
-/// The history as JSON lines, EDN and Jepsen's text.
-fn formats(lines: &[Line]) -> [String; 3] {
+/// The records of the history in JSON, EDN and Jepsen's text.
+fn records(lines: &[Line]) -> [Vec<String>; 3] {
     [0, 1, 2].map(|format| {
         let line = |(process, phase, (f, one, other), answer): &Line| {
             let value = match *f {
@@ -81,15 +81,42 @@ fn formats(lines: &[Line]) -> [String; 3] {
             };
             let edn = value.to_string().replace("null", "nil").replace(',', " ");
             match format {
-                0 => format!("{}\n", json!({ "process": process, "type": phase, "f": f, "value": value })),
+                0 => json!({ "process": process, "type": phase, "f": f, "value": value }).to_string(),
                 1 => format!(
-                    "#jepsen.history.Op{{:type :{phase}, :f :{f}, :value {edn}, :process {process}, :at #{{1N}}}}\n"
+                    "#jepsen.history.Op{{:type :{phase}, :f :{f}, :value {edn}, :process {process}, :at #{{1N}}}}"
                 ),
-                _ => format!("INFO  jepsen.util - {process}\t:{phase}\t:{f}\t{edn}\n"),
+                _ => format!("INFO  jepsen.util - {process}\t:{phase}\t:{f}\t{edn}"),
             }
         };
         lines.iter().map(line).collect()
     })
+}
+
+/// The same with a line for each.
+fn formats(lines: &[Line]) -> [String; 3] {
+    records(lines).map(|records| records.join("\n") + "\n")
+}
+
+/// What may stand between records, or inside one of EDN. `CALL` is a call that must not count.
+fn gaps() -> impl Strategy<Value = Vec<[&'static str; 2]>> {
+    use prop::sample::select;
+    const BETWEEN: &[&str] = &[
+        "",
+        " ",
+        ", ",
+        "\n",
+        "\r\n",
+        " ; CALL\n",
+        "\n;CALL\r",
+        "\n// CALL\n",
+        "\n# CALL\n",
+        " #_CALL",
+        " #_ #_\n:a [CALL]",
+        " #a/b ",
+    ];
+    const INSIDE: &[&str] =
+        &[" ", "\n", " ; } \"\n", " #_CALL ", " :a \"}\n\\\";\" ", " :b \\} ", " :c #inst \"1\" ", " :d CALL "];
+    prop::collection::vec((select(BETWEEN), select(INSIDE)).prop_map(Into::into), 22)
 }
 
 fn judged(text: &str) -> Outcome {
@@ -107,6 +134,57 @@ proptest! {
             prop_assert_eq!(&outcome.verdict, if expected.is_some() { &Verdict::Rejected } else { &Verdict::Accepted });
             prop_assert_eq!(outcome.unexplained.and_then(|one| one.call.returned), expected);
         }
+    }
+
+    #[test]
+    fn every_layout_gives_the_same_calls(
+        lines in histories(),
+        gaps in gaps(),
+        [open, close] in prop::sample::select(&[["", ""], ["[", "]"], ["; a\n(", "\n)"], ["#a/b [ ; c\n", "]"]][..]),
+    ) {
+        let summary = |text: &str| {
+            let (history, outcome) = (History::read(Object::KeyValue, &mut text.as_bytes()).unwrap(), judged(text));
+            let call = outcome.unexplained.map(|one| (one.call.process, one.call.operation, one.call.answer));
+            (history.call_count(), history.skipped(), outcome.states, call)
+        };
+        for records in &records(&lines)[..2] {
+            let laid_out = records.iter().zip(&gaps).map(|(record, [between, inside])| {
+                record.replace(", :f ", &format!("{inside}:f ")) + between
+            });
+            let text = format!("{open}{}{{:process :nemesis}}{close}", laid_out.collect::<String>());
+            let text = text.replace("CALL", "{:process 9, :type :ok, :f :get}");
+            prop_assert_eq!(summary(&text), summary(&(records.join("\n") + "\n{:process :nemesis}")), "{}", text);
+        }
+    }
+
+    #[test]
+    fn numbers_are_equal_only_if_their_values_are(digits in "[1-9][0-9]{0,40}", zeros in 0..30_usize, last in 1..10_u8) {
+        let verdict = |written: &str, read: &str| {
+            let call = |f, value: &str| {
+                ["invoke", "ok"].map(|phase| format!(r#"{{"process": 0, "type": "{phase}", "f": "{f}", "value": {value}}}"#)).concat()
+            };
+            judged(&(call("put", written) + &call("get", read))).verdict
+        };
+        let whole = format!("{digits}{}", "0".repeat(zeros));
+        for same in [format!("{whole}.00"), format!("{digits}e{zeros}"), format!("0.{whole}E+{}", whole.len()), format!("\"{whole}\"")] {
+            prop_assert_eq!(verdict(&whole, &same), Verdict::Accepted, "{}", same);
+        }
+        prop_assert_eq!(verdict(&format!("{whole}0"), &format!("{whole}{last}")), Verdict::Rejected);
+        prop_assert_eq!(verdict(&format!("[0.{digits:1<20}1]"), &format!("[0.{digits:1<20}2]")), Verdict::Rejected);
+    }
+
+    #[test]
+    fn keys_that_take_turns_get_the_verdict_of_each_alone(all in prop::collection::vec(histories(), 2..4)) {
+        let mut keyed: Vec<(usize, usize, String)> = Vec::new();
+        for (key, lines) in all.iter().enumerate() {
+            let with_key = |record: &String| record.replace(":process ", &format!(":key {key}, :process {}", key + 1));
+            keyed.extend(records(lines)[1].iter().enumerate().map(|(ix, record)| (ix + 1, key, with_key(record))));
+        }
+        keyed.sort();
+        let first = all.iter().enumerate().filter_map(|(key, lines)| Some((oracle(lines)?, key))).min();
+        let text: Vec<&str> = keyed.iter().map(|(.., record)| record.as_str()).collect();
+        let found = judged(&text.join("\n")).unexplained.and_then(|one| one.call.returned).map(|line| &keyed[line - 1]);
+        prop_assert_eq!(found.map(|(line, key, _)| (*line, *key)), first);
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Translates lines of JSON into the model's terms.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 use serde_json::Value as Json;
@@ -136,6 +137,19 @@ impl<'m> Translator<'m> {
         self.new_nodes.iter().map(|(name, node)| (name.clone(), self.names.nodes[*node].clone())).collect()
     }
 
+    /// The first node of the model that has no name in the log.
+    pub(in crate::logs) fn free_node(&self) -> Option<usize> {
+        (0..self.names.nodes.len()).find(|node| {
+            !self.new_nodes.values().any(|taken| taken == node)
+                && !self.mapping.names.values().any(|taken| *taken == self.names.nodes[*node])
+        })
+    }
+
+    /// Gives a free node this name, unless the name is known. Without a free node, no run explains its line.
+    pub(in crate::logs) fn add_node(&mut self, name: &Json) {
+        let _ = self.node(&Parsed::of(name));
+    }
+
     pub(in crate::logs) fn usage(&self) -> &Usage<'m> {
         &self.usage
     }
@@ -219,13 +233,10 @@ impl<'m> Translator<'m> {
         if let Some(node) = names.node(name) {
             return Ok(node);
         }
-        let name = text(name);
+        let name = Arc::clone(name);
+        let name = text(&name);
         let mapped = self.mapping.names.get(&*name);
-        let is_free = |node: &usize| {
-            !self.new_nodes.values().any(|taken| taken == node)
-                && !self.mapping.names.values().any(|taken| *taken == names.nodes[*node])
-        };
-        let free = || (0..names.nodes.len()).find(is_free).filter(|_| self.mapping.takes_new_nodes && mapped.is_none());
+        let free = || self.free_node().filter(|_| self.mapping.takes_new_nodes && mapped.is_none());
         if let Some(node) = self.new_nodes.get(&*name).copied().or_else(free) {
             self.new_nodes.insert(name.into_owned(), node);
             return Ok(node);

@@ -80,6 +80,7 @@ impl Search<'_> {
         self.forgotten += self.points.len() - points.len();
         self.limits.bytes = points.keys().map(|point| point.bytes(&model)).sum();
         model.failure.replace(self.model.failure.take());
-        (self.points, self.guided, self.model) = (points, None, Current::Renewed(Box::new(model)));
+        (self.guided, self.novel) = (None, None);
+        (self.points, self.model) = (points, Current::Renewed(Box::new(model)));
     }
 }

@@ -10,26 +10,29 @@
 //! is rejected only when none is left.
 //!
 //! A long gap needs too many detours for that. So each larger round also expands the points whose nodes are nearest to
-//! the state in the line: a log of 11 entries is nearer to one of 10 than to one of 3.
+//! the state in the line: a log of 11 entries is nearer to one of 10 than to one of 3. Where that does not
+//! help either, [`novelty`] leaves out the points that only combine the parts of others.
 //!
 //! Time and memory must not grow with the lines behind. So [`sweep`] removes old messages, and [`forget`] old points.
 //! Both can lose the only run, so a search that fails is repeated as a more careful [`Attempt`].
 
 mod attempt;
 mod forget;
+mod novelty;
 mod run;
 mod sweep;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 use std::ops::ControlFlow::{self, Break, Continue};
-use std::ops::Deref;
+use std::ops::{Deref, Range};
 
 use indexmap::IndexMap;
 use indexmap::map::Entry;
 use rustc_hash::FxBuildHasher;
 
 use self::attempt::{ATTEMPTS, Attempt};
+use self::novelty::Novelty;
 use self::run::Run;
 use self::sweep::Sweeper;
 use super::breach::Breach;
@@ -50,6 +53,8 @@ const STATES_BETWEEN_CHECKS: usize = 256;
 const CACHED_LINES: usize = 128;
 /// Rounds with this effort are guided. Smaller gaps are filled with the fewest steps.
 const GUIDED_EFFORT: usize = 32;
+/// Rounds with these efforts also follow [`novelty`]. After them it would only slow a rejection down.
+const NOVEL_EFFORTS: Range<usize> = 1 << 7..1 << 13;
 /// How far the guided order looks ahead for a line with a state.
 const TARGET_LINES: usize = 16;
 /// How many steps one unit of distance from the line is worth.
@@ -286,6 +291,8 @@ struct Search<'a> {
     postponed: BTreeMap<usize, Queue>,
     /// The postponed points at the furthest line in the guided order, once a round needs it.
     guided: Option<Queue>,
+    /// The same for the points that are novel.
+    novel: Option<Novelty>,
     /// The index of the first line that no point has explained with all lines before it.
     furthest: usize,
     /// The number of states when it was reached.
@@ -328,6 +335,7 @@ impl<'a> Search<'a> {
             points: IndexMap::default(),
             postponed: BTreeMap::new(),
             guided: None,
+            novel: None,
             furthest: 0,
             states_at_progress: 0,
             sweeper: Sweeper::new(model, attempt.horizon),
@@ -369,13 +377,22 @@ impl<'a> Search<'a> {
             let points = self.postponed.get(&furthest).into_iter().flatten();
             self.guided = Some(points.map(|Reverse((_, ix))| Reverse((self.estimate(*ix), *ix))).collect());
         }
-        // A rejection needs every point, and the estimates only slow that down.
-        let guided_effort = effort.min(PATIENCE_STATES + effort / 8);
-        for _ in 0..guided_effort {
-            let Some(Reverse((_, point_ix))) = self.guided.as_mut().and_then(Queue::pop) else { break };
-            self.expand(point_ix)?;
-            if self.furthest > furthest {
-                return Continue(true);
+        if effort == NOVEL_EFFORTS.end {
+            self.novel = None;
+        } else if effort == NOVEL_EFFORTS.start {
+            self.novel = Some(Novelty::default());
+            self.ends().into_iter().for_each(|point_ix| self.note_novelty(point_ix, &[]));
+        }
+        let orders: [fn(&mut Self) -> Option<usize>; 2] =
+            [|search| search.novel.as_mut()?.pop(), |search| Some(search.guided.as_mut()?.pop()?.0.1)];
+        for next in orders {
+            // A rejection needs every point, and the estimates only slow that down.
+            for _ in 0..effort.min(PATIENCE_STATES + effort / 8) {
+                let Some(point_ix) = next(self) else { break };
+                self.expand(point_ix)?;
+                if self.furthest > furthest {
+                    return Continue(true);
+                }
             }
         }
         let lines: Vec<usize> = self.postponed.keys().rev().take(effort).copied().collect();
@@ -397,9 +414,13 @@ impl<'a> Search<'a> {
         Some((ahead, self.log.lines.get(self.furthest + ahead)))
     }
 
-    /// The cost of a run through this point up to the target. Other nodes count too, because a node often gets
-    /// its state from them.
+    /// The cost of a run through this point up to the target.
     fn estimate(&self, point_ix: usize) -> u32 {
+        self.points[point_ix].cost.saturating_add(self.distance(point_ix).saturating_mul(DISTANCE_WEIGHT))
+    }
+
+    /// How far a point is from the target. Other nodes count too, because a node often gets its state from them.
+    fn distance(&self, point_ix: usize) -> u32 {
         let (Some((ahead, line)), words) = (self.target(), &self.point(point_ix).state.words) else { return 0 };
         let pattern = if line.before.is_empty() { &line.state } else { &line.before };
         let distance = |node| {
@@ -409,8 +430,15 @@ impl<'a> Search<'a> {
             let others = if ahead == 0 { others } else { 0 };
             if line.node.is_none_or(|own| own == node) { 2 * (numbers + others) } else { numbers }
         };
-        let distance = self.model.nodes(None).map(distance).fold(0, u32::saturating_add);
-        self.points[point_ix].cost.saturating_add(distance.saturating_mul(DISTANCE_WEIGHT))
+        self.model.nodes(None).map(distance).fold(0, u32::saturating_add)
+    }
+
+    fn note_novelty(&mut self, point_ix: usize, sent: &[u32]) {
+        let Some(mut novel) = self.novel.take() else { return };
+        if let Some(new) = novel.note(&self.model, &self.point(point_ix).state.words, sent) {
+            novel.push(self.distance(point_ix), new, point_ix);
+        }
+        self.novel = Some(novel);
     }
 
     fn pop(&mut self, line_ix: usize) -> Option<usize> {
@@ -427,6 +455,7 @@ impl<'a> Search<'a> {
         loop {
             let line_ix = point.cursor.next;
             self.sweeper.pass(&self.model, &mut point.state, line_ix, line_ix > self.furthest);
+            let sent = if self.novel.is_some() { point.state.unmatched.clone() } else { Vec::new() };
             if !self.tracks_sends {
                 point.state.unmatched = Vec::new();
             }
@@ -440,6 +469,9 @@ impl<'a> Search<'a> {
             entry.insert(origin);
             self.advance(line_ix)?;
             self.limits.count(bytes, &[&self.model])?;
+            if line_ix == self.furthest {
+                self.note_novelty(point_ix, &sent);
+            }
             if line_ix >= self.draining_before.unwrap_or(self.next_renewal) {
                 self.postpone(point_ix, line_ix);
                 return Continue(());
@@ -475,7 +507,7 @@ impl<'a> Search<'a> {
                 self.model.evict_values();
             }
             (self.furthest, self.states_at_progress) = (line_ix, self.limits.states);
-            (self.guided, self.misspelling) = (None, None);
+            (self.guided, self.novel, self.misspelling) = (None, None, None);
         }
         if line_ix >= self.goal {
             return Break(Verdict::Accepted);

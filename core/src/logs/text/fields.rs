@@ -125,7 +125,7 @@ fn pair_value(text: &str) -> (Cow<'_, str>, &str) {
 }
 
 impl<'t> Prefix<'t> {
-    fn of(text: &'t str) -> Self {
+    pub(in crate::logs) fn of(text: &'t str) -> Self {
         let mut prefix = Self { message: text.trim_start_matches('\u{feff}'), ..Self::default() };
         while !prefix.message.starts_with('{') && (prefix.strip_source() || prefix.strip_time()) {
             prefix.message = prefix.message.trim_start();
@@ -151,7 +151,8 @@ impl<'t> Prefix<'t> {
         let versioned = text.strip_prefix("1 ").filter(|_| text.len() < self.message.len());
         let text = versioned.unwrap_or(text).trim_start_matches('[');
         let Some(length) = time::length(text) else { return false };
-        let rest = text[length..].trim_start_matches(']').trim_start();
+        // Jepsen's pattern for logback leaves the name of the zone behind the time.
+        let rest = text[length..].trim_start_matches("{GMT}").trim_start_matches(']').trim_start();
         (self.time, self.message) = (Some(&text[..length]), rest);
         let words: Vec<&str> = rest.splitn(if versioned.is_some() { 6 } else { 3 }, ' ').collect();
         match words[..] {

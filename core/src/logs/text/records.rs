@@ -1,192 +1,254 @@
-//! Splits a stream of bytes into records: lines, or the objects of an array or of indented text.
+//! Splits a stream into records: maps, and lines of other text.
+//!
+//! A map is a record wherever it begins and ends: several may share a line, and one may have many lines. Enclosing
+//! lists, commas and comments are dropped. A damaged map is a record too, and must not take its neighbours with it.
 
 use std::borrow::Cow;
-use std::io::{self, BufRead, Chain, Cursor, Read};
+use std::cell::Cell;
+use std::io::BufRead;
+use std::ops::Range;
 
+use super::notation::{Notation, Reach};
+use super::window::Window;
 use crate::logs::line::LogError;
 
 /// The longest record. A longer one is probably no log, and would have to be held in memory.
-pub(in crate::logs) const RECORD_BYTES_MAX: usize = 16 << 20;
-/// How much of the start decides the layout.
-const HEAD_BYTES: u64 = 4096;
-const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
+const RECORD_BYTES_MAX: usize = 16 << 20;
+/// A piece is certain once so much text follows it.
+const LOOKAHEAD_BYTES: usize = 1 << 10;
+/// The longest text before the maps of a line. Each of their records repeats it.
+const PREFIX_BYTES_MAX: usize = 1 << 10;
+const LINE_COMMENTS: [&str; 3] = [";", "//", "#"];
 
 pub(in crate::logs) struct Records<'r> {
-    input: Chain<Cursor<Vec<u8>>, &'r mut dyn BufRead>,
-    /// Whether records are delimited by their braces, and not by lines.
-    has_objects: bool,
-    /// The number of the current line, from 1.
+    window: Window<'r>,
+    notation: &'static Notation,
+    /// The number of enclosing lists.
+    lists: usize,
+    /// The offset at which the last map ended.
+    map_end: Option<u64>,
+    /// A damaged map was scanned up to this offset. Maps before it must end in their line, which keeps the time linear.
+    single_lines_until: u64,
+    /// There is no line break before this offset. A long line is not scanned again for each of its maps.
+    unbroken_until: Cell<u64>,
+    /// A line with several maps behind a prefix.
+    shared: Shared,
+}
+
+#[derive(Default)]
+struct Shared {
     line: usize,
-    /// Whether the last byte was a carriage return, so that a line feed starts no further line.
-    after_return: bool,
-    record: Vec<u8>,
+    text: String,
+    prefix_length: usize,
+    /// The maps that are left, the next one last.
+    maps: Vec<Range<usize>>,
+}
+
+/// The start of a text.
+struct Piece {
+    kind: Kind,
+    length: usize,
+    /// How much text was scanned to find it.
+    scanned: usize,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Gap,
+    ListStart,
+    ListEnd,
+    Map,
+    DamagedMap,
+    Text,
+}
+
+impl Kind {
+    fn of_length(self, length: usize) -> Piece {
+        Piece { kind: self, length, scanned: length }
+    }
 }
 
 impl<'r> Records<'r> {
-    pub(in crate::logs) fn new(input: &'r mut dyn BufRead) -> Result<Self, LogError> {
-        let mut head = Vec::new();
-        (&mut *input).take(HEAD_BYTES).read_to_end(&mut head).map_err(|error| unreadable(1, &error))?;
-        if head.starts_with(BYTE_ORDER_MARK) {
-            head.drain(..BYTE_ORDER_MARK.len());
-        }
-        let has_objects = has_objects(&String::from_utf8_lossy(&head));
-        Ok(Self {
-            input: Cursor::new(head).chain(input),
-            has_objects,
-            line: 1,
-            after_return: false,
-            record: Vec::new(),
-        })
+    pub(in crate::logs) fn new(input: &'r mut dyn BufRead, notation: &'static Notation) -> Self {
+        let (window, shared) = (Window::new(input), Shared::default());
+        Self { window, notation, lists: 0, map_end: None, single_lines_until: 0, unbroken_until: Cell::new(0), shared }
     }
 
-    /// The next record that is not blank, and the line in which it begins. Bytes that are not UTF-8 are replaced.
+    /// From now on no record has several lines.
+    #[cfg(feature = "histories")]
+    pub(in crate::logs) fn keep_to_lines(&mut self) {
+        self.single_lines_until = u64::MAX;
+    }
+
+    /// The next record, and the line in which it begins. Bytes that are not UTF-8 are replaced.
     pub(in crate::logs) fn next(&mut self) -> Result<Option<(usize, Cow<'_, str>)>, LogError> {
-        loop {
-            self.record.clear();
-            let first_line = self.line;
-            let has_more = if self.has_objects { self.read_object()? } else { self.read_line()? };
-            if !self.record.trim_ascii().is_empty() {
-                return Ok(Some((first_line, String::from_utf8_lossy(self.record.trim_ascii()))));
-            }
-            if !has_more {
-                return Ok(None);
-            }
-        }
-    }
-
-    /// Returns `false` at the end of the input.
-    fn read_line(&mut self) -> Result<bool, LogError> {
-        loop {
-            let bytes = self.input.fill_buf().map_err(|error| unreadable(self.line, &error))?;
-            if bytes.is_empty() {
-                return Ok(false);
-            }
-            let length = bytes.iter().position(|byte| matches!(byte, b'\n' | b'\r')).unwrap_or(bytes.len());
-            let end = bytes.get(length).copied();
-            self.record.extend_from_slice(&bytes[..length.min(RECORD_BYTES_MAX + 1)]);
-            self.input.consume(length);
-            self.after_return &= length == 0;
-            self.limit()?;
-            if let Some(end) = end {
-                self.pass(end);
-                return Ok(true);
-            }
-        }
-    }
-
-    /// Reads an object, or other text up to the next object or line. Returns `false` at the end of the input.
-    fn read_object(&mut self) -> Result<bool, LogError> {
-        let (mut depth, mut is_quoted, mut is_escaped) = (0_usize, false, false);
-        loop {
-            let bytes = self.input.fill_buf().map_err(|error| unreadable(self.line, &error))?;
-            let Some(&byte) = bytes.first() else { return Ok(false) };
-            if depth == 0 && byte == b'{' && !self.record.is_empty() {
-                return Ok(true);
-            }
-            self.pass(byte);
-            let is_separator = self.record.is_empty() && b"[](), \t".contains(&byte);
-            if depth == 0 && (is_separator || matches!(byte, b'\n' | b'\r')) {
-                return Ok(true);
-            }
-            self.record.push(byte);
-            self.limit()?;
-            match byte {
-                _ if is_escaped => is_escaped = false,
-                b'\\' => is_escaped = true,
-                b'"' if depth > 0 => is_quoted = !is_quoted,
-                b'{' if !is_quoted => depth += 1,
-                b'}' if !is_quoted && depth == 1 => return Ok(true),
-                b'}' if !is_quoted => depth = depth.saturating_sub(1),
-                _ => {}
-            }
-        }
-    }
-
-    /// Consumes a byte, and counts lines.
-    fn pass(&mut self, byte: u8) {
-        self.input.consume(1);
-        self.line += usize::from(byte == b'\r' || byte == b'\n' && !self.after_return);
-        self.after_return = byte == b'\r';
-    }
-
-    fn limit(&self) -> Result<(), LogError> {
-        if self.record.len() <= RECORD_BYTES_MAX {
-            return Ok(());
-        }
-        let problem = format!("a line or an object is longer than the limit of {} MiB", RECORD_BYTES_MAX >> 20);
-        Err(LogError::Line { number: self.line, problem })
-    }
-}
-
-fn unreadable(number: usize, error: &io::Error) -> LogError {
-    LogError::Line { number, problem: format!("cannot read: {error}") }
-}
-
-/// Whether the text begins with a list of objects, or with an object that continues on the next line.
-fn has_objects(head: &str) -> bool {
-    // A comment or a banner may precede an indented list.
-    if head.lines().take_while(|line| !line.contains('{')).any(|line| line.trim() == "[") {
-        return true;
-    }
-    let head = head.trim_start();
-    if let Some(list) = head.strip_prefix(['[', '(']) {
-        return list.trim_start().starts_with('{') || list.trim_start().starts_with("#jepsen");
-    }
-    let (first, rest) = head.split_once(['\n', '\r']).unwrap_or((head, ""));
-    let continues = first.trim_end() == "{" || rest.trim_start().starts_with(['"', ':']);
-    first.starts_with('{') && first.matches('{').count() > first.matches('}').count() && continues
-}
-
-#[cfg(test)]
-mod tests {
-    use std::io::BufReader;
-
-    use proptest::prelude::*;
-    use quorate_test_support::damage::config;
-    use serde_json::{Value as Json, json};
-
-    use super::*;
-
-    fn records(bytes: &[u8]) -> Result<Vec<(usize, String)>, LogError> {
-        let mut input = BufReader::with_capacity(7, bytes);
-        let (mut records, mut all) = (Records::new(&mut input)?, Vec::new());
-        while let Some((line, text)) = records.next()? {
-            all.push((line, text.into_owned()));
-        }
-        Ok(all)
-    }
-
-    #[test]
-    fn every_kind_of_line_end_counts_once() {
-        let expected = [(1, "a"), (2, "b"), (4, "c"), (5, "\u{fffd}")].map(|(line, text)| (line, text.to_owned()));
-        assert_eq!(records(b"\xEF\xBB\xBFa\r\nb\r\rc\n\xE9").unwrap(), expected);
-    }
-
-    #[test]
-    fn endless_line_is_refused() {
-        let mut endless = BufReader::new(io::repeat(b'a'));
-        assert!(Records::new(&mut endless).unwrap().next().unwrap_err().to_string().contains("limit of 16 MiB"));
-    }
-
-    proptest! {
-            #![proptest_config(config())]
-
-            #[test]
-            fn every_layout_gives_the_same_objects(texts in prop::collection::vec(r#"[a{}\[\]"\\\n ,]{0,6}"#, 1..4)) {
-                let objects: Vec<Json> = texts.iter().map(|text| json!({ "text": text, "inner": [{ text.as_str(): 1 }] })).collect();
-                let joined = |write: fn(&Json) -> String| objects.iter().map(write).collect::<Vec<_>>().join("\n");
-                let array = json!(objects);
-                for layout in [joined(Json::to_string), joined(|one| format!("{one:#}")), array.to_string(), format!("{array:#}")] {
-                    let read = records(layout.as_bytes()).unwrap();
-                    prop_assert_eq!(&read.iter().map(|(_, text)| text.parse().unwrap()).collect::<Vec<Json>>(), &objects);
-                    let has_starts = read.iter().all(|(line, _)| layout.lines().nth(line - 1).unwrap().contains('{'));
-    prop_assert!(has_starts);
+        while self.shared.maps.is_empty() {
+            let Some(Piece { kind, length, scanned }) = self.certain_piece()? else { return Ok(None) };
+            let start = self.window.position();
+            match kind {
+                Kind::Gap => {}
+                Kind::ListStart => self.lists += 1,
+                Kind::ListEnd => self.lists = self.lists.saturating_sub(1),
+                Kind::Map | Kind::DamagedMap => {
+                    if kind == Kind::DamagedMap {
+                        self.single_lines_until = self.single_lines_until.max(start.offset + scanned as u64);
+                    }
+                    self.map_end = Some(start.offset + length as u64);
+                    return Ok(Some((start.line, self.window.take(length).trim_ascii_end().into())));
+                }
+                Kind::Text => {
+                    let text = self.window.text()[..length].trim_ascii_end();
+                    let Some(mut maps) = self.maps_behind_prefix(text) else {
+                        return Ok(Some((start.line, self.window.take(length).trim_ascii_end().into())));
+                    };
+                    let prefix_length = maps[0].start;
+                    maps.reverse();
+                    self.shared = Shared { line: start.line, text: text.to_owned(), prefix_length, maps };
                 }
             }
-
-            #[test]
-            fn any_bytes_are_split(start in r"(\[\{)?", bytes in prop::collection::vec(any::<u8>(), 0..60)) {
-                prop_assert!(records(&[start.as_bytes(), &bytes].concat()).unwrap().is_sorted_by_key(|(line, _)| *line));
-            }
+            self.window.take(length);
         }
+        let Shared { line, text, prefix_length, maps } = &mut self.shared;
+        Ok(maps.pop().map(|map| (*line, [&text[..*prefix_length], &text[map]].concat().into())))
+    }
+
+    /// Reads until more text cannot change the next piece. `None` at the end of the input.
+    fn certain_piece(&mut self) -> Result<Option<Piece>, LogError> {
+        let number = self.window.position().line;
+        loop {
+            let text = self.window.text();
+            let piece = (!text.is_empty()).then(|| self.piece(text));
+            let is_full = text.len() > RECORD_BYTES_MAX + LOOKAHEAD_BYTES;
+            let is_certain = piece.as_ref().is_some_and(|piece| piece.scanned + LOOKAHEAD_BYTES <= text.len());
+            if piece.as_ref().is_some_and(|piece| piece.length > RECORD_BYTES_MAX) {
+                let problem = format!("a line or an object is longer than the limit of {} MiB", RECORD_BYTES_MAX >> 20);
+                return Err(LogError::Line { number, problem });
+            }
+            if is_certain || is_full || self.window.has_ended() {
+                return Ok(piece);
+            }
+            let grown = self.window.grow(RECORD_BYTES_MAX);
+            grown.map_err(|error| LogError::Line { number, problem: format!("cannot read: {error}") })?;
+        }
+    }
+
+    fn piece(&self, text: &str) -> Piece {
+        let at = self.window.position();
+        let is_among_values = self.lists > 0 || self.map_end.is_some_and(|end| at.offset - end <= at.column as u64);
+        let is_blank = |letter: char| letter.is_ascii_whitespace() || letter == '\u{feff}';
+        let blanks = text.chars().take(LOOKAHEAD_BYTES).take_while(|letter| is_blank(*letter));
+        let blank_length: usize = blanks.map(char::len_utf8).sum();
+        if blank_length > 0 {
+            return Kind::Gap.of_length(blank_length);
+        }
+        let scope = self.scope(text);
+        let (kind, reach) = match text.as_bytes()[0] {
+            b'{' => (Kind::Map, Some((self.notation.map)(scope))),
+            b'[' | b'(' if self.begins_list(&text[1..]) => return Kind::ListStart.of_length(1),
+            b']' | b')' if is_among_values => return Kind::ListEnd.of_length(1),
+            b',' if is_among_values || text[1..].trim_ascii_start().starts_with('{') => return Kind::Gap.of_length(1),
+            _ => (Kind::Gap, (self.notation.annotation)(scope)),
+        };
+        match reach {
+            Some(Reach::Whole(length)) => kind.of_length(length),
+            Some(Reach::Damaged(scanned)) => {
+                let length = damaged_length(scope, at.column, self.lists > 0);
+                Piece { kind: Kind::DamagedMap, length, scanned: scanned.max(length) }
+            }
+            None => self.comment(text, is_among_values).unwrap_or_else(|| Kind::Text.of_length(line_length(text))),
+        }
+    }
+
+    /// The part of the window's text in which a map or a comment must end.
+    fn scope<'t>(&self, text: &'t str) -> &'t str {
+        let offset = self.window.position().offset;
+        if offset >= self.single_lines_until {
+            return text;
+        }
+        let known = self.unbroken_until.get().saturating_sub(offset) as usize;
+        let length = known + line_length(&text[known..]);
+        self.unbroken_until.set(offset + length as u64);
+        &text[..length]
+    }
+
+    /// Whether this text follows the bracket of a list. A line of plain text may begin with a bracket too.
+    fn begins_list(&self, rest: &str) -> bool {
+        let rest = rest.trim_start_matches([' ', '\t']);
+        let ends_line = |rest: &str| rest.is_empty() || rest.starts_with(['\n', '\r']);
+        let is_empty = rest.strip_prefix([']', ')']).is_some_and(ends_line);
+        let is_comment = [";", "//", "/*", "# ", "#{"].iter().any(|mark| rest.starts_with(mark));
+        ends_line(rest) || is_empty || is_comment || self.begins_map(rest) || (self.notation.annotation)(rest).is_some()
+    }
+
+    fn begins_map(&self, text: &str) -> bool {
+        let inner = text.strip_prefix('{').map(str::trim_ascii_start);
+        inner.is_some_and(|inner| inner.starts_with(self.notation.key_starts) || inner.starts_with(['}', ';']))
+    }
+
+    fn comment(&self, text: &str, is_among_values: bool) -> Option<Piece> {
+        let counts = |rest: &str| {
+            self.notation.has_comment_lines
+                || is_among_values
+                || self.begins_map(rest.trim_start_matches([' ', '\t', ';', '/', '#']))
+        };
+        if text.strip_prefix("/*").is_some_and(|rest| counts(rest) || rest.starts_with(['\n', '\r'])) {
+            let unended = Piece { kind: Kind::DamagedMap, length: line_length(text), scanned: text.len() };
+            return Some(
+                self.scope(text)[2..].find("*/").map_or(unended, |end| Kind::Gap.of_length(end + "/**/".len())),
+            );
+        }
+        let rest = LINE_COMMENTS.iter().find_map(|mark| text.strip_prefix(mark))?;
+        counts(rest).then(|| Kind::Gap.of_length(line_length(text)))
+    }
+
+    /// The maps of a line that ends with several.
+    fn maps_behind_prefix(&self, line: &str) -> Option<Vec<Range<usize>>> {
+        let after = |end: usize| line.len() - line[end..].trim_start_matches([' ', '\t', ',']).len();
+        let has_neighbours = || line.match_indices('}').any(|(at, _)| line[after(at + 1)..].starts_with('{'));
+        if !line.ends_with('}') || !has_neighbours() {
+            return None;
+        }
+        let mut braces = line.match_indices('{').map(|(at, _)| at).take_while(|at| *at <= PREFIX_BYTES_MAX);
+        let (mut start, mut maps) = (braces.find(|at| self.begins_map(&line[*at..]))?, Vec::new());
+        while start < line.len() {
+            let rest = Some(&line[start..]).filter(|rest| self.begins_map(rest))?;
+            let Reach::Whole(length) = (self.notation.map)(rest) else { return None };
+            maps.push(start..start + length);
+            start = after(start + length);
+        }
+        Some(maps)
+    }
+}
+
+fn line_length(text: &str) -> usize {
+    text.bytes().position(|byte| matches!(byte, b'\n' | b'\r')).unwrap_or(text.len())
+}
+
+/// The length of a damaged map that begins in `column`: up to its closing brace, or to a line that cannot belong to it.
+fn damaged_length(text: &str, column: usize, is_in_list: bool) -> usize {
+    let (mut depth, mut is_quoted, mut is_escaped, mut is_first_line) = (0_usize, false, false, true);
+    let mut blank_until = 0;
+    for (at, byte) in text.bytes().enumerate() {
+        match byte {
+            _ if at < blank_until => {}
+            b'\n' | b'\r' => {
+                let next = text[at..].trim_ascii_start();
+                blank_until = text.len() - next.len();
+                let indentation = text[at..blank_until].bytes().rev().take_while(|byte| b" \t".contains(byte)).count();
+                let is_inner = !is_first_line && indentation > column;
+                if depth == 0 || !(is_inner || next.starts_with(['"', ':', '}', ']'])) {
+                    return at;
+                }
+                (is_quoted, is_escaped, is_first_line) = (false, false, false);
+            }
+            _ if is_escaped => is_escaped = false,
+            b'\\' => is_escaped = true,
+            b'"' => is_quoted = !is_quoted,
+            b'{' if !is_quoted => depth += 1,
+            b'}' if !is_quoted && depth == 1 && is_in_list => return at + 1,
+            b'}' if !is_quoted => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+    }
+    text.len()
 }

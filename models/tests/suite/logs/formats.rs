@@ -69,6 +69,9 @@ fn arrays_indented_objects_and_logfmt_are_read() {
     assert_is_read(7, |events| format!("{:#}", json!(events)).into());
     assert_is_read(8, |events| format!("// exported\n{:#}", json!(events)).into());
     assert_is_read(6, |events| lines(events, |event| format!("{event:#}")));
+    assert_is_read(1, |events| format!("{} {}", events[0], events[1]).into());
+    assert_is_read(1, |events| format!("INFO {}{}", events[0], events[1]).into());
+    assert_is_read(3, |events| format!("{} // first\n# {}\n{:#}", events[0], self::events(3)[1], events[1]).into());
     assert_is_read(2, |events| lines(events, logfmt));
     assert_accepted(check(RAFT, "node=server0 timer=Election state.durable.term=1 state.hears_leader=false", ""));
 }

@@ -7,8 +7,11 @@ mod etcd;
 mod formats;
 mod histories;
 mod long;
+mod midway;
 mod names;
 mod oracles;
+#[cfg(unix)]
+mod pipes;
 mod server;
 mod sparse;
 mod typos;

@@ -4,8 +4,8 @@ use crate::cli::args::extras::{HistoryArgs, HistoryModel};
 use crate::cli::args::{ExploreArgs, FormatArg};
 use crate::cli::bounded::Bounded;
 use crate::cli::commands::explore;
-use crate::cli::commands::logs::usage;
-use crate::cli::stream::Stream;
+use crate::cli::commands::logs::{usage, warn};
+use crate::cli::stream::{Readings, Stream};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::explorer::Offered;
@@ -20,10 +20,16 @@ pub(super) fn check(session: &Session<'_>, args: &HistoryArgs, streams: &mut Str
         HistoryModel::Lock => Object::Lock,
     };
     let bounded = Bounded::new(session, &args.limits);
-    let Stream { name, text, .. } = Stream::open(session, &args.file)?;
-    let history = History::read(object, &mut bounded.input(text));
-    let history = history.map_err(|error| bounded.unreadable(usage(&format!("{name}: {error}"))))?;
-    let history = history.with_initial(&args.initial);
+    let read = Stream::open(session, &args.file, Readings::One, bounded.reading()).and_then(|mut file| {
+        let history =
+            History::read(object, &mut file.text).map_err(|error| usage(&format!("{}: {error}", file.name)))?;
+        Ok((history.with_initial(&args.initial), file.name))
+    });
+    let (history, name) = match read {
+        Ok(read) => read,
+        Err(error) => return bounded.unreadable(error),
+    };
+    warn(&history.doubts().iter().map(|doubt| format!("{name}: {doubt}")).collect::<Vec<_>>(), args.strict, streams)?;
     let mut outcome = bounded.search(|bounds| history::check(&history, args.limits.max_states, bounds));
     bounded.explain(&mut outcome.verdict);
     match args.output {
