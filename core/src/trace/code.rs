@@ -17,8 +17,7 @@ use serde_json::{Map, Value as Json, json};
 use thiserror::Error;
 
 use super::Trace;
-use super::analysis::bounds::Bounds;
-use super::analysis::contrast::follow;
+use super::analysis::contrast::path_of;
 use super::read::what;
 use super::written::Written;
 use crate::cluster::{Entry, Instance, find_entry};
@@ -96,7 +95,7 @@ impl Code {
         let start = system.initial().into_iter().next().ok_or("the model has no initial state")?;
         let mut path = Path { states: vec![start], steps: Vec::new(), ending: Ending::Found };
         // Where several transitions have one action, not every one may allow the rest of the trace.
-        path = follow(&*system, trace, &Bounds::NONE, &|_, _| true).unwrap_or(path);
+        path = path_of(&*system, trace).unwrap_or(path);
         let mut successors = Successors::default();
         for step in &trace.steps[path.steps.len()..] {
             let Some(here) = path.states.last().cloned() else { break };

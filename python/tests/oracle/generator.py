@@ -78,7 +78,9 @@ class Generator:
         draw, lines = self.draw, [f"class {role.name.upper()}(Node):", "    fuel, is_open = 1, False"]
         lines += [f"    {name} = {'durable(0)' if name == role.durable else 0}" for name in role.fields]
         start = [f"self.set_timer(self.{role.timer})", self._send(role, "1"), "self.choose(self.pick, [0, 1])"]
-        start = [draw.choice(start[:2])] + ["self.is_open = True", start[2]] * (draw.random() < 0.2)
+        start = [draw.choice(start[:2])] + ["self.is_open = True", start[2], "self.choose(self.pick, [2])"] * (
+            draw.random() < 0.2
+        )
         methods = {"start(self)": start}
         for name in role.handlers:
             methods[f"{name}(self, x)"] = [*self._branches(role, "x", True), f"return self.{role.fields[1]}"]

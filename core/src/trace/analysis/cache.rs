@@ -21,8 +21,9 @@ pub(in crate::trace) type Transition = (u32, State);
 pub(in crate::trace) struct TransitionCache<'a> {
     pub(in crate::trace) system: &'a dyn Explain,
     property_ix: usize,
-    /// Each with whether it is a power failure, which may have the same action as a torn save.
-    actions: IndexSet<(Action, bool)>,
+    /// Each with whether it is a power failure, which may have the same action as a torn save, and with the number of
+    /// equal ones before it in its state. Two messages may differ only in a field that actions do not show.
+    actions: IndexSet<(Action, bool, u32)>,
     transitions: HashMap<State, Rc<[Transition]>, FxBuildHasher>,
     shows: HashMap<State, bool, FxBuildHasher>,
     /// Number of cached transitions.
@@ -42,11 +43,13 @@ impl<'a> TransitionCache<'a> {
         }
         let mut successors = Successors::default();
         self.system.successors(state, &mut successors);
+        let mut counts: HashMap<(Action, bool), u32, FxBuildHasher> = HashMap::default();
         let transition = |(index, successor): (usize, crate::system::Successor<'_>)| {
             let mut to = state.clone();
             successor.apply(&mut to);
             let step = (self.system.action(state, index), successors.kind(index) == StepKind::PowerFailure);
-            (self.actions.insert_full(step).0 as u32, to)
+            let earlier = *counts.entry(step.clone()).and_modify(|count| *count += 1).or_default();
+            (self.actions.insert_full((step.0, step.1, earlier)).0 as u32, to)
         };
         let transitions: Rc<[Transition]> = successors.iter().enumerate().map(transition).collect();
         self.transition_count += transitions.len();

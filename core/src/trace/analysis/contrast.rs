@@ -3,10 +3,12 @@
 use rustc_hash::FxHashSet;
 
 use crate::engine::{self, Path};
+use crate::running::quietly;
 use crate::system::{Action, Explain, PropertyKind, Snapshot, Successors, Value, Word};
+use crate::trace::endless::evidence;
 use crate::trace::format::json;
 use crate::trace::record::step_between;
-use crate::trace::replay::{Replay, nearest, replay};
+use crate::trace::replay::{Replay, nearest, replay, retake};
 use crate::trace::written::Written;
 use crate::trace::{Bounds, Contrast, Ending, Part, Step, Trace};
 
@@ -76,6 +78,14 @@ pub(in crate::trace) fn follow(
         }
     }
     Some(path)
+}
+
+/// The path of the trace's own system. Where several take its actions, it prefers one that ends in the finding.
+pub(in crate::trace) fn path_of(system: &dyn Explain, trace: &Trace) -> Option<Path> {
+    let path = follow(system, trace, &Bounds::NONE, &|_, _| true)?;
+    let property_ix = system.properties().iter().position(|card| card.name == trace.property);
+    let is_missed = |ix: &usize| trace.ending.is_none() && evidence(system, &path, *ix).is_err();
+    quietly(|| property_ix.filter(is_missed).and_then(|ix| retake(system, trace, ix).1)).or(Some(path))
 }
 
 /// The initial state with these nodes and messages. What an observer records is no behaviour of the protocol.

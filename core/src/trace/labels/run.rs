@@ -13,10 +13,10 @@ use crate::running::quietly;
 use crate::system::{
     Action, ActionKind, Explain, InFlight, Labelled, Labeller, NodeSnapshot, Snapshot, StepKind, Successors, Value,
 };
-use crate::trace::analysis::contrast::follow;
+use crate::trace::analysis::contrast::path_of;
 use crate::trace::endless::breakdown;
 use crate::trace::record::{part_changes, step_between};
-use crate::trace::{Bounds, Change, Contrast, Part, Step, Trace, Written, contrast, steps};
+use crate::trace::{Change, Contrast, Part, Step, Trace, Written, contrast, steps};
 
 /// Short texts for the messages, timers, choices and steps of one run: the protocol's own, or else abbreviations.
 #[derive(Default)]
@@ -107,7 +107,7 @@ impl Labels {
     }
 
     fn with_trace(mut self, trace: &Trace, system: Option<&dyn Explain>) -> Self {
-        let path = system.and_then(|system| follow(system, trace, &Bounds::NONE, &|_, _| true));
+        let path = system.and_then(|system| path_of(system, trace));
         self.breakdown = system.zip(path.as_ref()).and_then(|(system, path)| {
             let property_ix = system.properties().iter().position(|card| card.name == trace.property)?;
             quietly(|| breakdown(system, path, property_ix))
