@@ -292,7 +292,7 @@ mod tests {
                     .unwrap();
             let mut inbox = Flights::new();
             rules.add(&mut inbox, 3, sender);
-            let ripe = |inbox: &[u32]| rules.deliverable(inbox, channel).collect::<Vec<_>>();
+            let ripe = |inbox: &[u32]| rules.deliverable(inbox, sender).collect::<Vec<_>>();
             assert!(ripe(&inbox).is_empty());
             let mut inbox = Flights::from(&*rules.aged(&inbox));
             assert_eq!((ripe(&inbox), rules.due(&inbox, sender)), (vec![0], vec![]));

@@ -63,7 +63,7 @@ impl<P: Protocol> Reference<P> {
                         actor.on_msg(id, &mut state, *src, msg.clone(), &mut out);
                     }
                     Move::Timeout(_, timer) | Move::EarlyTimeout(_, timer) => {
-                        actor.on_timeout(id, &mut state, timer, &mut out)
+                        actor.on_timeout(id, &mut state, timer, &mut out);
                     }
                     Move::Choose(_, _, choice) | Move::FailSave(_, choice) => {
                         actor.on_random(id, &mut state, choice, &mut out);

@@ -13,10 +13,12 @@ pub enum Network<M: Ord> {
     /// The messages that were sent and not lost; of copies of the same age, one. Then those that have
     /// [arrived](Network::arrive) since they were last sent.
     Set(BTreeMap<Envelope<M>, Vec<u8>>, BTreeSet<Envelope<M>>),
-    /// The messages from one node to another, oldest first; at least one. Each has its age, and whether it is *loose*.
-    /// Loose neighbours may arrive in any order, and are sorted.
-    Channels(BTreeMap<(Id, Id), VecDeque<(M, u8, bool)>>),
+    /// The messages from one node to another, oldest first; at least one.
+    Channels(BTreeMap<(Id, Id), Queue<M>>),
 }
+
+/// Each message has its age, and whether it is *loose*. Loose neighbours may arrive in any order, and are sorted.
+type Queue<M> = VecDeque<(M, u8, bool)>;
 
 /// The bounds of a message's age.
 #[derive(Clone, Copy, Debug)]
@@ -149,7 +151,7 @@ impl<M: Ord + Clone> Network<M> {
         match self {
             Self::Bag(copies) => copies.iter_mut().filter(|(it, _)| waited(it)).for_each(|(_, ages)| ages.fill(0)),
             Self::Set(copies, _) => {
-                copies.iter_mut().filter(|(it, _)| waited(it)).for_each(|(_, ages)| *ages = vec![0])
+                copies.iter_mut().filter(|(it, _)| waited(it)).for_each(|(_, ages)| *ages = vec![0]);
             }
             Self::Channels(channels) => {
                 for (&(src, dst), queue) in channels {
