@@ -80,6 +80,17 @@ class Stores(Case):
         )
         self.quorate("check model.py", 0)
 
+    def test_a_commit_shows_its_rows(self):
+        self.script(
+            'stores.Sql.one(rows={("t", 0): {"n": 0}})',
+            """
+            async with store.transaction() as tx:
+                await tx.update("t", 0, n=lambda row: row["n"] + 1)
+            return
+            """,
+        )
+        self.quorate("check model.py", 1, "UPDATE t[0] SET n=row['n'] + 1", "COMMIT commits t[0] n=1")
+
     def test_a_method_of_sql_rolls_back_after_an_exception(self):
         head = """
             class Db(stores.Sql):

@@ -7,9 +7,13 @@ use rustc_hash::FxHashMap;
 
 use super::{Behaviour, Command, Input, Kind, NodeView, Reads, Reason, StepView};
 use crate::running::{caught, quietly};
-use crate::system::{Action, Evidence, Labelled, Labeller, NodeSnapshot, Value};
+use crate::system::{Action, Evidence, Labelled, Labeller, NodeSnapshot, Value, Word};
+
+/// A node in a state of the cluster. `None` if a handler of it has failed.
+type ViewOf<'a> = Box<dyn Fn(&[Word], usize) -> Option<NodeView> + 'a>;
 
 struct Lookup<'a> {
+    view_of: ViewOf<'a>,
     behaviour: &'a dyn Behaviour,
     /// The numbers of states and storages.
     numbers: FxHashMap<(Kind, Value), u32>,
@@ -19,8 +23,9 @@ struct Lookup<'a> {
 
 impl dyn Behaviour + '_ {
     /// The labeller for the values so far. Its cost grows with their number.
-    pub(crate) fn labeller(&self) -> Box<dyn Labeller + '_> {
-        let mut lookup = Lookup { behaviour: self, numbers: FxHashMap::default(), inputs: FxHashMap::default() };
+    pub(crate) fn labeller<'a>(&'a self, view_of: ViewOf<'a>) -> Box<dyn Labeller + 'a> {
+        let (numbers, inputs) = Default::default();
+        let mut lookup = Lookup { view_of, behaviour: self, numbers, inputs };
         for kind in [Kind::State, Kind::Storage, Kind::Message, Kind::Timer, Kind::Options] {
             for number in 0..self.data().count(kind) as u32 {
                 let value = self.value(kind, number).with_names(&|id| lookup.name(id));
@@ -121,10 +126,9 @@ impl Labeller for Lookup<'_> {
         labels
     }
 
-    fn note(&self, action: &Action, before: &NodeSnapshot, after: &NodeSnapshot) -> Option<String> {
-        let (node, reason) = (self.node(&before.name)?, self.reason(action)?);
-        let (before, after) = (self.view(before)?, self.view(after)?);
-        self.step_note(node, reason, before, after)
+    fn note(&self, action: &Action, before: &[Word], after: &[Word]) -> Option<String> {
+        let (node, reason) = (self.node(action.place()?)?, self.reason(action)?);
+        self.step_note(node, reason, (self.view_of)(before, node)?, (self.view_of)(after, node)?)
     }
 
     fn start_note(&self, node: &NodeSnapshot) -> Option<String> {

@@ -201,7 +201,11 @@ impl Explain for AnyCluster {
     }
 
     fn labeller(&self) -> Option<Box<dyn Labeller + '_>> {
-        Some(self.steps.graphs().behaviour().labeller())
+        let view_of = |state: &[Word], node: usize| {
+            let node = self.steps.words().state(node, state[node]);
+            (!node.has_failed()).then(|| node.view())
+        };
+        Some(self.steps.graphs().behaviour().labeller(Box::new(view_of)))
     }
 
     fn observables(&self) -> &[ObservableCard] {

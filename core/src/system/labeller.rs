@@ -1,6 +1,6 @@
 //! A model's own words for its values and steps.
 
-use super::{Action, NodeSnapshot, Value};
+use super::{Action, NodeSnapshot, Value, Word};
 
 /// What a label names.
 #[doc(hidden)]
@@ -23,8 +23,8 @@ pub trait Labeller {
         Vec::new()
     }
 
-    /// The note on a step of a node.
-    fn note(&self, action: &Action, before: &NodeSnapshot, after: &NodeSnapshot) -> Option<String>;
+    /// The note on a step of a node, between two states. Snapshots would not do: they may hide a part of a node.
+    fn note(&self, action: &Action, before: &[Word], after: &[Word]) -> Option<String>;
 
     /// The note on the initial state of a node.
     fn start_note(&self, node: &NodeSnapshot) -> Option<String>;

@@ -69,6 +69,7 @@ pub(crate) enum Change {
     Set(Value),
     Add(i32),
     /// The result of one of the [`Functions`] for the old row.
+    #[cfg_attr(not(feature = "python"), allow(dead_code, reason = "only Python has functions"))]
     Compute(Value),
 }
 

@@ -77,7 +77,7 @@ def _run(kind: str, action: str, fields: Json) -> Json:
     """Computes the functions of rows that the action needs, one at a time."""
     results: list[Any] = []
     while "needs" in (done := _ask(kind, action, {**fields, "results": results})):
-        (use, function), row = decode(done["needs"])
+        (use, function, _), row = decode(done["needs"])
         result = function(row)
         results.append([done["needs"], encode(result) if use == "set" else bool(result) or None])
     return done

@@ -60,13 +60,19 @@ def _inserted(count: Any) -> None:
         raise IntegrityError("error 23505: duplicate key")
 
 
+def _function(use: str, function: Any) -> Any:
+    """A trace does not show a function, so its captured values tell two messages apart."""
+    cells = function.__closure__ if type(function) is FunctionType else None
+    return use, function, tuple([cell.cell_contents for cell in cells or ()])
+
+
 def _rows(verb: Any, table: str, id: Any, where: Where = None, columns: Any = None, limit: int | None = None) -> Any:
-    """A statement on rows, as the store reads it. A function is `(its use, itself)`."""
+    """A statement on rows, as the store reads it."""
     if not (where is None or callable(where) or isinstance(where, dict)) or callable(id) or isinstance(id, dict):
         refuse("after the table comes the `id` of a row, and then `where`: a dict, or a function of the row")
-    equal, test = (where, None) if isinstance(where, dict) else ({}, where and ("where", where))
+    equal, test = (where, None) if isinstance(where, dict) else ({}, where and _function("where", where))
     values = {name: it for name, it in dict.items(columns or {}) if not callable(it)}
-    computed = {name: ("set", it) for name, it in dict.items(columns or {}) if callable(it)}
+    computed = {name: _function("set", it) for name, it in dict.items(columns or {}) if callable(it)}
     return "Rows", verb, table, id, equal, test, values, computed, limit
 
 

@@ -152,7 +152,7 @@ impl Labels {
             let (before, after) = node(ix).zip(node(ix + 1))?;
             let reading = |node| labeller.reading(&trace?.property, node);
             let is_read = reading(&before).zip(reading(&after)).map(|(before, after)| before != after);
-            Some((labeller.note(&action, &before, &after), is_read))
+            Some((labeller.note(&action, &path.states[ix], &path.states[ix + 1]), is_read))
         };
         let (own, is_read): (Vec<_>, Vec<_>) = (0..steps.len()).map(|ix| asked(ix).unwrap_or_default()).unzip();
         let is_observed = |step: &Step| step.changes.iter().any(|change| change.part == Part::History);
