@@ -144,7 +144,11 @@ impl<P: Program> Actor for Member<P> {
         let (mut set, mut store) = (store.expiring(), store.clone());
         set.remove(name);
         store.expire(name);
+        let replies = store.take_replies();
         commit(state, store, &set, out);
+        for (caller, reply) in replies {
+            out.send(caller.node, Msg::Reply(caller.tag, reply));
+        }
     }
 
     fn on_random(&self, me: Id, state: &mut Cow<'_, StateOf<P>>, number: &u32, out: &mut Out<Self>) {

@@ -39,6 +39,8 @@ mod protocol;
 #[cfg(feature = "redis")]
 pub mod redis;
 mod service;
+#[cfg(feature = "stores")]
+pub mod stores;
 mod task;
 
 pub use message::Caller;

@@ -238,7 +238,8 @@ impl<P: Program<Service = Objects>> ObjectStore for Client<P> {
             let client = client.clone();
             async move { client.ask(Ask::delete(location.as_ref())).await.map(|_| location) }
         };
-        locations.and_then(delete).boxed()
+        // The client for S3 sends this many keys at once, and S3 deletes them in any order.
+        locations.map_ok(delete).try_buffered(1_000).boxed()
     }
 
     fn list(&self, prefix: Option<&Path>) -> BoxStream<'static, Result<ObjectMeta>> {

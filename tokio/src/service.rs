@@ -45,6 +45,11 @@ pub trait Service: Datum + Default {
         let _ = name;
     }
 
+    /// Removes and returns the replies that [`expire`](Self::expire) has made due.
+    fn take_replies(&mut self) -> Vec<(Caller, Self::Reply)> {
+        Vec::new()
+    }
+
     /// A request as reports show it.
     fn request_label(request: &Self::Request) -> String {
         Value::of(request).to_string()

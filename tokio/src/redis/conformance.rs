@@ -8,7 +8,7 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{RngCore, SeedableRng};
 
 use super::server::Redis;
-use super::wire::{Body, Command, Request, Text, Turn};
+use super::wire::{Body, Command, Request, Turn, Word, bytes, encode};
 use crate::message::{Caller, Tag};
 use crate::service::Service;
 
@@ -59,15 +59,15 @@ impl Generator {
             "t" => self.pick(&["9000000", "9000000", "0", "x"]),
             word => word,
         };
-        template.split_whitespace().map(word).map(Text::of).collect()
+        template.split_whitespace().map(word).map(Word::from).collect()
     }
 
     fn command(&mut self) -> Command {
-        let script = Text::of(self.pick(SCRIPTS));
+        let script = Word::from(self.pick(SCRIPTS));
         match self.pick(&[0, 1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3]) {
-            0 => [vec![Text::of("EVAL"), script], self.fill("1 k n")].concat(),
-            1 => [vec![Text::of("EVALSHA"), super::script::hash(&script)], self.fill("1 k n")].concat(),
-            2 => vec![Text::of("SCRIPT"), Text::of("LOAD"), script],
+            0 => [vec![Word::from("EVAL"), script], self.fill("1 k n")].concat(),
+            1 => [vec![Word::from("EVALSHA"), super::script::hash(&script)], self.fill("1 k n")].concat(),
+            2 => vec![Word::from("SCRIPT"), Word::from("LOAD"), script],
             _ => {
                 let template = self.pick(&COMMANDS.split(',').collect::<Vec<_>>());
                 self.fill(template)
@@ -84,9 +84,9 @@ impl Generator {
     }
 }
 
-fn send(connection: &mut Connection, command: &[Text]) -> Value {
+fn send(connection: &mut Connection, command: &[Word]) -> Value {
     let mut packed = ::redis::Cmd::new();
-    command.iter().for_each(|word| _ = packed.arg(&word.0[..]));
+    command.iter().for_each(|word| _ = packed.arg(bytes(word)));
     connection.send_packed_command(&packed.get_packed_command()).unwrap();
     connection.recv_response().unwrap()
 }
@@ -127,16 +127,16 @@ fn random_commands_have_the_replies_of_a_real_server() {
             let expected = match &body {
                 Body::Command(command) => send(&mut real[node], command),
                 Body::Transaction(commands) => {
-                    send(&mut real[node], &[Text::of("MULTI")]);
+                    send(&mut real[node], &[Word::from("MULTI")]);
                     commands.iter().for_each(|command| _ = send(&mut real[node], command));
-                    send(&mut real[node], &[Text::of("EXEC")])
+                    send(&mut real[node], &[Word::from("EXEC")])
                 }
             };
             run.push(format!("{node}: {body:?}"));
             let request = Request { body, lane: 0, is_first: false, turn: Turn::default() };
             let mut bytes = Vec::new();
             let replies = model.handle(Caller { node: node.into(), tag: Tag::default() }, &request);
-            replies[0].1.0.encode(&mut bytes, &Text::clone);
+            encode(&replies[0].1.0, &mut bytes, &Word::clone);
             let reply = ::redis::parse_redis_value(&bytes).unwrap();
             assert_eq!(rough(&reply), rough(&expected), "{reply:?} and {expected:?} after:\n{}", run.join("\n"));
         }

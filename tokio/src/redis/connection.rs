@@ -10,7 +10,7 @@ use tokio::io::{AsyncBufRead, AsyncBufReadExt, AsyncReadExt, AsyncWrite, AsyncWr
 use tokio::sync::{mpsc, oneshot};
 
 use super::server::Redis;
-use super::wire::{Body, Command, Reply, Request, Resp, Text, Turn};
+use super::wire::{Body, Command, Reply, Request, Resp, Turn, Word, bytes, encode};
 use crate::program::{Cx, Program};
 use crate::task::{Site, refuse_at};
 
@@ -109,14 +109,14 @@ impl<P: Program<Service = Redis>> Pipe<P> {
         let mut transaction: Option<Vec<Command>> = None;
         loop {
             let command: Command = read_command(&mut reader).await?.into_iter().map(|word| self.named(word)).collect();
-            let name = command.first().map(Text::word).expect("the application has sent an empty command");
+            let name = command.first().map(Word::upper).expect("the application has sent an empty command");
             let reply = match (name.as_str(), transaction.take()) {
                 ("MULTI", None) => {
                     transaction = Some(Vec::new());
                     at_once(Resp::ok())
                 }
                 ("EXEC", Some(queued)) => self.send(Body::Transaction(queued)),
-                ("DISCARD", Some(_)) => self.send(Body::Command(vec![Text::of("UNWATCH")])),
+                ("DISCARD", Some(_)) => self.send(Body::Command(vec![Word::from("UNWATCH")])),
                 ("MULTI" | "WATCH", Some(_)) => refuse_at(
                     self.site,
                     &format!("the model of Redis lacks `{name}` within a transaction: send it before `MULTI`"),
@@ -138,7 +138,7 @@ impl<P: Program<Service = Redis>> Pipe<P> {
     ) -> Option<()> {
         loop {
             let (Reply(reply), mut bytes) = (due.recv().await?.await.ok()?, Vec::new());
-            reply.encode(&mut bytes, &|text| self.unnamed(text));
+            encode(&reply, &mut bytes, &|text| self.unnamed(text));
             writer.write_all(&bytes).await.ok()?;
         }
     }
@@ -157,26 +157,26 @@ impl<P: Program<Service = Redis>> Pipe<P> {
     }
 
     /// Replaces a random token by its name.
-    fn named(&self, word: Text) -> Text {
-        if !self.is_random.is_some_and(|is_random| is_random(&word.0)) {
+    fn named(&self, word: Word) -> Word {
+        if !self.is_random.is_some_and(|is_random| is_random(bytes(&word))) {
             return word;
         }
         let mut shared = self.cx.shared();
-        let known = shared.random_values.iter().position(|value| *value == word.0);
+        let known = shared.random_values.iter().position(|value| *value == bytes(&word));
         let ix = known.unwrap_or(shared.random_values.len());
-        shared.random_values.extend(known.is_none().then_some(word.0));
+        shared.random_values.extend(known.is_none().then(|| bytes(&word).to_vec()));
         self.name(shared.view.epoch, ix)
     }
 
     /// Replaces the name of one of this node's tokens by the token.
-    fn unnamed(&self, word: &Text) -> Text {
+    fn unnamed(&self, word: &Word) -> Word {
         let shared = self.cx.shared();
         let ix = (0..shared.random_values.len()).find(|ix| self.name(shared.view.epoch, *ix) == *word);
-        ix.map_or_else(|| word.clone(), |ix| Text(shared.random_values[ix].clone()))
+        ix.map_or_else(|| word.clone(), |ix| Word::from(shared.random_values[ix].clone()))
     }
 
-    fn name(&self, epoch: u16, ix: usize) -> Text {
-        Text::of(format!("{}{}#{}", self.cx.name(), "'".repeat(epoch.into()), ix + 1))
+    fn name(&self, epoch: u16, ix: usize) -> Word {
+        Word::from(format!("{}{}#{}", self.cx.name(), "'".repeat(epoch.into()), ix + 1))
     }
 }
 
@@ -194,7 +194,7 @@ async fn read_command(reader: &mut (impl AsyncBufRead + Unpin)) -> io::Result<Co
         let mut word = vec![0; length + "\r\n".len()];
         reader.read_exact(&mut word).await?;
         word.truncate(length);
-        command.push(Text(word));
+        command.push(Word::from(word));
     }
     Ok(command)
 }

@@ -1,4 +1,4 @@
-//! A model of Redis behind the real `MultiplexedConnection` of the crate `redis`.
+//! The library's model of Redis behind the real `MultiplexedConnection` of the crate `redis`.
 //!
 //! Set `type Service = Redis`, and get a connection from [`connect`]. Each command is a call that may
 //! [fail](crate::Cx::try_call), which breaks the connection. The commands of a connection run in order. A key with
@@ -8,16 +8,14 @@
 //! | file | contains |
 //! |---|---|
 //! | `connection` | the pipe between the real connection and the calls |
-//! | `server` | the order of requests, transactions, and what properties can read |
+//! | `server` | the order of requests, and what properties can read |
 //! | `omissions` | what the model omits for a request |
 //! | `script` | Lua |
-//! | `keys` | the commands on keys |
 //! | `wire` | requests and replies |
 
 #[cfg(test)]
 mod conformance;
 mod connection;
-mod keys;
 mod omissions;
 mod script;
 mod server;

@@ -32,10 +32,10 @@ pub(super) fn of(request: &Request) -> Vec<&'static str> {
     };
     let mut omissions = Vec::new();
     for command in commands {
-        let name = command[0].word();
+        let name = command[0].upper();
         let reads_ttl = match (name.as_str(), &command[1..]) {
             ("EVAL", [script, ..]) | ("SCRIPT", [_, script]) => {
-                script.word().split(['"', '\'']).any(|quoted| matches!(quoted, "TTL" | "PTTL"))
+                script.upper().split(['"', '\'']).any(|quoted| matches!(quoted, "TTL" | "PTTL"))
             }
             (name, _) => matches!(name, "TTL" | "PTTL"),
         };

@@ -7,9 +7,12 @@ use std::rc::Rc;
 
 use mlua::chunk::ChunkMode;
 use mlua::{HookTriggers, Lua, LuaOptions, LuaString, StdLib, Value, Variadic};
+use quorate_stores::server::redis::{Executed, Problem};
 
-use super::keys::{Executed, Keys, Problem};
-use super::wire::{Resp, Text};
+use super::wire::{Resp, Word, bytes};
+
+/// Executes a command of a script.
+type Call<'a> = dyn FnMut(&[Word]) -> Executed + 'a;
 
 const INSTRUCTIONS_MAX: u32 = 1_000_000;
 const MEMORY_BYTES_MAX: usize = 16 << 20;
@@ -49,18 +52,18 @@ end
 "#;
 
 /// The name by which `EVALSHA` finds a script.
-pub(super) fn hash(script: &Text) -> Text {
-    Text::of(sha1_smol::Sha1::from(&script.0).digest())
+pub(super) fn hash(script: &Word) -> Word {
+    sha1_smol::Sha1::from(bytes(script)).digest().to_string().into()
 }
 
 /// Whether a script compiles.
-pub(super) fn compile(script: &Text) -> Executed<()> {
+pub(super) fn compile(script: &Word) -> Executed<()> {
     let lua = Lua::new_with(StdLib::NONE, LuaOptions::default()).map_err(failed)?;
-    lua.load(&script.0).set_mode(ChunkMode::Text).into_function().map(drop).map_err(failed)
+    lua.load(bytes(script)).set_mode(ChunkMode::Text).into_function().map(drop).map_err(failed)
 }
 
 /// Runs a script. What it writes before an error stays written.
-pub(super) fn run(store: &mut Keys, script: &Text, keys: &[Text], args: &[Text]) -> Executed {
+pub(super) fn run(store: &mut Call<'_>, script: &Word, keys: &[Word], args: &[Word]) -> Executed {
     // A script can catch errors, so what the model lacks is kept apart.
     let lacking = Rc::new(RefCell::new(None));
     let reply = evaluate(store, script, keys, args, &lacking);
@@ -79,7 +82,13 @@ fn stop<T>(lacking: &Lacking, what: String) -> mlua::Result<T> {
     Err(mlua::Error::runtime("the script is stopped"))
 }
 
-fn evaluate(store: &mut Keys, script: &Text, keys: &[Text], args: &[Text], lacking: &Lacking) -> mlua::Result<Resp> {
+fn evaluate(
+    store: &mut Call<'_>,
+    script: &Word,
+    keys: &[Word],
+    args: &[Word],
+    lacking: &Lacking,
+) -> mlua::Result<Resp> {
     let lua = Lua::new_with(StdLib::TABLE | StdLib::STRING | StdLib::MATH, LuaOptions::default())?;
     lua.set_memory_limit(MEMORY_BYTES_MAX)?;
     let for_hook = Rc::clone(lacking);
@@ -87,15 +96,15 @@ fn evaluate(store: &mut Keys, script: &Text, keys: &[Text], args: &[Text], lacki
         stop(&for_hook, format!("scripts that run more than {INSTRUCTIONS_MAX} instructions"))
     })?;
     for (name, texts) in [("KEYS", keys), ("ARGV", args)] {
-        let texts = texts.iter().map(|text| lua.create_string(&text.0)).collect::<Result<Vec<_>, _>>()?;
+        let texts = texts.iter().map(|text| lua.create_string(bytes(text))).collect::<Result<Vec<_>, _>>()?;
         lua.globals().set(name, texts)?;
     }
-    let script = lua.load(&script.0).set_name("@user_script").set_mode(ChunkMode::Text).into_function()?;
+    let script = lua.load(bytes(script)).set_name("@user_script").set_mode(ChunkMode::Text).into_function()?;
     lua.scope(|scope| {
         let run = scope.create_function_mut(|lua, words: Variadic<Value>| {
-            let command: Option<Vec<Text>> = words.iter().map(argument).collect();
+            let command: Option<Vec<Word>> = words.iter().map(argument).collect();
             let wrong = || Err(Problem::Error("ERR command arguments must be strings or integers".to_owned()));
-            match command.map_or_else(wrong, |command| store.execute(&command)) {
+            match command.map_or_else(wrong, |command| store(&command)) {
                 Ok(reply) => to_lua(lua, &reply),
                 Err(Problem::Error(message)) => to_lua(lua, &Resp::Error(message)),
                 Err(Problem::Lacks(what)) => stop(lacking, what),
@@ -107,11 +116,11 @@ fn evaluate(store: &mut Keys, script: &Text, keys: &[Text], args: &[Text], lacki
     })
 }
 
-fn argument(value: &Value) -> Option<Text> {
+fn argument(value: &Value) -> Option<Word> {
     match value {
-        Value::String(text) => Some(Text(text.as_bytes().to_vec())),
-        Value::Integer(number) => Some(Text::of(number)),
-        Value::Number(number) => Some(Text::of(number)),
+        Value::String(text) => Some(Word::from(text.as_bytes().to_vec())),
+        Value::Integer(number) => Some(number.to_string().into()),
+        Value::Number(number) => Some(number.to_string().into()),
         _ => None,
     }
 }
@@ -122,7 +131,7 @@ fn to_lua(lua: &Lua, reply: &Resp) -> mlua::Result<Value> {
         Resp::Status(status) => Value::Table(lua.create_table_from([("ok", status.as_str())])?),
         Resp::Error(message) => Value::Table(lua.create_table_from([("err", message.as_str())])?),
         Resp::Number(number) => Value::Number(*number as f64),
-        Resp::Text(text) => Value::String(lua.create_string(&text.0)?),
+        Resp::Text(text) => Value::String(lua.create_string(bytes(text))?),
         Resp::Array(items) => {
             let items = items.iter().map(|item| to_lua(lua, item)).collect::<Result<Vec<_>, _>>()?;
             Value::Table(lua.create_sequence_from(items)?)
@@ -135,7 +144,7 @@ fn from_lua(value: &Value, depth: usize) -> mlua::Result<Resp> {
         Value::Boolean(true) => Resp::Number(1),
         Value::Integer(number) => Resp::Number(*number),
         Value::Number(number) => Resp::Number(*number as i64),
-        Value::String(text) => Resp::Text(Text(text.as_bytes().to_vec())),
+        Value::String(text) => Resp::Text(Word::from(text.as_bytes().to_vec())),
         Value::Table(_) if depth == DEPTH_MAX => Resp::error("ERR reached lua stack limit"),
         Value::Table(table) => {
             let field = |name| table.raw_get::<LuaString>(name).ok().map(|text| text.to_string_lossy());

@@ -1,18 +1,18 @@
-//! The server: the order of requests, transactions, scripts and expiry.
+//! The server: the order of requests, scripts and expiry.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::Refusal;
+use quorate_stores::server::redis::{self as general, Executed, Problem};
 use serde::{Serialize, Serializer};
 
-use super::keys::{Data, Executed, Keys, Problem, number};
-use super::wire::{Body, Reply, Request, Resp, Text, Turn};
+use super::wire::{Reply, Request, Resp, Turn, Word, bytes};
 use super::{omissions, script};
 use crate::message::Caller;
 use crate::service::Service;
 
 /// A node, its epoch, and a lane.
 type ConnectionId = (usize, u16, usize);
+type Server = general::Redis<ConnectionId>;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Connection {
@@ -20,46 +20,40 @@ struct Connection {
     last: Option<Turn>,
     /// Requests that have overtaken an earlier one.
     early: BTreeMap<Turn, (Caller, Request)>,
-    watched: BTreeSet<Text>,
-    /// Whether a watched key has been written.
-    is_dirty: bool,
 }
 
 /// The state of a Redis server.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Redis {
-    keys: Keys,
-    /// By hash.
-    scripts: BTreeMap<Text, Text>,
+    server: Server,
+    scripts: Scripts,
     connections: BTreeMap<ConnectionId, Connection>,
     /// For properties: each key that has expired, with what it had then.
-    expired: BTreeSet<(Text, Option<Text>)>,
+    expired: BTreeSet<(Word, Option<Word>)>,
 }
 
 impl Redis {
     /// The same server with one more string, for an initial state.
     #[must_use]
-    pub fn with(mut self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Self {
-        self.keys.data.insert(text(key), Data::Text(text(value)));
-        self
+    pub fn with(self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Self {
+        Self { server: self.server.with(text(key), text(value)), ..self }
     }
 
     /// The string under a key, if it is UTF-8.
     pub fn get(&self, key: impl AsRef<[u8]>) -> Option<&str> {
-        let Data::Text(value) = self.keys.data.get(&text(key))? else { return None };
-        str::from_utf8(&value.0).ok()
+        self.server.get(text(key))?.text()
     }
 
     /// The reply to a command on a copy of the keys, such as `["HGET", "lock", "owner"]`, as reports show it.
     pub fn query(&self, command: &[&str]) -> String {
-        reply(self.keys.clone().execute(&command.iter().map(text).collect::<Vec<_>>())).to_string()
+        Problem::into_reply(self.server.clone().call(&command.iter().map(text).collect::<Vec<_>>())).to_string()
     }
 
     /// The strings that a key had when it expired. It has expired at least once if there is any item.
     pub fn expired(&self, key: impl AsRef<[u8]>) -> impl Iterator<Item = Option<&str>> {
         let key = text(key);
         let values = self.expired.iter().filter(move |(expired, _)| *expired == key).map(|(_, value)| value);
-        values.map(|value| str::from_utf8(&value.as_ref()?.0).ok())
+        values.map(|value| value.as_ref()?.text())
     }
 
     /// Whether a key has ever expired while it had this string.
@@ -74,82 +68,55 @@ impl Redis {
     fn run(&mut self, id: ConnectionId, request: &Request) -> Resp {
         self.connection(id).last = Some(request.turn);
         if request.is_first {
-            self.unwatch(id);
+            self.server.unwatch(&id);
         }
-        let reply = match &request.body {
-            Body::Command(command) => reply(self.execute(id, command)),
-            Body::Transaction(_) if self.unwatch(id) => Resp::Nil,
-            Body::Transaction(all) => Resp::Array(all.iter().map(|command| reply(self.execute(id, command))).collect()),
-        };
-        self.notify_watchers();
+        let reply = self.server.run(&id, &request.body, &mut |server, command| self.scripts.execute(server, command));
+        // There are no subscribers, and `expiring` stands for the timers.
+        _ = self.server.finish(None);
         reply
     }
+}
 
-    /// Returns whether a watched key was written.
-    fn unwatch(&mut self, id: ConnectionId) -> bool {
-        let connection = self.connection(id);
-        connection.watched.clear();
-        std::mem::take(&mut connection.is_dirty)
-    }
+/// The scripts that a server knows, by hash.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct Scripts(BTreeMap<Word, Word>);
 
-    fn notify_watchers(&mut self) {
-        let written = std::mem::take(&mut self.keys.written);
-        for connection in self.connections.values_mut() {
-            connection.is_dirty |= !connection.watched.is_disjoint(&written);
-        }
-    }
-
-    fn execute(&mut self, id: ConnectionId, command: &[Text]) -> Executed {
-        match (command[0].word().as_str(), &command[1..]) {
-            ("WATCH", keys @ [_, ..]) => self.connection(id).watched.extend(keys.iter().cloned()),
-            ("UNWATCH", []) => _ = self.unwatch(id),
-            ("SCRIPT", [verb, script]) if verb.word() == "LOAD" => return self.load(script).map(Resp::Text),
+impl Scripts {
+    fn execute(&mut self, server: &mut Server, command: &[Word]) -> Executed {
+        match (command[0].upper().as_str(), &command[1..]) {
+            ("SCRIPT", [verb, script]) if verb.upper() == "LOAD" => self.load(script).map(Resp::Text),
             ("EVAL", [script, key_count, rest @ ..]) => {
-                let reply = self.evaluate(script, key_count, rest);
-                return self.load(script).and(reply);
+                let reply = evaluate(server, script, key_count, rest);
+                self.load(script).and(reply)
             }
-            ("EVALSHA", [hash, key_count, rest @ ..]) => {
-                return match self.scripts.get(&Text(hash.0.to_ascii_lowercase())).cloned() {
-                    Some(script) => self.evaluate(&script, key_count, rest),
-                    None => Ok(Resp::error("NOSCRIPT No matching script. Please use EVAL.")),
-                };
-            }
-            _ => return self.keys.execute(command),
+            ("EVALSHA", [hash, key_count, rest @ ..]) => match self.0.get(&text(bytes(hash).to_ascii_lowercase())) {
+                Some(script) => evaluate(server, script, key_count, rest),
+                None => Ok(Resp::error("NOSCRIPT No matching script. Please use EVAL.")),
+            },
+            _ => server.call(command),
         }
-        Ok(Resp::ok())
     }
 
     /// Returns the hash of the script.
-    fn load(&mut self, script: &Text) -> Executed<Text> {
+    fn load(&mut self, script: &Word) -> Executed<Word> {
         let hash = script::hash(script);
-        if !self.scripts.contains_key(&hash) {
+        if !self.0.contains_key(&hash) {
             script::compile(script)?;
-            self.scripts.insert(hash.clone(), script.clone());
+            self.0.insert(hash.clone(), script.clone());
         }
         Ok(hash)
     }
+}
 
-    fn evaluate(&mut self, script: &Text, key_count: &Text, rest: &[Text]) -> Executed {
-        match usize::try_from(number(key_count)?).ok().and_then(|count| rest.split_at_checked(count)) {
-            Some((keys, args)) => script::run(&mut self.keys, script, keys, args),
-            None => Ok(Resp::error("ERR the number of keys does not fit the arguments")),
-        }
+fn evaluate(server: &mut Server, script: &Word, key_count: &Word, rest: &[Word]) -> Executed {
+    match key_count.number().and_then(|count| rest.split_at_checked(count.try_into().ok()?)) {
+        Some((keys, args)) => script::run(&mut |command| server.call(command), script, keys, args),
+        None => Ok(Resp::error("ERR the number of keys does not fit the arguments")),
     }
 }
 
-fn text(bytes: impl AsRef<[u8]>) -> Text {
-    Text(bytes.as_ref().to_vec())
-}
-
-fn reply(executed: Executed) -> Resp {
-    match executed {
-        Ok(reply) => reply,
-        Err(Problem::Error(message)) => Resp::error(&message),
-        Err(Problem::Lacks(what)) => {
-            Refusal::new(format!("the model of Redis lacks {what}: use another command, or write your own `Service`"))
-                .raise()
-        }
-    }
+fn text(bytes: impl AsRef<[u8]>) -> Word {
+    bytes.as_ref().to_vec().into()
 }
 
 impl Service for Redis {
@@ -175,14 +142,13 @@ impl Service for Redis {
     }
 
     fn expiring(&self) -> BTreeSet<String> {
-        self.keys.ttls_ms.keys().map(Text::to_string).collect()
+        self.server.expiring().map(Word::to_string).collect()
     }
 
     fn expire(&mut self, name: &str) {
-        let Some(key) = self.keys.ttls_ms.keys().find(|key| key.to_string() == name).cloned() else { return };
-        let value = if let Some(Data::Text(value)) = self.keys.remove(&key) { Some(value) } else { None };
-        self.expired.insert((key, value));
-        self.notify_watchers();
+        let Some(key) = self.server.expiring().find(|key| key.to_string() == name).cloned() else { return };
+        self.expired.insert((key.clone(), self.server.get(key.clone()).cloned()));
+        _ = self.server.expire_key(&key);
     }
 
     fn request_label(request: &Request) -> String {
@@ -200,6 +166,6 @@ impl Service for Redis {
 /// Traces show the keys.
 impl Serialize for Redis {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.keys.data.serialize(serializer)
+        self.server.serialize(serializer)
     }
 }

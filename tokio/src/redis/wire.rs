@@ -1,62 +1,16 @@
 //! Requests and replies.
 
-use std::fmt;
-
+pub(super) use quorate_stores::server::Word;
+pub(super) use quorate_stores::server::redis::{Reply as Resp, Request as Body};
 use serde::{Serialize, Serializer};
 
-/// A string of Redis: any bytes.
-#[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) struct Text(pub(super) Vec<u8>);
-
-impl Text {
-    pub(super) fn of(text: impl fmt::Display) -> Self {
-        Self(text.to_string().into_bytes())
-    }
-
-    /// The name of a command or an option.
-    pub(super) fn word(&self) -> String {
-        String::from_utf8_lossy(&self.0).to_ascii_uppercase()
-    }
-
-    /// Redis accepts only the shortest form of a number.
-    pub(super) fn number(&self) -> Option<i64> {
-        let text = str::from_utf8(&self.0).ok()?;
-        text.parse().ok().filter(|number: &i64| number.to_string() == text)
-    }
-}
-
-/// In quotes unless it is one printable word.
-impl fmt::Display for Text {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let is_word = !self.0.is_empty() && self.0.iter().all(|byte| byte.is_ascii_graphic() && *byte != b'"');
-        match str::from_utf8(&self.0) {
-            Ok(word) if is_word => f.write_str(word),
-            _ => write!(f, "\"{}\"", self.0.escape_ascii()),
-        }
-    }
-}
-
-impl fmt::Debug for Text {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        fmt::Display::fmt(self, f)
-    }
-}
-
-impl Serialize for Text {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
-    }
+/// Every word of a real client has bytes.
+pub(super) fn bytes(word: &Word) -> &[u8] {
+    word.bytes().unwrap_or_default()
 }
 
 /// A command's name and arguments.
-pub(super) type Command = Vec<Text>;
-
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Body {
-    Command(Command),
-    /// The commands between `MULTI` and `EXEC`. They have no effect before it, so they travel together.
-    Transaction(Vec<Command>),
-}
+pub(super) type Command = Vec<Word>;
 
 /// The place of a request in the order of its connection. A counter would make every loop infinite.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -89,8 +43,8 @@ impl Request {
     /// Without the text of scripts, and with short hashes.
     pub(super) fn label(&self) -> String {
         self.text(|command| {
-            let mut words: Vec<String> = command.iter().map(Text::to_string).collect();
-            match (command[0].word().as_str(), &mut words[..]) {
+            let mut words: Vec<String> = command.iter().map(Word::to_string).collect();
+            match (command[0].upper().as_str(), &mut words[..]) {
                 ("EVAL", [_, script, ..]) | ("SCRIPT", [_, _, script]) => "<script>".clone_into(script),
                 ("EVALSHA", [_, hash, ..]) => *hash = hash.chars().take(7).collect(),
                 _ => {}
@@ -102,56 +56,24 @@ impl Request {
 
 impl Serialize for Request {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.text(|command| command.iter().map(Text::to_string).collect::<Vec<_>>().join(" ")).serialize(serializer)
+        self.text(|command| command.iter().map(Word::to_string).collect::<Vec<_>>().join(" ")).serialize(serializer)
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Resp {
-    Nil,
-    Status(String),
-    Error(String),
-    Number(i64),
-    Text(Text),
-    Array(Vec<Resp>),
-}
-
-impl Resp {
-    pub(super) fn ok() -> Self {
-        Self::Status("OK".to_owned())
-    }
-
-    pub(super) fn error(message: &str) -> Self {
-        Self::Error(message.replace(['\r', '\n'], " "))
-    }
-
-    /// Appends the reply in RESP2. `text` replaces each string.
-    pub(super) fn encode(&self, bytes: &mut Vec<u8>, text: &dyn Fn(&Text) -> Text) {
-        match self {
-            Self::Nil => bytes.extend(b"$-1\r\n"),
-            Self::Status(status) => bytes.extend(format!("+{status}\r\n").bytes()),
-            Self::Error(message) => bytes.extend(format!("-{message}\r\n").bytes()),
-            Self::Number(number) => bytes.extend(format!(":{number}\r\n").bytes()),
-            Self::Text(found) => {
-                let Text(found) = text(found);
-                bytes.extend(format!("${}\r\n", found.len()).bytes().chain(found).chain(*b"\r\n"));
-            }
-            Self::Array(items) => {
-                bytes.extend(format!("*{}\r\n", items.len()).bytes());
-                items.iter().for_each(|item| item.encode(bytes, text));
-            }
+/// Appends a reply in RESP2. `text` replaces each string.
+pub(super) fn encode(reply: &Resp, out: &mut Vec<u8>, text: &dyn Fn(&Word) -> Word) {
+    match reply {
+        Resp::Nil => out.extend(b"$-1\r\n"),
+        Resp::Status(status) => out.extend(format!("+{status}\r\n").bytes()),
+        Resp::Error(message) => out.extend(format!("-{message}\r\n").bytes()),
+        Resp::Number(number) => out.extend(format!(":{number}\r\n").bytes()),
+        Resp::Text(found) => {
+            let found = text(found);
+            out.extend([format!("${}\r\n", bytes(&found).len()).as_bytes(), bytes(&found), b"\r\n"].concat());
         }
-    }
-}
-
-impl fmt::Display for Resp {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Nil => f.write_str("nil"),
-            Self::Status(text) | Self::Error(text) => f.write_str(text),
-            Self::Number(number) => write!(f, "{number}"),
-            Self::Text(Text(bytes)) => write!(f, "\"{}\"", bytes.escape_ascii()),
-            Self::Array(items) => write!(f, "[{}]", items.iter().map(Self::to_string).collect::<Vec<_>>().join(", ")),
+        Resp::Array(items) => {
+            out.extend(format!("*{}\r\n", items.len()).bytes());
+            items.iter().for_each(|item| encode(item, out, text));
         }
     }
 }

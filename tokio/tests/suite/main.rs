@@ -4,6 +4,7 @@ mod objects;
 mod programs;
 mod races;
 mod redis;
+mod stores;
 
 use std::sync::Once;
 
