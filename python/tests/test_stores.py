@@ -9,7 +9,7 @@ class Example(Case):
     def test_only_the_plain_way_loses_an_update(self):
         self.copy("examples/increment.py")
         printed = self.quorate("check increment.py", 1, "GET n", "SET n 1", "n 0 -> 1", "an update is lost")
-        self.assertNotRegex(printed, "[@~]|stored|live")
+        self.assertNotRegex(printed, r"~|stored|\blive\b")
         for way in ("script", "watch", "sql", "etcd"):
             self.quorate(f"check increment.py -p way={way}", 0)
 

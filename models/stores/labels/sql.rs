@@ -106,7 +106,7 @@ impl Display for Access {
                 write!(f, "INSERT INTO {table} (id{columns}) VALUES ({}{values})", self.id.unwrap_or(Value::Null))?;
             }
             Verb::Insert | Verb::InsertOrNothing | Verb::InsertInSavepoint => {
-                f.write_str(format!("INSERT {target} {assignments}").trim_end())?
+                f.write_str(format!("INSERT {target} {assignments}").trim_end())?;
             }
         }
         if !self.verb.is_insert() {
