@@ -57,7 +57,8 @@ pub(super) fn with_models(
     let catalogue: Vec<&dyn Entry> = entries.chain(session.catalogue.iter().copied()).collect();
     let exit = command(&session.with(&catalogue, &session.interrupted), streams);
     for (model, entry) in &loaded {
-        slow_note(entry.card().name, model.calls(), started.elapsed()).inspect(|note| streams.note(note));
+        slow_note(entry.card().name, model.calls(), model.property_calls(), started.elapsed())
+            .inspect(|note| streams.note(note));
     }
     exit
 }
@@ -75,13 +76,33 @@ fn loader(session: &Session<'_>) -> Result<Loader, Error> {
 }
 
 /// A note for a run that has spent most of its time in the model.
-fn slow_note(name: &str, (calls, waited): (u64, Duration), elapsed: Duration) -> Option<String> {
+fn slow_note(name: &str, (calls, waited): (u64, Duration), of_properties: u64, elapsed: Duration) -> Option<String> {
+    let of_handlers = calls.saturating_sub(of_properties);
+    let advice = match of_properties > of_handlers {
+        true => {
+            "a property is called for each combination of the values that it reads: select one with --property, or let it read fewer"
+        }
+        false => {
+            "a handler is called for each distinct state and event of a node: divide the state among more nodes, or bound a field that --stats text lists"
+        }
+    };
     (calls >= MANY_CALLS && waited > elapsed * 3 / 4).then(|| {
-        format!(
-            "most of the time went into {} calls of {name}: one for each distinct state and event of a node, and for \
-             each combination of the fields that a property reads\n  \
-             divide the state among more nodes, let properties read fewer fields, or write the model in Rust",
-            count(calls)
-        )
+        let [of_handlers, of_properties] = [of_handlers, of_properties].map(count);
+        format!("most of the time went into calls of {name}, {of_handlers} of handlers and {of_properties} of properties\n  {advice}")
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_advice_is_about_the_kind_of_call_that_is_most_frequent() {
+        let note = |of_properties, waited| {
+            slow_note("a.py", (50_000, Duration::from_secs(waited)), of_properties, Duration::from_secs(10))
+        };
+        assert!(note(40_000, 9).unwrap().contains("10,000 of handlers and 40,000 of properties\n  a property"));
+        assert!(note(1_000, 9).unwrap().contains("a handler is called"));
+        assert_eq!(note(40_000, 5), None);
+    }
 }

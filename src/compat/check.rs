@@ -90,7 +90,7 @@ impl Check {
     /// The kind of search that it asks for, if any.
     pub fn method(&self) -> Option<Method> {
         let word = self.tags.iter().find_map(|tag| tag.strip_prefix(SEARCH))?;
-        Method::WORDS.into_iter().find(|(other, _)| *other == word).map(|(_, method)| method)
+        Method::KEYWORDS.iter().copied().find(|(other, _)| *other == word).map(|(_, method)| method)
     }
 
     /// Asks for a kind of search.

@@ -77,6 +77,8 @@ pub(super) struct Launcher {
     /// Whether a limit on time or memory has ended a process while it loaded.
     is_cut: AtomicBool,
     calls: AtomicU64,
+    /// Those of the calls that evaluate a property or an assumption.
+    property_calls: AtomicU64,
     waited_us: AtomicU64,
 }
 
@@ -99,7 +101,7 @@ impl Launcher {
         // The child has another working directory.
         let python = python.map(|path| if path.components().count() > 1 { absolute(&path) } else { Ok(path) });
         let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let (interpreter, is_cut, calls, waited_us) = Default::default();
+        let (interpreter, is_cut, calls, property_calls, waited_us) = Default::default();
         Ok(Self {
             file: absolute(file)?,
             name,
@@ -108,6 +110,7 @@ impl Launcher {
             limits,
             is_cut,
             calls,
+            property_calls,
             waited_us,
         })
     }
@@ -150,9 +153,14 @@ impl Launcher {
         self.is_cut.load(Ordering::Relaxed)
     }
 
-    pub(super) fn count_call(&self, waited: Duration) {
+    pub(super) fn count_call(&self, is_of_property: bool, waited: Duration) {
+        self.property_calls.fetch_add(is_of_property.into(), Ordering::Relaxed);
         self.calls.fetch_add(1, Ordering::Relaxed);
         self.waited_us.fetch_add(waited.as_micros() as u64, Ordering::Relaxed);
+    }
+
+    pub(super) fn property_calls(&self) -> u64 {
+        self.property_calls.load(Ordering::Relaxed)
     }
 
     pub(super) fn calls(&self) -> (u64, Duration) {

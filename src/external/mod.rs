@@ -112,4 +112,10 @@ impl Model {
     pub fn calls(&self) -> (u64, Duration) {
         self.0.launcher().calls()
     }
+
+    /// How many of these calls have evaluated a property or an assumption.
+    #[doc(hidden)]
+    pub fn property_calls(&self) -> u64 {
+        self.0.launcher().property_calls()
+    }
 }

@@ -109,6 +109,7 @@ impl Pool {
 
     /// Makes a call, and makes it again to see that the answer is the same.
     pub(super) fn call(&self, request: &Term) -> Result<Term, CallError> {
+        let is_of_property = request.get("op") == Some(&"judge".into());
         let (request, started) = (request.to_json() + "\n", Instant::now());
         let answer = self.ask(&request)?;
         if let Some(again) = (!self.repeats).then(|| self.ask(&request)).transpose()?.filter(|again| *again != answer) {
@@ -116,7 +117,7 @@ impl Pool {
             let name = self.launcher.name();
             return Err(CallError::Model(format!("{name} gave two results for one call: {one} and {other}")));
         }
-        self.launcher.count_call(started.elapsed());
+        self.launcher.count_call(is_of_property, started.elapsed());
         CallError::of(&answer).map_or(Ok(answer), Err)
     }
 

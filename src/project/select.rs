@@ -157,7 +157,7 @@ impl Selection {
             apply(&profile, self.max_depth, check);
             check.lock.take_if(|_| self.purpose == Purpose::Locks);
             match self.method {
-                Some(method @ (Method::Reduced | Method::Walks)) => {
+                Some(method @ (Method::Reduced | Method::Commuting | Method::Walks)) => {
                     check.loosen();
                     check.method = Some(method);
                 }

@@ -10,8 +10,10 @@ pub(super) fn origin(outcome: &CheckOutcome, property_ix: usize) -> &'static str
     match (outcome.verdict(property_ix), outcome.decisions.deciding(property_ix).method) {
         (Verdict::Undecided(_), _) => "",
         (Verdict::Holds | Verdict::Unreachable, Method::Reduced) => ", by the reduced search",
+        (Verdict::Holds | Verdict::Unreachable, Method::Commuting) => ", by the commuting search",
         (Verdict::Holds | Verdict::Unreachable, _) => "",
         (_, Method::Reduced) => ", found by the reduced search; a shorter run may exist",
+        (_, Method::Commuting) => ", found by the commuting search; a shorter run may exist",
         (_, Method::Walks) => ", found by a walk; a shorter run may exist",
         _ if is_shortest || outcome.decisions.first().unsound.is_some() => "",
         _ => "; a shorter run may exist",
@@ -22,6 +24,7 @@ pub(super) fn origin(outcome: &CheckOutcome, property_ix: usize) -> &'static str
 pub(super) fn undecided(outcome: &CheckOutcome, reason: StopReason) -> String {
     match (reason, outcome.decisions.first().method) {
         (StopReason::Reduced, Method::Reduced) => "the reduced search cannot decide it".to_owned(),
+        (StopReason::Reduced, Method::Commuting) => "the commuting search cannot decide it".to_owned(),
         (StopReason::States | StopReason::Time, Method::Walks) => {
             "no walk found anything, which proves nothing".to_owned()
         }
@@ -36,7 +39,8 @@ fn is_any_violated(outcome: &CheckOutcome) -> bool {
 /// How the first search ended.
 pub(super) fn extent(outcome: &CheckOutcome) -> String {
     match (outcome.decisions.first().ended, outcome.decisions.first().method) {
-        (Ended::Complete, Method::Reduced) => "the search is complete".to_owned(),
+        (Ended::Complete, Method::Reduced | Method::Commuting) => "the search is complete".to_owned(),
+        (Ended::Cut(StopReason::Reduced), Method::Reduced | Method::Commuting) => "the search gave up".to_owned(),
         (Ended::Complete, _) => "every reachable state was seen".to_owned(),
         (Ended::Stopped, _) if !is_any_violated(outcome) => "stopped when every property was decided".to_owned(),
         (Ended::Stopped, _) => StopReason::Stopped.to_string(),
@@ -53,7 +57,8 @@ pub(super) fn numbers(outcome: &CheckOutcome) -> String {
     let counts = counts(first).unwrap_or_else(|| {
         format!("{}, {} generated, depth {depth}", counted(*distinct, "distinct state"), count(*generated))
     });
-    let others = outcome.decisions.searches()[1..].iter().filter_map(self::counts);
+    let others =
+        outcome.decisions.searches()[1..].iter().filter(|it| it.method != first.method).filter_map(self::counts);
     let others: String = others.map(|counts| format!("  {counts}\n")).collect();
     format!("  {counts}, {}, {}; {ended}\n{others}", elapsed(*elapsed_us), bytes(*peak_bytes))
 }
@@ -64,6 +69,9 @@ fn counts(search: &SearchRun) -> Option<String> {
     match search.method {
         Method::Reduced => {
             Some(format!("reduced search: {}, {} generated", counted(distinct, "maximal state"), count(generated)))
+        }
+        Method::Commuting => {
+            Some(format!("commuting search: {}, {}", counted(distinct, "state"), counted(generated, "step")))
         }
         Method::Walks => Some(format!("walks: {}", counted(generated, "step"))),
         _ => None,

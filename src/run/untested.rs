@@ -123,14 +123,14 @@ impl Repetition<'_> {
         deviant.iter().all(|call| correct.contains(call) || !inputs.contains(&call.0))
     }
 
-    /// If the reduced search has proved something without a violation: whether the deviations act. Most do so early,
+    /// If another search has proved something without a violation: whether the deviations act. Most do so early,
     /// which a short full search shows. Otherwise the reduced search is compared with that of the correct protocol. A
     /// difference there is no proof, because it also calls handlers as no real run does.
     fn of_proved_deviations(&self, check: &CheckRequest, outcome: &CheckOutcome) -> Option<Warning> {
         let deviations = Some(check.instance.deviations.clone()).filter(|names| !names.is_empty())?;
         let verdicts = || (0..outcome.properties.len()).map(|ix| (ix, outcome.verdict(ix)));
         let is_proved = |(ix, verdict): &(usize, Verdict)| {
-            *verdict == Verdict::Holds && outcome.decisions.deciding(*ix).method == Method::Reduced
+            *verdict == Verdict::Holds && outcome.decisions.deciding(*ix).method != Method::Full
         };
         if !verdicts().any(|it| is_proved(&it)) || verdicts().any(|(_, verdict)| verdict == Verdict::Violated) {
             return None;
@@ -144,8 +144,13 @@ impl Repetition<'_> {
             let searches = Searches::new(self.entry, instance).by(Method::Reduced).with(check.reductions).compared();
             searches.decide(&*system, &settings, self.progress).ok()?.fingerprint()
         };
+        // The reduced search may not end where only the commuting search has.
+        let is_reduced =
+            verdicts().filter(is_proved).any(|(ix, _)| outcome.decisions.deciding(ix).method == Method::Reduced);
         self.calls_agree(check, &correct, Limits { states: Some(COMPARED_STATES / 8), ..self.limits }).then(|| {
-            match fingerprint(&check.instance).is_some_and(|deviant| fingerprint(&correct) == Some(deviant)) {
+            match is_reduced
+                && fingerprint(&check.instance).is_some_and(|deviant| fingerprint(&correct) == Some(deviant))
+            {
                 true => Warning::NeverActed { deviations },
                 false => Warning::MayNotAct { deviations },
             }

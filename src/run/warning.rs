@@ -46,9 +46,9 @@ pub enum Warning {
         /// The declaration.
         assumption: String,
     },
-    /// What the reduced search has proved rests on [`reads_fact`](crate::model::Protocol::reads_fact).
+    /// What the reduced or the commuting search has proved rests on [`reads_fact`](crate::model::Protocol::reads_fact).
     NamedFacts,
-    /// Only the reduced search has finished, and the deviations were not seen to act in a real run.
+    /// Only the reduced or the commuting search has finished, and the deviations were not seen to act in a real run.
     MayNotAct {
         /// Their names.
         deviations: Vec<String>,
@@ -117,7 +117,7 @@ impl fmt::Display for Warning {
                 write!(f, "assumption {assumption} removed nothing: the run without it is the same")
             }
             Self::Retransmission { property, assumption } => write!(f, "{property} holds assuming that {assumption}"),
-            Self::NamedFacts => f.write_str("the reduced search recorded only the facts that `reads_fact` names"),
+            Self::NamedFacts => f.write_str("the search recorded only the facts that `reads_fact` names"),
             Self::Oversight(oversight) => oversight.fmt(f),
             Self::MayNotAct { deviations } => {
                 write!(
@@ -152,7 +152,7 @@ pub(super) fn warnings_of(
             !may_be_the_claim(*reason, card.kind) || no_deviation_breaks(check, &card.name, entry, progress)
         };
         let vacuity =
-            if decisions.deciding(ix).method == Method::Reduced { searched.vacuity(ix) } else { system.vacuity(ix) };
+            if decisions.deciding(ix).method == Method::Full { system.vacuity(ix) } else { searched.vacuity(ix) };
         if let Some(reason) = vacuity.filter(is_certain) {
             warnings.push(Warning::NotTested { property: card.name.clone(), reason });
         } else if let (Some(about), ShowsIn::Deadlock | ShowsIn::Graph) = (retransmission, card.kind.shows_in()) {

@@ -179,7 +179,8 @@ impl<'c> SpecContext<'_, 'c> {
         environment.assume.splice(..0, assumptions);
         let fairness = section.get("fairness").map(|node| fairness::read(reader, node)).unwrap_or_default();
         let reductions = section.get("reduce").map(|node| reductions(reader, node)).unwrap_or_default();
-        let search = section.get("search").and_then(|node| Some((node, reader.word(node, "search", &Method::WORDS)?)));
+        let search =
+            section.get("search").and_then(|node| Some((node, reader.word(node, "search", Method::KEYWORDS)?)));
         let expect = expect::read(reader, section.get("expect"), names, search.map(|(_, method)| method));
         let shapes = expect::shapes(reader, section.get("expect"), names);
         let protocol = names?.entry.card().name.to_owned();
@@ -208,7 +209,7 @@ impl<'c> SpecContext<'_, 'c> {
         if let Some((node, method)) = search {
             let mut loose = check.clone();
             loose.loosen();
-            if matches!(method, Method::Reduced | Method::Walks) && loose != check {
+            if !matches!(method, Method::Auto | Method::Full) && loose != check {
                 let mistake = format!("the search `{}` has no exact counts and no shortest runs", method.word());
                 reader.wrong(&node.span, mistake, "remove `lock`, `at_most_steps` and `shape`, or use `full`");
             }

@@ -2,17 +2,19 @@
 
 use std::hash::BuildHasher;
 use std::sync::atomic::{AtomicI32, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Instant;
 
 use rustc_hash::FxBuildHasher;
 
 use crate::cluster::{Entry, Instance};
+use crate::commuting;
 use crate::engine::{
     Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason, StopWhen,
 };
-use crate::model::Reductions;
-use crate::system::{Explain, Omissions, Oversight, PropertyCard, PropertySet, Successors, Vacuity};
+use crate::model::{Environment, NoOpDelivery, Reductions};
+use crate::reduced::Proof;
+use crate::system::{Explain, FairnessOverride, Omissions, Oversight, PropertyCard, PropertySet, Successors, Vacuity};
 use crate::trace::{Bounds, minimise_within};
 
 /// How many candidates are tried to shorten a violation, and a witness.
@@ -38,10 +40,12 @@ pub(super) struct Task<'a> {
     started: Instant,
     /// The system without reductions, to which the paths of findings belong.
     shown: OnceLock<Arc<dyn Explain>>,
-    coverage: OnceLock<Coverage>,
+    /// The instance in which ignored messages are consumed, and its system. They are those of the commuting search.
+    consuming: (Instance, OnceLock<Arc<dyn Explain>>),
+    coverage: Mutex<Coverage>,
 }
 
-/// What a finished reduced search has and has not met.
+/// What the proofs of the reduced and the commuting search have and have not covered.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Coverage {
     /// The cleared properties that had nothing to judge.
@@ -57,6 +61,7 @@ pub(super) struct Coverage {
 /// A system with some of the properties of a check. Its tables are its own, and go when it goes.
 pub(super) struct Part {
     system: Box<dyn Explain>,
+    method: Method,
     /// By its property: the index in the check.
     indices: Vec<usize>,
 }
@@ -72,6 +77,7 @@ impl<'a> Task<'a> {
         settings: &'a Settings,
         progress: &'a dyn Progress,
     ) -> Self {
+        let environment = Environment { no_op: NoOpDelivery::Consume, ..subject.instance.environment.clone() };
         Self {
             subject,
             system,
@@ -79,7 +85,8 @@ impl<'a> Task<'a> {
             progress,
             started: Instant::now(),
             shown: OnceLock::new(),
-            coverage: OnceLock::new(),
+            consuming: (Instance { environment, ..subject.instance.clone() }, OnceLock::new()),
+            coverage: Mutex::default(),
         }
     }
 
@@ -103,40 +110,55 @@ impl<'a> Task<'a> {
         PropertySet::of(self.cards().len(), |_| true)
     }
 
-    /// The properties that can be evaluated on the steps of nodes.
-    ///
-    /// # Errors
-    /// Says why the system has no such steps.
-    pub(super) fn of_nodes(&self) -> Result<PropertySet, String> {
-        let nodes = self.system.nodes()?;
-        Ok(self.all().filter(|ix| nodes.decides(ix)))
+    /// See [`decidable`].
+    pub(super) fn decidable(&self, method: Method) -> Result<PropertySet, String> {
+        decidable(self.system, method, self.settings.fairness)
     }
 
-    /// A new system with these properties, and with the symmetry of the check if `is_symmetric`.
-    pub(super) fn part(&self, properties: PropertySet, is_symmetric: bool) -> Part {
-        let Subject { entry, instance, reductions, .. } = self.subject;
+    /// Those of the `open` properties that the commuting search takes next.
+    pub(super) fn next_group(&self, open: PropertySet) -> PropertySet {
+        let nodes = self.system.nodes().expect("the search applies");
+        commuting::next_group(self.system, &*nodes.events(open).expect("the search applies"), open)
+    }
+
+    /// The instance that a search explores, and its system without reductions.
+    fn instance_of(&self, method: Method) -> (&Instance, &OnceLock<Arc<dyn Explain>>) {
+        match method {
+            Method::Commuting => (&self.consuming.0, &self.consuming.1),
+            _ => (self.subject.instance, &self.shown),
+        }
+    }
+
+    /// A new system with these properties for a search. Only the reduced search takes the symmetry of the check.
+    pub(super) fn part(&self, properties: PropertySet, method: Method) -> Part {
+        let Subject { entry, reductions, .. } = self.subject;
         let names: Vec<String> = properties.iter().map(|ix| self.cards()[ix].name.clone()).collect();
-        let reductions = Reductions { symmetry: is_symmetric && reductions.symmetry, stale_messages: false };
-        let system = entry.build_for(&names, instance, reductions).expect("the instance was built before");
+        let reductions =
+            Reductions { symmetry: method == Method::Reduced && reductions.symmetry, stale_messages: false };
+        let system =
+            entry.build_for(&names, self.instance_of(method).0, reductions).expect("the instance was built before");
         let index =
             |card: &PropertyCard| self.cards().iter().position(|other| other.name == card.name).unwrap_or(usize::MAX);
-        Part { indices: system.properties().iter().map(index).collect(), system }
+        Part { indices: system.properties().iter().map(index).collect(), system, method }
     }
 
-    fn shown(&self) -> &Arc<dyn Explain> {
-        let Subject { entry, instance, .. } = self.subject;
-        self.shown.get_or_init(|| {
+    fn shown(&self, method: Method) -> &Arc<dyn Explain> {
+        let (entry, (instance, shown)) = (self.subject.entry, self.instance_of(method));
+        shown.get_or_init(|| {
             let whole = entry.build(instance).expect("the instance was built before");
+            let names: Vec<String> = self.cards().iter().map(|card| card.name.clone()).collect();
             match whole.properties() == self.cards() {
                 true => whole.into(),
-                false => self.part(self.all(), false).system.into(),
+                false => {
+                    entry.build_for(&names, instance, Reductions::NONE).expect("the instance was built before").into()
+                }
             }
         })
     }
 
     /// Takes a path of a part in the shown system, and adds it to `found` if it is a run there, also of live nodes.
     pub(super) fn confirm(&self, part: &Part, property_ix: usize, path: &Path, found: &mut Found) -> bool {
-        let (shown, mut successors) = (&**self.shown(), Successors::default());
+        let (shown, mut successors) = (&**self.shown(part.method), Successors::default());
         let start = part.system.initial().iter().position(|state| *state == path.states[0]);
         let mut taken = Path {
             states: vec![shown.initial().swap_remove(start.unwrap_or(0))],
@@ -160,22 +182,31 @@ impl<'a> Task<'a> {
         is_real
     }
 
-    /// Notes what the reduced search has met in `part`, where it has cleared these properties.
-    pub(super) fn note_coverage(&self, part: &Part, cleared: PropertySet, has_skipped_facts: bool) {
-        let vacuities = cleared.iter().filter_map(|ix| Some((part.indices[ix], part.system.vacuity(ix)?))).collect();
+    /// What a proof has covered in its part.
+    pub(super) fn coverage_of(&self, part: &Part, proof: &Proof) -> Coverage {
+        let vacuities =
+            proof.cleared.iter().filter_map(|ix| Some((part.indices[ix], part.system.vacuity(ix)?))).collect();
         let hash = |sum: u64, call: &(u64, u64)| sum.wrapping_add(FxBuildHasher.hash_one(call));
         let fingerprint = self.subject.is_compared.then(|| part.system.hashed_calls().iter().fold(0, hash));
-        self.coverage.get_or_init(|| Coverage {
+        Coverage {
             vacuities,
-            has_skipped_facts,
+            has_skipped_facts: proof.has_skipped_facts,
             unused: part.system.unused(),
             omissions: Some(part.system.omissions(true)),
             fingerprint,
-        });
+        }
+    }
+
+    /// Notes the coverage of a search whose proofs of these properties are the verdicts.
+    pub(super) fn note_coverage(&self, mut coverage: Coverage, cleared: PropertySet) {
+        coverage.vacuities.retain(|(ix, _)| cleared.contains(*ix));
+        if !cleared.is_empty() {
+            self.coverage.lock().unwrap_or_else(PoisonError::into_inner).add(coverage);
+        }
     }
 
     pub(super) fn into_coverage(self) -> Coverage {
-        self.coverage.into_inner().unwrap_or_default()
+        self.coverage.into_inner().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Whether the check may stop with these findings.
@@ -210,22 +241,48 @@ impl<'a> Task<'a> {
         found: &Found,
     ) -> Decisions {
         self.progress.phase(Phase::Explaining);
-        let mut findings = vec![None; self.cards().len()];
+        let (mut findings, shown) = (vec![None; self.cards().len()], self.shown(method));
         for (ix, path) in found.0.iter().filter(|(ix, _)| decided.contains(*ix)) {
             let kind = self.cards()[*ix].kind;
             let tries = AtomicI32::new(if kind.is_witness() { WITNESS_TRIES } else { VIOLATION_TRIES });
             let should_continue = || tries.fetch_sub(1, Ordering::Relaxed) > 0 && self.check().is_ok();
             let bounds = Bounds::new(&should_continue, self.settings.limits.memory_bytes);
-            let short = minimise_within(&**self.shown(), path, self.subject.instance, *ix, &bounds);
-            let path =
-                if self.shown().confirm_path(&short.states, &short.steps).is_ok() { short } else { path.clone() };
+            let short = minimise_within(&**shown, path, self.instance_of(method).0, *ix, &bounds);
+            let path = if shown.confirm_path(&short.states, &short.steps).is_ok() { short } else { path.clone() };
             findings[*ix] = Some(Finding {
                 depth: path.steps.len() as u32,
                 path: self.settings.paths.include(kind).then_some(path),
             });
         }
         let search = SearchRun::new(method, ended, decided, Statistics { elapsed_us: self.elapsed_us(), ..statistics });
-        Decisions::new(SearchRun { system: Some(Arc::clone(self.shown())), ..search }, findings)
+        Decisions::new(SearchRun { system: Some(Arc::clone(shown)), ..search }, findings)
+    }
+}
+
+/// The properties that the reduced or the commuting search can decide. Bursts evaluate those of the reduced search.
+///
+/// # Errors
+/// Says why the search does not apply.
+pub(super) fn decidable(
+    system: &dyn Explain,
+    method: Method,
+    fairness: FairnessOverride,
+) -> Result<PropertySet, String> {
+    let nodes = system.nodes()?;
+    Ok(match method {
+        Method::Commuting => commuting::decides(system, &*nodes.events(PropertySet::EMPTY)?, fairness),
+        _ => PropertySet::of(system.properties().len(), |ix| nodes.decides(ix)),
+    })
+}
+
+impl Coverage {
+    pub(super) fn add(&mut self, other: Self) {
+        self.vacuities.extend(other.vacuities);
+        let unused: Vec<_> = other.unused.into_iter().filter(|it| !self.unused.contains(it)).collect();
+        self.unused.extend(unused);
+        self.omissions = self.omissions.take().or(other.omissions);
+        self.has_skipped_facts |= other.has_skipped_facts;
+        self.fingerprint = self.fingerprint.or(other.fingerprint);
     }
 }
 

@@ -18,11 +18,11 @@ use crate::system::PropertySet;
 const BURSTS_PER_BATCH: u64 = 1 << 8;
 const MIXED_PER_BATCH: u64 = 1 << 5;
 const MIXED_STEPS_MAX: u32 = 200;
-/// Work is counted in steps of the full search: for a step of a mixed walk, for one of a burst, and for running the
-/// handlers of a new node state.
+/// Work is counted in steps of the full search: for a step of a mixed walk, and for one of a burst.
 const MIXED_STEP_WORK: u64 = 200;
 const BURST_STEP_WORK: u64 = 3;
-const VALUE_WORK: u64 = 200;
+/// A new node state costs about this many calls of the model.
+const VALUE_CALLS: u64 = 4;
 /// Where bursts apply, mixed walks get one part in so many of the work.
 const MIXED_DIVISOR: u64 = 6;
 /// Walks fill tables without end, so they start again with empty ones at this size, or at an eighth of the memory.
@@ -59,7 +59,8 @@ struct Series {
 
 impl<'a> Walking<'a> {
     pub(super) fn new(task: &'a Task<'a>) -> Self {
-        let (bursts, mixed, of_nodes) = (Series::default(), Series::default(), task.of_nodes().unwrap_or_default());
+        let (bursts, mixed, of_nodes) =
+            (Series::default(), Series::default(), task.decidable(Method::Reduced).unwrap_or_default());
         Self {
             task,
             of_nodes,
@@ -146,8 +147,10 @@ impl<'a> Walking<'a> {
             for (_, _, ix, path) in paths {
                 let _ = part.own(self.found()).contains(*ix) || self.task.confirm(part, *ix, path, &mut self.found);
             }
-            self.bursts
-                .spend(BURSTS_PER_BATCH, steps * BURST_STEP_WORK + (nodes.value_count() - value_count) * VALUE_WORK);
+            self.bursts.spend(
+                BURSTS_PER_BATCH,
+                steps * BURST_STEP_WORK + (nodes.value_count() - value_count) * VALUE_CALLS * nodes.call_work(),
+            );
             self.count(BURSTS_PER_BATCH, steps);
             if !self.has_room(nodes.value_count(), bytes) {
                 return false;
@@ -198,7 +201,7 @@ impl Series {
     fn part_for(&mut self, task: &Task<'_>, open: PropertySet) -> Part {
         self.part.take().filter(|(_, built_for)| *built_for == open).map(|(part, _)| part).unwrap_or_else(|| {
             self.caches.clear();
-            task.part(open, false)
+            task.part(open, Method::Walks)
         })
     }
 

@@ -236,6 +236,10 @@ pub(crate) trait Behaviour: Send + Sync {
     fn unused(&self, _is_timed: bool) -> Vec<Oversight> {
         Vec::new()
     }
+    /// Whether the code is described at run time. Its calls are then slow, and any members can be renamed.
+    fn is_dynamic(&self) -> bool {
+        false
+    }
 }
 
 impl dyn Behaviour + '_ {

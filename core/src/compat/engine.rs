@@ -11,6 +11,15 @@ use crate::engine::{
 };
 use crate::system::{Explain, PropertyKind, PropertySet};
 
+/// Marks the statistics of a commuting search, which has no levels and measures no time for its graph.
+const COMMUTING_GRAPH_US: u64 = 1;
+
+impl Method {
+    /// The first four methods with their keywords. The length is part of the type, so later methods are missing.
+    pub const WORDS: [(&'static str, Self); 4] =
+        [("auto", Self::Auto), ("full", Self::Full), ("reduced", Self::Reduced), ("walks", Self::Walks)];
+}
+
 /// Visits every reachable state of `system`, breadth first.
 ///
 /// The verdicts are about the model. Its author must check, with witnesses, that it matches the real protocol.
@@ -92,6 +101,9 @@ impl Exploration {
     /// The kind of this search.
     pub fn method(&self) -> Method {
         match self.statistics {
+            _ if self.statistics.widths.is_empty() && self.statistics.graph_us == COMMUTING_GRAPH_US => {
+                Method::Commuting
+            }
             // Only the full search has levels, and walks store no states.
             Statistics { distinct: 1.., depth: 0, .. } if self.statistics.widths.is_empty() => Method::Reduced,
             Statistics { generated: 1.., depth: 0, .. } if self.statistics.widths.is_empty() => Method::Walks,
@@ -157,6 +169,9 @@ impl From<&Decisions> for Exploration {
         let all = PropertySet::of(decisions.findings().len(), |_| true);
         let link = |search: &SearchRun, future: Option<FutureSearch>| {
             let mut statistics = search.statistics.clone();
+            if search.method == Method::Commuting {
+                statistics.graph_us = COMMUTING_GRAPH_US;
+            }
             // `method` needs a count.
             statistics.distinct = statistics.distinct.max((search.method == Method::Reduced).into());
             statistics.generated = statistics.generated.max((search.method == Method::Walks).into());

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Method {
-    /// The full search, and in a large model the other two beside it.
+    /// The full search, and in a large model the others beside it.
     #[default]
     Auto,
     /// Every reachable state, breadth first.
@@ -16,15 +16,23 @@ pub enum Method {
     Reduced,
     /// Random walks. They find violations, and prove nothing.
     Walks,
+    /// One order of the steps that commute, without dead messages. It also decides deadlocks and weakly fair liveness.
+    Commuting,
 }
 
 impl Method {
     /// Every method with its keyword.
-    pub const WORDS: [(&'static str, Self); 4] =
-        [("auto", Self::Auto), ("full", Self::Full), ("reduced", Self::Reduced), ("walks", Self::Walks)];
+    #[doc(hidden)]
+    pub const KEYWORDS: &[(&str, Self)] = &[
+        ("auto", Self::Auto),
+        ("full", Self::Full),
+        ("reduced", Self::Reduced),
+        ("walks", Self::Walks),
+        ("commuting", Self::Commuting),
+    ];
 
     /// The keyword used in specs and reports.
     pub const fn word(self) -> &'static str {
-        Self::WORDS[self as usize].0
+        Self::KEYWORDS[self as usize].0
     }
 }

@@ -50,6 +50,8 @@ pub enum Phase {
     MissedMessages,
     /// Computing counterexamples and their causes.
     Explaining,
+    /// The [commuting search](super::Method::Commuting). Its statistics count the states of its current round.
+    Commuting,
 }
 
 impl Phase {
@@ -59,6 +61,7 @@ impl Phase {
             Self::Search => "searching",
             Self::Reduced => "reduced search",
             Self::Walks => "walking",
+            Self::Commuting => "commuting search",
             Self::Confirming => "confirming reductions",
             Self::Twins => "comparing twins",
             Self::Deadlocks => "checking deadlocks",

@@ -78,6 +78,11 @@ impl Walker {
         }
     }
 
+    /// The steps of the last walk, and its last state.
+    pub(super) fn last_walk(&self) -> (&[Event], &[Word]) {
+        (&self.events, &self.state)
+    }
+
     fn restart(&mut self, tables: &mut Tables<'_>) {
         self.state.copy_from_slice(&self.start.0);
         self.inboxes.iter_mut().for_each(Vec::clear);

@@ -19,6 +19,7 @@
 //! |---|---|
 //! | `tables` | the steps of each slot, and the messages |
 //! | `bursts` | random walks on these tables |
+//! | `growth` | handlers that count duplicates, with which the search would never end |
 //! | `classes` | the graph of each node, and the classes of messages that follow from it |
 //! | `words` | slots with inboxes, and their steps |
 //! | `antichain` | the maximal states, and the order in which they are expanded |
@@ -29,6 +30,7 @@
 mod antichain;
 mod bursts;
 mod classes;
+mod growth;
 mod round;
 mod rounds;
 mod run;
@@ -37,4 +39,4 @@ mod words;
 
 pub(crate) use bursts::Bursts;
 pub(crate) use rounds::{Proof, Supervisor, prove};
-pub(crate) use tables::Cache;
+pub(crate) use tables::{Cache, Numbered, grown};

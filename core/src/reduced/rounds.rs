@@ -2,6 +2,7 @@
 
 use super::bursts::Walker;
 use super::classes::Classes;
+use super::growth::Growth;
 use super::round::{Open, Round, Sighting};
 use super::run::{events, replay};
 use super::tables::{Cache, Tables};
@@ -14,11 +15,11 @@ const PATIENCE_WALKS: u64 = 100;
 const WALKS_MAX: u64 = 2_000;
 /// The steps of such a walk, for each node.
 const WALK_STEPS: usize = 50;
+/// The walks before these. The first has one step for each node, and each has one more.
+const SHORT_WALKS: usize = 16;
 /// A property is given up after so many of its findings were no real runs.
 const REPLAYS_MAX: u32 = 64;
-/// Work is counted in steps of the full search. Running a handler takes as long as this many.
-const CALL_WORK: u64 = 60;
-/// The work between two reports.
+/// The work between two reports, in steps of the full search.
 const REPORT_WORK: u64 = 1 << 16;
 
 /// Gives the search its share of time, and takes its findings.
@@ -33,15 +34,19 @@ pub(crate) trait Supervisor {
     fn found(&mut self, property_ix: usize, path: Path) -> bool;
 }
 
-/// The result of a reduced search.
+/// The result of a reduced or a commuting search.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Proof {
     /// The properties that have no finding in any run.
     pub(crate) cleared: PropertySet,
-    /// The properties whose findings need a network that duplicates or reorders more than the real one.
+    /// The properties with findings that the real system has not confirmed.
     pub(crate) unreal: PropertySet,
     /// Why it did not finish, if it did not.
     pub(crate) cut: Option<StopReason>,
+    /// What in the protocol has ended it, if something has.
+    pub(crate) obstacle: Option<String>,
+    /// Whether it rests on [`reads_fact`](crate::model::Protocol::reads_fact).
+    pub(crate) has_skipped_facts: bool,
     /// The counts of the last round.
     pub(crate) statistics: Statistics,
 }
@@ -59,7 +64,7 @@ pub(crate) fn prove(
     // The initial state.
     prover.proof.statistics.distinct = 1;
     match prover.run(nodes) {
-        Ok(()) => Proof { cleared: prover.open, ..prover.proof },
+        Ok(()) => Proof { cleared: prover.open, has_skipped_facts: nodes.has_skipped_facts(), ..prover.proof },
         Err(reason) => Proof { cut: Some(reason), ..prover.proof },
     }
 }
@@ -101,7 +106,13 @@ impl<'p> Prover<'p> {
     /// Learns most of the graphs from walks.
     fn learn(&mut self, tables: &mut Tables<'_>, classes: &mut Classes) -> Result<(), StopReason> {
         let (nodes, mut last_news) = (tables.system(), 0);
-        let mut walker = Walker::new(nodes, Delivery::Repeated);
+        let (mut walker, mut growth) = (Walker::new(nodes, Delivery::Repeated), Growth::default());
+        // A node that counts duplicates needs new calls in each step, so short walks look for one first.
+        for walk in 1..=SHORT_WALKS {
+            let kind = (walk * nodes.node_count(), nodes.has_assumptions());
+            walker.walk(tables, &mut WalkRng::of(1, walk as u64), kind, |_, _, _, _| true);
+            self.check_growth(&mut growth, tables, &walker)?;
+        }
         for walk in 0..WALKS_MAX {
             let (edge_count, kind) = (classes.edge_count(), (WALK_STEPS * nodes.node_count(), nodes.has_assumptions()));
             walker.walk(tables, &mut WalkRng::of(0, walk), kind, |node, before, after, _| {
@@ -109,6 +120,7 @@ impl<'p> Prover<'p> {
                 self.work += 3;
                 true
             });
+            self.check_growth(&mut growth, tables, &walker)?;
             self.report(0, tables, 0, || tables.bytes() + classes.bytes())?;
             if classes.edge_count() > edge_count {
                 last_news = walk;
@@ -117,6 +129,12 @@ impl<'p> Prover<'p> {
             }
         }
         Ok(())
+    }
+
+    /// Ends the search if the last walk shows that it would have no end.
+    fn check_growth(&mut self, growth: &mut Growth, tables: &mut Tables<'_>, walk: &Walker) -> Result<(), StopReason> {
+        self.proof.obstacle = growth.endless_change(tables, walk.last_walk());
+        if self.proof.obstacle.is_some() { Err(StopReason::Reduced) } else { Ok(()) }
     }
 
     /// Returns whether the last round has used the right classes.
@@ -155,7 +173,8 @@ impl<'p> Prover<'p> {
             let (work, bytes) = (round.work(), round.bytes());
             self.report(work, round.tables(), queued, || bytes)?;
             if round.is_endless() {
-                return Err(StopReason::States);
+                self.proof.obstacle = Some("answers cause new answers without end".to_owned());
+                return Err(StopReason::Reduced);
             }
             if self.open.is_empty() || !round.expand(open(self.open.without(muted)), &mut sightings) {
                 self.work += work;
@@ -191,7 +210,7 @@ impl<'p> Prover<'p> {
         queued: u64,
         bytes: impl FnOnce() -> usize,
     ) -> Result<(), StopReason> {
-        let work = self.work + work + CALL_WORK * tables.computed_count();
+        let work = self.work + work + tables.system().call_work() * tables.computed_count();
         if work >= self.reported_work + REPORT_WORK {
             let statistics = &mut self.proof.statistics;
             statistics.peak_bytes = statistics.peak_bytes.max((bytes() + self.system.table_bytes()) as u64);

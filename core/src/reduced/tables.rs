@@ -8,7 +8,7 @@ use rustc_hash::FxBuildHasher;
 use crate::system::{NodeStep, NodeSystem, Receipt, Word};
 
 /// Values by the order in which they were first seen.
-pub(super) type Numbered<T> = IndexSet<T, FxBuildHasher>;
+pub(crate) type Numbered<T> = IndexSet<T, FxBuildHasher>;
 
 /// The number of a message that was really sent.
 pub(super) type MessageId = u32;
@@ -209,7 +209,7 @@ impl<'a> Tables<'a> {
 
 /// The element at an index, after the list has grown to have one.
 #[inline]
-pub(super) fn grown<T>(list: &mut Vec<T>, index: usize, new: impl FnMut() -> T) -> &mut T {
+pub(crate) fn grown<T>(list: &mut Vec<T>, index: usize, new: impl FnMut() -> T) -> &mut T {
     if index >= list.len() {
         list.resize_with(index + 1, new);
     }

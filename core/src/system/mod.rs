@@ -43,7 +43,7 @@ pub use label::Label;
 pub use labeller::{Labelled, Labeller};
 pub use linearization::Linearization;
 #[doc(hidden)]
-pub use nodes::{Delivery, NodeStep, NodeSystem, Receipt};
+pub use nodes::{Cause, Delivery, EventSystem, Faults, Handling, NodeLife, NodeStep, NodeSystem, Receipt};
 pub use observable::{ObservableCard, ObservableKind};
 pub use observation::Observation;
 #[doc(hidden)]

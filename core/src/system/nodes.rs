@@ -1,6 +1,6 @@
 //! A system as nodes and the messages between them, for searches that keep the messages themselves.
 
-use super::Word;
+use super::{PropertySet, Word};
 
 /// A node, and a message by its number among those to the node.
 pub type Receipt = (u32, u32);
@@ -65,6 +65,18 @@ pub trait NodeSystem: Sync {
     /// The number of distinct node states and histories so far. It does not depend on threads.
     fn value_count(&self) -> u64;
 
+    /// The work of calling the model's code once, in steps of the full search.
+    fn call_work(&self) -> u64;
+
+    /// A sentence that names the handler of a message, and the fields in which two words of its receiver differ.
+    fn describe_change(&self, receipt: Receipt, words: [Word; 2]) -> String;
+
+    /// The same system with the events of its nodes. It records only the facts that these properties read.
+    ///
+    /// # Errors
+    /// If the environment has anything that [`EventSystem`] does not describe.
+    fn events(&self, readers: PropertySet) -> Result<Box<dyn EventSystem + '_>, String>;
+
     /// Whether a property can be evaluated without the messages in flight, in a state or a step.
     fn decides(&self, property_ix: usize) -> bool;
 
@@ -99,4 +111,120 @@ pub trait NodeSystem: Sync {
 
     /// The image of a message.
     fn image_of_message(&self, receipt: Receipt, permutation: usize) -> Receipt;
+}
+
+/// Why a node takes a step. The numbers mean the same in each of its states.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Cause {
+    /// A message, by its number among those to the node.
+    Message(u32),
+    /// A timer.
+    Timer(u32),
+    /// An option of a choice.
+    Option {
+        /// The choice.
+        key: u32,
+        /// The value.
+        option: u32,
+    },
+    /// A choice as a whole. No step has this cause, but fairness applies to it.
+    Choice {
+        /// The choice.
+        key: u32,
+    },
+    /// A restart.
+    Restart,
+    /// A crash.
+    Crash,
+}
+
+/// What a step does with its cause.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Handling {
+    /// It uses it up. All others are faults.
+    Take,
+    /// A duplicating network delivers a message that has arrived.
+    Again,
+    /// The message arrives and stays in flight.
+    Duplicate,
+    /// The message is lost.
+    Drop,
+    /// The node crashes.
+    Crash,
+}
+
+/// Whether a node runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum NodeLife {
+    /// It does.
+    Up,
+    /// It has crashed.
+    Down,
+    /// A handler has failed, and the node takes no more steps.
+    Failed,
+}
+
+/// All faults of an [`EventSystem`].
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Faults {
+    /// The budget of crashes.
+    pub crashes: u32,
+    /// The budget of lost messages. `None` if it is unlimited.
+    pub losses: Option<u32>,
+    /// The same for duplicates.
+    pub duplicates: Option<u32>,
+    /// By node: whether it may crash.
+    pub crashing: Vec<bool>,
+    /// By node: whether messages to it may be lost.
+    pub lossy: Vec<bool>,
+    /// By node: whether messages to it may be duplicated from the budget.
+    pub duplicating: Vec<bool>,
+}
+
+/// A system that is fully described by the steps of its nodes, the kind of its network, and its [`Faults`].
+///
+/// A step depends only on its node and its cause. Messages to a node that is down wait for its restart.
+pub trait EventSystem: NodeSystem {
+    /// The faults.
+    fn faults(&self) -> Faults;
+
+    /// The steps that need no message, each with its cause.
+    ///
+    /// # Errors
+    /// If one has another cause than a timer, a choice, a restart or a plain crash.
+    fn own_steps(&self, node: usize, word: Word) -> Result<Vec<(Cause, NodeStep)>, String>;
+
+    /// Whether a node runs.
+    fn life(&self, node: usize, word: Word) -> NodeLife;
+
+    /// Whether two words of a node differ at most in timers and choices.
+    fn is_idle_between(&self, node: usize, one: Word, other: Word) -> bool;
+
+    /// What the condition of a property and its trigger read of a node. 0 for one that reads no nodes.
+    fn readings(&self, property_ix: usize, node: usize, word: Word) -> [u32; 2];
+
+    /// Whether a property or its trigger reads the history.
+    fn reads_history(&self, property_ix: usize) -> bool;
+
+    /// Whether it reads anything but nodes and the history.
+    fn reads_world(&self, property_ix: usize) -> bool;
+
+    /// A word of the real system with an empty inbox.
+    fn without_messages(&self, node: usize, word: Word) -> Word;
+
+    /// For each real successor of a state: its node, its cause, and what it does with that.
+    fn real_events(&self, state: &[Word]) -> Vec<Option<(usize, Cause, Handling)>>;
+
+    /// Pairs of neighbours in a role whose values can be renamed. They need not be interchangeable.
+    fn exchanges(&self) -> Vec<[usize; 2]>;
+
+    /// A word of a node after two members have changed places.
+    fn exchanged_word(&self, node: usize, word: Word, pair: [usize; 2]) -> Word;
+
+    /// The same for the cause of a step.
+    fn exchanged_cause(&self, node: usize, cause: Cause, pair: [usize; 2]) -> Cause;
 }

@@ -21,7 +21,7 @@ fn a_large_model_is_proved_by_the_reduced_search_without_options() {
         "holds, by the reduced search",
         "stopped when every property was decided",
         "maximal states",
-        "note: the reduced search recorded only the facts",
+        "note: the search recorded only the facts",
     ];
     assert_check("raft --crashes 2 --property election-safety", 0, &parts);
 }
@@ -74,9 +74,9 @@ fn limits_end_the_reduced_search_and_walks() {
 
 /// Its nodes queue every duplicate, so a network that keeps all messages gives them no end of states.
 #[test]
-fn limits_end_the_reduced_search_of_a_protocol_that_counts_duplicates() {
-    assert_check("clock-sync --search reduced --time 300ms --memory 300M", 3, &["was reached"]);
-    assert_check("fair-lock --search reduced --max-states 2000", 3, &["was reached"]);
+fn the_reduced_search_of_a_protocol_that_counts_duplicates_ends_undecided() {
+    assert_check("clock-sync --search reduced --time 300ms --memory 300M", 3, &["undecided"]);
+    assert_check("fair-lock --search reduced --max-states 2000", 3, &["undecided"]);
 }
 
 #[test]

@@ -144,12 +144,14 @@ impl UndecidedArg {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum MethodArg {
-    /// The full search; after a million states, the other two beside it
+    /// The full search; after a million states, the others beside it
     Auto,
     /// Every reachable state: all kinds of property, exact counts, shortest counterexamples
     Full,
     /// Far fewer states, for safety properties
     Reduced,
+    /// One order of the steps that commute: far fewer states, also for deadlocks and liveness
+    Commuting,
     /// Random walks, which find deep bugs and prove nothing
     Walks,
 }
@@ -160,6 +162,7 @@ impl From<MethodArg> for Method {
             MethodArg::Auto => Self::Auto,
             MethodArg::Full => Self::Full,
             MethodArg::Reduced => Self::Reduced,
+            MethodArg::Commuting => Self::Commuting,
             MethodArg::Walks => Self::Walks,
         }
     }

@@ -72,11 +72,12 @@ fn line(board: &Board<'_>, width: usize) -> Option<String> {
                 format!("{distinct} distinct, {}/s, {}, {memory}{disk}", count(sum(rate)), position(first))
             }
             Phase::MissedMessages => format!("{phase}: {distinct} distinct, {}, {memory}", position(first)),
-            // Both may run at once, and only the reduced search has states.
-            Phase::Reduced | Phase::Walks => match first.statistics.distinct {
+            // They may run at once, and only walks have no states.
+            Phase::Reduced | Phase::Commuting | Phase::Walks => match first.statistics.distinct {
                 0 => format!("{}: {} steps", Phase::Walks.words(), count(first.statistics.generated)),
                 states => {
-                    format!("{}: {} states, {} queued", Phase::Reduced.words(), count(states), count(first.queued))
+                    let search = if first.phase == Phase::Walks { "beside the walks" } else { phase };
+                    format!("{search}: {} states, {} queued", count(states), count(first.queued))
                 }
             },
             _ => format!("{distinct} distinct, {phase}, {memory}{disk}"),

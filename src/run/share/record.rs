@@ -216,7 +216,7 @@ impl SearchRecord {
 
     fn restore(self, is_first: bool, entry: &dyn Entry, instance: &Instance) -> Result<SearchRun, String> {
         let mut instance = instance.clone();
-        if self.method == Method::Full {
+        if matches!(self.method, Method::Full | Method::Commuting) {
             instance.environment.no_op = NoOpDelivery::Consume;
         }
         let system = (!is_first || self.method != Method::Full).then(|| entry.build(&instance)).transpose()?;

@@ -438,6 +438,10 @@ impl Behaviour for Dynamic {
         self.number_options(vec![self.payload(Input::Option { options, place }).clone()]).0
     }
 
+    fn is_dynamic(&self) -> bool {
+        true
+    }
+
     fn retransmits(&self, _: u32, _: u32) -> bool {
         false
     }

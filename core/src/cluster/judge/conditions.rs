@@ -168,6 +168,11 @@ impl Conditions {
         self.triggers[property_ix].unwrap_or(property_ix)
     }
 
+    /// The condition of a property, and its trigger. The built-in property has neither.
+    pub(crate) fn of_property(&self, property_ix: usize) -> [Option<usize>; 2] {
+        [self.is_of_protocol(property_ix).then_some(property_ix), self.triggers.get(property_ix).copied().flatten()]
+    }
+
     /// What a condition reads.
     pub(crate) fn reads(&self, condition_ix: usize) -> Reads {
         self.remembered[condition_ix].info.reads

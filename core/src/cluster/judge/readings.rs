@@ -77,6 +77,14 @@ impl Judge {
         held.wrapping_sub(2)
     }
 
+    /// What the condition of a property and its trigger read of `node` in a state. 0 for one that reads no nodes.
+    pub(crate) fn readings_of(&self, property_ix: usize, node: usize, state: u32) -> [u32; 2] {
+        self.conditions.of_property(property_ix).map(|ix| {
+            let remembered = ix.map(|ix| &self.conditions.remembered[ix]).filter(|it| it.reading_ix.is_some());
+            remembered.map_or(0, |remembered| self.reading(remembered, node, state))
+        })
+    }
+
     pub(super) fn readings(&self, remembered: &CachedCondition, state: &[Word]) -> Vec<u32> {
         (0..self.nodes.len())
             .map(|node| self.reading(remembered, node, self.words.state_number(node, state[node])))

@@ -88,6 +88,16 @@ impl NodeGraphs {
         Sent { message: self.behaviour.rename(Kind::Message, sent.message, images), from }
     }
 
+    /// Like [`image_of_state`](Self::image_of_state), without a declared group and without caching.
+    pub(crate) fn state_under(&self, images: &[u8], node: usize, state: u32) -> u32 {
+        self.nodes[usize::from(images[node])].states.intern(self.renamed_state(self.state(node, state), images))
+    }
+
+    /// The same for a message to `node`.
+    pub(crate) fn message_under(&self, images: &[u8], node: usize, message: u32) -> u32 {
+        self.nodes[usize::from(images[node])].messages.intern(self.renamed_message(self.message(node, message), images))
+    }
+
     /// The image of a state of `node`, as a number in the graph of the node's image.
     pub(crate) fn image_of_state(&self, group: &Group, node: usize, state: u32, permutation: usize) -> u32 {
         let image = group.image_of_node(node, permutation);

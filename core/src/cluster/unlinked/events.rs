@@ -1,0 +1,181 @@
+//! The events of a cluster's nodes, for the [commuting search](crate::commuting).
+
+use super::Unlinked;
+use crate::behaviour::{Kind, Reads};
+use crate::cluster::nodes::NodeEvent;
+use crate::cluster::steps::{Delivery, Move, Step, Steps, read_moves};
+use crate::model::{Crashes, Environment, Losses, NetworkKind};
+use crate::system::{
+    Cause, EventSystem, Faults, Handling, NodeLife, NodeStep, PropertySet, StepKind, Successors, Word,
+};
+
+/// Accepts only the settings that are listed here, so that a new one is declined.
+///
+/// # Errors
+/// If the cluster has anything else.
+pub(super) fn check(steps: &Steps) -> Result<(), String> {
+    let (rules, given) = (steps.rules(), steps.rules().environment());
+    // This budget has no effect here: a cluster whose timers it applies to has no nodes without a network.
+    let given = &given.clone().with_fault_options(|options| options.timeouts = Losses::default());
+    let Crashes { total, restart, .. } = given.crashes;
+    let crashes = Crashes { total, restart, of_roles: given.crashes.of_roles.clone(), ..Crashes::default() };
+    let (loss, duplicates) = (given.loss.clone(), given.duplicates.clone());
+    let known =
+        Environment { network: given.network, no_op: given.no_op, loss, duplicates, crashes, ..Environment::default() };
+    let budget_count =
+        [&known.loss.total, &known.duplicates.total, &total].iter().filter(|it| it.bound() > Some(0)).count();
+    let obstacle = if steps.judge().conditions().assume_any() {
+        "an assumption can forbid one order of two steps"
+    } else if *given != known || steps.layout().word_count() != rules.node_count() + 1 + budget_count {
+        "it supports only the faults `loss`, `duplicates`, and `crashes` with `total`, `of` and `restart`"
+    } else if total.bound().is_none() {
+        "it needs a bound on crashes"
+    } else if rules.has_global_steps() {
+        "it supports only steps of single nodes"
+    } else {
+        return Ok(());
+    };
+    Err(obstacle.to_owned())
+}
+
+impl Unlinked<'_> {
+    fn cause(&self, node: usize, word: Word, step: &Move<'_>) -> Option<Cause> {
+        let (state, lists) = (self.words.state(node, word), self.graphs.lists());
+        Some(match self.steps.event(node, step, word)? {
+            NodeEvent::Deliver(message) => Cause::Message(message),
+            NodeEvent::Timeout(place) if step.kind == StepKind::Timeout => {
+                Cause::Timer(lists.timers(state)[place as usize].timer)
+            }
+            NodeEvent::Choose(place) if step.kind == StepKind::Choose => {
+                let (choice, place) = lists.option(state, place)?;
+                Cause::Option { key: choice.key, option: self.graphs.behaviour().single_option(choice.options, place) }
+            }
+            NodeEvent::Restart => Cause::Restart,
+            NodeEvent::Crash if step.kind == StepKind::Crash => Cause::Crash,
+            _ => return None,
+        })
+    }
+
+    /// The new id of each member.
+    fn images(&self, [one, other]: [usize; 2]) -> Vec<u8> {
+        let mut images: Vec<u8> = (0..self.steps.rules().node_count() as u8).collect();
+        images.swap(one, other);
+        images
+    }
+}
+
+impl EventSystem for Unlinked<'_> {
+    fn faults(&self) -> Faults {
+        let (environment, targets) = (self.steps.rules().environment(), self.steps.rules().targets());
+        let has_budget = environment.network != NetworkKind::Duplicating;
+        Faults {
+            crashes: environment.crashes.total.bound().expect("crashes without a bound are declined"),
+            losses: environment.loss.total.bound(),
+            duplicates: environment.duplicates.total.bound(),
+            crashing: targets.crashing.clone(),
+            lossy: targets.lossy.clone(),
+            duplicating: targets.duplicating.iter().map(|is_hit| *is_hit && has_budget).collect(),
+        }
+    }
+
+    fn own_steps(&self, node: usize, word: Word) -> Result<Vec<(Cause, NodeStep)>, String> {
+        let state = self.words.state_number(node, word);
+        let of_move = |step: Move<'_>| {
+            let (cause, step) = (self.cause(node, word, &step)?, self.of_move(node, state, &step));
+            (step.costs.len() == usize::from(cause == Cause::Crash)).then_some((cause, step))
+        };
+        let steps: Option<_> = read_moves(self.steps.moves(node, word)).map(of_move).collect();
+        steps.ok_or_else(|| format!("{} has a kind of step that it does not know", self.graphs.name(node)))
+    }
+
+    fn life(&self, node: usize, word: Word) -> NodeLife {
+        match self.words.state(node, word) {
+            state if state.is_going() => NodeLife::Up,
+            state if state.is_down() => NodeLife::Down,
+            _ => NodeLife::Failed,
+        }
+    }
+
+    fn is_idle_between(&self, node: usize, one: Word, other: Word) -> bool {
+        !self.words.differs(node, one, other)
+    }
+
+    fn readings(&self, property_ix: usize, node: usize, word: Word) -> [u32; 2] {
+        self.judge.readings_of(property_ix, node, self.words.state_number(node, word))
+    }
+
+    fn reads_history(&self, property_ix: usize) -> bool {
+        let conditions = self.judge.conditions();
+        // The built-in property does if the code of the history can fail.
+        conditions.read_history(PropertySet::EMPTY.with(property_ix))
+            || conditions
+                .of_property(property_ix)
+                .into_iter()
+                .flatten()
+                .any(|ix| conditions.reads(ix) == Reads::History)
+    }
+
+    fn reads_world(&self, property_ix: usize) -> bool {
+        let conditions = self.judge.conditions();
+        let is_known = |ix| matches!(conditions.reads(ix), Reads::Nodes | Reads::History);
+        !conditions.of_property(property_ix).into_iter().flatten().all(is_known)
+    }
+
+    fn without_messages(&self, node: usize, word: Word) -> Word {
+        self.without_inbox(node, self.words.state_number(node, word))
+    }
+
+    fn real_events(&self, state: &[Word]) -> Vec<Option<(usize, Cause, Handling)>> {
+        let mut successors = Successors::default();
+        self.steps.successors(state, &mut successors);
+        let event = |index: usize| {
+            let Step::OfNode(node, step) = self.steps.nth_step(state, index) else { return None };
+            let handling = match step.kind {
+                _ if step.delivery == Delivery::Again => Handling::Again,
+                StepKind::Drop => {
+                    let message = self.words.message_at(node, state[node], step.number as usize);
+                    return Some((node, Cause::Message(message), Handling::Drop));
+                }
+                StepKind::Duplicate => Handling::Duplicate,
+                StepKind::Crash => Handling::Crash,
+                _ => Handling::Take,
+            };
+            Some((node, self.cause(node, state[node], &step)?, handling))
+        };
+        (0..successors.len()).map(event).collect()
+    }
+
+    fn exchanges(&self) -> Vec<[usize; 2]> {
+        let (behaviour, members) = (self.graphs.behaviour(), &self.graphs.behaviour().outline().members);
+        let groups = match &behaviour.outline().groups {
+            _ if behaviour.is_dynamic() => vec![(0..members.len()).collect()],
+            // Twins are compared only along the steps that a search has taken.
+            Some(groups) if behaviour.outline().reductions.symmetry && !self.graphs.has_real_nodes() => groups.clone(),
+            Some(_) | None => Vec::new(),
+        };
+        let pairs = groups.iter().flat_map(|group: &Vec<usize>| group.windows(2)).map(|pair| [pair[0], pair[1]]);
+        // Faults target roles.
+        let role = |node: usize| members.get(node).map(|member| member.role);
+        pairs.filter(|[one, other]| one < other && role(*one).is_some() && role(*one) == role(*other)).collect()
+    }
+
+    fn exchanged_word(&self, node: usize, word: Word, pair: [usize; 2]) -> Word {
+        let images = self.images(pair);
+        self.without_inbox(
+            images[node].into(),
+            self.graphs.state_under(&images, node, self.words.state_number(node, word)),
+        )
+    }
+
+    fn exchanged_cause(&self, node: usize, cause: Cause, pair: [usize; 2]) -> Cause {
+        let (behaviour, images) = (self.graphs.behaviour(), self.images(pair));
+        match cause {
+            Cause::Message(message) => Cause::Message(self.graphs.message_under(&images, node, message)),
+            Cause::Timer(timer) => Cause::Timer(behaviour.rename(Kind::Timer, timer, &images)),
+            Cause::Option { key, option } => {
+                Cause::Option { key, option: behaviour.rename(Kind::Options, option, &images) }
+            }
+            Cause::Choice { .. } | Cause::Restart | Cause::Crash => cause,
+        }
+    }
+}

@@ -1,0 +1,262 @@
+//! The steps by which a state is expanded.
+
+use std::cell::{Cell, RefCell};
+use std::ops::Range;
+use std::rc::Rc;
+
+use smallvec::SmallVec;
+
+use super::bits::Bits;
+use super::conditions::Conditions;
+use super::diamonds::Diamonds;
+use super::futures::{NOTHING, Poll};
+use super::graphs::{EventId, Graphs, Step, StepId};
+use super::guards::Guard;
+use super::harmless::Harmless;
+use super::network::{Move, Network, Row};
+use crate::engine::StopReason;
+use crate::reduced::grown;
+use crate::system::{Delivery, PropertySet, Word};
+
+/// The properties of a round, by what it must keep for them.
+#[derive(Clone, Copy)]
+pub(super) struct Scope {
+    /// The invariants and witnesses.
+    pub(super) in_states: PropertySet,
+    /// The step properties, and the liveness properties that need each change of their readings.
+    pub(super) watched: PropertySet,
+    /// The other properties that assume fairness.
+    pub(super) goals: PropertySet,
+}
+
+/// Some moves of one node, which stand for all moves of a state.
+pub(super) struct Reduced {
+    pub(super) row: Rc<Row>,
+    pub(super) moves: Range<usize>,
+    /// How many of them the budgets allow.
+    pub(super) count: usize,
+}
+
+/// What a row means to the other nodes.
+struct Outlook {
+    row: Rc<Row>,
+    /// All that the node may send.
+    sends: Bits,
+    /// What it may send to each receiver while that receiver stands still.
+    threats: Bits,
+    /// Whether its moves may stand for all if the node is isolated. `None` until that is needed.
+    may_lead: Cell<Option<bool>>,
+    /// Of the messages that were examined: those whose arrival adds no move, and the others.
+    inert: RefCell<Bits>,
+    disturbing: RefCell<Bits>,
+}
+
+pub(super) struct Chooser {
+    scope: Scope,
+    harmless: Harmless,
+    diamonds: Diamonds,
+    /// By [key](Network::key).
+    outlooks: Vec<Option<Rc<Outlook>>>,
+    outlook_count: usize,
+}
+
+impl Chooser {
+    pub(super) fn new(scope: Scope) -> Self {
+        let (harmless, diamonds) = (Harmless::new(scope.in_states), Diamonds::new(scope.goals));
+        Self { scope, harmless, diamonds, outlooks: Vec::new(), outlook_count: 0 }
+    }
+
+    /// The fewest moves that stand for all. `None` if the state must be fully expanded.
+    pub(super) fn choose(
+        &mut self,
+        network: &mut Network<'_>,
+        conditions: &mut Conditions<'_>,
+        state: &[Word],
+    ) -> Option<Reduced> {
+        let node_count = network.graphs.node_count();
+        network.graphs.add_work(node_count as u64);
+        let outlooks: SmallVec<[_; 16]> = (0..node_count).map(|node| self.outlook(network, state, node)).collect();
+        let (mut best, mut threats, mut sends) = (None::<Reduced>, Bits::default(), Bits::default());
+        outlooks.iter().for_each(|outlook| threats.unite(&outlook.threats));
+        for (node, outlook) in outlooks.iter().enumerate().filter(|(_, it)| it.may_lead.get() != Some(false)) {
+            let row = &outlook.row;
+            // The loss of a message commutes with a restart, which is the last move.
+            let moves =
+                if network.graphs.is_up(row.slot) { 0 } else { row.moves.len().saturating_sub(1) }..row.moves.len();
+            let Some(reduced) = better(network, state, row, moves, best.as_ref()) else { continue };
+            if is_isolated(network, outlook, node, &threats)
+                && self.may_lead(network, conditions, outlook)
+                && leads_on(network, state, &reduced)
+            {
+                if reduced.count == 1 {
+                    return Some(reduced);
+                }
+                best = Some(reduced);
+            }
+        }
+        outlooks.iter().for_each(|outlook| sends.unite(&outlook.sends));
+        for (node, Outlook { row, .. }) in outlooks.iter().map(|outlook| &**outlook).enumerate() {
+            if !network.graphs.is_up(row.slot) || row.may_crash && !network.graphs.lacks(Guard::Crashes) {
+                continue;
+            }
+            for (first, key) in row.moves.iter().enumerate().filter(|(_, key)| !key.is_fault()) {
+                if key.step.is_none_or(|step| self.diamonds.is_hopeless(step)) {
+                    continue;
+                }
+                let count = row.moves[first..].iter().take_while(|other| other.event == key.event).count();
+                let Some(reduced) = better(network, state, row, first..first + count, best.as_ref()) else { continue };
+                if self.commutes(&mut network.graphs, conditions, (node, row), key, &sends)
+                    && leads_on(network, state, &reduced)
+                {
+                    if reduced.count == 1 {
+                        return Some(reduced);
+                    }
+                    best = Some(reduced);
+                }
+            }
+        }
+        best
+    }
+
+    #[inline]
+    fn outlook(&mut self, network: &mut Network<'_>, state: &[Word], node: usize) -> Rc<Outlook> {
+        let key = network.key(state, node);
+        if let Some(Some(outlook)) = self.outlooks.get(key) {
+            return Rc::clone(outlook);
+        }
+        let (row, mut threats) = (network.row(state, node), Bits::default());
+        let Network { graphs, futures, .. } = network;
+        let sends = futures.sends(graphs, row.slot, row.may_crash).clone();
+        for peer in (0..graphs.node_count()).filter(|peer| *peer != node) {
+            if sends.intersects(graphs.messages_to(peer)) {
+                let inbox = row.inbox.intersection(graphs.messages_from(peer));
+                threats.unite(futures.sends_to(graphs, (row.slot, row.may_crash), peer, inbox));
+            }
+        }
+        self.outlook_count += 1;
+        let may_lead = Cell::new(row.moves.iter().all(Move::is_fault).then_some(false));
+        let (inert, disturbing) = Default::default();
+        let outlook = Rc::new(Outlook { row, sends, threats, may_lead, inert, disturbing });
+        Rc::clone(grown(&mut self.outlooks, key, || None).insert(outlook))
+    }
+
+    /// Whether no property sees the order of the moves of a row, and one of them is a key.
+    fn may_lead(&mut self, network: &mut Network<'_>, conditions: &mut Conditions<'_>, outlook: &Outlook) -> bool {
+        let (graphs, moves) = (&mut network.graphs, &outlook.row.moves);
+        let may_lead = outlook.may_lead.get().unwrap_or_else(|| {
+            let mut keys = moves.iter().filter(|key| !key.is_fault()).filter_map(|key| key.step);
+            moves.iter().filter_map(|step| step.step).all(|step| is_unseen(graphs, self.scope, step))
+                && keys.any(|step| self.harmless.is_harmless(graphs, conditions, step))
+        });
+        outlook.may_lead.set(Some(may_lead));
+        may_lead
+    }
+
+    /// Whether the event of a move commutes with all that can come before it. The nodes may still send `sends`.
+    fn commutes(
+        &mut self,
+        graphs: &mut Graphs<'_>,
+        conditions: &mut Conditions<'_>,
+        (node, row): (usize, &Row),
+        key: &Move,
+        sends: &Bits,
+    ) -> bool {
+        let Some(step) = key.step.filter(|step| is_unseen(graphs, self.scope, *step)) else { return false };
+        graphs.add_work(1);
+        let mut messages = sends.intersection(graphs.messages_to(node));
+        // The message would be owed again if the delivery came first.
+        if graphs.delivery() == Delivery::Repeated && messages.contains(key.event) && !graphs.lacks(Guard::Resends) {
+            return false;
+        }
+        messages.unite(&row.inbox);
+        match graphs.event(key.event).sender.filter(|_| graphs.delivery() == Delivery::InOrder) {
+            Some(sender) => messages = messages.without(graphs.messages_from(sender)),
+            None => messages.remove(key.event),
+        }
+        let Self { scope, harmless, diamonds, .. } = self;
+        let mut is_key = |graphs: &mut Graphs<'_>, step| {
+            is_unseen(graphs, *scope, step) && harmless.is_harmless(graphs, conditions, step)
+        };
+        diamonds.commutes(graphs, &mut is_key, step, &messages)
+    }
+
+    /// Whether the graphs still give each answer about diamonds and harmless steps.
+    ///
+    /// # Errors
+    /// If the search must end.
+    pub(super) fn confirm(
+        &mut self,
+        graphs: &mut Graphs<'_>,
+        conditions: &mut Conditions<'_>,
+        poll: Poll<'_>,
+    ) -> Result<bool, StopReason> {
+        let Self { scope, harmless, diamonds, .. } = self;
+        let mut is_key = |graphs: &mut Graphs<'_>, step| {
+            is_unseen(graphs, *scope, step) && harmless.is_harmless(graphs, conditions, step)
+        };
+        Ok(diamonds.confirm(graphs, &mut is_key, poll)? && harmless.confirm(graphs, conditions, poll)?)
+    }
+
+    /// An estimate of the bytes in use.
+    pub(super) fn bytes(&self) -> usize {
+        self.outlooks.len() * 8 + self.outlook_count * (size_of::<Outlook>() + 32) + self.diamonds.bytes()
+    }
+}
+
+/// These moves, if they are fewer than the best so far.
+#[inline]
+fn better(
+    network: &Network<'_>,
+    state: &[Word],
+    row: &Rc<Row>,
+    moves: Range<usize>,
+    best: Option<&Reduced>,
+) -> Option<Reduced> {
+    let count = row.moves[moves.clone()].iter().filter(|step| network.allows(state, step)).count();
+    best.is_none_or(|best| count < best.count).then(|| Reduced { row: Rc::clone(row), moves, count })
+}
+
+/// Whether the moves lead to another state. A timer that only repeats what is in flight would hide better moves.
+fn leads_on(network: &mut Network<'_>, state: &[Word], reduced: &Reduced) -> bool {
+    let may_loop = |step: &Move, graphs: &Graphs<'_>| {
+        graphs.event(step.event).sender.is_none() && step.step.is_some_and(|step| graphs.step(step).is_answer())
+    };
+    let mut keys = reduced.row.moves[reduced.moves.clone()].iter().filter(|step| !step.is_fault());
+    keys.any(|key| !may_loop(key, &network.graphs) || network.apply(state, key)[..] != *state)
+}
+
+/// Whether no property that needs the order of steps can see this one.
+fn is_unseen(graphs: &Graphs<'_>, scope: Scope, step: StepId) -> bool {
+    let Step { facts, changes, .. } = graphs.step(step);
+    (facts.is_none() || graphs.lacks(Guard::Facts))
+        && (changes.intersection(scope.watched).is_empty() || graphs.lacks(Guard::Watched))
+}
+
+/// Whether none of the `threats` would add a move to a node.
+fn is_isolated(network: &mut Network<'_>, outlook: &Outlook, node: usize, threats: &Bits) -> bool {
+    let (mut inert, mut disturbing) = (outlook.inert.borrow_mut(), outlook.disturbing.borrow_mut());
+    if !network.graphs.is_up(outlook.row.slot) {
+        return true;
+    }
+    !threats.intersects(&disturbing)
+        && threats.intersection(network.graphs.messages_to(node)).without(&inert).iter().all(|message| {
+            let is_inert = is_inert(network, &outlook.row, message);
+            if is_inert { &mut inert } else { &mut disturbing }.insert(message);
+            is_inert
+        })
+}
+
+/// Whether a message would wait behind another one, or be dropped at once.
+fn is_inert(Network { graphs, futures, .. }: &mut Network<'_>, row: &Row, message: EventId) -> bool {
+    let waits = match graphs.delivery() {
+        Delivery::Once => row.inbox.contains(message),
+        Delivery::InOrder => {
+            graphs.event(message).sender.is_some_and(|it| row.inbox.intersects(graphs.messages_from(it)))
+        }
+        Delivery::Repeated => false,
+    };
+    waits
+        || futures.answers(graphs, (row.slot, row.may_crash), message) == Some(NOTHING)
+        || graphs.lacks(Guard::IgnoredThreats)
+            && graphs.compute(row.slot, message).is_some_and(|it| graphs.step(it).is_ignored())
+}

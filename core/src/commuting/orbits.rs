@@ -1,0 +1,144 @@
+//! The image that stands for a state.
+//!
+//! Members are sorted by a signature that does not depend on names. Ties stay as they are: they are mostly between members
+//! whose exchange changes nothing, and otherwise only cost states.
+
+use std::hash::BuildHasher;
+use std::rc::Rc;
+
+use rustc_hash::{FxBuildHasher, FxHashMap};
+use smallvec::SmallVec;
+
+use super::graphs::{EventId, Graphs, SlotId};
+use super::images::{Exchange, Images};
+use super::network::{Flight, Inbox, Network, State};
+use crate::reduced::{Numbered, grown};
+use crate::system::{Delivery, Word};
+
+/// The number of a list of exchanges.
+pub(super) type Renaming = u32;
+
+/// The list without exchanges.
+const IDENTITY: Renaming = 0;
+/// The search for the images of a value ends here. More images only make signatures less useful.
+const ORBIT_MAX: usize = 1 << 16;
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Value {
+    Slot(SlotId),
+    Message(EventId),
+}
+
+pub(super) struct Orbits {
+    renamings: Numbered<Box<[Exchange]>>,
+    /// A number that a value and a member have in common with all their images.
+    classes: FxHashMap<(Value, usize), u64>,
+    /// By word and member: what the word adds to the signature of the member.
+    signatures: Vec<Option<Rc<[u64]>>>,
+    words: FxHashMap<(Word, Renaming), Word>,
+}
+
+impl Orbits {
+    pub(super) fn new() -> Self {
+        let (classes, signatures, words) = Default::default();
+        Self { renamings: Numbered::from_iter([Box::default()]), classes, signatures, words }
+    }
+
+    pub(super) fn exchanges(&self, renaming: Renaming) -> &[Exchange] {
+        &self.renamings[renaming as usize]
+    }
+
+    /// Replaces a state with the image that stands for it, and returns the exchanges that lead there.
+    pub(super) fn represent(&mut self, network: &mut Network<'_>, images: &mut Images, state: &mut State) -> Renaming {
+        let node_count = network.graphs.node_count();
+        if images.valid().is_empty() {
+            return IDENTITY;
+        }
+        network.graphs.add_work(node_count as u64);
+        let mut sums = SmallVec::<[u64; 16]>::from_elem(0, node_count);
+        for &word in &state[..node_count] {
+            let signatures = self.signatures(network, images, word);
+            sums.iter_mut().zip(&*signatures).for_each(|(sum, more)| *sum = sum.wrapping_add(*more));
+        }
+        let mut exchanges = SmallVec::<[Exchange; 32]>::new();
+        while let Some(&exchange) =
+            images.valid().iter().find(|it| sums[images.pair(**it)[0]] > sums[images.pair(**it)[1]])
+        {
+            let [one, other] = images.pair(exchange);
+            sums.swap(one, other);
+            state.swap(one, other);
+            exchanges.push(exchange);
+        }
+        let known = self.renamings.get_index_of(&exchanges[..]);
+        let renaming = known.unwrap_or_else(|| self.renamings.insert_full(exchanges[..].into()).0) as Renaming;
+        for word in state[..node_count].iter_mut().filter(|_| renaming != IDENTITY) {
+            *word = *self.words.entry((*word, renaming)).or_insert_with(|| image(network, images, *word, &exchanges));
+        }
+        renaming
+    }
+
+    fn signatures(&mut self, network: &mut Network<'_>, images: &mut Images, word: Word) -> Rc<[u64]> {
+        if let Some(Some(signatures)) = self.signatures.get(word as usize) {
+            return Rc::clone(signatures);
+        }
+        let (slot, inbox, graphs) = (network.slot(word), Inbox::from_slice(network.inbox(word)), &mut network.graphs);
+        graphs.add_work((graphs.node_count() * (1 + inbox.len())) as u64 / 2);
+        let signatures = (0..graphs.node_count()).map(|member| {
+            let mut sum = self.class(graphs, images, Value::Slot(slot), member);
+            for (place, flight) in inbox.iter().enumerate() {
+                let is_ahead =
+                    |other: &&Flight| graphs.event(other.message).sender == graphs.event(flight.message).sender;
+                let ahead = if graphs.delivery() == Delivery::InOrder {
+                    inbox[..place].iter().filter(is_ahead).count()
+                } else {
+                    0
+                };
+                let class = self.class(graphs, images, Value::Message(flight.message), member);
+                sum = sum.wrapping_add(mixed((class, ahead, flight.has_arrived)));
+            }
+            mixed(sum)
+        });
+        let signatures = signatures.collect();
+        Rc::clone(grown(&mut self.signatures, word as usize, || None).insert(signatures))
+    }
+
+    fn class(&mut self, graphs: &mut Graphs<'_>, images: &mut Images, value: Value, member: usize) -> u64 {
+        if let Some(class) = self.classes.get(&(value, member)) {
+            return *class;
+        }
+        let (count, valid) = (self.classes.len(), images.valid().to_vec());
+        let (class, mut ahead) = (mixed(count + 1), vec![(value, member)]);
+        while let Some((value, member)) = ahead.pop().filter(|_| self.classes.len() < count + ORBIT_MAX) {
+            if self.classes.insert((value, member), class).is_none() {
+                graphs.add_work(valid.len() as u64);
+                ahead.extend(valid.iter().map(|&exchange| {
+                    let image = match value {
+                        Value::Slot(slot) => Value::Slot(images.slot(graphs, slot, exchange)),
+                        Value::Message(message) => Value::Message(images.event(graphs, message, exchange)),
+                    };
+                    (image, images.node(member, exchange))
+                }));
+            }
+        }
+        class
+    }
+
+    /// An estimate of the bytes in use.
+    pub(super) fn bytes(&self) -> usize {
+        self.classes.capacity() * 32 + self.signatures.len() * 96 + self.words.capacity() * 16
+    }
+}
+
+fn image(network: &mut Network<'_>, images: &mut Images, word: Word, exchanges: &[Exchange]) -> Word {
+    let (slot, mut inbox, graphs) = (network.slot(word), Inbox::from_slice(network.inbox(word)), &mut network.graphs);
+    graphs.add_work((exchanges.len() * (1 + inbox.len())) as u64 / 4);
+    let slot = exchanges.iter().fold(slot, |slot, exchange| images.slot(graphs, slot, *exchange));
+    inbox.iter_mut().for_each(|flight| flight.message = images.renamed(graphs, flight.message, exchanges));
+    network.word(slot, inbox)
+}
+
+/// A hash whose sums rarely collide, which those of a linear one do.
+fn mixed(value: impl std::hash::Hash) -> u64 {
+    let hash = FxBuildHasher.hash_one(value);
+    FxBuildHasher.hash_one(hash ^ hash >> 29).wrapping_mul(hash | 1)
+}

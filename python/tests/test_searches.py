@@ -1,0 +1,60 @@
+"""The reduced and the commuting search, on the models of the bench."""
+
+from support import Case
+
+
+class Searches(Case):
+    def setUp(self):
+        super().setUp()
+        for name in ("lamport_mutex", "tickets", "transfers", "turns"):
+            self.copy(f"../benches/models/{name}.py")
+
+    def test_the_reduced_search_names_a_handler_that_counts_duplicates(self):
+        note = "`draw()` changes `last` of counter each time that it arrives again; try --search commuting"
+        self.quorate("check tickets.py --search reduced", 3, "the reduced search gives up", note)
+
+    def test_the_reduced_search_notices_a_count_that_needs_a_timer_in_between(self):
+        self.model("""
+            class Lock(Node):
+                is_held, token = False, 0
+                def acquire(self):
+                    if not self.is_held:
+                        self.is_held, self.token = True, self.token + 1
+                        self.set_timer(self.expire)
+                def expire(self):
+                    self.is_held = False
+            class Client(Node):
+                def start(self):
+                    lock.acquire()
+            lock, client = Lock.one(), Client.one()
+            @always
+            def counts():
+                return lock.token >= 0
+        """)
+        self.quorate("check model.py --search reduced", 3, "changes `token` of lock")
+
+    def test_the_commuting_search_proves_liveness_in_few_states(self):
+        for check in ("transfers.py -p payers=4 -p sends=3", "turns.py -p workers=8", "tickets.py -p customers=4"):
+            with self.subTest(check):
+                report = self.report(f"check {check} --search commuting")
+                self.assertEqual(
+                    {(it["verdict"], it["search"]) for it in report["properties"]}, {("holds", "commuting")}
+                )
+                self.assertLess(report["statistics"]["distinct"], 2_000)
+
+    def test_the_commuting_search_has_the_verdicts_of_the_full_search_under_faults(self):
+        for check in ("transfers.py --loss 2", "turns.py --duplicates 1", "turns.py -p workers=2 --crashes 1"):
+            with self.subTest(check):
+                full, commuting = (self.verdicts(f"check {check} --search {it}", 1) for it in ("full", "commuting"))
+                self.assertEqual(commuting, full)
+
+    def test_the_commuting_search_declines_what_it_cannot_preserve(self):
+        for options in ("--partitions 1", "--pauses 1", "--crashes 1 --lost-saves 1", "--timing timed"):
+            with self.subTest(options):
+                self.quorate(f"check turns.py --search commuting {options}", 2, "the commuting search does not apply")
+        self.quorate("check lamport_mutex.py --assume clocks-bounded --search commuting", 2, "an assumption")
+        self.quorate("check turns.py --search commuting --fairness progress", 3, "cannot decide it")
+
+    def test_lamports_mutex_has_the_count_of_tlc(self):
+        report = self.report("check lamport_mutex.py --assume clocks-bounded --search full")
+        self.assertEqual(report["statistics"]["distinct"], 724_274)

@@ -1,0 +1,90 @@
+//! Small protocols for the guards that random ones rarely need. Their goals are met while no node is in phase 2.
+
+use std::time::Duration;
+
+use quorate::commuting::Guard;
+use quorate::model::NetworkKind;
+use quorate::{Actor, Id, Out};
+
+pub struct Written {
+    pub guard: Guard,
+    pub network: NetworkKind,
+    /// By node.
+    pub roles: &'static [usize],
+    /// By role: rows `PHASE EVENT > PHASE ACTS`, separated by `;`.
+    ///
+    /// The events are `start`, messages `m0`, timers `t0` and options `c0`. The acts are `t0` and `-t0` for timers,
+    /// `choose`, `reply:0`, and `b:0` for a message to the other members of a role.
+    rows: &'static [&'static str],
+}
+
+pub const WRITTEN: [Written; 5] = [
+    // The answer to a request that is dead by the time it is sent could have come before the timer.
+    Written {
+        guard: Guard::LearnedAnswers,
+        network: NetworkKind::Unordered,
+        roles: &[0, 1, 2],
+        rows: &["0 start > 0 t0; 0 t0 > 1; 0 m0 > 2", "0 m0 > 0 a:0", "0 start > 0 t0; 0 t0 > 1 b:0"],
+    },
+    // Two sends before the first delivery count as one.
+    Written {
+        guard: Guard::Resends,
+        network: NetworkKind::Duplicating,
+        roles: &[0, 1],
+        rows: &["0 m0 > 2; 2 m0 > 3", "0 start > 0 a:0 choose; 0 c0 > 1 a:0; 0 c1 > 1 a:0"],
+    },
+    // Only one order of two timers passes through phase 2.
+    Written {
+        guard: Guard::SkippedChange,
+        network: NetworkKind::Unordered,
+        roles: &[0],
+        rows: &[
+            "0 start > 3 choose; 3 c0 > 0 t0 t1; 3 c1 > 0 t0 t1; 0 t0 > 1; 0 t1 > 2; 1 t1 > 3 choose; 2 t0 > 3 choose",
+        ],
+    },
+    // Only one order of two timers cancels a third, so only there can that one be put off forever.
+    Written {
+        guard: Guard::SkippedRelease,
+        network: NetworkKind::Duplicating,
+        roles: &[0, 1],
+        rows: &[
+            "0 start > 3 choose t2; 3 c0 > 0 t0 t1; 3 c1 > 0 t0 t1; 0 t0 > 1; 0 t1 > 4 -t2; 1 t1 > 3 choose t2;
+             4 t0 > 3 choose t2; 0 t2 > 0 b:0; 1 t2 > 1 b:0; 3 t2 > 3 b:0",
+            "0 start > 2; 2 m0 > 1",
+        ],
+    },
+    // Two members pass a token forever. The timer of each fires, but always in the same place of the stored state.
+    Written {
+        guard: Guard::RenamedInstances,
+        network: NetworkKind::Unordered,
+        roles: &[0, 1, 1],
+        rows: &["0 m0 > 1 reply:1", "0 start > 2 a:0 t0; 2 m1 > 1; 1 t0 > 2 t0 b:1; 2 t0 > 3"],
+    },
+];
+
+impl Written {
+    /// Carries out the row of a node for its phase and an event. Returns the next phase.
+    pub fn handle<A>(&self, [id, sender]: [Id; 2], phase: u8, event: &str, out: &mut Out<A>) -> u8
+    where
+        A: Actor<Msg = u8, Timer = u8, Random = u8>,
+    {
+        let mut rows =
+            self.rows[self.roles[usize::from(id)]].split(';').map(|row| Vec::from_iter(row.split_whitespace()));
+        let Some(row) = rows.find(|row| row[0].parse() == Ok(phase) && row[1] == event) else { return phase };
+        for act in &row[4..] {
+            let number = || act[act.len() - 1..].parse().unwrap();
+            match act.as_bytes() {
+                b"choose" => out.choose_random("key", vec![0, 1]),
+                [b't', _] => out.set_timer(number(), Duration::ZERO..Duration::ZERO),
+                [b'-', ..] => out.cancel_timer(number()),
+                [b'r', ..] => out.send(sender, number()),
+                other => {
+                    let members =
+                        (0..self.roles.len()).filter(|node| self.roles[*node] == usize::from(other[0] - b'a'));
+                    members.map(Id::from).filter(|member| *member != id).for_each(|member| out.send(member, number()));
+                }
+            }
+        }
+        row[3].parse().unwrap()
+    }
+}
