@@ -409,7 +409,7 @@ impl<P: Protocol> Behaviour for Typed<P> {
     fn note(&self, step: &StepView<'_>) -> Option<String> {
         let mut note = None;
         self.with_step(step, &mut |step| {
-            note = self.0.step_note(step).or_else(|| words::note(step.before?, step.after?))
+            note = self.0.step_note(step).or_else(|| words::note(step.before?, step.after?));
         });
         note
     }

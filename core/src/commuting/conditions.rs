@@ -10,6 +10,8 @@ use crate::system::{PropertyKind, PropertySet, TransitionSystem, Word};
 /// A slot for each node, then the history. For a step property, two of these in a row.
 pub(super) type Scene = SmallVec<[u32; 16]>;
 
+type Numbers = Box<[u32]>;
+
 /// What a property says of a scene.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Outcome {
@@ -26,7 +28,7 @@ pub(super) struct Conditions<'a> {
     start: Box<[Word]>,
     of_history: PropertySet,
     /// By the property and its readings: the result, and the first scene with these readings.
-    results: IndexMap<Box<[u32]>, (Outcome, Box<[u32]>), FxBuildHasher>,
+    results: IndexMap<Numbers, (Outcome, Numbers), FxBuildHasher>,
     key: Vec<u32>,
 }
 

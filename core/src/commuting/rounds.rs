@@ -47,8 +47,8 @@ pub(crate) fn decides(system: &dyn Explain, nodes: &dyn EventSystem, fairness: F
 /// group clears it.
 pub(crate) fn next_group(system: &dyn Explain, nodes: &dyn EventSystem, open: PropertySet) -> PropertySet {
     let (cards, built_in) = (system.properties(), system.properties().len() - 1);
-    let plain =
-        open.filter(|ix| !nodes.reads_history(ix) && !(cards[ix].kind.is_witness() && nodes.reads_history(built_in)));
+    let needs_history = |ix| nodes.reads_history(ix) || cards[ix].kind.is_witness() && nodes.reads_history(built_in);
+    let plain = open.filter(|ix| !needs_history(ix));
     if plain.iter().any(|ix| ix != built_in) { plain } else { open }
 }
 

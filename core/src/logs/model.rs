@@ -14,7 +14,8 @@ use crate::behaviour::{Input, Kind};
 use crate::cluster::{AnyCluster, ClusterBuilder, Entry, Instance, Surroundings, Transition, Trigger};
 use crate::engine::{Ending, Path};
 use crate::model::{Budget, Environment, LogInvariant, NetworkKind, NoOpDelivery, ParamValue, Parameter, WithinSteps};
-use crate::system::{ActionKind, Successors, TransitionSystem, Value, Word};
+use crate::refusal::Refusal;
+use crate::system::{ActionKind, Explain, Successors, TransitionSystem, Value, Word};
 use crate::trace::Code;
 
 /// The most values that are cached. Nearby lines mention the same states and messages, distant ones do not.
@@ -230,6 +231,12 @@ impl Model {
             unmatched.sort_unstable();
         }
         Some((Some(step.trigger), State { words: step.after, unmatched, debts }))
+    }
+
+    /// A limit of the tool that a handler has hit so far.
+    #[doc(hidden)]
+    pub fn refusal(&self) -> Option<Refusal> {
+        self.cluster.refusal()
     }
 
     pub(super) fn failure_of(&self, words: &[Word], node: usize) -> Option<String> {

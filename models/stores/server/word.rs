@@ -127,7 +127,7 @@ impl Serialize for Word {
         match &self.0 {
             Form::Node(node) => node.serialize(serializer),
             Form::Token(client, round) => (client, round).serialize(serializer),
-            _ => serializer.collect_str(self),
+            Form::Bytes(_) => serializer.collect_str(self),
         }
     }
 }

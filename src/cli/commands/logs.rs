@@ -44,6 +44,9 @@ pub(super) fn check(
     )?;
     let states_max = shared.limits.max_states;
     let mut outcome = bounded.search(|bounds| logs::check(&model, &log, states_max, bounds));
+    if let (Verdict::Undecided(_), Some(refusal)) = (&outcome.verdict, model.refusal()) {
+        return Err(usage(&format!("{} cannot be checked: {refusal}", entry.card().name)));
+    }
     bounded.explain(&mut outcome.verdict);
     let advice = bounded.search(|bounds| logs::advice(entry, &model, &log, &outcome, states_max, bounds));
     if let (Some(problem), Some(mismatch), []) = (&outcome.misspelling, &outcome.mismatch, &advice[..]) {

@@ -243,7 +243,7 @@ pub(in crate::report) fn row(checked: &CheckResult) -> Row<'_> {
         unused_faults: checked.unused_faults(),
         lock: check.lock,
         assurance: outcome.map(|outcome| Assurance::of(checked, outcome)),
-        statistics: outcome.map(|outcome| Numbers::of(&outcome.decisions.statistics())),
+        statistics: outcome.map(|outcome| Numbers::of(outcome.decisions.statistics())),
     }
 }
 
