@@ -128,6 +128,8 @@ impl Serialize for Word {
             Form::Node(node) => node.serialize(serializer),
             Form::Token(client, round) => (client, round).serialize(serializer),
             Form::Bytes(_) => serializer.collect_str(self),
+            #[cfg(feature = "python")]
+            Form::Other(_) => serializer.collect_str(self),
         }
     }
 }

@@ -10,7 +10,7 @@
 mod random;
 mod written;
 
-use std::collections::HashSet;
+use std::collections::BTreeSet;
 
 use quorate::cluster::Cluster;
 use quorate::commuting::{Guard, Tuning, inspect};
@@ -70,7 +70,7 @@ struct Counts {
 fn steps_of(system: &dyn Explain, states_min: usize) -> Option<Vec<[Box<[Word]>; 2]>> {
     let (mut level, mut successors) = (system.initial(), Successors::default());
     let (mut seen, mut changes, mut steps) =
-        (HashSet::<Box<[Word]>>::from_iter(level.clone()), HashSet::new(), Vec::new());
+        (BTreeSet::<Box<[Word]>>::from_iter(level.clone()), BTreeSet::new(), Vec::new());
     for _ in 0..DEPTH_MAX {
         for state in std::mem::take(&mut level) {
             system.successors(&state, &mut successors);

@@ -231,7 +231,7 @@ impl Random {
                 (..55, Some(to), _) | (..65, _, Some(to)) => out.send(to, value),
                 (..62, ..) if event == Event::Start => out.broadcast(&members, &value),
                 (..80, ..) if event != Event::Start && (members.len() == 1 || send_count == 2) => {
-                    out.broadcast(&members, &value)
+                    out.broadcast(&members, &value);
                 }
                 (96.., ..) => out.send(id, value),
                 _ => {}

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 const COMMANDS: [&str; 2] = ["history check FILE --model register", "trace check FILE --protocol raft"];
 /// More than a pipe holds. Once it is written, the program reads, and its signal handlers are installed.
-const BLANKS: [u8; 1 << 18] = [b'\n'; 1 << 18];
+static BLANKS: [u8; 1 << 18] = [b'\n'; 1 << 18];
 
 fn start(command: &str, file: &str, options: &str) -> Child {
     let mut program = Command::new(env!("CARGO_BIN_EXE_quorate"));
