@@ -6,7 +6,7 @@
 //! use quorate::run::{Job, Runner};
 //!
 //! let selected = Selection::default().load(Workspace::new(CATALOGUE, ".".as_ref()), &mut |note| eprintln!("{note}"))?;
-//! for checked in Runner::for_plan(&selected).check_all(&Job::of_plan(&selected), &mut |_, _| {}) {
+//! for checked in Runner::of(&selected).run(&Job::all(&selected), &mut |_, _| {}) {
 //!     print!("{}", quorate::report::failures(&checked));
 //! }
 //! # Ok::<(), quorate::project::Error>(())

@@ -13,7 +13,9 @@ fn assert_twins(file: &str, twin: &dyn Entry, options: &[&str]) {
 
 #[test]
 fn the_counter_has_the_states_of_its_twin() {
-    let options = ["", "-p clients=3 --keep-going", "--crashes 1 --keep-going", "--duplicates 1 --loss 1 --keep-going"];
+    // A client in Python disowns its calls at a restart, and its twin does not. `test_oracle.py` covers such crashes.
+    let crash = r#"--crashes {total=1,of=["server"]} --keep-going"#;
+    let options = ["", "-p clients=3 --keep-going", crash, "--duplicates 1 --loss 1 --keep-going"];
     assert_twins("counter.py", entry::<twins::counter::Counter>(), &options);
 }
 

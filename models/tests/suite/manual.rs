@@ -263,6 +263,7 @@ fn rust_in_the_manual_is_from_the_example() {
         "../../../tokio/examples/redis/src/main.rs",
         "../../../models/locks/redis_lock/mod.rs",
         "../../../models/locks/version_column.rs",
+        "../../../tests/search/oracles/timeouts.rs",
     ];
     let plain = |text: &str| text.lines().map(str::trim).collect::<Vec<_>>().join("\n");
     let sources = files.map(|file| plain(&read(&Path::new("examples/counter/src").join(file))));

@@ -73,7 +73,10 @@ impl Protocol for Retry {
     crate::plain_protocol!("retry");
     type Actor = Self;
     type History = ();
-    const AWAITED: Option<Awaited<Self>> = Some(|_, id, _| Vec::from_iter((id == Id::from(1)).then_some(Id::from(0))));
+    const AWAITED: Option<Awaited<Self>> = Some(|_protocol, node, _timer| {
+        let (server, client) = (Id::from(0), Id::from(1));
+        if node == client { vec![server] } else { vec![] }
+    });
 
     fn roster(&self) -> Roster<Self> {
         ["server", "client", "other"].into_iter().fold(Roster::new(), |all, role| all.role(role, [self.clone()]))

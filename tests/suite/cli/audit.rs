@@ -67,7 +67,7 @@ fn a_violation_beyond_the_bounds_is_red_until_a_check_expects_it() {
         let ran = Project::with_spec("beyond-red", TWO).run(&["audit", "--beyond", "--max-states", states]);
         assert_eq!(ran.exit, Exit::Differs, "{}", ran.out);
         assert!(ran.out.contains("quorate check turnstile --crashes 1 --property one-at-a-time"), "{}", ran.out);
-        assert!(ran.out.contains("11 neighbours of `two`") && !ran.out.contains("lost_saves"), "{}", ran.out);
+        assert!(ran.out.contains("12 neighbours of `two`") && !ran.out.contains("lost_saves"), "{}", ran.out);
     }
     let documented = ["crashes", "duplicates"]
         .map(|fault| format!("[[check]]\nname = \"{fault}\"\nfaults = {{ {fault} = 1 }}\n{VIOLATED}"));

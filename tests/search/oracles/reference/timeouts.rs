@@ -20,7 +20,7 @@ impl<P: Protocol> Reference<P> {
     pub fn awaited(&self, id: Id, timer: &TimerOf<P>) -> u64 {
         let peers = P::AWAITED.filter(|_| self.awaits(id)).map(|awaited| awaited(&self.protocol, id, timer));
         let bits = peers.into_iter().flatten().fold(0, |bits, peer| bits | 1 << usize::from(peer));
-        if bits >> self.roster.len() == 0 { bits } else { 0 }
+        if bits == 0 || bits >> self.roster.len() == 0 { bits } else { 0 }
     }
 
     /// Adds the timeouts of these timers to `moves`, which has the other steps that nodes take by themselves.
