@@ -241,6 +241,8 @@ class Node(Record):
     """The sender of the message that is being handled. None at the start, in a timer and after a choice."""
 
     _actions: ClassVar[dict[str, Action]]
+    _shown_as: ClassVar[dict[str, str]] = {}
+    """By each internal field: the attribute that a report shows in its place."""
     _is_store: ClassVar[bool] = False
     """Whether it is a server of the library. A call to one needs `await` or `send`."""
     _is_connected: ClassVar[bool] = False

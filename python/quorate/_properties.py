@@ -87,21 +87,30 @@ class Condition:
         except AssertionError as failed:
             if self.is_witness:
                 raise
-            line = "".join(f" ({source_line(*place)})" for place in own_places(failed)[-1:])
-            return str(failed) or f"an assertion of {name} fails{line}{self._values()}"
+            places = own_places(failed)[-1:]
+            if str(failed):
+                return f"{failed}{self._origin(places)}"
+            line = "".join(f" ({source_line(*place)})" for place in places)
+            return f"an assertion of {name} fails{line}{self._values()}"
         if self.is_witness:
             if result and result is not True and type(result) is not str:
                 refuse(f"`{name}` returns a {type(result).__name__}; return True, False or a sentence")
             return (result if type(result) is str else f"{name}() is true") if result else None
         if result is False:
-            return f"{name}() is false{self._values()}"
+            code = self.function.__code__
+            return f"{name}() is false{self._origin([(code.co_filename, code.co_firstlineno)])}"
         if result is not True and (self.returns or result is not None):
             what = "None" if result is None else f"a {type(result).__name__}"
             refuse(f"`{name}` returns {what}; return True or False on every path, or use only `assert`")
         return None
 
+    def _origin(self, places: list[tuple[str, int]]) -> str:
+        """The line of a failure if it is in the model, and the values that the call has read."""
+        lines = [f"{context.files[path]}:{line}" for path, line in places if path in context.files]
+        return f" ({lines[0]}{self._values()})" if lines else self._values()
+
     def _values(self) -> str:
-        """For a claim without a message. A goal fails in most states, and its report is about a whole run."""
+        """A goal fails in most states, and its report is about a whole run."""
         values = context.scene.described() if self.kind in ("always", "always-step", "no-deadlock") else []
         values[:-_SHOWN_MAX] = ["…"] * (len(values) > _SHOWN_MAX)
         return f", with {', '.join(values)}" if values else ""
@@ -121,14 +130,19 @@ class Scene:
     def described(self) -> list[str]:
         """The fields that this run has read, as the model would write them, with their values."""
         described = []
-        for end, *path in self._paths:
+        for end, *path in list(self._paths):
             if path == ["in_flight"]:
                 continue
-            subject = "history" if path[0] == "history" else repr(context.nodes[path[1]])
+            node = None if path[0] == "history" else context.nodes[path[1]]
+            subject = "history" if node is None else repr(node)
             subject = f"before({subject})" if end == "before" else subject
             subject = f"saved({subject})" if path[2:-1] == ["disk"] else subject
-            value = repr(self._value(end, tuple(path), self._firsts[tuple(path)]))
-            described.append(f"{subject}.{path[-1]} = {value[:_SHOWN_CHARS]}{'…' * (len(value) > _SHOWN_CHARS)}")
+            name = path[-1] if node is None else node._role._shown_as.get(path[-1], path[-1])
+            if name == path[-1]:
+                value = repr(self._value(end, tuple(path), self._firsts[tuple(path)]))
+            else:
+                value = repr(getattr(View(node, end == "before", path[2:-1] == ["disk"]), name))
+            described.append(f"{subject}.{name} = {value[:_SHOWN_CHARS]}{'…' * (len(value) > _SHOWN_CHARS)}")
         return described
 
     def counts(self) -> bool:

@@ -10,6 +10,7 @@ class Example(Case):
         self.copy("examples/increment.py")
         printed = self.quorate("check increment.py", 1, "GET n", "SET n 1", "n 0 -> 1", "an update is lost")
         self.assertNotRegex(printed, r"~|stored|\blive\b")
+        self.assertRegex(printed, r"an update is lost \(increment.py:\d+, with .*redis.data = {'n': 1}")
         for way in ("script", "watch", "sql", "etcd"):
             self.quorate(f"check increment.py -p way={way}", 0)
 

@@ -44,6 +44,7 @@ class Bucket(Store):
     """`Bucket.one(objects={"head": 0})`. A key is a string."""
 
     _kind = "bucket"
+    _shown_as = {"stored": "objects"}
 
     @classmethod
     def _configure(cls, objects: Any = None) -> dict[str, Any]:

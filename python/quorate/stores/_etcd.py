@@ -99,6 +99,7 @@ class Etcd(Store):
     """`Etcd.one(keys={"config": 1})`. A key is a string, or a tuple, which begins with a shorter one."""
 
     _kind = "etcd"
+    _shown_as = {"stored": "keys"}
 
     @classmethod
     def _configure(cls, keys: Any = None) -> dict[str, Any]:

@@ -18,6 +18,7 @@ class Queue(Store):
     """`Queue.one(messages=["job"])`. A message that is not acknowledged in time is delivered again."""
 
     _kind = "queue"
+    _shown_as = {"stored": "messages"}
 
     @classmethod
     def _configure(cls, messages: Any = ()) -> dict[str, Any]:

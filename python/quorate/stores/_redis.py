@@ -66,6 +66,7 @@ class Redis(Store):
     """`Redis.one(data={"n": 0}, ttl={"n": 30_000}, durability="none")`. A value keeps its Python type."""
 
     _kind = "redis"
+    _shown_as = {"stored": "data"}
 
     @classmethod
     def _configure(cls, data: Any = None, ttl: Any = None, durability: str = "none") -> dict[str, Any]:

@@ -191,6 +191,7 @@ class Sql(Statements, Store):
     """`Sql.one(rows={("item", 1): {"version": 0}})`. A statement outside a transaction commits at once."""
 
     _kind = "sql"
+    _shown_as = {"stored": "rows"}
     _is_connected = True
 
     def __init_subclass__(cls) -> None:
