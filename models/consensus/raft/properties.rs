@@ -1,7 +1,7 @@
 //! The properties of Raft: the five of figure 3, those that they rest on, progress, and the witnesses.
 
 use quorate::Id;
-use quorate::model::{Node, Property, World};
+use quorate::model::{Node, Property};
 use quorate::system::Evidence;
 
 use super::config::{Config, Members};
@@ -53,17 +53,17 @@ pub(super) fn all() -> Vec<Property<Raft>> {
             "progress",
             "In a final state with a majority up, the entries of a leader's own term are committed",
         )
-        .by_world(uncommitted),
+        .by_nodes(status, uncommitted),
         Property::no_deadlock(
             "reads-answered",
             "In a final state with a majority up, every read that a leader accepted is answered",
         )
-        .by_world(unanswered),
+        .by_nodes(status, unanswered),
         Property::no_deadlock(
             "elects",
             "In a final state with a majority up that includes a candidate, there is a leader or no term is left",
         )
-        .by_world(leaderless),
+        .by_nodes(status, leaderless),
         Property::sometimes("elected", "A server becomes leader").by_history(elected),
         Property::sometimes("committed", "An entry is committed").by_history(committed),
         Property::sometimes("next-leader-commits", "Entries are committed in two terms")
@@ -228,51 +228,74 @@ pub(super) fn first_found(_: &Raft, found: &[Option<Evidence>]) -> Option<Eviden
     found.iter().flatten().next().cloned()
 }
 
+/// What the conditions on final states read of a server that is up.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct Status {
+    id: Id,
+    term: Term,
+    leads: bool,
+    config: Config,
+    /// The length of its log and its commit index, if it leads and has an entry of its own term to commit.
+    backlog: Option<(usize, usize)>,
+    waits_to_read: bool,
+    waits_for_leader: bool,
+    /// The follower whose read it has answered as a leader.
+    answered_follower: Option<Id>,
+}
+
+fn status(raft: &Raft, node: &Node<'_, Server>) -> Option<Status> {
+    let me = node.state?;
+    let log = &me.durable.log;
+    let has_backlog = me.leads() == Some(log.end().term) && me.commit < log.len();
+    Some(Status {
+        id: node.id,
+        term: me.durable.term,
+        leads: me.leads().is_some(),
+        config: config(raft, me),
+        backlog: has_backlog.then_some((log.len(), me.commit)),
+        waits_to_read: me.waits_to_read(),
+        waits_for_leader: me.has_open_follower_read(),
+        answered_follower: match &me.role {
+            Role::Leader { read: Some(read), .. } if read.is_answered => read.follower,
+            _ => None,
+        },
+    })
+}
+
 /// The servers that are up, if they are a majority of the configuration of each of them that is not a learner.
-fn majority<'a>(raft: &Raft, world: &World<'a, Raft>) -> Option<Vec<(Id, &'a ServerState)>> {
-    let up: Vec<_> = world.nodes.iter().filter_map(|node| Some((node.id, node.state?))).collect();
-    let ids = up.iter().map(|(server, _)| *server).fold(Members::default(), Members::with);
-    let is_learner =
-        |server, me: &ServerState| raft.params.learners && me.leads().is_none() && !config(raft, me).contains(server);
-    let can_decide = up.iter().all(|(server, me)| is_learner(*server, me) || config(raft, me).has_majority(ids));
+fn majority(raft: &Raft, servers: &[Option<Status>]) -> Option<Vec<Status>> {
+    let up: Vec<Status> = servers.iter().flatten().copied().collect();
+    let ids = up.iter().map(|me| me.id).fold(Members::default(), Members::with);
+    let is_learner = |me: &Status| raft.params.learners && !me.leads && !me.config.contains(me.id);
+    let can_decide = up.iter().all(|me| is_learner(me) || me.config.has_majority(ids));
     (!up.is_empty() && can_decide).then_some(up)
 }
 
-fn uncommitted(raft: &Raft, world: &World<'_, Raft>) -> Option<Evidence> {
-    let is_waiting = |me: &ServerState| {
-        let log = &me.durable.log;
-        me.leads().is_some_and(|term| log.end().term == term) && me.commit < log.len()
-    };
-    let (leader, me) = majority(raft, world)?.into_iter().find(|(_, me)| is_waiting(me))?;
+fn uncommitted(raft: &Raft, servers: &[Option<Status>]) -> Option<Evidence> {
+    let (leader, (len, commit)) = majority(raft, servers)?.iter().find_map(|me| Some((me.id, me.backlog?)))?;
     Some(Evidence::new(format!(
-        "{leader:?} has {} entries, of which only {} are ever committed, with a majority up",
-        me.durable.log.len(),
-        me.commit
+        "{leader:?} has {len} entries, of which only {commit} are ever committed, with a majority up"
     )))
 }
 
-fn unanswered(raft: &Raft, world: &World<'_, Raft>) -> Option<Evidence> {
-    let up = majority(raft, world)?;
-    let waits_for = |leader: &ServerState, follower: Id| {
-        let is_open = |me: &ServerState| me.durable.term == leader.durable.term && me.has_open_follower_read();
-        let gets_log = raft.params.learners || config(raft, leader).contains(follower);
-        gets_log && world.node(follower).state.is_some_and(is_open)
+fn unanswered(raft: &Raft, servers: &[Option<Status>]) -> Option<Evidence> {
+    let up = majority(raft, servers)?;
+    let waits_for = |leader: &Status, follower: Id| {
+        let gets_log = raft.params.learners || leader.config.contains(follower);
+        gets_log && up.iter().any(|me| me.id == follower && me.term == leader.term && me.waits_for_leader)
     };
-    let server = up.into_iter().find_map(|(server, me)| match &me.role {
-        Role::Leader { read: Some(read), .. } if read.is_answered => {
-            read.follower.filter(|follower| waits_for(me, *follower))
-        }
-        _ => me.waits_to_read().then_some(server),
+    let server = up.iter().find_map(|me| match me.answered_follower {
+        Some(follower) => waits_for(me, follower).then_some(follower),
+        None => me.waits_to_read.then_some(me.id),
     })?;
     Some(Evidence::new(format!("{server:?} has taken a read and never answers it, with a majority up")))
 }
 
-fn leaderless(raft: &Raft, world: &World<'_, Raft>) -> Option<Evidence> {
-    let up = majority(raft, world)?;
-    let is_led = up.iter().any(|(_, me)| me.leads().is_some());
-    let is_over = up.iter().any(|(_, me)| me.durable.term >= raft.params.terms);
-    let has_candidate =
-        up.iter().any(|(server, me)| raft.params.campaigns(*server) && config(raft, me).contains(*server));
+fn leaderless(raft: &Raft, servers: &[Option<Status>]) -> Option<Evidence> {
+    let up = majority(raft, servers)?;
+    let is_led = up.iter().any(|me| me.leads);
+    let is_over = up.iter().any(|me| me.term >= raft.params.terms);
+    let has_candidate = up.iter().any(|me| raft.params.campaigns(me.id) && me.config.contains(me.id));
     (!is_led && !is_over && has_candidate)
         .then(|| Evidence::new("there is no leader and will be none, with a majority up and terms left"))
 }
