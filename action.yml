@@ -13,6 +13,13 @@ inputs:
   profile:
     description: A profile of quorate.toml.
     default: ""
+  against:
+    description: >-
+      The base to compare with: a git revision, `library`, or "" for none. The default is the base of the pull request.
+    default: ${{ github.event.pull_request.base.sha }}
+  base-command:
+    description: For protocols in Rust, the program as it was built from that revision.
+    default: ""
   time-in-all:
     description: The time limit for all checks, such as 20m.
     default: ""
@@ -47,6 +54,8 @@ runs:
         INPUT_PARTITION: ${{ inputs.partition }}
         INPUT_TIMINGS: ${{ inputs.timings }}
         INPUT_MERGE: ${{ inputs.merge }}
+        INPUT_AGAINST: ${{ inputs.against }}
+        INPUT_BASE_COMMAND: ${{ inputs.base-command }}
       run: |
         mkdir -p "$INPUT_OUTPUT"
         # In a container the checkout belongs to another user.
@@ -62,6 +71,17 @@ runs:
           args=(report merge $INPUT_MERGE)
         else
           args=(check $INPUT_TARGETS)
+          # A checkout has only its own commit. A base that cannot be fetched must not keep the checks from running.
+          if [[ "$INPUT_AGAINST" =~ ^[0-9a-f]{40,64}$ ]] && ! git cat-file -e "$INPUT_AGAINST" 2> /dev/null; then
+            depth=()
+            [ "$(git rev-parse --is-shallow-repository 2> /dev/null)" != true ] || depth=(--depth=1)
+            if ! git fetch --quiet --no-tags "${depth[@]}" origin "$INPUT_AGAINST"; then
+              echo "::warning title=quorate::The base $INPUT_AGAINST cannot be fetched. Set fetch-depth: 0 in actions/checkout."
+              INPUT_AGAINST=
+            fi
+          fi
+          [ -z "$INPUT_BASE_COMMAND" ] || args+=("--against=$INPUT_BASE_COMMAND")
+          [ -z "$INPUT_AGAINST" ] || args+=("--against=$INPUT_AGAINST")
           if [ -n "$INPUT_PARTITION" ]; then
             args+=(--partition "$INPUT_PARTITION")
             [ ! -f "$INPUT_TIMINGS" ] || args+=(--timings "$INPUT_TIMINGS")

@@ -130,6 +130,10 @@ class _Server:
                 self.trace(lambda frame: self.write({"at": source_line(frame.f_code.co_filename, frame.f_lineno)}))
             if request["op"] in ("describe", "unreached"):
                 return self.describe(request) if request["op"] == "describe" else self.unreached(request)
+            if request["op"] == "safeguards":
+                from ._safeguards import safeguards
+
+                return {"safeguards": safeguards(self.loader.modules, self.loader.texts)}
             reached.clear()
             read.clear()
             answer = self.call(request)

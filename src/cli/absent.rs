@@ -28,6 +28,17 @@ pub(super) mod loading {
     }
 }
 
+pub(super) mod source {
+    use std::path::Path;
+
+    use crate::cli::Session;
+    use crate::run::source::ModelSource;
+
+    pub(in crate::cli) fn source(_: &Session<'_>, _: &Path, _: Option<u64>) -> Result<Box<dyn ModelSource>, String> {
+        Err(super::needs_cli("models in files"))
+    }
+}
+
 pub(super) mod unpacking {
     use std::io::{self, BufRead, Read};
 

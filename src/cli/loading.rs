@@ -63,7 +63,7 @@ pub(super) fn with_models(
     exit
 }
 
-fn loader(session: &Session<'_>) -> Result<Loader, Error> {
+pub(super) fn loader(session: &Session<'_>) -> Result<Loader, Error> {
     let mut loader = Loader::default().interrupted_by(&session.interrupted);
     if let Some(python) = session.variable(PYTHON) {
         loader = loader.python(python);

@@ -12,6 +12,7 @@
 //! | `output/` | reports and their destinations; artifacts |
 //! | `saved`, `stream`, `unpacking` | traces, reports and codes as input; logs and histories as input |
 //! | `models`, `loading`, `watch` | the models in files that a command names; running them; checking them again when they change |
+//! | `base/` | the earlier version for `--against`: a revision, a model, an executable or the library |
 //! | `trust` | projects of other users |
 //! | `bounded` | the limits of the commands that read them |
 //! | `hardware`, `workers`, `walkers` | the disk and the workers of a search; random walks in child processes |
@@ -23,6 +24,7 @@ mod absent;
 mod added;
 mod args;
 mod assert;
+mod base;
 mod bounded;
 mod commands;
 mod hardware;

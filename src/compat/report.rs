@@ -52,7 +52,14 @@ pub(crate) mod root {
 
     fn write(name: &str, run: &Run<'_>) -> String {
         let Run { checks, exit, command, elapsed_us, catalogue } = *run;
-        (working(name).end)(&RunResult { checks: &results(checks), exit, command, elapsed_us, catalogue })
+        (working(name).end)(&RunResult {
+            checks: &results(checks),
+            exit,
+            command,
+            elapsed_us,
+            catalogue,
+            followup: &crate::run::Followup::NONE,
+        })
     }
 
     fn jsonl_row(checked: &Checked) -> String {

@@ -40,6 +40,7 @@ const LIBRARY: &[(&str, &str)] = &modules![
     "_reach",
     "_revision",
     "_rewrite",
+    "_safeguards",
     "_serve",
     "_steps",
     "_tasks/__init__",

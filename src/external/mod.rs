@@ -11,9 +11,12 @@
 //! | `process` | one child: lines with limits on time and size, and its end |
 //! | `launch` | the command that starts a child, and the Python library |
 //! | `pool` | the children of one instance, and what happens if one fails |
+//! | `edits` | a model with other source texts, and its safeguards |
 //! | `stores` | the requests of a child to the models of servers |
 //! | `wire` | requests and answers |
 
+#[cfg(feature = "cli")]
+mod edits;
 mod launch;
 mod pool;
 mod process;

@@ -19,7 +19,7 @@ const PROBES_MAX: i64 = 1 << 20;
 
 /// All instances of a model.
 pub(super) struct Program {
-    launcher: Arc<Launcher>,
+    pub(super) launcher: Arc<Launcher>,
     /// The source files as the first process has read them. Later ones get these texts, so an edit during a run has
     /// no effect on it.
     files: Mutex<Map<String, Json>>,
@@ -38,7 +38,7 @@ impl Program {
         self.texts().keys().map(|file| self.launcher.folder().join(file)).collect()
     }
 
-    fn texts(&self) -> MutexGuard<'_, Map<String, Json>> {
+    pub(super) fn texts(&self) -> MutexGuard<'_, Map<String, Json>> {
         self.files.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -147,7 +147,7 @@ fn steps_show_everything(environment: &Environment) -> bool {
 }
 
 /// Whether a delivery is disabled only if the receiver ignores the message, and not by an assumption or a delay.
-fn only_ignored_messages_wait(environment: &Environment) -> bool {
+pub(super) fn only_ignored_messages_wait(environment: &Environment) -> bool {
     !environment.consumes_no_ops()
         && environment.protocol_assumptions().is_empty()
         && environment.timing().is_none_or(|timing| timing.delay.at_least == 0)
@@ -166,7 +166,7 @@ fn difference(actual: &Step, correct: &Step, labels: &Labels) -> String {
     }
 }
 
-fn faults(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<String> {
+pub(super) fn faults(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<String> {
     let entry = find_entry(catalogue, &trace.instance.protocol);
     let is_own_fault = |step: &Step| entry.is_some_and(|entry| entry.is_fault(&step.action));
     let kinds = trace.steps.iter().enumerate().map(|(ix, step)| (labels.kind(ix, &step.action), step, ix + 1));
@@ -198,13 +198,13 @@ fn fault(kind: StepKind, action: &Action) -> String {
     }
 }
 
-fn quote(text: &dyn std::fmt::Display) -> String {
+pub(super) fn quote(text: &dyn std::fmt::Display) -> String {
     format!("`{}`", cut(&visible(&text.to_string()).replace('`', "'"), QUOTE_WIDTH_MAX))
 }
 
 /// An effect with its object in quotes: ``sends `Vote` to server1``. If it is long, most of the start that it shares
 /// with `other` is left out, so that the difference is not cut off.
-fn effect(effect: &str, other: &str) -> String {
+pub(super) fn effect(effect: &str, other: &str) -> String {
     let long = ["sets the timer", "clears the timer", "may choose", "gives up the choice", "starts as", "panics with"];
     let long = long.into_iter().find_map(|verb| Some((verb, effect.strip_prefix(verb)?.trim_start())));
     let (verb, object) = long.or(effect.split_once(' ')).unwrap_or((effect, ""));

@@ -9,6 +9,7 @@
 //! | `formats/`, `run` | the report formats and their registry; their input |
 //! | `verdicts`, `grid` | the verdicts of a check in a few words; the table of a sweep |
 //! | `problem`, `cause` | why a check did not pass; the cause of a violation |
+//! | `followup/` | changes against a base, and further counterexamples |
 //! | `warnings` | what the checks have not tested |
 //! | `assurance`, `statistics` | the assumptions and the numbers of a search |
 //! | `traces/`, `comparison` | export formats of a trace; the difference of two traces |
@@ -23,6 +24,7 @@ pub mod audit;
 mod catalogue;
 pub(crate) mod cause;
 mod comparison;
+pub(crate) mod followup;
 mod formats;
 mod grid;
 #[cfg(feature = "histories")]

@@ -2,7 +2,7 @@
 
 use crate::cluster::Entry;
 use crate::exit::Exit;
-use crate::run::CheckResult;
+use crate::run::{CheckResult, Followup};
 
 /// A run that has ended.
 #[derive(Clone, Copy)]
@@ -17,4 +17,6 @@ pub(crate) struct RunResult<'a> {
     pub(crate) elapsed_us: u64,
     /// The protocols, for replaying traces.
     pub(crate) catalogue: &'a [&'a dyn Entry],
+    /// The changes against a base, and further counterexamples.
+    pub(crate) followup: &'a Followup,
 }

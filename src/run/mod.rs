@@ -19,11 +19,14 @@
 //! | `judge`, `warning`, `untested`, `restrictions` | comparing results with expectations; what a check has not tested |
 //! | `census` | why a check is large, and what its model may have overlooked |
 //! | `variants`, `audit` | whether deviations break what they should; how much a green spec proves |
+//! | `against`, `causes`, `source` | what has changed since a base; further counterexamples; a model with edited source |
 //! | `share`, `worker`, `remote` | dividing a run among runners; checks and results as data for another process |
 //! | `checkpoints`, `locks` | what a run writes besides its reports |
 
+pub(crate) mod against;
 pub mod audit;
 mod board;
+pub(crate) mod causes;
 mod census;
 mod checked;
 pub(crate) mod checkpoints;
@@ -36,6 +39,7 @@ mod restrictions;
 mod runner;
 mod search;
 pub mod share;
+pub(crate) mod source;
 mod unsupported;
 mod untested;
 pub mod variants;
@@ -43,6 +47,7 @@ mod walks;
 mod warning;
 pub(crate) mod worker;
 
+pub(crate) use against::Followup;
 pub(crate) use board::Live;
 pub use board::{Board, Job};
 pub(crate) use checked::{CheckConclusion, CheckOutcome, CheckResult};

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 
+use super::followup::FollowupArgs;
 use super::model::InstanceArgs;
 use super::share::CheckShareArgs;
 use super::values::{FormatArg, expected};
@@ -29,6 +30,8 @@ pub(crate) struct CheckArgs {
     pub(crate) hardware: HardwareArgs,
     #[command(flatten)]
     pub(crate) report: ReportArgs,
+    #[command(flatten)]
+    pub(crate) followup: FollowupArgs,
     #[command(flatten)]
     pub(crate) share: CheckShareArgs,
     /// Write the number of states and the depth of each check into its spec, as `lock`
@@ -279,7 +282,7 @@ pub(crate) struct VariantsArgs {
 
 #[derive(Args, Debug)]
 pub(crate) struct AuditArgs {
-    /// Specs, folders of specs, or protocols [default: all specs of the project]
+    /// Specs, folders of specs, protocols, or models in Python [default: all specs of the project]
     pub(crate) targets: Vec<String>,
     /// Audit checks of these sizes: small, standard or stress [default: small]
     #[arg(long = "size", value_delimiter = ',', value_name = "SIZE", value_parser = size)]
@@ -310,6 +313,8 @@ pub(crate) struct AuditArgs {
     /// Output format
     #[arg(long, value_name = "FORMAT", default_value = "text")]
     pub(crate) output: FormatArg,
+    #[command(flatten)]
+    pub(crate) instance: InstanceArgs,
 }
 
 fn size(word: &str) -> Result<Size, String> {

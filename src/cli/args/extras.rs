@@ -105,10 +105,10 @@ pub(crate) struct WorkerArgs {
 pub(crate) struct NewArgs {
     /// The folder to write, and the name of the crate and of its protocol
     pub(crate) name: PathBuf,
-    /// Write a model in Python and its spec instead, which need no compiler
-    #[arg(long, conflicts_with = "quorate")]
+    /// Write a model in Python instead, which needs no compiler
+    #[arg(long)]
     pub(crate) python: bool,
-    /// Where the crate gets quorate: a folder, or a git URL with an optional `#REVISION` [default: the source of this program]
+    /// Where the crate or its workflow gets quorate: a folder, or a git URL with an optional `#REVISION` [default: the source of this program]
     #[arg(long, value_name = "FOLDER|URL")]
     pub(crate) quorate: Option<String>,
 }

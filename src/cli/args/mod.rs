@@ -3,6 +3,7 @@
 mod check;
 #[cfg(feature = "cli")]
 pub(crate) mod extras;
+mod followup;
 mod groups;
 pub(crate) mod logs;
 mod model;
@@ -94,10 +95,13 @@ pub(crate) enum Command {
     /// A deviation is "caught" only if the correct protocol holds in a complete search. If a limit ends that search,
     /// the report gives the depth that it reached.
     Variants(Box<VariantsArgs>),
-    /// Find properties that no deviation violates
+    /// Find properties that cannot fail, and safeguards that nothing tests
     ///
     /// Runs each check of a correct protocol again with every deviation, in the same instance, and shows for each property that
     /// holds which deviation breaks it. The exit code is 1 if nothing breaks a property: it may hold vacuously.
+    ///
+    /// `audit model.py` needs neither deviations nor a spec. It removes one condition, save or send at a time, and shows by
+    /// line which properties catch that. `--time` is then the limit for the whole model [default: 30s].
     Audit(AuditArgs),
     /// Write a commented spec for a protocol
     Init(InitArgs),

@@ -49,7 +49,7 @@ pub(crate) enum TraceCommand {
         #[arg(short, long, value_name = "FILE")]
         out: Option<PathBuf>,
     },
-    /// Print a Rust test that fails when the trace no longer applies
+    /// Print a test that fails when the trace no longer applies: in Rust, or in Python for a model in a file
     ToTest {
         /// A trace, a JSON report with one trace, or a code (`q1:…`)
         #[arg(value_name = "FILE|CODE")]

@@ -1,16 +1,69 @@
 //! `quorate audit`: how much a green spec proves.
 
+use serde_json::Value as Json;
+
 use crate::cli::args::{AuditArgs, FormatArg};
+use crate::cli::base::source;
 use crate::cli::{Error, Session, Streams};
+use crate::cluster::Entry;
 use crate::exit::Exit;
-use crate::report::audit::{json, text};
+use crate::report::audit::{json, safeguards, text};
 use crate::run::audit::Audit;
+use crate::run::audit::safeguards::SafeguardAudit;
 
 pub(super) fn audit(session: &Session<'_>, args: &AuditArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
-    let audit =
-        Audit::new(args.targets.clone(), args.max_states, args.time).only(args.sizes.clone(), args.names.clone());
-    let mut documents = Vec::new();
-    let exit = audit.memory(args.memory).beyond(args.beyond.then_some(args.walks)).run(
+    let (mut models, mut others) = (Vec::new(), Vec::new());
+    for target in &args.targets {
+        let in_python = |entry: &dyn Entry| entry.file().filter(|file| file.ends_with(".py") && !args.beyond);
+        match session.workspace().entry(target).and_then(|entry| Some((entry, in_python(entry)?))) {
+            Some(model) => models.push(model),
+            None => others.push(target.clone()),
+        }
+    }
+    let has_specs = models.is_empty() || !others.is_empty();
+    if has_specs && args.instance.options().is_any_given() {
+        return Err(Error::Usage(
+            "parameters and faults need a model in Python: `quorate audit model.py …`".to_owned(),
+        ));
+    }
+    let (mut documents, mut exit) = (Vec::new(), Exit::Expected);
+    if has_specs {
+        exit = by_deviations(session, args, others, &mut documents, streams)?;
+    }
+    for (entry, file) in models {
+        let source = source(session, &session.folder.join(file), args.memory);
+        let audit = SafeguardAudit {
+            entry,
+            source: &*source.map_err(|error| Error::Usage(format!("{file}: {error}")))?,
+            model: &args.instance.options(),
+            sizes: &args.sizes,
+            names: &args.names,
+            max_states: args.max_states,
+            time: args.time,
+            memory_bytes: args.memory,
+        };
+        let Some(result) = audit.run(session.workspace(), session.runner())? else { return Ok(Exit::Interrupted) };
+        match args.output {
+            FormatArg::Text => write!(streams.out, "{}", safeguards::text(&result, file))?,
+            FormatArg::Json => documents.push(safeguards::json(&result, entry.card().name, file)),
+        }
+        exit = exit.and(result.exit());
+    }
+    if args.output == FormatArg::Json {
+        writeln!(streams.out, "{:#}", Json::from(documents))?;
+    }
+    Ok(exit)
+}
+
+fn by_deviations(
+    session: &Session<'_>,
+    args: &AuditArgs,
+    targets: Vec<String>,
+    documents: &mut Vec<Json>,
+    streams: &mut Streams<'_>,
+) -> Result<Exit, Error> {
+    let audit = Audit::new(targets, args.max_states, args.time).only(args.sizes.clone(), args.names.clone());
+    audit.memory(args.memory).beyond(args.beyond.then_some(args.walks)).run(
         session.workspace(),
         session.runner(),
         &mut |name, result| {
@@ -20,9 +73,5 @@ pub(super) fn audit(session: &Session<'_>, args: &AuditArgs, streams: &mut Strea
             }
             Ok(())
         },
-    )?;
-    if args.output == FormatArg::Json {
-        writeln!(streams.out, "{:#}", serde_json::Value::from(documents))?;
-    }
-    Ok(exit)
+    )
 }

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::Instant;
 
 use crate::cli::args::CheckArgs;
+use crate::cli::base::Bases;
 use crate::cli::hardware::Acquired;
 use crate::cli::output::finish::{Report, print_failure};
 use crate::cli::output::{Outputs, artifacts};
@@ -16,10 +17,11 @@ use crate::project::{CheckPlan, Error};
 use crate::report::Table;
 use crate::report::numbers::counted;
 use crate::run::share::Assignment;
-use crate::run::{EventListener, Job, RunEvent, Runner, checkpoints, restrictions_of};
+use crate::run::{EventListener, Followup, Job, RunEvent, Runner, against, causes, checkpoints, restrictions_of};
 
 pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let mut selected = session.load(args.selection(), streams)?;
+    let mut bases = Bases::find(session, &args.followup.against, &selected)?;
     let assignment = take_share(session, args, &mut selected, streams)?;
     let CheckPlan { profile, inputs, .. } = &selected;
     let mut outputs =
@@ -32,6 +34,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     let (started, is_ad_hoc) = (Instant::now(), selected.model.is_some());
     let paths = if args.report.trace_dir.is_some() { Paths::All } else { Paths::Violations };
     let mut runner = session.attach(Runner::for_plan(&selected)).paths(paths).audit(args.search.audit);
+    let explainer = session.runner().threads(profile.threads).total_time(profile.time_in_all);
     if !args.report.stats.is_empty() {
         runner = runner.census_of_all();
     }
@@ -48,11 +51,13 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         Table::for_checks(report.width(), selected.checks.iter().zip(cards.iter().map(Vec::as_slice)))
     });
     let run = |listen: EventListener<'_>| runner.hardware(acquired.hardware()).check_all(&jobs, listen);
+    // With a base, a failure waits until it is known whether a change accounts for it.
+    let defers = bases.is_some() && table.is_none() && !is_ad_hoc;
     let checked = shown(session, streams, run, |update, board, streams| match update {
         RunEvent::Finished(checked) => {
             if let Some(table) = &mut table {
                 outputs.text(streams, &table.row_of(checked));
-            } else if !is_ad_hoc {
+            } else if !is_ad_hoc && !defers {
                 print_failure(session, checked, &mut outputs, streams);
             }
             outputs.row(streams, checked);
@@ -61,12 +66,23 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
             }
         }
         RunEvent::Abandoned(checked) => {
-            let exit = report.finish(checked.to_vec(), &mut outputs, streams);
+            // Leaving would keep their folders.
+            bases = None;
+            checked.iter().filter(|_| defers).for_each(|it| print_failure(session, it, &mut outputs, streams));
+            let exit = report.finish(checked.to_vec(), Followup::NONE, &mut outputs, streams);
             streams.leave(exit);
         }
         RunEvent::Tick | RunEvent::Note(_) => {}
     });
-    Ok(report.finish(checked, &mut outputs, streams))
+    let base = args.followup.against.join(" and ");
+    let followup = Followup {
+        comparison: bases.map(|bases| against::compare(&base, &bases.by_protocol, &jobs, &checked, explainer)),
+        causes: causes::search(&jobs, &checked, args.followup.counterexamples.map_or(1, usize::from), explainer),
+    };
+    for (_, checked) in checked.iter().enumerate().filter(|(ix, _)| defers && !followup.explains(*ix)) {
+        print_failure(session, checked, &mut outputs, streams);
+    }
+    Ok(report.finish(checked, followup, &mut outputs, streams))
 }
 
 /// Removes the checks of other runners. `None` without `--partition`.

@@ -8,8 +8,8 @@ use crate::cli::output::{Documents, Outputs, artifacts};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::report::{Detail, simulation};
-use crate::run::WalkResult;
 use crate::run::share::{self, MergedShares};
+use crate::run::{Followup, WalkResult};
 use crate::simulate::WalkSettings;
 
 pub(super) fn merge(
@@ -28,7 +28,7 @@ pub(super) fn merge(
             }
             let (artifacts, args) = (args.artifacts.as_deref(), &CheckArgs { command, ..CheckArgs::default() });
             let report = Report { session, args, artifacts, local: None, started: Instant::now(), earlier_us };
-            return Ok(report.finish(checked, &mut outputs, streams));
+            return Ok(report.finish(checked, Followup::NONE, &mut outputs, streams));
         }
     };
     let mut outputs = Documents::open(session, &args.output, &args.files)?;

@@ -8,11 +8,12 @@ use crate::cli::args::logs::LimitArgs;
 use crate::cli::bounded::Bounded;
 use crate::cli::saved::{Replayed, read_one, replay_saved};
 use crate::cli::{Error, Session, Streams};
+use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::program;
 use crate::report::comparison;
 use crate::report::style::{FAINT, paint};
-use crate::report::traces::{Retold, TraceFormat};
+use crate::report::traces::{Retold, TraceFormat, python_test};
 use crate::trace::{
     Code, Labels, NO_RETURN_STATES_MAX, Trace, analysed_within, minimise_within, story, story_labelled, test_source,
 };
@@ -99,7 +100,11 @@ fn converted(session: &Session<'_>, source: &str, format: &TraceFormat) -> Resul
 
 fn as_test(session: &Session<'_>, source: &str, catalogue: &str) -> Result<String, Error> {
     let replayed = replay_saved(session, source)?;
-    Ok(test_source(&replayed.trace, &code(&replayed), catalogue))
+    let (trace, code) = (&replayed.trace, code(&replayed));
+    Ok(match session.workspace().entry(&trace.instance.protocol).and_then(Entry::file) {
+        Some(file) => python_test(trace, &Labels::in_system(trace, &*replayed.system), &code, file, &program::name()),
+        None => test_source(trace, &code, catalogue),
+    })
 }
 
 fn put(session: &Session<'_>, file: Option<&Path>, text: &str, streams: &mut Streams<'_>) -> Result<Exit, Error> {

@@ -7,7 +7,7 @@ use crate::cli::{Error, Session, Streams};
 use crate::project::files::{self, free_name, slug};
 use crate::report::style::{FAINT, paint};
 use crate::report::{Artifact, RunResult, failing_traces, labelled_page, trace_page};
-use crate::run::{CheckResult, WalkResult};
+use crate::run::WalkResult;
 use crate::spec::CheckRequest;
 use crate::trace::{Outcome, Trace};
 
@@ -35,7 +35,7 @@ pub(crate) fn write_artifacts<'r>(
     pages: &mut Vec<Artifact<'r>>,
 ) -> Result<(), Error> {
     let mut folder = Folder::make(session, folder)?;
-    for (check, trace) in traces(run.checks).filter(|(_, trace)| trace.verdict == Outcome::Violated) {
+    for (check, trace) in traces(run).filter(|(_, trace)| trace.verdict == Outcome::Violated) {
         let title = format!("{}: {}", check.instance.protocol, check.name);
         folder.write(check, trace, "json", &trace.to_json())?;
         folder.write(check, trace, "md", &labelled_page(trace, &title, run.catalogue))?;
@@ -50,8 +50,12 @@ pub(crate) fn write_artifacts<'r>(
     Ok(())
 }
 
-pub(crate) fn traces(checked: &[CheckResult]) -> impl Iterator<Item = (&CheckRequest, &Trace)> {
-    checked.iter().flat_map(|checked| checked.traces().map(move |trace| (&checked.check, trace)))
+pub(crate) fn traces<'r>(run: &RunResult<'r>) -> impl Iterator<Item = (&'r CheckRequest, &'r Trace)> + use<'r> {
+    let RunResult { checks, followup, .. } = *run;
+    let own = checks.iter().flat_map(|checked| checked.traces().map(move |trace| (&checked.check, trace)));
+    own.chain(
+        followup.causes.iter().flat_map(|it| it.others.iter().map(|(trace, _)| (&checks[it.check_ix].check, trace))),
+    )
 }
 
 pub(crate) fn traces_of_walks(all: &[WalkResult]) -> impl Iterator<Item = (&CheckRequest, &Trace)> {

@@ -11,7 +11,7 @@ use crate::exit::Exit;
 use crate::project::CheckPlan;
 use crate::report::incidents::{Summary, story};
 use crate::report::{self, Detail, ReportFormat, RunResult, statistics};
-use crate::run::{CheckResult, locks};
+use crate::run::{CheckResult, Followup, locks};
 
 /// The width of tables when there is no terminal.
 const TABLE_WIDTH: usize = 124;
@@ -55,6 +55,7 @@ impl Report<'_> {
     pub(crate) fn finish(
         &self,
         mut checked: Vec<CheckResult>,
+        mut followup: Followup,
         outputs: &mut Outputs,
         streams: &mut Streams<'_>,
     ) -> Exit {
@@ -64,15 +65,17 @@ impl Report<'_> {
         } else {
             Exit::Expected
         };
+        let is_cut = session.is_interrupted() && (followup.comparison.is_some() || !followup.causes.is_empty());
+        let of_workers = of_workers.and(if is_cut { Exit::Interrupted } else { Exit::Expected });
         let exit = checked.iter().fold(of_workers, |exit, checked| exit.and(checked.exit()));
         let (command, catalogue) = (args.command.as_str(), session.catalogue);
         let elapsed_us = self.earlier_us + self.started.elapsed().as_micros() as u64;
-        let run = RunResult { checks: &checked, exit, command, elapsed_us, catalogue };
+        let run = RunResult { checks: &checked, exit, command, elapsed_us, catalogue, followup: &followup };
         outputs.text(streams, &self.text(&run, outputs));
         outputs.end(streams, &run, |format| !names_files_from_root(format));
         outputs.statistics(streams, &statistics::as_json(&checked));
         if let Some(folder) = &args.report.trace_dir {
-            outputs.errors.record(artifacts::write_traces(session, folder, artifacts::traces(&checked), streams));
+            outputs.errors.record(artifacts::write_traces(session, folder, artifacts::traces(&run), streams));
         }
         let mut pages = Vec::new();
         if let Some(folder) = self.artifacts {
@@ -84,8 +87,8 @@ impl Report<'_> {
         if args.update_lock {
             outputs.errors.record(locks::write(session.workspace(), &checked, streams.err));
         }
-        repository::name_from_root(session, &mut checked);
-        let run = RunResult { checks: &checked, exit, command, elapsed_us, catalogue };
+        repository::name_from_root(session, &mut checked, &mut followup);
+        let run = RunResult { checks: &checked, exit, command, elapsed_us, catalogue, followup: &followup };
         outputs.end(streams, &run, names_files_from_root);
         if github::is_here(session) {
             github::annotate(&run, outputs, streams);
@@ -116,6 +119,8 @@ impl Report<'_> {
         };
         let statistics = if outputs.statistics_text { statistics::as_text(run.checks) } else { String::new() };
         let story = incident.map(|incident| story(&incident, run, layout)).unwrap_or_default();
+        let has_stories = self.args.verbose || selected.is_some_and(|selected| selected.model.is_some());
+        let text = report::followup::terminal::around(&text, run, layout, has_stories);
         format!("{story}{text}{statistics}")
     }
 }

@@ -5,13 +5,15 @@
 use std::path::{Path, PathBuf};
 
 use crate::cli::Session;
-use crate::run::CheckResult;
+use crate::run::{CheckResult, Followup};
 
-/// Names the specs of these checks from the root of the repository, with `/` between folders. Where there is no
+/// Names the specs of these checks, and the changed files, from the root of the repository, with `/` between folders. Where there is no
 /// root, or a file is not below it, its name stays.
-pub(crate) fn name_from_root(session: &Session<'_>, checked: &mut [CheckResult]) {
+pub(crate) fn name_from_root(session: &Session<'_>, checked: &mut [CheckResult], followup: &mut Followup) {
     let Some(root) = root(session) else { return };
-    for (file, _) in checked.iter_mut().filter_map(|checked| checked.check.place.as_mut()) {
+    let specs = checked.iter_mut().filter_map(|checked| Some(&mut checked.check.place.as_mut()?.0));
+    let changes = followup.comparison.iter_mut().flat_map(|comparison| &mut comparison.changes);
+    for file in specs.chain(changes.filter_map(|change| Some(&mut change.place.as_mut()?.file))) {
         if let Some(name) = from(&root, &session.folder.join(&*file)) {
             *file = name;
         }

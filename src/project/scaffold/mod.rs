@@ -53,12 +53,13 @@ impl NewCrate {
             return Err(Error::Usage(format!("`{name}` is reserved in Rust or by quorate: choose another name")));
         }
         let dependencies = vec![origin.dependency("quorate", r#", default-features = false, features = ["commands"]"#)];
+        let workflow = include_str!("templates/workflow.yml").replace("PROGRAM", &name);
         let new =
             Self { folder: folder.to_owned(), name, origin, dependencies, files: BTreeMap::new(), engine_level: "2" };
         Ok(new
             .file(".cargo/config.toml", include_str!("templates/config.toml"))
             .file(".gitignore", "/target\n/quorate-out\n/.quorate\n")
-            .file(".github/workflows/check.yml", include_str!("templates/workflow.yml")))
+            .file(".github/workflows/check.yml", workflow))
     }
 
     /// The name of the package.

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use toml_edit::{DocumentMut, Value};
 
 use crate::project::Error;
+use crate::text::shell::shell_word;
 
 /// The crates that `quorate` and `quorate-stores` depend on.
 const PACKAGES: [&str; 3] = ["quorate", "quorate-core", "quorate-macros"];
@@ -79,6 +80,23 @@ impl Origin {
         let Source::Package(_) = &self.0 else { return String::new() };
         let lines = PACKAGES.map(|package| self.dependency(package, ""));
         format!("\n\n[patch.crates-io]\n{}", lines.join("\n"))
+    }
+
+    /// The text of a workflow for GitHub Actions that installs quorate from here, and checks models in Python.
+    #[doc(hidden)]
+    pub fn python_workflow(&self) -> String {
+        let source = match &self.0 {
+            Source::Checkout(root) => format!("--path {}", shell_word(&root.join("models").to_string_lossy())),
+            Source::Package(quorate) => {
+                format!("--path {}", shell_word(&beside(quorate, "quorate-models").to_string_lossy()))
+            }
+            Source::Git { url, revision } => {
+                let revision = revision.as_ref().map(|revision| format!(" --rev {}", shell_word(revision)));
+                format!("--git {}{} quorate-models", shell_word(url), revision.unwrap_or_default())
+            }
+            Source::Registry => format!("--version {} quorate-models", env!("CARGO_PKG_VERSION")),
+        };
+        include_str!("templates/workflow-python.yml").replace("SOURCE", &source)
     }
 }
 

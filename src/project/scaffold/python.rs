@@ -1,13 +1,14 @@
-//! Writes a folder with a model in Python and its spec.
+//! Writes a folder with a model in Python, its spec, and a workflow for CI.
 
 use std::path::Path;
 
+use super::origin::Origin;
 use crate::program;
 use crate::project::{Error, Workspace};
 use crate::text::shell::shell_word;
 
-/// Returns what to print: the next commands.
-pub(crate) fn write_python(workspace: Workspace<'_>, folder: &Path) -> Result<String, Error> {
+/// Returns what to print: the next commands. The workflow needs an `origin`.
+pub(crate) fn write_python(workspace: Workspace<'_>, folder: &Path, origin: Option<&Origin>) -> Result<String, Error> {
     let (name, shown) = (folder.file_name().unwrap_or_default().to_string_lossy(), folder.display().to_string());
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-_".contains(letter);
     if !name.starts_with(|letter: char| letter.is_ascii_alphabetic()) || !name.chars().all(is_plain) {
@@ -24,5 +25,19 @@ pub(crate) fn write_python(workspace: Workspace<'_>, folder: &Path) -> Result<St
     workspace.write(&folder.join(format!("specs/{name}.toml")), spec)?;
     workspace.write(&folder.join(".gitignore"), "/quorate-out\n/.quorate\n")?;
     let (enter, check) = (shell_word(&shown), format!("{} check", program::name()));
-    Ok(format!("{shown} written, 3 files\n  cd {enter}\n  {check}\n  {check} {model} --watch\n"))
+    if let Some(origin) = origin {
+        workspace.write(&folder.join(".github/workflows/check.yml"), origin.python_workflow())?;
+    }
+    let (count, note) = match origin {
+        Some(origin) if !origin.is_local() => (4, ""),
+        Some(_) => (
+            4,
+            "note: the workflow has quorate from a folder of this machine; for CI, name a git URL with `--quorate`\n",
+        ),
+        None => (
+            3,
+            "note: no workflow for CI, because the source of this program is unknown; name a git URL with `--quorate`\n",
+        ),
+    };
+    Ok(format!("{shown} written, {count} files\n  cd {enter}\n  {check}\n  {check} {model} --watch\n{note}"))
 }

@@ -1,8 +1,10 @@
-//! Annotations for GitHub Actions: one for each check that did not pass, at its place in the spec, then the warnings.
+//! Annotations for GitHub Actions: one for each change against a base, at its line; one for each other check that did
+//! not pass, at its place in the spec; then the warnings.
 //!
 //! The syntax follows GitHub's "Workflow commands". A message escapes `%` and line ends, a property also `:` and `,`.
 
 use crate::exit::Exit;
+use crate::report::followup::message::{Message, messages};
 use crate::report::numbers::counted;
 use crate::report::plain;
 use crate::report::problem::{explanation, failing_traces, failures_first, reasons};
@@ -21,19 +23,24 @@ const MESSAGE_BYTES_MAX: usize = 4096;
 const TRUNCATED: &str = "… (the log has the rest)";
 
 pub(in crate::report) fn annotations(run: &RunResult<'_>) -> String {
+    let mut changes = messages(run);
+    changes.truncate(ANNOTATIONS_MAX / 2);
     let mut checks = failures_first(run.checks);
-    checks
-        .retain(|checked| checked.exit() != Exit::Expected && !matches!(checked.conclusion, CheckConclusion::Skipped));
-    let shown = if checks.len() > ANNOTATIONS_MAX { ANNOTATIONS_MAX - 1 } else { checks.len() };
-    let (shown, omitted) = checks.split_at(shown);
-    let mut text: String = shown.iter().map(|checked| annotation(run, checked)).collect();
+    checks.retain(|checked| {
+        let is_failed = checked.exit() != Exit::Expected && !matches!(checked.conclusion, CheckConclusion::Skipped);
+        is_failed && !changes.iter().any(|change| change.explains(checked, run))
+    });
+    let room = ANNOTATIONS_MAX - changes.len();
+    let (shown, omitted) = checks.split_at(if checks.len() > room { room - 1 } else { checks.len() });
+    let mut text: String = changes.iter().map(|change| of_change(run, change)).collect();
+    text.extend(shown.iter().map(|checked| annotation(run, checked)));
     if let Some(worst) = omitted.first() {
         let count = format!("{} did not pass:", counted(omitted.len() as u64, "more check"));
         let lines: Vec<String> = std::iter::once(count).chain(omitted.iter().map(|checked| title(checked))).collect();
         text += &format!("::{} title=quorate::{}\n", level(worst), message(&truncated(&lines)));
     }
     let warnings = shared(run.checks);
-    let room = ANNOTATIONS_MAX.saturating_sub(checks.len());
+    let room = room.saturating_sub(checks.len());
     for (ix, one) in warnings.iter().enumerate().take(room) {
         // The last annotation has all that are left.
         let group = &warnings[ix..if ix + 1 == room { warnings.len() } else { ix + 1 }];
@@ -59,6 +66,17 @@ fn annotation(run: &RunResult<'_>, checked: &CheckResult) -> String {
     }
     let (place, title) = (place(&checked.check), property(&title(checked)));
     format!("::{} {place}title={title}::{}\n", level(checked), message(&truncated(&lines)))
+}
+
+fn of_change(run: &RunResult<'_>, change: &Message<'_>) -> String {
+    let level = match change.exit {
+        Exit::Expected => "notice",
+        Exit::Undecided | Exit::Interrupted => "warning",
+        _ => "error",
+    };
+    let line = change.change.place.as_ref().map(|place| format!("file={},line={},", property(&place.file), place.line));
+    let (place, title) = (line.unwrap_or_else(|| place(&change.checked.check)), property(&change.title()));
+    format!("::{level} {place}title={title}::{}\n", message(&truncated(&change.lines(run))))
 }
 
 fn title(checked: &CheckResult) -> String {

@@ -38,6 +38,7 @@ use crate::cluster::Instance;
 use crate::engine::{Ended, Method, Statistics, Verdict};
 use crate::exit::Exit;
 use crate::report::assurance::Assurance;
+use crate::report::followup::json::{against, counterexamples};
 use crate::report::problem::UnsupportedRow;
 use crate::report::run::RunResult;
 use crate::report::searches::undecided;
@@ -62,6 +63,8 @@ struct Report<'a> {
     exit: Ending,
     elapsed_us: u64,
     checks: Vec<Row<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    against: Option<Json>,
 }
 
 #[derive(Serialize)]
@@ -93,6 +96,8 @@ pub(in crate::report) struct Row<'a> {
     warnings: Vec<WarningRow>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     properties: Vec<PropertyRow<'a>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    counterexamples: Vec<Json>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unused_faults: Vec<ActionKind>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -207,7 +212,13 @@ pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
         command: run.command,
         exit: Ending::of(run.exit),
         elapsed_us: run.elapsed_us,
-        checks: run.checks.iter().map(row).collect(),
+        checks: run
+            .checks
+            .iter()
+            .enumerate()
+            .map(|(ix, it)| Row { counterexamples: counterexamples(run, ix), ..row(it) })
+            .collect(),
+        against: against(run),
     })
 }
 
@@ -240,6 +251,7 @@ pub(in crate::report) fn row(checked: &CheckResult) -> Row<'_> {
         cannot_be_checked: checked.unsupported().map(UnsupportedRow::of),
         warnings: checked.warnings().iter().map(WarningRow::of).collect(),
         properties: outcome.map(|outcome| properties(checked, outcome)).unwrap_or_default(),
+        counterexamples: Vec::new(),
         unused_faults: checked.unused_faults(),
         lock: check.lock,
         assurance: outcome.map(|outcome| Assurance::of(checked, outcome)),

@@ -5,6 +5,7 @@ use std::fmt::Write;
 use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::report::cause::Cause;
+use crate::report::followup::message::{Message, diff, messages};
 use crate::report::grid::{Grid, grids, words};
 use crate::report::numbers::{count, elapsed};
 use crate::report::problem::{failing_traces, failures_first, open_command, reasons};
@@ -39,6 +40,7 @@ pub(crate) fn report_with_artifacts(run: &RunResult<'_>, artifacts: &[Artifact<'
     };
     let mut text = format!("# quorate: {}\n", ending(run.exit));
     text += &plain(&crate::report::total_line(run.checks, run.elapsed_us));
+    text.extend(messages(run).iter().map(|message| change(message, run)));
     for checked in failures_first(run.checks).into_iter().filter(|checked| checked.exit() != Exit::Expected) {
         text += &failure(checked, &links, run.catalogue);
     }
@@ -119,6 +121,20 @@ fn failure(checked: &CheckResult, links: &dyn Fn(&Trace) -> String, catalogue: &
         failing_traces(checked).iter().map(|trace| format!("\n{}", counterexample(trace, &links(trace), catalogue))),
     );
     text
+}
+
+fn change(message: &Message<'_>, run: &RunResult<'_>) -> String {
+    let mut text = format!("\n## CHANGED {}\n\n", cell(&message.title()));
+    if let Some(place) = &message.change.place {
+        text += &format!("{}:{}\n\n{}\n", code(&place.file), place.line, fenced("diff", &diff(place)));
+    }
+    text + &fenced("text", &message.lines(run))
+}
+
+fn fenced(language: &str, lines: &[String]) -> String {
+    let body = lines.join("\n");
+    let fence = "`".repeat(longest_run(&body, '`').max(2) + 1);
+    format!("{fence}{language}\n{body}\n{fence}\n")
 }
 
 /// The paragraph with the cause. What the sentence quotes in backticks stays code.

@@ -1,13 +1,16 @@
 //! SARIF 2.1.0, for code scanning: a rule for each property, a result for each failure and warning.
 //!
-//! A result is located at its check in the spec, and its trace is a code flow. An expected violation is no result.
+//! A result is located at its changed line or else at its check in the spec, and its trace is a code flow. An expected violation is no result.
 //! GitHub requires more than the standard: a location with columns for each result, description and help for each rule.
 
+use indexmap::IndexMap;
 use serde_json::{Value as Json, json};
 
 use crate::exit::Exit;
+use crate::report::followup::message::{Message, messages};
 use crate::report::problem::{OUT_OF_TIME, explanation, failures_first, trace_of};
 use crate::report::run::RunResult;
+use crate::run::against::Place;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, Warning};
 use crate::spec::CheckRequest;
 use crate::trace::{Labels, Trace};
@@ -48,8 +51,16 @@ pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
             rules.ix(&format!("{}/{}", checked.check.instance.protocol, card.name), &card.about);
         }
     }
-    let results: Vec<Json> =
-        failures_first(run.checks).into_iter().flat_map(|checked| results(run, checked, &mut rules)).collect();
+    let changes = messages(run);
+    let mut all: Vec<Json> = changes.iter().map(|change| of_change(run, change, &mut rules)).collect();
+    for checked in failures_first(run.checks) {
+        match changes.iter().any(|change| change.explains(checked, run)) {
+            true => {
+                all.extend(checked.warnings().iter().map(|warning| of_warning(&checked.check, warning, &mut rules)))
+            }
+            false => all.extend(results(run, checked, &mut rules)),
+        }
+    }
     let document = json!({
         "$schema": SCHEMA,
         "version": "2.1.0",
@@ -65,7 +76,7 @@ pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
                 "exitCode": run.exit.code(),
             }],
             "columnKind": "unicodeCodePoints",
-            "results": results,
+            "results": all,
         }],
     });
     crate::text::document::text(&document)
@@ -101,6 +112,32 @@ fn results(run: &RunResult<'_>, checked: &CheckResult, rules: &mut Rules) -> Vec
             results
         }
     }
+}
+
+/// A change is located at its line, and its checks are related locations.
+fn of_change(run: &RunResult<'_>, change: &Message<'_>, rules: &mut Rules) -> Json {
+    let (check, trace) = (&change.checked.check, change.trace.as_ref().map(|(trace, _)| *trace));
+    let rule = match trace {
+        Some(trace) => rules.ix(&format!("{}/{}", check.instance.protocol, trace.property), &trace.claim),
+        None => rules.ix("quorate/changed", "The verdicts and counts are those of the base"),
+    };
+    let level = match change.exit {
+        Exit::Expected => "note",
+        Exit::Undecided | Exit::Interrupted => "warning",
+        _ => "error",
+    };
+    let mut result = result(check, rules, rule, level, "changed", "", trace);
+    result["message"] = message(&format!("{}\n{}", change.title(), change.lines(run).join("\n")));
+    if let Some(Place { file, line, .. }) = &change.change.place {
+        let region = json!({ "startLine": line, "startColumn": 1, "endLine": line + 1, "endColumn": 1 });
+        result["locations"] =
+            json!([{ "physicalLocation": { "artifactLocation": { "uri": uri(file) }, "region": region } }]);
+        let checks = change.change.checks.iter().map(|changed| &run.checks[changed.check_ix].check);
+        let places: IndexMap<_, _> =
+            checks.filter_map(|check| Some((check.place.as_ref()?, location(check)))).collect();
+        result["relatedLocations"] = places.into_values().collect();
+    }
+    result
 }
 
 fn of_warning(check: &CheckRequest, warning: &Warning, rules: &mut Rules) -> Json {

@@ -31,7 +31,7 @@ pub fn counterexample(trace: &Trace, detail: Detail, columns: usize, catalogue: 
 pub(crate) struct Layout<'a> {
     detail: Detail,
     /// In columns.
-    width: usize,
+    pub(in crate::report) width: usize,
     /// For labels, causes and codes.
     pub(in crate::report) catalogue: &'a [&'a dyn Entry],
     /// The working directory, if codes may be saved below it.
@@ -86,7 +86,7 @@ impl<'a> Layout<'a> {
         texts
     }
 
-    fn story(self, trace: &Trace, labels: &Labels) -> String {
+    pub(in crate::report) fn story(self, trace: &Trace, labels: &Labels) -> String {
         let mut text = match self.detail {
             Detail::Brief => brief_labelled(trace, labels, self.width),
             Detail::Full => story_labelled(trace, labels),

@@ -6,6 +6,8 @@ mod html;
 mod itf;
 mod markdown;
 mod mermaid;
+#[cfg(feature = "commands")]
+mod python_test;
 mod shiviz;
 
 #[cfg(feature = "explorer")]
@@ -13,6 +15,8 @@ pub(crate) use html::all_options;
 pub(crate) use html::page_run;
 pub use html::run;
 pub use markdown::LIMIT_CHARS as MARKDOWN_LIMIT_CHARS;
+#[cfg(feature = "commands")]
+pub(crate) use python_test::python_test;
 
 use crate::engine::Path;
 use crate::system::{Explain, Snapshot};

@@ -4,10 +4,12 @@
 //! |---|---|
 //! | `vacuity` | Could each property that holds have failed? |
 //! | `beyond` | Does it still hold with larger bounds and other faults? |
-//! | `probe` | (the bounded searches and walks that answer both) |
+//! | `safeguards/` | Does a property notice if a line of a model is removed? |
+//! | `probe` | (the bounded searches and walks that answer the first two) |
 
 pub(crate) mod beyond;
 mod probe;
+pub(crate) mod safeguards;
 pub(crate) mod vacuity;
 
 pub use self::beyond::Beyond;

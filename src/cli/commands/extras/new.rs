@@ -7,12 +7,14 @@ use crate::project::scaffold::python::write_python;
 use crate::project::{Error, NewCrate, Origin};
 
 pub(super) fn new(session: &Session<'_>, args: &NewArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
+    let origin = Origin::find(args.quorate.as_deref(), &session.folder);
     if args.python {
-        write!(streams.err, "{}", write_python(session.workspace(), &args.name)?)?;
+        // A model needs no source of quorate, and a binary from a wheel has none.
+        let origin = if args.quorate.is_some() { Some(origin?) } else { origin.ok() };
+        write!(streams.err, "{}", write_python(session.workspace(), &args.name, origin.as_ref())?)?;
         return Ok(Exit::Expected);
     }
-    let origin = Origin::find(args.quorate.as_deref(), &session.folder)?;
-    let advice = NewCrate::new(&args.name, origin)?.with_first_protocol().write(&session.folder)?;
+    let advice = NewCrate::new(&args.name, origin?)?.with_first_protocol().write(&session.folder)?;
     write!(streams.err, "{advice}")?;
     Ok(Exit::Expected)
 }

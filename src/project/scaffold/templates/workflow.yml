@@ -1,5 +1,5 @@
-# Checks the specs on every push. A failure is an annotation in the spec, and the summary of the run has a diagram of
-# each counterexample.
+# Checks the specs on every push. A pull request is compared with its base, and a changed verdict is an annotation at the
+# changed line. The summary of the run has a diagram of each counterexample.
 name: check
 on: [push, pull_request]
 
@@ -11,8 +11,20 @@ jobs:
     runs-on: ubuntu-latest
     steps:
       - uses: actions/checkout@v4
+        with:
+          # A pull request is checked out as a merge, whose first parent is the base.
+          fetch-depth: 2
       - uses: Swatinem/rust-cache@v2
-      - run: cargo run --release -- check --artifacts quorate-out
+      - name: Build the base
+        if: github.event_name == 'pull_request'
+        run: |
+          git checkout --quiet HEAD^
+          if cargo build -r; then
+            cp target/release/PROGRAM "$RUNNER_TEMP/base"
+            echo "AGAINST=--against=$RUNNER_TEMP/base --against=HEAD^" >> "$GITHUB_ENV"
+          fi
+          git checkout --quiet --force "$GITHUB_SHA"
+      - run: cargo run --release -- check $AGAINST --artifacts quorate-out
       - if: failure()
         uses: actions/upload-artifact@v4
         with:

@@ -1,5 +1,8 @@
 //! The results of `quorate audit`.
 
+#[cfg(feature = "commands")]
+pub(crate) mod safeguards;
+
 use std::fmt::Write as _;
 
 use serde_json::{Value as Json, json};
@@ -23,13 +26,14 @@ pub fn text(result: &AuditResult, protocol: &str, is_verbose: bool) -> String {
 /// The audit of one protocol as JSON.
 pub fn json(result: &AuditResult, protocol: &str) -> Json {
     match result {
-        AuditResult::Vacuity(Vacuity { checks, conditional }) => {
-            let conditional =
-                conditional.iter().map(|(property, check)| json!({ "property": property, "check": check }));
-            json!({ "protocol": protocol, "checks": checks, "conditional": conditional.collect::<Json>() })
-        }
+        AuditResult::Vacuity(audit) => vacuity_json(audit, protocol),
         AuditResult::Beyond(Beyond { neighbours }) => json!({ "protocol": protocol, "neighbours": neighbours }),
     }
+}
+
+fn vacuity_json(Vacuity { checks, conditional }: &Vacuity, protocol: &str) -> Json {
+    let conditional = conditional.iter().map(|(property, check)| json!({ "property": property, "check": check }));
+    json!({ "protocol": protocol, "checks": checks, "conditional": conditional.collect::<Json>() })
 }
 
 fn vacuity(audit: &Vacuity, protocol: &str, is_verbose: bool) -> String {

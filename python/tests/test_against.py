@@ -1,0 +1,264 @@
+"""`check --against`: what a change of a model does, and which line does it."""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import textwrap
+
+from support import PYTHON, QUORATE, Case
+
+SAVE = ("        self.save()\n", "")
+TYPO = ("self.number = new", "self.number = neww")
+FIELD = ("    added = False\n", "    added = False\n    seen = None\n")
+SEEN = ("read()\n", "read()\n            self.seen = number\n")
+TWICE = ("number = await server.read()", "await server.read()\n            number = await server.read()")
+CRASH = "--name crashes"
+
+WORKERS = """
+    from quorate import *
+    from quorate import stores
+    from work import Worker, redis
+
+    workers = Worker.many(2)
+
+    @always
+    def one_at_a_time():
+        assert sum(worker.working for worker in workers) <= 1
+"""
+WORK = """
+    import json
+    from quorate import Node, sleep, stores
+
+    KEY = json.load(open("settings.json"))["key"]
+
+    class Worker(Node):
+        working = False
+
+        async def run(self):
+            if await redis.set(KEY, self.me, nx=True):
+                self.working = True
+                await sleep()
+                self.working = False
+
+    redis = stores.Redis.one()
+"""
+
+
+class Repository(Case):
+    """The project of `new --python`, with locked counts, in a repository."""
+
+    locked = None
+
+    def setUp(self):
+        super().setUp()
+        outer = self.folder
+        self.temporary = outer / "tmp"
+        self.temporary.mkdir()
+        self.env = {name: value for name, value in self.env.items() if not name.startswith(("GIT_", "GITHUB_"))}
+        self.env |= {"TMPDIR": str(self.temporary), "GIT_CONFIG_GLOBAL": os.devnull}
+        self.quorate("new --python demo --quorate https://example.invalid/quorate#1234", 0, "4 files")
+        self.folder = outer / "demo"
+        spec = self.folder / "specs/demo.toml"
+        if Repository.locked is None:
+            self.quorate("check --update-lock", 0)
+            Repository.locked = spec.read_text()
+        spec.write_text(Repository.locked)
+        self.git("init")
+        self.commit()
+
+    def tearDown(self):
+        self.assertEqual(list(self.temporary.iterdir()), [])
+
+    def git(self, *args):
+        command = ["git", "-c", "user.name=a", "-c", "user.email=a@example.invalid", *args]
+        return subprocess.run(command, cwd=self.folder, env=self.env, capture_output=True, text=True, check=True).stdout
+
+    def commit(self):
+        self.git("add", "--all")
+        self.git("commit", "--message", "a commit")
+
+    def edit(self, *edits, file="demo.py"):
+        text = (self.folder / file).read_text()
+        for old, new in edits:
+            self.assertIn(old, text)
+            text = text.replace(old, new, 1)
+        (self.folder / file).write_text(text)
+
+    def line(self, text, file="demo.py"):
+        return next(at for at, line in enumerate((self.folder / file).read_text().split("\n"), 1) if text in line)
+
+    def changes(self, command, code=1):
+        return json.loads(self.quorate(f"check {command} --output json", code))["against"]["changes"]
+
+    def bash(self, script, **variables):
+        env = {**self.env, "GITHUB_ACTIONS": "true", "PATH": f"{os.path.dirname(QUORATE)}:{self.env['PATH']}"}
+        command = ["bash", "-eo", "pipefail", "-c", script]
+        return subprocess.run(command, cwd=self.folder, env=env | variables, capture_output=True, text=True)
+
+
+class Changes(Repository):
+    def one_message(self, line, *texts):
+        """The text, the annotations and SARIF each have one message, at this line."""
+        self.env["GITHUB_ACTIONS"] = "true"
+        printed = self.quorate("check --against HEAD --output sarif=../out.sarif", 1, f"demo.py:{line} ", *texts)
+        self.assertEqual(re.findall("^(CHANGED|FAILED)", printed, re.MULTILINE), ["CHANGED"])
+        self.assertEqual(re.findall("^::error (.*?),title", printed, re.MULTILINE), [f"file=demo.py,line={line}"])
+        results = json.loads((self.folder / "../out.sarif").read_text())["runs"][0]["results"]
+        [place] = [it["locations"][0]["physicalLocation"] for it in results if it["level"] == "error"]
+        self.assertEqual((place["artifactLocation"]["uri"], place["region"]["startLine"]), ("demo.py", line))
+        return printed
+
+    def test_a_removed_save_is_the_first_difference(self):
+        self.edit(SAVE)
+        cause = "the base first differs at step 3: in the base server also saves `{number: 1}`"
+        printed = self.one_message(self.line("self.number = new"), "holds -> violated in 5 steps", cause)
+        self.assertNotIn("--update-lock", printed)
+
+    def test_a_typo_is_one_message_for_all_checks(self):
+        self.edit(TYPO)
+        self.one_message(self.line("neww"), "handlers-behave: holds -> violated in 3 steps", "and 3 more checks")
+
+    def test_a_harmless_field_changes_no_run(self):
+        self.edit(FIELD, SEEN)
+        self.one_message(self.line("self.seen"), "only counts", "same messages", "check --update-lock")
+        self.quorate("check --update-lock", 0)
+        self.quorate("check --against HEAD --name two --output github", 0, "::notice file=demo.py")
+
+    def test_the_line_is_found_among_harmless_ones(self):
+        renamed = (
+            "number = await server.read()",
+            "await sleep() if False else None\n            number = await server.read()",
+        )
+        self.edit(FIELD, SEEN, renamed, ("import Node", "import sleep, Node"), ("self.number != old", "False"))
+        [change] = self.changes("demo.py --against HEAD")
+        self.assertEqual(change["place"], {"file": "demo.py", "line": self.line("if False and"), "guess": False})
+        self.assertIn(
+            "`write returns True` to client1 and in the base it sends `write returns False`", change["sentence"]
+        )
+
+    def test_a_shortest_run_of_one_version_is_shown(self):
+        self.edit(TWICE)
+        [change] = self.changes("--against HEAD --name two")
+        read = "deliver client0 -> server: read()"
+        steps = [read, "deliver server -> client0: read returns 0", read]
+        self.assertEqual(change["run"], {"only_in": "new", "steps": steps})
+
+    def test_a_repair_and_a_changed_property_are_reported(self):
+        self.edit(SAVE)
+        self.commit()
+        self.git("checkout", "HEAD^", "--", "demo.py")
+        self.quorate(f"check --against HEAD {CRASH}", 0, "no-lost-update: violated -> holds", "only the new version")
+        self.edit((">= added", "== added"))
+        self.quorate("check demo.py --against HEAD^", 1, "every step has the same effect", "+ assert server.number ==")
+
+    def test_a_failure_that_the_base_has_too_is_not_blamed_on_the_change(self):
+        self.edit(SAVE)
+        self.commit()
+        self.edit(("# A method", "# Each method"))
+        printed = self.quorate(f"check --against HEAD {CRASH}", 1, "FAILED", "1 failing in the base too")
+        self.assertNotIn("CHANGED", printed)
+
+    def test_the_base_has_its_own_network(self):
+        self.edit(
+            ("import Node", "import network, Node"), ("\n\nclass Server", '\nnetwork("duplicating")\n\nclass Server')
+        )
+        self.assertTrue(self.changes("--against HEAD --name two --max-states 2000"))
+
+    def test_the_base_has_its_own_modules_and_data_and_the_repository_is_untouched(self):
+        self.write("lock/model.py", WORKERS)
+        self.write("lock/work.py", WORK)
+        self.write("lock/settings.json", '{"key": "lock"}')
+        self.commit()
+        self.edit((", nx=True", ""), ("working = False\n", "working = False\n    spare = 0\n"), file="lock/work.py")
+        index = (self.folder / ".git/index").read_bytes()
+        [change] = self.changes("lock/model.py --against HEAD")
+        line = self.line("redis.set", "lock/work.py")
+        self.assertEqual(change["place"], {"file": "lock/work.py", "line": line, "guess": False})
+        self.assertEqual((self.folder / ".git/index").read_bytes(), index)
+        self.assertEqual(self.git("status", "--short"), " M lock/work.py\n")
+        self.git("checkout", "lock")
+        self.write("lock/settings.json", '{"key": "other"}')
+        self.edit((" <= 1", " <= 0"), file="lock/model.py")
+        self.assertIn("differs at the start", self.changes("lock/model.py --against HEAD")[0]["sentence"])
+
+
+class Bases(Repository):
+    def test_a_revision_stays_text(self):
+        for word in ("nowhere", "--output=taken", "-h", "HEAD; touch taken", "$(touch taken)", "HEAD:demo.py", "^HEAD"):
+            self.quorate(f"check '--against={word}'", 2, "no such file, and no such revision")
+        self.assertEqual(self.git("status", "--short"), "")
+        self.quorate("check --against HEAD --against HEAD", 2, "name one base")
+
+    def test_a_shallow_clone_and_a_plain_folder_are_named(self):
+        self.edit(SAVE)
+        self.commit()
+        self.git("clone", "--depth=1", self.folder.as_uri(), "../shallow")
+        self.folder = self.folder.with_name("shallow")
+        self.quorate("check --against HEAD^", 2, "this clone is shallow", "fetch-depth")
+        shutil.rmtree(self.folder / ".git")
+        self.env["GIT_CEILING_DIRECTORIES"] = str(self.folder.parent)
+        self.quorate("check --against HEAD", 2, "needs a repository")
+
+    def test_a_base_without_a_working_model_does_not_fail_the_run(self):
+        shutil.copy(self.folder / "demo.py", self.folder / "added.py")
+        self.quorate("check added.py --against HEAD", 0, "not compared: the base has no added.py")
+        self.edit(("class Server", "clas Server"))
+        self.commit()
+        self.git("checkout", "HEAD^", "--", "demo.py")
+        self.quorate("check --against HEAD --name two", 0, "demo.py does not load in the base", "demo.py:11")
+        self.edit(('param("clients"', 'param("users"'))
+        self.quorate("check demo.py -p users=1 --against HEAD^", 0, "the base cannot run it", "users")
+
+    def test_an_older_file_is_a_base(self):
+        shutil.copy(self.folder / "demo.py", self.folder / "old.py")
+        self.edit(SAVE)
+        [change] = self.changes(f"--against old.py {CRASH}")
+        self.assertEqual((change["diverges"], change["place"]["file"]), (3, "demo.py"))
+
+    def program(self):
+        """A program that runs the model as it is now. `QUORATE_BASE` names another build for it."""
+        old = self.folder.parent / "old/demo.py"
+        old.parent.mkdir()
+        shutil.copy(self.folder / "demo.py", old)
+        script = f"""
+            #!/bin/bash
+            [ ! -f base.toml ] || sed -i 's|^protocol = .*|protocol = "{old}"|' base.toml
+            exec {os.environ.get("QUORATE_BASE", QUORATE)} "${{@/--load=*/--load={old}}}"
+        """
+        self.write("../program", script).chmod(0o755)
+
+    def test_another_program_is_followed_step_by_step(self):
+        self.program()
+        self.edit(SAVE)
+        [change] = self.changes(f"--against ../program {CRASH}")
+        self.assertIn("step 3: in the base server also saves `{number: 1}`", change["sentence"])
+        self.git("checkout", ".")
+        self.edit(TWICE)
+        [change] = self.changes("--against ../program --name two")
+        self.assertEqual((change["run"]["only_in"], len(change["run"]["steps"])), ("new", 3))
+        self.write("../other", "#!/bin/sh\n").chmod(0o755)
+        self.quorate("check --against ../other", 2, "does not have the command line of quorate")
+
+
+class Workflows(Repository):
+    def test_the_workflow_compares_with_the_first_parent(self):
+        workflow = (self.folder / ".github/workflows/check.yml").read_text()
+        self.assertIn("--git https://example.invalid/quorate --rev 1234 quorate-models", workflow)
+        self.edit(SAVE)
+        self.commit()
+        [against], [step] = re.findall("'(--against.*?)'", workflow), re.findall("run: (quorate .*)", workflow)
+        self.assertIn("::error file=demo.py,line=22", self.bash(step, AGAINST=against).stdout)
+
+    def test_the_action_fetches_the_base(self):
+        base = self.git("rev-parse", "HEAD").strip()
+        self.edit(SAVE)
+        self.commit()
+        self.git("clone", "--depth=1", self.folder.as_uri(), "../shallow")
+        self.folder = self.folder.with_name("shallow")
+        script = textwrap.dedent((PYTHON.parent / "action.yml").read_text().split("run: |\n")[1])
+        inputs = {"INPUT_COMMAND": QUORATE, "INPUT_OUTPUT": "out", "GITHUB_OUTPUT": "outputs"}
+        self.assertIn("::error file=demo.py,line=22", self.bash(script, INPUT_AGAINST=base, **inputs).stdout)
+        printed = self.bash(script, INPUT_AGAINST="0" * 39 + "1", **inputs).stdout
+        self.assertRegex(printed, "(?s)cannot be fetched.*::error file=specs/demo.toml")

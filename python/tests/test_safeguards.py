@@ -1,0 +1,263 @@
+"""`audit model.py`, `check --counterexamples` and `trace to-test`."""
+
+import json
+import subprocess
+import sys
+import time
+
+from support import QUORATE, Case
+
+COUNTER = """
+    BLIND = deviation("blind")
+
+    class Server(Node):
+        number = durable(0)
+        asked = False
+
+        def read(self):
+            if not self.asked:  # «unused»
+                self.asked = True
+            if BLIND:
+                self.save()
+            return self.number
+
+        def write(self, old, new):
+            if ("é" and self.number
+                    != old) and not BLIND:
+                return False
+            self.number = new
+            self.save(
+            )
+            return True
+
+    class Client(Node):
+        added = False
+
+        async def run(self):
+            while not self.added:
+                number = await server.read()
+                self.added = await server.write(number, number + 1)
+
+    server, clients = Server.one(), Client.many(2)
+
+    @always
+    def counted():
+        if server.number > 9:
+            return
+        assert server.number >= sum(client.added for client in clients)
+"""
+
+PING = """
+    class Peer(Node):
+        count = 0
+
+        def start(self):
+            peer.ping()
+
+        def ping(self):
+            if self.count < 2:
+                self.count += 1
+                peer.ping()
+
+    peer = Peer.one()
+
+    @always
+    def positive():
+        assert peer.count >= 0
+"""
+
+
+class Audit(Case):
+    def audit(self, options="", code=0):
+        [audit] = json.loads(self.quorate(f"audit model.py {options} --output json", code))
+        self.properties = {it["name"]: it["result"] for it in audit["properties"]}
+        found = {(it["file"], it["line"], it["text"]): it for it in audit["safeguards"]}
+        return {place: [it["result"], *(by["property"] for by in it.get("by", []))] for place, it in found.items()}
+
+    def test_each_safeguard_is_reported_by_its_line(self):
+        source = self.model(COUNTER).read_text()
+        expected = {
+            ("model.py", 9, "self.asked"): ["untested"],
+            ("model.py", 16, "self.number != old"): ["caught", "counted"],
+            ("model.py", 20, "self.save( )"): ["caught", "counted"],
+            ("model.py", 28, "self.added"): ["untested"],
+        }
+        self.assertEqual(self.audit(), expected)
+        self.assertEqual(self.audit("--loss 0")["model.py", 20, "self.save( )"], ["untested"])
+        self.quorate("audit model.py --crashes 1", 0, "model.py:20 without `self.save( )` caught: counted in 5 steps")
+        self.assertEqual({it.name: it.read_text() for it in self.folder.iterdir()}, {"model.py": source})
+
+    def test_a_spec_gives_the_settings(self):
+        self.model(COUNTER)
+        self.write("specs/a.toml", 'protocol = "../model.py"\n[[check]]\nname = "no faults"\n')
+        self.assertEqual(self.audit()["model.py", 20, "self.save( )"], ["untested"])
+        [audit] = json.loads(self.quorate("audit model.py --output json", 0))
+        self.assertEqual(audit["checks"][0]["broken"], [{"property": "counted", "deviation": "blind", "steps": 8}])
+        self.quorate("audit specs --crashes 1", 2, "need a model in Python")
+
+    def test_an_endless_variant_is_undecided_within_the_time(self):
+        self.model(PING)
+        started = time.monotonic()
+        found = self.audit("--loss 0 --time 2s --max-states 100000000", 3)
+        self.assertLess(time.monotonic() - started, 15)
+        self.assertEqual(found["model.py", 9, "self.count < 2"], ["undecided"])
+        self.assertEqual(self.properties, {"positive": "undecided"})
+
+    def test_a_property_that_nothing_breaks_fails_the_audit(self):
+        self.model(
+            PING.replace("self.count += 1", "self.count = 2").replace("    peer.ping()\n\n    peer =", "\n    peer =")
+        )
+        self.assertEqual(set(map(tuple, self.audit("--loss 0", 1).values())), {("untested",)})
+        self.assertEqual(self.properties, {"positive": "unbroken"})
+
+    def test_a_refusal_is_neither_caught_nor_untested_and_an_error_breaks_no_property(self):
+        self.model("""
+            class Peer(Node):
+                done = False
+
+                def start(self):
+                    if self.done:
+                        self.done = 0.5
+                    peer.go()
+
+                def go(self):
+                    if self.done:
+                        {}["missing"]
+                    self.done = True
+
+            peer = Peer.one()
+
+            @eventually
+            def ends():
+                return peer.done
+        """)
+        found = self.audit("--loss 0")
+        self.assertEqual(found["model.py", 6, "self.done"], ["cannot-be-checked"])
+        self.assertEqual(found["model.py", 11, "self.done"], ["caught", "handlers-behave"])
+        self.assertEqual(found["model.py", 8, "peer.go()"], ["caught", "ends"])
+
+    def test_tasks_and_stores_in_other_files_are_audited(self):
+        self.write(
+            "work.py",
+            """
+            from quorate import Node, sleep, stores
+
+            async def acquire(me):
+                while not await redis.set("lock", me, nx=True):
+                    await sleep()
+
+            class Worker(Node):
+                working = done = False
+
+                async def run(self):
+                    await acquire(self.me)
+                    self.working = True
+                    await sleep()
+                    self.working, self.done = False, True
+                    await redis.delete("lock")
+
+            redis = stores.Redis.one()
+            """,
+        )
+        self.model("""
+            from work import Worker
+            workers = Worker.many(2)
+
+            @always
+            def alone():
+                assert sum(worker.working for worker in workers) <= 1
+
+            @sometimes
+            def both():
+                return all(worker.done for worker in workers)
+        """)
+        expected = {
+            ("work.py", 4, 'await redis.set("lock", me, nx=True)'): ["caught", "alone"],
+            ("work.py", 4, "nx=True"): ["caught", "alone"],
+            ("work.py", 15, 'await redis.delete("lock")'): ["caught", "both"],
+        }
+        self.assertEqual(self.audit("--loss 0"), expected)
+
+
+class Counterexamples(Case):
+    def others(self, options):
+        report = self.report(f"check model.py --counterexamples 5 {options}", 1)
+        return [[(how["by"], how.get("step")) for how in it["differs"]] for it in report.get("counterexamples", [])]
+
+    def test_schedules_and_needless_faults_are_no_causes(self):
+        self.model(COUNTER)
+        options = """--deviation blind --crashes '{total=1,of=["server"]}' --loss 1"""
+        self.assertEqual(self.others(options), [])
+        self.quorate(f"check model.py --counterexamples 2 {options}", 1, "no other cause of counted was found")
+
+    def test_two_bugs_are_two_counterexamples_that_replay(self):
+        self.model(COUNTER.replace("self.save(\n            )", "pass").replace("    self.save()", "    pass"))
+        self.assertEqual(self.others("--deviation blind --crashes 1"), [[("lacks", "crash of server")]])
+        command = "check model.py --deviation blind --crashes 1 --counterexamples 2 --trace-dir traces"
+        self.quorate(command, 1, "counterexample 2 of counted: it has no `crash of server`")
+        traces = " ".join(str(it) for it in (self.folder / "traces").iterdir())
+        self.assertEqual(self.quorate(f"replay {traces} --load model.py", 0).count("confirmed"), 2)
+
+    def test_another_assertion_handler_or_fault_is_another_cause(self):
+        self.model("""
+            class Peer(Node):
+                count = durable(0)
+                big = False
+
+                def start(self):
+                    if self.count == 1:
+                        self.count = 5
+                    peer.left()
+                    peer.right()
+                    peer.grow()
+
+                def left(self):
+                    self.count = 5
+
+                def right(self):
+                    self.count = 5
+
+                def grow(self):
+                    self.count = 1
+                    self.save()
+                    peer.inflate()
+
+                def inflate(self):
+                    self.big = True
+
+            peer = Peer.one()
+
+            @always
+            def small():
+                assert not peer.up or peer.count < 5
+                assert not peer.big
+        """)
+        right, big, crash = self.others("--crashes 1")
+        self.assertEqual((right, big), ([("lacks", "deliver Left to peer")], [("evidence", None)]))
+        self.assertIn(("needs", "crash of peer"), crash)
+
+    def test_liveness_is_violated_by_each_kind_of_fault(self):
+        self.model(
+            COUNTER + "\n    @eventually\n    def ends():\n        return all(client.added for client in clients)\n"
+        )
+        [[(by, _)]] = self.others("--property ends --loss 1 --crashes '{total=1,restart=false}'")
+        self.assertEqual(by, "lacks")
+
+
+class ToTest(Case):
+    def test_the_test_passes_until_the_run_is_gone(self):
+        source = COUNTER.replace("for client in clients)", 'for client in clients), \'a\\rraise SystemExit(7)\\n"""\'')
+        model = self.write('it"s/model.py', "    from quorate import *" + source)
+        self.quorate("check 'it\"s/model.py' --deviation blind --output json=report.json", 1)
+        self.write("tests/test_bug.py", self.quorate("trace to-test report.json --load 'it\"s/model.py'", 0))
+
+        def run():
+            command, env = [sys.executable, str(self.folder / "tests/test_bug.py")], self.env | {"QUORATE": QUORATE}
+            return subprocess.run(command, cwd="/", env=env, capture_output=True, text=True)
+
+        model.write_text("\n" + model.read_text())
+        self.assertIn("Ran 1 test", run().stderr)
+        self.assertEqual(run().returncode, 0)
+        model.write_text(model.read_text().replace(" and not BLIND", ""))
+        self.assertEqual(run().returncode, 1)
+        self.assertIn("no longer possible", run().stderr)

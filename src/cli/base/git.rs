@@ -1,0 +1,135 @@
+//! The files of a git revision, in a temporary folder.
+//!
+//! Only commands that read objects are used. So the working tree and the index stay as they are, and no hook or filter runs.
+
+use std::io::{BufRead, BufReader, Read, Seek, Write};
+use std::path::{Component, Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use tempfile::TempDir;
+
+use crate::text::visible::visible;
+
+/// A larger tree is not copied whole.
+const FILES_MAX: usize = 3_000;
+const BYTES_MAX: u64 = 32 << 20;
+
+pub(super) struct Checkout {
+    /// The top of the working tree, without links.
+    top: PathBuf,
+    copy: TempDir,
+}
+
+/// A file of a tree.
+struct Blob {
+    mode: String,
+    id: String,
+    bytes: u64,
+    path: PathBuf,
+}
+
+fn git(folder: &Path, args: &[&str]) -> Command {
+    let mut command = Command::new("git");
+    command.args(args).current_dir(folder).env("GIT_OPTIONAL_LOCKS", "0").stdin(Stdio::null());
+    command
+}
+
+/// The output of a command, or the first line of its error.
+fn output(folder: &Path, args: &[&str]) -> Result<String, String> {
+    let ended = git(folder, args).output().map_err(|error| format!("cannot start git: {error}"))?;
+    let error = String::from_utf8_lossy(&ended.stderr);
+    match ended.status.success() {
+        true => Ok(String::from_utf8_lossy(&ended.stdout).trim_end_matches('\n').to_owned()),
+        false => Err(format!("git says: {}", visible(error.lines().next().unwrap_or_default()))),
+    }
+}
+
+/// The commit that a revision names in the repository of `folder`.
+fn commit(folder: &Path, revision: &str) -> Result<String, String> {
+    let verified = |name: &str| output(folder, &["rev-parse", "--verify", "--quiet", "--end-of-options", name]).ok();
+    // The suffix would be part of the text in `:/text`, so it is added to the object's own name.
+    let object = Some(revision).filter(|revision| !revision.starts_with(['-', '^'])).and_then(verified);
+    object.and_then(|id| verified(&format!("{id}^{{commit}}"))).ok_or_else(|| {
+        match output(folder, &["rev-parse", "--is-shallow-repository"]).as_deref() {
+            Ok("true") => {
+                "this clone is shallow, and lacks that revision; fetch it with `git fetch --deepen=N` or `git \
+                           fetch origin REVISION`, or set `fetch-depth` in actions/checkout"
+                    .to_owned()
+            }
+            _ => "there is no such file, and no such revision in this repository".to_owned(),
+        }
+    })
+}
+
+fn blobs(folder: &Path, commit: &str) -> Result<Vec<Blob>, String> {
+    let blob = |line: &str| {
+        let (head, path) = line.split_once('\t')?;
+        let [mode, "blob", id, bytes] = head.split_whitespace().collect::<Vec<_>>()[..] else { return None };
+        let blob = Blob { mode: mode.to_owned(), id: id.to_owned(), bytes: bytes.parse().ok()?, path: path.into() };
+        blob.path.components().all(|part| matches!(part, Component::Normal(_))).then_some(blob)
+    };
+    Ok(output(folder, &["ls-tree", "-r", "-l", "-z", "--full-tree", commit])?.split('\0').filter_map(blob).collect())
+}
+
+impl Checkout {
+    /// Copies the whole tree, since a model may read any file. Of a large one it copies `folder`, or only the sources
+    /// in that and the small files beside the model.
+    pub(super) fn new(folder: &Path, revision: &str) -> Result<Self, String> {
+        let no_repository = |error| format!("there is no such file, and a revision needs a repository; {error}");
+        let top = output(folder, &["rev-parse", "--show-toplevel"]).map_err(no_repository)?;
+        let top = Path::new(&top).canonicalize().map_err(|error| error.to_string())?;
+        let mut blobs = blobs(folder, &commit(folder, revision)?)?;
+        let is_large =
+            |blobs: &[Blob]| blobs.len() > FILES_MAX || blobs.iter().map(|it| it.bytes).sum::<u64>() > BYTES_MAX;
+        let inner = folder.strip_prefix(&top).unwrap_or(Path::new(""));
+        if is_large(&blobs) {
+            blobs.retain(|blob| blob.path.starts_with(inner));
+        }
+        if is_large(&blobs) {
+            let is_source = |blob: &Blob| blob.path.extension().is_some_and(|it| it == "py" || it == "rs");
+            blobs.retain(|blob| is_source(blob) || blob.path.parent() == Some(inner) && blob.bytes < BYTES_MAX);
+        }
+        let copy = tempfile::Builder::new().prefix("quorate-base-").tempdir().map_err(|error| error.to_string())?;
+        write(folder, &mut blobs, copy.path()).map_err(|error| format!("cannot copy its files: {error}"))?;
+        Ok(Self { top, copy })
+    }
+
+    /// Where a path of the working tree is in the copy.
+    pub(super) fn path(&self, own: &Path) -> Option<PathBuf> {
+        Some(self.copy.path().join(own.strip_prefix(&self.top).ok()?))
+    }
+}
+
+fn write(folder: &Path, blobs: &mut [Blob], copy: &Path) -> std::io::Result<()> {
+    const LINK: &str = "120000";
+    // Links come last, so that no file is written through one.
+    blobs.sort_by_key(|blob| blob.mode == LINK);
+    let mut names = tempfile::tempfile()?;
+    names.write_all(blobs.iter().flat_map(|blob| [blob.id.as_str(), "\n"]).collect::<String>().as_bytes())?;
+    names.rewind()?;
+    blobs.iter().filter_map(|blob| blob.path.parent()).try_for_each(|it| std::fs::create_dir_all(copy.join(it)))?;
+    let mut child =
+        git(folder, &["cat-file", "--batch"]).stdin(names).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
+    let mut objects = BufReader::new(child.stdout.take().ok_or(std::io::ErrorKind::BrokenPipe)?);
+    let written = blobs.iter().try_for_each(|blob| {
+        let (mut head, mut content, path) = (String::new(), vec![0; blob.bytes as usize + 1], copy.join(&blob.path));
+        objects.read_line(&mut head)?;
+        if !head.contains(" blob ") {
+            return Err(std::io::Error::other(format!("this clone lacks {}", blob.path.display())));
+        }
+        objects.read_exact(&mut content)?;
+        content.pop();
+        #[cfg(unix)]
+        if blob.mode == LINK {
+            return std::os::unix::fs::symlink(&*String::from_utf8_lossy(&content), path);
+        }
+        std::fs::write(&path, content)?;
+        #[cfg(unix)]
+        if blob.mode == "100755" {
+            std::fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o700))?;
+        }
+        Ok(())
+    });
+    drop(objects);
+    child.wait().and(written)
+}

@@ -1,0 +1,214 @@
+//! Finds the base of each protocol for `check --against`.
+//!
+//! A base that does not exist is an error. One that lacks a model, or whose model does not load, is not: the change
+//! may add that model or repair it. Its checks are then not compared.
+
+mod git;
+#[cfg(feature = "cli")]
+mod source;
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+use std::time::Duration;
+
+use self::git::Checkout;
+#[cfg(feature = "cli")]
+pub(super) use self::source::source;
+#[cfg(not(feature = "cli"))]
+pub(super) use super::absent::source::source;
+use super::{Error, Session};
+use crate::cluster::Entry;
+use crate::program;
+use crate::project::CheckPlan;
+use crate::run::against::{Base, Edits, Program, Version};
+use crate::run::source::Texts;
+use crate::run::source::hunks::hunks;
+use crate::text::visible::visible;
+
+/// What a word of `--against` names. Paths are absolute.
+enum Named {
+    Revision,
+    Model(PathBuf),
+    Program(PathBuf),
+    /// The library, and the name of the protocol there.
+    Library(Option<String>),
+}
+
+/// The bases of a run. Their temporary folders are removed when this is dropped.
+pub(super) struct Bases {
+    /// By protocol: its base, or why it has none.
+    pub(super) by_protocol: BTreeMap<String, Result<Base, String>>,
+    /// By the folder of the working tree that each is for.
+    checkouts: BTreeMap<PathBuf, Checkout>,
+    programs: Vec<Rc<Program>>,
+}
+
+fn named(session: &Session<'_>, word: &str, entries: &[&dyn Entry]) -> Named {
+    let path = session.folder.join(word);
+    let is_model = |entry: &&dyn Entry| entry.file().is_some() && path.file_name() == Some(entry.card().name.as_ref());
+    match word.strip_prefix("library") {
+        Some("") => Named::Library(None),
+        Some(name) if name.starts_with(':') => Named::Library(Some(name[1..].to_owned())),
+        _ if !path.is_file() => Named::Revision,
+        _ if word.ends_with(".py") || entries.iter().any(is_model) => Named::Model(path),
+        _ => Named::Program(path),
+    }
+}
+
+impl Bases {
+    /// `None` without words.
+    pub(super) fn find(session: &Session<'_>, words: &[String], plan: &CheckPlan<'_>) -> Result<Option<Self>, Error> {
+        let protocols: BTreeMap<_, _> = plan.checks.iter().map(|it| (&it.instance.protocol, plan.entry(it))).collect();
+        let entries: Vec<&dyn Entry> = protocols.values().copied().collect();
+        let mut all: Vec<(&str, Named)> =
+            words.iter().map(|word| (word.as_str(), named(session, word, &entries))).collect();
+        all.sort_by_key(|(_, named)| matches!(named, Named::Revision));
+        let invalid = |word: &str, reason: String| Error::Usage(format!("--against {}: {reason}", visible(word)));
+        let (first, revision) = match &all[..] {
+            [] => return Ok(None),
+            [first @ (word, Named::Revision)] | [first @ (_, Named::Program(_)), (word, Named::Revision)] => {
+                (first, Some(*word))
+            }
+            [first] => (first, None),
+            _ => {
+                return Err(Error::Usage("--against: name one base, or an executable and its git revision".to_owned()));
+            }
+        };
+        let mut bases = Self { by_protocol: BTreeMap::new(), checkouts: BTreeMap::new(), programs: Vec::new() };
+        let start = |file: &Path| Program::new(file, session.runner().interrupt()).map(Rc::new);
+        match first {
+            (word, Named::Program(file)) => bases.programs.push(start(file).map_err(|reason| invalid(word, reason))?),
+            (word, Named::Model(_)) if entries.iter().filter(|entry| entry.file().is_some()).count() != 1 => {
+                return Err(invalid(
+                    word,
+                    "a model can be the base of one model in a file; select its checks".to_owned(),
+                ));
+            }
+            _ => {}
+        }
+        for (protocol, entry) in protocols {
+            let own = entry.file().map(|file| absolute(&session.folder.join(file)));
+            let folder = own.as_deref().and_then(Path::parent).map_or_else(|| crate_folder(session), Path::to_owned);
+            if let Some(revision) = revision.filter(|_| !bases.checkouts.contains_key(&folder)) {
+                let checkout = Checkout::new(&folder, revision).map_err(|reason| invalid(revision, reason))?;
+                bases.checkouts.insert(folder.clone(), checkout);
+            }
+            let copy = |path: &Path| bases.checkouts.get(&folder)?.path(path);
+            let base = match (&first.1, &own) {
+                (Named::Model(old), Some(_)) => of_model(session, entry, old),
+                (Named::Library(name), _) => {
+                    let (library, base) =
+                        of_library(session, entry, name.as_deref()).map_err(|it| invalid(first.0, it))?;
+                    bases.programs.push(library);
+                    base
+                }
+                (_, Some(own)) if revision.is_some() => match copy(own).filter(|old| old.is_file()) {
+                    Some(old) => of_model(session, entry, &old),
+                    None => Err(format!("the base has no {}", program::target(entry))),
+                },
+                (Named::Program(_), _) => {
+                    let version =
+                        Version::Program(Rc::clone(&bases.programs[0]), own.map(|it| it.display().to_string()));
+                    let edits = copy(&folder).map(|old| rust_edits(session, &old, &folder)).unwrap_or_default();
+                    Ok(Base { version, edits })
+                }
+                (Named::Revision | Named::Model(_), _) => Err(format!(
+                    "{protocol} is compiled into this program; build the base, and add `--against EXECUTABLE`"
+                )),
+            };
+            bases.by_protocol.insert(protocol.clone(), base);
+        }
+        Ok(Some(bases))
+    }
+}
+
+/// The path without links in its folder. The file itself may be one, and is compared where the link is.
+fn absolute(file: &Path) -> PathBuf {
+    let folder = file.parent().and_then(|folder| folder.canonicalize().ok());
+    folder.zip(file.file_name()).map_or_else(|| file.to_owned(), |(folder, name)| folder.join(name))
+}
+
+/// The nearest folder with a manifest of Cargo, or else the working directory.
+fn crate_folder(session: &Session<'_>) -> PathBuf {
+    let here = session.folder.canonicalize().unwrap_or_else(|_| session.folder.clone());
+    here.ancestors().find(|folder| folder.join("Cargo.toml").is_file()).unwrap_or(&here).to_owned()
+}
+
+/// The base of a model in a file.
+fn of_model(session: &Session<'_>, entry: &dyn Entry, old: &Path) -> Result<Base, String> {
+    let (file, name) = (Path::new(program::target(entry)), entry.card().name);
+    let unloaded = |error| format!("{} does not load in the base: {error}", file.display());
+    let (base, own) =
+        (source(session, old, None).map_err(unloaded)?, source(session, &session.folder.join(file), None)?);
+    let mut texts = base.texts();
+    let version = Version::Model(base.entry_with(&texts).map_err(unloaded)?);
+    let main = old.file_name().and_then(|old| texts.remove(old.to_str()?));
+    texts.extend(main.map(|text| (name.to_owned(), text)));
+    let folder = file.parent().unwrap_or(Path::new("")).to_owned();
+    let edits = if own.texts().is_empty() {
+        // A model in another language may not report its files.
+        let text = |path: &Path| Texts::from_iter(std::fs::read_to_string(path).map(|text| (name.to_owned(), text)));
+        Edits { folder, hunks: hunks(&text(old), &text(&session.folder.join(file))), source: None }
+    } else {
+        Edits { folder, hunks: hunks(&texts, &own.texts()), source: Some(own) }
+    };
+    Ok(Base { version, edits })
+}
+
+/// Forks the protocol again: a model in Python is then the base, and the sources of a crate give the changed lines.
+fn of_library(
+    session: &Session<'_>,
+    entry: &dyn Entry,
+    name: Option<&str>,
+) -> Result<(Rc<Program>, Result<Base, String>), String> {
+    let own = entry.card().name;
+    let name = name.map_or_else(|| own.trim_end_matches(".py").replace('_', "-"), str::to_owned);
+    if !name.starts_with(|it: char| it.is_ascii_alphanumeric()) || entry.file().is_none() && name != own {
+        return Err(format!("expected the name of a protocol; a fork in Rust must keep it, and this one has `{own}`"));
+    }
+    let has_library = program::subcommands().iter().any(|added| (added.describe)().get_name() == "fork");
+    let file = std::env::current_exe().ok().filter(|_| has_library).unwrap_or_else(|| "quorate".into());
+    let interrupt = session.runner().interrupt();
+    let library = Program::new(&file, interrupt)
+        .map_err(|error| format!("the library is in `quorate`, from the PATH: {error}"))?;
+    let (library, is_python) = (Rc::new(library), entry.file().is_some());
+    let args: Vec<&str> = ["fork", &name, "original"].into_iter().chain(is_python.then_some("--python")).collect();
+    library.run(&args, Duration::ZERO, interrupt)?;
+    let original = library.folder().join("original");
+    let base = if is_python {
+        let model = sources(&original, "py").into_keys().next();
+        let advice = || format!("{}; name the protocol with `library:NAME`", library.error());
+        of_model(session, entry, &original.join(model.ok_or_else(advice)?))
+    } else {
+        let edits = rust_edits(session, &original, &crate_folder(session));
+        Ok(Base { version: Version::Program(Rc::clone(&library), None), edits })
+    };
+    Ok((library, base))
+}
+
+/// The texts of the files with an extension in a folder and below it.
+fn sources(root: &Path, extension: &str) -> Texts {
+    let (mut texts, mut open) = (Texts::new(), vec![root.to_owned()]);
+    while let Some(folder) = open.pop() {
+        for member in folder.read_dir().into_iter().flatten().flatten() {
+            let path = member.path();
+            if member.file_type().is_ok_and(|kind| kind.is_dir()) {
+                open.push(path);
+            } else if path.extension().is_some_and(|it| it == extension) {
+                let name = path.strip_prefix(root).ok().and_then(Path::to_str).map(str::to_owned);
+                texts.extend(name.zip(std::fs::read_to_string(&path).ok()));
+            }
+        }
+    }
+    texts
+}
+
+/// The changes in the Rust files that both folders have. `own` is the working directory, or above it.
+fn rust_edits(session: &Session<'_>, old: &Path, own: &Path) -> Edits {
+    let old = sources(old, "rs");
+    let new = old.keys().filter_map(|name| Some((name.clone(), std::fs::read_to_string(own.join(name)).ok()?)));
+    let here = session.folder.canonicalize().unwrap_or_default();
+    let folder = here.strip_prefix(own).map(|below| below.iter().map(|_| "..").collect()).unwrap_or_default();
+    Edits { folder, hunks: hunks(&old, &new.collect()), source: None }
+}

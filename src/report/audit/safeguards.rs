@@ -1,0 +1,163 @@
+//! The audit of a model by removing its safeguards.
+
+use std::fmt::Write as _;
+use std::path::Path;
+
+use serde_json::{Value as Json, json};
+
+use crate::report::numbers::counted;
+use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, NAME, paint};
+use crate::run::audit::safeguards::{Catch, Fallible, Safeguards, SettingRow, Tested, Variant};
+use crate::run::source::{Becomes, Safeguard};
+use crate::text::visible::{cut, padded, visible, width};
+
+const CODE_WIDTH_MAX: usize = 44;
+const REASON_WIDTH_MAX: usize = 200;
+
+/// `file` is the path of the model.
+pub(crate) fn text(audit: &Safeguards, file: &str) -> String {
+    let (removed, settings) = (counted(audit.safeguards.len() as u64, "safeguard"), audit.settings.len() as u64);
+    let mut text = format!("{}  {removed}, {}\n", paint(NAME, visible(file)), counted(settings, "setting"));
+    text += &columns(audit.settings.iter().map(|row| [visible(&row.name).into_owned(), setting(row)]));
+    let first = audit.settings.first().map_or("", |row| &row.name);
+    let rows = audit.safeguards.iter().map(|(it, tested)| [place(it, file), edit(it), result(tested, first)]);
+    text += &format!("\n{}\n", columns(rows));
+    text += &columns(audit.properties.iter().map(|(name, it)| [name.clone(), fallible(it, file, first)]));
+    let count = |is_it: fn(&Tested) -> bool| audit.safeguards.iter().filter(|(_, tested)| is_it(tested)).count();
+    let undecided = count(|it| matches!(it, Tested::Undecided { .. }));
+    let counts = [
+        (count(|it| matches!(it, Tested::Caught { .. })), "caught"),
+        (count(|it| matches!(it, Tested::Untested { .. })), "untested"),
+        (undecided, "undecided"),
+        (count(|it| matches!(it, Tested::CannotBeChecked { .. })), "cannot be checked"),
+    ];
+    let counts: Vec<String> =
+        counts.iter().filter(|(count, _)| *count > 0).map(|(count, word)| format!("{count} {word}")).collect();
+    let _ = writeln!(text, "\n{removed}{}{}", if counts.is_empty() { "" } else { ": " }, counts.join(", "));
+    if undecided > 0 {
+        let _ = writeln!(
+            text,
+            "{}",
+            paint(FAINT, "to decide more, raise --time or --max-states, or choose a smaller instance with -p")
+        );
+    }
+    text + "\n"
+}
+
+/// Rows whose cells start in the same columns. Only the last cell may have colours.
+fn columns<const N: usize>(rows: impl Iterator<Item = [String; N]>) -> String {
+    let rows: Vec<[String; N]> = rows.collect();
+    let widest = |ix: usize| if ix + 1 < N { rows.iter().map(|row| width(&row[ix])).max().unwrap_or(0) } else { 0 };
+    let widths: Vec<usize> = (0..N).map(widest).collect();
+    let line = |row: &[String; N]| {
+        let cells = row.iter().zip(&widths).map(|(cell, width)| format!("  {}", padded(cell, *width)));
+        format!("{}\n", cells.collect::<String>().trim_end())
+    };
+    rows.iter().map(line).collect()
+}
+
+fn setting(row: &SettingRow) -> String {
+    if let Some(error) = &row.error {
+        return paint(BAD, format!("left out: {}", cut(&visible(error), REASON_WIDTH_MAX)));
+    }
+    let lists = [("violates", &row.violated), ("is undecided in", &row.undecided)];
+    let parts =
+        lists.iter().filter(|(_, names)| !names.is_empty()).map(|(verb, names)| format!("{verb} {}", names.join(", ")));
+    let parts: Vec<String> = parts.collect();
+    if parts.is_empty() { String::new() } else { paint(DOUBTFUL, format!("the model itself {}", parts.join(", and "))) }
+}
+
+fn path(safeguard: &Safeguard, model: &str) -> String {
+    Path::new(model).with_file_name(&safeguard.file).display().to_string()
+}
+
+fn place(safeguard: &Safeguard, model: &str) -> String {
+    format!("{}:{}", visible(&path(safeguard, model)), safeguard.line)
+}
+
+fn edit(safeguard: &Safeguard) -> String {
+    let code = cut(&visible(&safeguard.text), CODE_WIDTH_MAX).into_owned();
+    match safeguard.becomes {
+        Becomes::Removed => format!("without `{code}`"),
+        Becomes::True => format!("always `{code}`"),
+        Becomes::False => format!("never `{code}`"),
+    }
+}
+
+/// The setting of a catch is named unless it is the `first`.
+fn catch(catch: &Catch, first: &str) -> String {
+    let how = catch.steps.map_or("is not reached".to_owned(), |steps| format!("in {}", counted(steps.into(), "step")));
+    let setting = if catch.check == first { String::new() } else { format!(" ({})", visible(&catch.check)) };
+    format!("{how}{setting}")
+}
+
+fn catches(all: &[Catch], first: &str) -> String {
+    let one = |it: &Catch| {
+        format!("{}{} {}", it.property, if it.is_error { " raises an error" } else { "" }, catch(it, first))
+    };
+    all.iter().map(one).collect::<Vec<_>>().join(", ")
+}
+
+fn result(tested: &Tested, first: &str) -> String {
+    match tested {
+        Tested::Caught { by } => format!("{}: {}", paint(GOOD, "caught"), catches(by, first)),
+        Tested::Untested { changes_steps: true } => paint(BAD, "untested"),
+        Tested::Untested { changes_steps: false } => format!("{}: no step changes", paint(BAD, "untested")),
+        Tested::Undecided { violates, .. } if !violates.is_empty() => {
+            format!(
+                "{}: {}, where the model itself is undecided",
+                paint(DOUBTFUL, "undecided"),
+                catches(violates, first)
+            )
+        }
+        Tested::Undecided { checks, .. } => {
+            format!("{} in {}", paint(DOUBTFUL, "undecided"), counted(checks.len() as u64, "setting"))
+        }
+        Tested::CannotBeChecked { reason } => {
+            let reason = reason.strip_prefix("cannot be checked: ").unwrap_or(reason);
+            format!("{}: {}", paint(DOUBTFUL, "cannot be checked"), cut(&visible(reason), REASON_WIDTH_MAX))
+        }
+    }
+}
+
+fn fallible(fallible: &Fallible, file: &str, first: &str) -> String {
+    match fallible {
+        Fallible::Broken { count, by, catch: it } => {
+            let by = match by {
+                Variant::Without(safeguard) => place(safeguard, file),
+                Variant::Deviation(name) => format!("`{name}`"),
+            };
+            let example = paint(FAINT, format!("{by} {}", catch(it, first)));
+            format!("{}  {example}", paint(GOOD, format!("broken by {}", counted(*count as u64, "change"))))
+        }
+        Fallible::Conditional(check) => paint(DOUBTFUL, format!("broken only by the setting of `{}`", visible(check))),
+        Fallible::Unbroken => paint(BAD, "nothing breaks it"),
+        Fallible::Undecided => paint(DOUBTFUL, "undecided within the limits"),
+        Fallible::Violated => paint(BAD, "the model itself violates it"),
+    }
+}
+
+/// The members of the audit by deviations, and more.
+pub(crate) fn json(audit: &Safeguards, protocol: &str, file: &str) -> Json {
+    let safeguards = audit.safeguards.iter().map(|(safeguard, tested)| {
+        let members = [json!(safeguard), json!({ "file": path(safeguard, file) }), json!(tested)];
+        Json::Object(
+            members.iter().filter_map(Json::as_object).flatten().map(|(name, it)| (name.clone(), it.clone())).collect(),
+        )
+    });
+    let properties = audit.properties.iter().map(|(name, fallible)| {
+        let result = match fallible {
+            Fallible::Broken { .. } => "broken",
+            Fallible::Conditional(_) => "conditional",
+            Fallible::Unbroken => "unbroken",
+            Fallible::Undecided => "undecided",
+            Fallible::Violated => "violated",
+        };
+        json!({ "name": name, "result": result })
+    });
+    let mut document = super::vacuity_json(&audit.vacuity, protocol);
+    document["settings"] = json!(audit.settings);
+    document["safeguards"] = safeguards.collect();
+    document["properties"] = properties.collect();
+    document
+}

@@ -1,0 +1,230 @@
+//! What every format says about a change.
+
+use crate::exit::Exit;
+use crate::program;
+use crate::report::cause::{effect, faults, only_ignored_messages_wait, quote};
+use crate::report::numbers::{count, counted};
+use crate::report::problem::open_command;
+use crate::report::run::RunResult;
+use crate::run::against::{Answer, Basis, Change, Divergence, Flip, Place, Runs, Shown, Side};
+use crate::run::{CheckResult, Failure};
+use crate::system::Action;
+use crate::text::visible::{cut, visible};
+use crate::text::wrap::WIDTH;
+use crate::trace::{Labels, Trace, brief_labelled};
+
+/// The lines of a hunk, and the verdicts, that are shown; the others are counted.
+const LINES_MAX: usize = 6;
+
+/// A change in words.
+pub(in crate::report) struct Message<'a> {
+    pub(in crate::report) change: &'a Change,
+    /// The check that shows it.
+    pub(in crate::report) checked: &'a CheckResult,
+    /// The worst of its checks.
+    pub(in crate::report) exit: Exit,
+    /// Which verdicts or counts have changed, a line each.
+    pub(in crate::report) verdicts: Vec<String>,
+    /// A new counterexample.
+    pub(in crate::report) trace: Option<(&'a Trace, Labels)>,
+    /// What the base does instead, or how the runs differ.
+    pub(in crate::report) sentence: String,
+    /// The run that only one version allows, a line for each step.
+    pub(in crate::report) steps: Vec<String>,
+    /// What to do about locked counts.
+    pub(in crate::report) advice: Option<String>,
+}
+
+/// The messages of all changes of a run.
+pub(in crate::report) fn messages<'a>(run: &RunResult<'a>) -> Vec<Message<'a>> {
+    run.followup.changes().iter().map(|change| Message::of(change, run)).collect()
+}
+
+impl<'a> Message<'a> {
+    fn of(change: &'a Change, run: &RunResult<'a>) -> Self {
+        let checks = || change.checks.iter().map(|changed| &run.checks[changed.check_ix]);
+        let checked = &run.checks[change.checks[0].check_ix];
+        let (mut trace, mut steps, mut advice) = (None, Vec::new(), None);
+        let sentence = match &change.shown {
+            Shown::Violation { property_ix, divergence, undone } => {
+                let found = checked.outcome().and_then(|outcome| outcome.traces[*property_ix].as_ref());
+                trace = found.map(|trace| (trace, Labels::of(trace, run.catalogue)));
+                let clauses = trace.iter().flat_map(|(trace, labels)| {
+                    let undone = undone.as_ref().map(|it| diverges(it, "the model without these lines", trace, labels));
+                    [
+                        Some(diverges(divergence, "the base", trace, labels)),
+                        undone,
+                        faults(trace, labels, run.catalogue),
+                    ]
+                });
+                clauses.flatten().collect::<Vec<_>>().join("; ") + "."
+            }
+            Shown::Runs(runs) => {
+                if let Runs::Only(_, run) = runs {
+                    steps.extend(
+                        run.iter().enumerate().map(|(ix, it)| format!("{:>5}  {}", ix + 1, visible(&it.to_string()))),
+                    );
+                }
+                let failures = || checks().filter_map(CheckResult::outcome).flat_map(|outcome| &outcome.failures);
+                let is_count = |failure: &Failure| matches!(failure, Failure::CountMoved { .. });
+                advice = failures().any(is_count).then(|| {
+                    let also = if failures().all(is_count) { "" } else { "change the expected verdicts, and " };
+                    format!("If the change is intended, {also}run `{} check --update-lock`.", program::name())
+                });
+                runs_differ(runs, checked)
+            }
+        };
+        let verdicts = verdicts(change, run, trace.as_ref().is_some_and(|(_, labels)| labels.breakdown().is_some()));
+        let exit = checks().map(CheckResult::exit).fold(Exit::Expected, Exit::and);
+        Self { change, checked, exit, verdicts, trace, sentence, steps, advice }
+    }
+
+    /// Whether it accounts for every failure of one of the run's checks.
+    pub(in crate::report) fn explains(&self, checked: &CheckResult, run: &RunResult<'_>) -> bool {
+        self.change.checks.iter().any(|it| it.is_explained && std::ptr::eq(&run.checks[it.check_ix], checked))
+    }
+
+    /// What has happened, in a few words.
+    pub(in crate::report) fn title(&self) -> String {
+        let what = match (&self.trace, self.change.checks.iter().any(|changed| !changed.flips.is_empty())) {
+            (Some((trace, _)), _) => format!("{} is now violated", trace.property),
+            (None, true) => "a verdict has changed".to_owned(),
+            (None, false) => "only counts have changed".to_owned(),
+        };
+        format!("{}: {what}", visible(&self.checked.check.instance.protocol))
+    }
+
+    /// Why the place may be wrong.
+    pub(in crate::report) fn doubt(&self) -> Option<String> {
+        let Basis::Guess(count) = self.change.place.as_ref()?.basis else { return None };
+        Some(format!("This is a guess among {count} changed places."))
+    }
+
+    /// The message without the changed lines, for a format that shows it beside them.
+    pub(in crate::report) fn lines(&self, run: &RunResult<'_>) -> Vec<String> {
+        let mut lines = self.verdicts.clone();
+        lines.push(if self.trace.is_some() { format!("Cause: {}", self.sentence) } else { self.sentence.clone() });
+        lines.extend(self.steps.iter().cloned().chain(self.doubt()).chain(self.advice.clone()));
+        if let Some((trace, labels)) = &self.trace {
+            lines.extend(open_command(trace, run.catalogue).map(|command| format!("Open: {command}")));
+            lines.push(String::new());
+            lines.extend(brief_labelled(trace, labels, WIDTH).lines().map(str::to_owned));
+        }
+        lines
+    }
+}
+
+/// The changed lines, with `-` and `+`.
+pub(in crate::report) fn diff(Place { hunk, line, .. }: &Place) -> Vec<String> {
+    let all = || hunk.removed.iter().chain(&hunk.added).filter(|line| !line.trim().is_empty());
+    let indent = all().map(|line| line.len() - line.trim_start_matches([' ', '\t']).len()).min().unwrap_or(0);
+    let side = |sign: char, lines: &[String], first: usize| {
+        let shown = lines.iter().skip(first).take(LINES_MAX / 2);
+        let shown =
+            shown.map(|line| format!("{sign} {}", cut(&visible(line.get(indent..).unwrap_or_default()), WIDTH)));
+        let more = lines.len().saturating_sub(first + LINES_MAX / 2) as u64;
+        shown.chain((more > 0).then(|| format!("{sign} … {}", counted(more, "more line")))).collect::<Vec<_>>()
+    };
+    [side('-', &hunk.removed, 0), side('+', &hunk.added, line.saturating_sub(hunk.lines().start))].concat()
+}
+
+/// After a failure of the model's code, the other verdicts are only counted.
+fn verdicts(change: &Change, run: &RunResult<'_>, is_failure: bool) -> Vec<String> {
+    let within = |check_ix: usize, more: usize| {
+        let check = &run.checks[check_ix].check;
+        let more = if more == 0 { String::new() } else { format!(" and {}", counted(more as u64, "more check")) };
+        check.place.as_ref().map(|_| format!(", in `{}`{more}", visible(&check.name))).unwrap_or_default()
+    };
+    // Each flip with its first check, and the number of the others.
+    let mut flips: Vec<(&Flip, usize, usize)> = Vec::new();
+    for (changed, flip) in
+        change.checks.iter().flat_map(|changed| changed.flips.iter().map(move |flip| (changed, flip)))
+    {
+        let is_same =
+            |other: &Flip| (&other.property, other.before, other.after) == (&flip.property, flip.before, flip.after);
+        match flips.iter_mut().find(|(other, ..)| is_same(other)) {
+            Some((.., more)) => *more += 1,
+            None => flips.push((flip, changed.check_ix, 0)),
+        }
+    }
+    let shown = match (&change.shown, run.checks[change.checks[0].check_ix].outcome()) {
+        (Shown::Violation { property_ix, .. }, Some(outcome)) => Some(&outcome.properties[*property_ix].name),
+        _ => None,
+    };
+    flips.sort_by_key(|(flip, ..)| Some(&flip.property) != shown);
+    let line = |(Flip { property, before, after, steps }, check_ix, more): &(&Flip, usize, usize)| {
+        let [before, after] = [before, after].map(|answer| answer.map_or("absent", Answer::word));
+        let steps = steps.map(|steps| format!(" in {}", counted(steps.into(), "step"))).unwrap_or_default();
+        format!("{}: {before} -> {after}{steps}{}", visible(property), within(*check_ix, *more))
+    };
+    let room = if is_failure { 1 } else { LINES_MAX };
+    let mut lines: Vec<String> = flips.iter().take(room).map(line).collect();
+    lines.extend((flips.len() > room).then(|| format!("and {}", counted((flips.len() - room) as u64, "more verdict"))));
+    let mut counts =
+        change.checks.iter().filter(|it| it.flips.is_empty()).filter_map(|it| Some((it.check_ix, it.counts?)));
+    if let Some((check_ix, [before, after])) = counts.next() {
+        let (name, [before, after]) = match before.states == after.states {
+            true => ("depth", [before, after].map(|lock| u64::from(lock.depth))),
+            false => ("states", [before.states, after.states]),
+        };
+        lines.push(format!("{name}: {} -> {}{}", count(before), count(after), within(check_ix, counts.count())));
+    }
+    lines
+}
+
+/// `other` names the version that the trace is compared with.
+fn diverges(divergence: &Divergence, other: &str, trace: &Trace, labels: &Labels) -> String {
+    let action = |step: usize| &trace.steps[step - 1].action;
+    let effects = |node: &str, here: Option<&str>, there: Option<&str>| match (here, there) {
+        (Some(here), Some(there)) => {
+            format!("{node} {} and in {other} it {}", effect(here, there), effect(there, here))
+        }
+        (Some(here), None) => format!("{node} {} and in {other} it does not", effect(here, "")),
+        (None, Some(there)) => format!("in {other} {node} also {}", effect(there, "")),
+        (None, None) => format!("{node} behaves differently in {other}"),
+    };
+    match divergence {
+        Divergence::Nodes => format!("{other} has other nodes"),
+        Divergence::Start { node, here, there } => {
+            format!("{other} differs at the start: {}", effects(node, here.as_deref(), there.as_deref()))
+        }
+        Divergence::Effects { step, here, there } => {
+            let node = action(*step).place().unwrap_or("the network");
+            format!("{other} first differs at step {step}: {}", effects(node, here.as_deref(), there.as_deref()))
+        }
+        Divergence::NotPossible { step } => {
+            let labelled = labels.action(action(*step));
+            let is_ignored =
+                matches!(labelled, Action::Deliver { .. }) && only_ignored_messages_wait(&trace.instance.environment);
+            let how = if is_ignored {
+                format!("ignores {}", quote(&labelled.subject()))
+            } else {
+                format!("does not allow {}", quote(&labelled))
+            };
+            format!("{other} first differs at step {step}: it {how}")
+        }
+        Divergence::Continues(action) => {
+            format!("{other} takes the same steps, and can then continue with {}", quote(action))
+        }
+        Divergence::Never => format!("every step has the same effect in {other}"),
+        Divergence::Unknown(reason) => format!("{other} could not follow this run: {}", visible(reason)),
+    }
+}
+
+fn runs_differ(runs: &Runs, checked: &CheckResult) -> String {
+    let none = "No run was found that only one version allows";
+    match runs {
+        Runs::Only(side, run) => {
+            let side = if *side == Side::New { "the new version" } else { "the base" };
+            let within = checked.check.place.as_ref().map(|_| format!(", in `{}`", visible(&checked.check.name)));
+            format!(
+                "A shortest run that only {side} allows has {}{}:",
+                counted(run.len() as u64, "step"),
+                within.unwrap_or_default()
+            )
+        }
+        Runs::Same => format!("{none}: both have the same messages, timers and choices in every run."),
+        Runs::SameUpTo(steps) => format!("{none}, in a search of up to {}.", counted(*steps as u64, "step")),
+        Runs::Unknown(reason) => format!("The runs of the versions could not be compared: {}.", visible(reason)),
+    }
+}

@@ -1,0 +1,113 @@
+//! Changes and further counterexamples on a terminal.
+
+use indexmap::IndexMap;
+
+use super::message::{Message, diff, messages};
+use crate::exit::Exit;
+use crate::program;
+use crate::report::Layout;
+use crate::report::numbers::counted;
+use crate::report::run::RunResult;
+use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
+use crate::run::causes::{Causes, Novelty};
+use crate::text::visible::visible;
+use crate::text::wrap::wrapped_within;
+use crate::trace::{Code, Labels, brief_labelled};
+
+/// Adds the changes and the further counterexamples to a report: after one that has counterexamples, and before a summary.
+pub(crate) fn around(report: &str, run: &RunResult<'_>, layout: Layout<'_>, has_stories: bool) -> String {
+    let changes = messages(run).into_iter().map(|message| change(&message, run, layout, has_stories));
+    let blocks = changes.chain(run.followup.causes.iter().map(|causes| others(causes, run, layout)));
+    let mut parts: Vec<String> = blocks.collect();
+    parts.insert(if has_stories { 0 } else { parts.len() }, report.to_owned());
+    parts.extend(Some(totals(run)).filter(|totals| !totals.is_empty()));
+    parts.join("\n")
+}
+
+fn change(message: &Message<'_>, run: &RunResult<'_>, layout: Layout<'_>, is_printed: bool) -> String {
+    let (width, place) = (layout.width.saturating_sub(2), message.change.place.as_ref());
+    let paragraph = |label: &str, text: &str| {
+        wrapped_within(width, &paint(FAINT, label), label.len(), if label.is_empty() { 0 } else { 7 }, text)
+    };
+    let mut body: String = message.verdicts.iter().map(|line| format!("{line}\n")).collect();
+    if let Some(place) = place {
+        body += &format!("\n{}\n", paint(STRONG, format!("{}:{}", visible(&place.file), place.line)));
+        body.extend(
+            diff(place).iter().map(|it| format!("  {}\n", paint(if it.starts_with('-') { BAD } else { GOOD }, it))),
+        );
+        body.extend(message.doubt().map(|doubt| format!("{}\n", paint(FAINT, doubt))));
+    }
+    body.push('\n');
+    match &message.trace {
+        Some(_) if is_printed => body += &paragraph("cause:", &message.sentence),
+        Some((trace, labels)) => {
+            body += &(brief_labelled(trace, labels, width) + &paragraph("cause:", &message.sentence));
+            if let Ok(code) = Code::of_trace(trace, run.catalogue) {
+                let (name, load) =
+                    (layout.short_name(&code), program::load_option(run.catalogue, &trace.instance.protocol));
+                body += &format!("{}  {} explore {name}{load}\n", paint(FAINT, "open:"), program::name());
+            }
+        }
+        None => body += &paragraph("", &message.sentence),
+    }
+    body.extend(message.steps.iter().chain(&message.advice).map(|line| format!("{line}\n")));
+    let word = paint(if message.exit == Exit::Expected { DOUBTFUL } else { BAD }, "CHANGED");
+    format!("{word}  {}\n{}", paint(STRONG, message.title()), indented(&body))
+}
+
+fn indented(text: &str) -> String {
+    text.lines().map(|line| if line.is_empty() { "\n".to_owned() } else { format!("  {line}\n") }).collect()
+}
+
+fn others(causes: &Causes, run: &RunResult<'_>, layout: Layout<'_>) -> String {
+    let check = &run.checks[causes.check_ix].check;
+    let within = check.place.as_ref().map(|_| format!(" in `{}`", visible(&check.name))).unwrap_or_default();
+    let mut parts = Vec::new();
+    for (ix, (trace, novelties)) in causes.others.iter().enumerate() {
+        let words = novelties.iter().map(|novelty| match novelty {
+            Novelty::Evidence => "fails in another way".to_owned(),
+            Novelty::Needs(fault) => format!("needs `{}`", visible(fault)),
+            Novelty::Lacks(step) => format!("has no `{}`", visible(step)),
+        });
+        let title = paint(STRONG, format!("counterexample {} of {}{within}", ix + 2, causes.property));
+        parts.push(format!(
+            "{title}: it {}\n{}",
+            words.collect::<Vec<_>>().join(", and "),
+            layout.story(trace, &Labels::of(trace, run.catalogue))
+        ));
+    }
+    let none = format!("no other cause of {} was found{within}", causes.property);
+    match (causes.is_cut, parts.is_empty()) {
+        (true, _) => parts.push(format!("{none} before a limit; raise --time or --max-states\n")),
+        (false, true) => parts.push(format!("{none}\n")),
+        (false, false) => {}
+    }
+    parts.join("\n")
+}
+
+/// What the comparison has covered. It is empty without a base.
+fn totals(run: &RunResult<'_>) -> String {
+    let Some(comparison) = &run.followup.comparison else { return String::new() };
+    let changed: usize = comparison.changes.iter().map(|change| change.checks.len()).sum();
+    let failing = comparison.same.iter().filter(|ix| run.checks[**ix].exit() == Exit::Differs).count();
+    let counts = [
+        (changed, "changed"),
+        (comparison.same.len() - failing, "unchanged"),
+        (failing, "failing in the base too"),
+        (comparison.skipped.len(), "not compared"),
+    ];
+    let counts: Vec<String> =
+        counts.iter().filter(|(count, _)| *count > 0).map(|(count, word)| format!("{count} {word}")).collect();
+    let checks = counted(run.checks.len() as u64, "check");
+    let mut text = format!("{checks} against {}: {}\n", visible(&comparison.base), counts.join(", "));
+    let mut reasons: IndexMap<&str, Vec<usize>> = IndexMap::new();
+    comparison.skipped.iter().for_each(|(ix, reason)| reasons.entry(reason).or_default().push(*ix));
+    for (reason, checks) in reasons {
+        let which = match checks[..] {
+            [ix] => format!("`{}` is", visible(&run.checks[ix].check.name)),
+            _ => format!("{} checks are", checks.len()),
+        };
+        text += &format!("{}: {which} not compared: {}\n", paint(DOUBTFUL, "note"), visible(reason));
+    }
+    text
+}

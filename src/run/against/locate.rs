@@ -1,0 +1,104 @@
+//! Finds the changed lines that account for a changed result.
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use super::version::Version;
+use crate::run::source::ModelSource;
+use crate::run::source::hunks::Hunk;
+
+/// The most hunks that are undone for one check.
+const TRIALS_MAX: usize = 24;
+
+/// The differences between the sources of two versions.
+#[derive(Default)]
+pub(crate) struct Edits {
+    /// The folder that the hunks name their files from, as seen from the working directory.
+    pub(crate) folder: PathBuf,
+    pub(crate) hunks: Vec<Hunk>,
+    /// The new version, if it can be run with a hunk undone.
+    pub(crate) source: Option<Box<dyn ModelSource>>,
+}
+
+/// A changed line.
+#[derive(Clone, Debug)]
+pub(crate) struct Place {
+    /// As seen from the working directory.
+    pub(crate) file: String,
+    pub(crate) line: usize,
+    pub(crate) hunk: Hunk,
+    pub(crate) basis: Basis,
+}
+
+/// Why a hunk was chosen.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Basis {
+    /// There is no other.
+    Only,
+    /// The code fails there.
+    Fails,
+    /// Without it, the check has the result of the base.
+    Undone,
+    /// Among this many, it has the most words in common with the difference.
+    Guess(usize),
+}
+
+/// What is known about a changed result.
+pub(super) struct Clues<'a> {
+    /// The message of a panic.
+    pub(super) panic: Option<&'a str>,
+    /// The difference, in words.
+    pub(super) words: &'a str,
+    /// The hunks that account for other checks.
+    pub(super) suspects: &'a [&'a Hunk],
+}
+
+fn words(text: &str) -> BTreeSet<String> {
+    text.split(|letter: char| !letter.is_alphabetic()).filter(|word| word.len() > 2).map(str::to_lowercase).collect()
+}
+
+impl Edits {
+    /// Also returns the version without the hunk, if it was run. `is_undone` is `None` once the time is up.
+    pub(super) fn locate(
+        &self,
+        clues: &Clues<'_>,
+        is_undone: &dyn Fn(&Version) -> Option<bool>,
+    ) -> Option<(Place, Option<Version>)> {
+        let place = |hunk: &Hunk, line, basis| Place {
+            file: self.folder.join(&hunk.file).display().to_string(),
+            line,
+            hunk: hunk.clone(),
+            basis,
+        };
+        for hunk in &self.hunks {
+            let name = Path::new(&hunk.file).file_name().unwrap_or_default().to_string_lossy();
+            if let Some(line) =
+                hunk.lines().find(|line| clues.panic.is_some_and(|it| it.contains(&format!("{name}:{line}:"))))
+            {
+                return Some((place(hunk, line, Basis::Fails), None));
+            }
+        }
+        if let [hunk] = &self.hunks[..] {
+            return Some((place(hunk, hunk.line(), Basis::Only), None));
+        }
+        let wanted = words(clues.words);
+        let mut hunks: Vec<&Hunk> = self.hunks.iter().collect();
+        hunks.sort_by_cached_key(|hunk| {
+            let shared = words(&[hunk.removed.join(" "), hunk.added.join(" ")].join(" ")).intersection(&wanted).count();
+            std::cmp::Reverse((self.source.is_some() && clues.suspects.contains(hunk), shared))
+        });
+        if let Some(source) = &self.source {
+            let texts = source.texts();
+            for hunk in hunks.iter().take(TRIALS_MAX) {
+                // The other hunks may need this one.
+                let Ok(undone) = source.entry_with(&hunk.undone_in(&texts)).map(Version::Model) else { continue };
+                match is_undone(&undone) {
+                    Some(true) => return Some((place(hunk, hunk.line(), Basis::Undone), Some(undone))),
+                    Some(false) => {}
+                    None => break,
+                }
+            }
+        }
+        hunks.first().map(|hunk| (place(hunk, hunk.line(), Basis::Guess(hunks.len())), None))
+    }
+}

@@ -1,0 +1,33 @@
+//! Compares the results of checks with those of an earlier version, the *base*, and explains what has changed.
+//!
+//! Checks whose results have changed because of the same lines are one [`Change`].
+//!
+//! | file | contains |
+//! |---|---|
+//! | `compare`, `followup` | the comparison of all checks; what reports get of it |
+//! | `version`, `program` | running a check on a model of this process, or in another program |
+//! | `changed` | the verdicts and counts that differ |
+//! | `walker` | single steps of a version |
+//! | `divergence` | where the base leaves a new counterexample |
+//! | `runs` | a shortest run that only one version allows |
+//! | `locate` | the changed lines that account for a result |
+
+mod changed;
+mod compare;
+mod divergence;
+mod followup;
+mod locate;
+mod program;
+mod runs;
+mod version;
+mod walker;
+
+pub(crate) use self::changed::{Changed, Flip};
+pub(crate) use self::compare::{Base, Change, Shown, compare};
+pub(crate) use self::divergence::Divergence;
+pub(crate) use self::followup::Followup;
+pub(crate) use self::locate::{Basis, Edits, Place};
+pub(crate) use self::program::Program;
+pub(crate) use self::runs::{Runs, Side};
+pub(crate) use self::version::{Answer, Version};
+pub(super) use self::walker::essence;

@@ -1,0 +1,236 @@
+//! Runs a check on another version of its protocol.
+//!
+//! The check is written as a spec with only the settings that differ from the defaults of the new version. So the other
+//! version has its own defaults, such as its network, and a change of one shows.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use toml_edit::{InlineTable, Value};
+
+use super::program::Program;
+use super::walker::{Local, Walker};
+use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
+use crate::engine::{Ended, Limits, Method, Paths, Verdict};
+use crate::project::{ModelOptions, SelectedProperties};
+use crate::run::board::Job;
+use crate::run::checked::CheckOutcome;
+use crate::run::judge::lockable_counts;
+use crate::run::runner::Runner;
+use crate::spec::{self, CheckRequest, Expected, Lock, Source};
+
+/// Another version of a protocol.
+pub(crate) enum Version {
+    Model(Box<dyn Entry>),
+    /// A program, and the absolute path of the model if the protocol is not part of it.
+    Program(std::rc::Rc<Program>, Option<String>),
+}
+
+/// A verdict without its reason.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Answer {
+    Holds,
+    Violated,
+    Reachable,
+    Unreachable,
+    Undecided,
+}
+
+impl Answer {
+    fn of(verdict: Verdict) -> Self {
+        match verdict {
+            Verdict::Holds => Self::Holds,
+            Verdict::Violated => Self::Violated,
+            Verdict::Reachable => Self::Reachable,
+            Verdict::Unreachable => Self::Unreachable,
+            Verdict::Undecided(_) => Self::Undecided,
+        }
+    }
+
+    pub(crate) fn word(self) -> &'static str {
+        ["holds", "violated", "reachable", "unreachable", "undecided"][self as usize]
+    }
+}
+
+/// What a check has found in one version.
+#[derive(Clone, Debug)]
+pub(super) struct Answers {
+    pub(super) instance: Instance,
+    pub(super) verdicts: Vec<(String, Answer)>,
+    /// The counts, if they are the same in every run.
+    pub(super) counts: Option<Lock>,
+    /// Whether the search has stopped at a violation, and whether it has reached a limit.
+    pub(super) has_stopped: bool,
+    pub(super) is_cut: bool,
+}
+
+impl Answers {
+    pub(super) fn of(check: &CheckRequest, outcome: &CheckOutcome) -> Self {
+        let cards = outcome.properties.iter().enumerate();
+        Self {
+            instance: check.instance.clone(),
+            verdicts: cards.map(|(ix, card)| (card.name.clone(), Answer::of(outcome.verdict(ix)))).collect(),
+            counts: lockable_counts(&outcome.decisions),
+            has_stopped: outcome.decisions.first().ended == Ended::Stopped,
+            is_cut: matches!(outcome.decisions.first().ended, Ended::Cut(_)),
+        }
+    }
+
+    pub(super) fn verdict(&self, property: &str) -> Option<Answer> {
+        self.verdicts.iter().find(|(name, _)| name == property).map(|(_, answer)| *answer)
+    }
+}
+
+/// A check that has run on the new version.
+#[derive(Clone, Copy)]
+pub(super) struct Question<'a> {
+    pub(super) job: &'a Job<'a>,
+    pub(super) new: &'a Answers,
+    pub(super) runner: Runner<'a>,
+    /// The time for each search, unless the check has a limit.
+    pub(super) time: Duration,
+}
+
+impl Question<'_> {
+    /// With expectations, the search stops where that of the new version would.
+    fn spec(self, protocol: &str, with_expectations: bool) -> Result<String, String> {
+        let check = &self.job.check;
+        let keys = ModelOptions::of(check, self.job.entry).keys().map_err(|error| error.to_string())?;
+        let is_written = |expected: &Expected| !matches!(expected, Expected::NotSeen | Expected::Anything);
+        let written = check.expect.iter().filter(|(_, it)| is_written(it)).map(|(name, it)| (name, it.word()));
+        let is_ad_hoc = check.place.is_none() && self.new.has_stopped;
+        let found = self.new.verdicts.iter().filter(|(_, answer)| is_ad_hoc && *answer == Answer::Violated);
+        let expect = written.chain(found.map(|(name, answer)| (name, answer.word())));
+        let expect: InlineTable =
+            expect.filter(|_| with_expectations).map(|(name, word)| (name, Value::from(word))).collect();
+        let expect = if expect.is_empty() { String::new() } else { format!("expect = {expect}\n") };
+        Ok(format!("protocol = {}\n[[check]]\nname = \"base\"\n{keys}{expect}", Value::from(protocol)))
+    }
+
+    fn method(self) -> Method {
+        let check = &self.job.check;
+        check.method.filter(|method| *method != Method::Auto).unwrap_or(match check.needs_full_search() {
+            true => Method::Full,
+            false => Method::Auto,
+        })
+    }
+
+    fn limits(self) -> Limits {
+        let limits = self.job.check.limits;
+        self.runner.limits(Limits { time: limits.time.or(Some(self.time)), ..limits })
+    }
+}
+
+impl Version {
+    /// An error says why this version cannot run the check.
+    pub(super) fn answers(&self, question: Question<'_>) -> Result<Answers, String> {
+        let ask = |with_expectations| match self {
+            Self::Model(entry) => in_model(&**entry, question, with_expectations),
+            Self::Program(program, model) => in_program(program, model.as_deref(), question, with_expectations),
+        };
+        // An expectation may name a property that this version lacks.
+        let Ok(answers) = ask(true) else { return ask(false) };
+        // It may have stopped at the expected violation before it has decided a new one.
+        let is_open = |(name, new): &(String, Answer)| {
+            *new == Answer::Violated && answers.verdict(name) == Some(Answer::Undecided)
+        };
+        let all = (answers.has_stopped && question.new.verdicts.iter().any(is_open)).then(|| ask(false).ok()).flatten();
+        Ok(all.unwrap_or(answers))
+    }
+
+    pub(super) fn walker(&self, instance: &Instance, runner: Runner<'_>) -> Result<Box<dyn Walker>, String> {
+        Ok(match self {
+            Self::Model(entry) => Box::new(Local::new(&**entry, instance)?),
+            Self::Program(program, model) => {
+                Box::new(program.walker(instance, model.as_deref(), runner.interrupt())?)
+            }
+        })
+    }
+}
+
+fn in_model(entry: &dyn Entry, question: Question<'_>, with_expectations: bool) -> Result<Answers, String> {
+    let text = question.spec(entry.card().name, with_expectations)?;
+    let parsed = spec::parse(Source { name: "the check".to_owned(), text, from_options: true }, &[entry]);
+    let first = |mistakes: spec::Mistakes| mistakes.mistakes.first().map(|it| it.wrong.clone()).unwrap_or_default();
+    let mut check = parsed.map_err(first)?.checks.swap_remove(0);
+    (check.limits, check.method) = (question.limits(), Some(question.method()));
+    let mut named = question.job.named.to_vec();
+    named.retain(|name| name == HANDLERS_BEHAVE || entry.properties().iter().any(|card| card.name == *name));
+    let selected = SelectedProperties::new(entry, named);
+    let job = Job::of(check, if question.job.named.is_empty() { entry } else { &selected });
+    let checked = question.runner.paths(Paths::None).check_one(&job, &question.runner.interrupt());
+    match (checked.outcome(), checked.conclusion.error()) {
+        (Some(outcome), _) => Ok(Answers::of(&checked.check, outcome)),
+        (None, Some((_, sentence))) => Err(sentence),
+        (None, None) => Err("the run has ended before".to_owned()),
+    }
+}
+
+#[derive(Deserialize)]
+struct Report {
+    checks: [Row; 1],
+}
+
+#[derive(Deserialize)]
+struct Row {
+    instance: Instance,
+    ended: String,
+    failures: Vec<FailureRow>,
+    #[serde(default)]
+    properties: Vec<PropertyRow>,
+    statistics: Option<Statistics>,
+}
+
+#[derive(Deserialize)]
+struct FailureRow {
+    sentence: String,
+}
+
+#[derive(Deserialize)]
+struct PropertyRow {
+    name: String,
+    verdict: Answer,
+}
+
+#[derive(Deserialize)]
+struct Statistics {
+    distinct: u64,
+    depth: u32,
+}
+
+fn in_program(
+    program: &Program,
+    model: Option<&str>,
+    question: Question<'_>,
+    with_expectations: bool,
+) -> Result<Answers, String> {
+    let (limits, method) = (question.limits(), question.method());
+    let time = limits.time.filter(|time| !time.is_zero()).ok_or("the run has ended before")?;
+    let protocol = model.unwrap_or(&question.job.check.instance.protocol);
+    program.write("base.toml", &question.spec(protocol, with_expectations)?)?;
+    let mut args: Vec<String> = ["check", "base.toml", "--output=json"].map(str::to_owned).into();
+    args.push(format!("--time={}s", time.as_secs().max(1)));
+    args.push(format!("--threads={}", question.runner.allowance().threads));
+    // The first release has no commuting search.
+    args.extend((method != Method::Commuting).then(|| format!("--search={}", method.word())));
+    args.extend(limits.states.map(|states| format!("--max-states={states}")));
+    args.extend(limits.depth.map(|depth| format!("--max-depth={depth}")));
+    args.extend(limits.memory_bytes.map(|bytes| format!("--memory={}K", bytes.div_ceil(1024))));
+    args.extend(question.job.named.iter().map(|name| format!("--property={name}")));
+    let printed =
+        program.run(&args.iter().map(String::as_str).collect::<Vec<_>>(), time, question.runner.interrupt())?;
+    let Report { checks: [row] } = serde_json::from_str(&printed).map_err(|_| program.error())?;
+    let Some(Statistics { distinct: states, depth }) = row.statistics else {
+        return Err(row.failures.into_iter().next().map_or_else(|| program.error(), |failure| failure.sentence));
+    };
+    let is_exact = matches!(method, Method::Auto | Method::Full)
+        && ["complete", "stopped", "cut-depth"].contains(&row.ended.as_str());
+    Ok(Answers {
+        instance: row.instance,
+        verdicts: row.properties.into_iter().map(|row| (row.name, row.verdict)).collect(),
+        counts: is_exact.then_some(Lock { states, depth }),
+        has_stopped: row.ended == "stopped",
+        is_cut: row.ended.starts_with("cut"),
+    })
+}

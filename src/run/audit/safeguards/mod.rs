@@ -1,0 +1,226 @@
+//! Which properties notice when one safeguard is removed from the source of a model.
+//!
+//! A variant without a guard often has infinitely many states. So the searches run in rounds, each with more time than
+//! the last, and a round repeats only those that could still show something new.
+
+mod result;
+mod trial;
+
+use std::time::{Duration, Instant};
+
+pub(crate) use self::result::{Fallible, Safeguards, SettingRow, Tested, Variant};
+use self::result::{Setting, breaking, claimed};
+pub(crate) use self::trial::Catch;
+use self::trial::{Trial, search};
+use crate::cluster::{Entry, HANDLERS_BEHAVE};
+use crate::engine::Verdict;
+use crate::memory::Ceiling;
+use crate::parallel;
+use crate::project::{Error, ModelOptions, Workspace, find};
+use crate::run::checked::CheckConclusion;
+use crate::run::runner::Runner;
+use crate::run::source::{ModelSource, Safeguard};
+use crate::spec::{CheckRequest, Size};
+use crate::text::visible::visible;
+
+/// The time for one model, unless it is given.
+const TIME: Duration = Duration::from_secs(30);
+/// A search in the first round gets this, and a few times what the model itself took.
+const FIRST_SLICE: Duration = Duration::from_millis(500);
+/// Less than this shows nothing.
+const SLICE_MIN: Duration = Duration::from_millis(100);
+/// The faults of a model without a spec, one in each setting.
+const FAULTS: [&str; 3] = ["faults.crashes", "faults.loss", "faults.duplicates"];
+
+/// The audit of a model in a file.
+pub(crate) struct SafeguardAudit<'a> {
+    pub(crate) entry: &'a dyn Entry,
+    pub(crate) source: &'a dyn ModelSource,
+    /// The setting, if one is given.
+    pub(crate) model: &'a ModelOptions,
+    /// These select among the checks of specs.
+    pub(crate) sizes: &'a [Size],
+    pub(crate) names: &'a [String],
+    pub(crate) max_states: u64,
+    /// For all searches together.
+    pub(crate) time: Option<Duration>,
+    pub(crate) memory_bytes: Option<u64>,
+}
+
+impl SafeguardAudit<'_> {
+    /// `None` if the run is interrupted.
+    ///
+    /// # Errors
+    /// If a spec or an option is invalid, or the model cannot be checked in any setting.
+    pub(crate) fn run(&self, workspace: Workspace<'_>, runner: Runner<'_>) -> Result<Option<Safeguards>, Error> {
+        let (started, time, name) = (Instant::now(), self.time.unwrap_or(TIME), self.entry.card().name);
+        let invalid = |reason: &str| Error::Usage(format!("{name} cannot be audited: {}", visible(reason)));
+        let checks = self.checks(workspace)?;
+        let _ceiling = Ceiling::new(self.memory_bytes);
+        let runner = runner.memory(self.memory_bytes).total_time(Some(time)).divided(parallel::thread_count());
+        let (rows, settings) = self.settings(&checks, time / 3, runner);
+        if runner.interrupt().is_set() {
+            return Ok(None);
+        }
+        if settings.is_empty() {
+            let reason = rows.iter().find_map(|row| row.error.as_deref());
+            return Err(reason.map_or_else(|| Error::Undecided("the time ran out; raise --time".to_owned()), invalid));
+        }
+        let safeguards = self.safeguards(&settings).map_err(|reason| invalid(&reason))?;
+        let deviations = self.entry.deviations().iter().map(|card| Variant::Deviation(card.name));
+        let pending: Vec<Trial> = settings.iter().map(|setting| Trial::pending(&setting.plain)).collect();
+        let variants = deviations.chain(safeguards.into_iter().map(Variant::Without));
+        let mut variants: Vec<(Variant, Vec<Trial>)> = variants.map(|variant| (variant, pending.clone())).collect();
+        let decided = || settings.iter().filter(|setting| setting.is_decided());
+        let slowest = decided().map(|setting| setting.plain.decisions.statistics().elapsed_us).max();
+        let left = || time.saturating_sub(started.elapsed());
+        let has_time = || !left().is_zero() && !runner.interrupt().is_set();
+        let mut wanted = FIRST_SLICE + 3 * Duration::from_micros(slowest.unwrap_or(0));
+        for round in (0..).take_while(|_| has_time()) {
+            let is_unbroken = |name: &String| variants.iter().all(|(_, trials)| breaking(trials, name).is_none());
+            let unbroken: Vec<String> = claimed(&settings[0].plain).map(|(_, name)| name).filter(is_unbroken).collect();
+            let due = |trials: &[Trial]| -> Vec<usize> {
+                let is_caught = trials.iter().any(|trial| !trial.catches.is_empty());
+                let matters = |ix: usize| match round {
+                    // A setting that is too large for the model itself must not take the time of the others.
+                    0 => settings[ix].is_decided() || slowest.is_none(),
+                    _ => !is_caught || trials[ix].open.iter().any(|property| unbroken.contains(property)),
+                };
+                (0..trials.len()).filter(|ix| trials[*ix].lacks_time && matters(*ix)).collect()
+            };
+            let mut due: Vec<Vec<usize>> = variants.iter().map(|(_, trials)| due(trials)).collect();
+            let busy = due.iter().filter(|due| !due.is_empty()).count();
+            // Starting a variant and reading its counterexamples take time too.
+            let slice = wanted.min(share(left() / 3 * 2, due.iter().map(Vec::len).sum(), busy).max(SLICE_MIN));
+            for ((_, trials), due) in variants.iter().zip(&mut due) {
+                due.retain(|ix| trials[*ix].time < slice);
+            }
+            if round > 0 && due.iter().all(Vec::is_empty) {
+                break;
+            }
+            parallel::map(variants.iter_mut().zip(due), |((variant, trials), due)| {
+                if !due.is_empty() && has_time() {
+                    self.try_variant(variant, &settings, (trials, &due), slice, runner);
+                }
+            });
+            wanted = wanted.saturating_mul(4);
+        }
+        Ok((!runner.interrupt().is_set()).then(|| Safeguards::of(rows, &settings, &variants)))
+    }
+
+    /// The given setting, or the instances in the project's specs without their deviations, or else the usual faults.
+    fn checks(&self, workspace: Workspace<'_>) -> Result<Vec<CheckRequest>, Error> {
+        let name = self.entry.card().name;
+        if !self.model.deviations().is_empty() {
+            return Err(Error::Usage("`audit` runs each deviation in turn; remove --deviation".to_owned()));
+        }
+        let mut checks = if self.model.is_any_given() { Vec::new() } else { find::checks(workspace)? };
+        checks.retain(|check| check.instance.protocol == name);
+        if checks.is_empty() {
+            let with = |fault| self.model.clone().set(fault, Some("1".to_owned())).check(workspace, name).ok();
+            checks.push(self.model.check(workspace, name)?);
+            checks.extend(FAULTS.into_iter().filter(|_| !self.model.is_any_given()).filter_map(with));
+        }
+        let sizes = if self.sizes.is_empty() { &[Size::Small] } else { self.sizes };
+        let is_named = |check: &CheckRequest| self.names.is_empty() || self.names.iter().any(|it| check.is_named(it));
+        checks.retain(|check| sizes.contains(&check.size) && is_named(check));
+        checks.sort_by_key(|check| !check.instance.deviations.is_empty());
+        let mut distinct: Vec<CheckRequest> = Vec::new();
+        for mut check in checks {
+            check.instance.deviations.clear();
+            check.limits.states = Some(self.max_states);
+            if distinct.iter().all(|other| (&other.instance, other.fairness) != (&check.instance, check.fairness)) {
+                distinct.push(check);
+            }
+        }
+        if distinct.is_empty() {
+            return Err(Error::NothingSelected(format!("no check of {name} is selected")));
+        }
+        Ok(distinct)
+    }
+
+    /// Searches the model as it is. Returns a row for each check, and those in which it has verdicts.
+    fn settings(&self, checks: &[CheckRequest], time: Duration, runner: Runner<'_>) -> (Vec<SettingRow>, Vec<Setting>) {
+        let slice = share(time, checks.len(), checks.len());
+        let (mut rows, mut settings) = (Vec::new(), Vec::new());
+        for (check, checked) in
+            checks.iter().zip(parallel::map(checks.iter(), |it| search(it, self.entry, slice, runner)))
+        {
+            let error = match (checked.conclusion.error(), checked.conclusion) {
+                (_, CheckConclusion::Searched(plain)) => {
+                    let fails = |ix: &usize| {
+                        plain.properties[*ix].name == HANDLERS_BEHAVE && plain.verdict(*ix) == Verdict::Violated
+                    };
+                    let failure = (0..plain.properties.len()).find(fails).and_then(|ix| plain.traces[ix].as_ref());
+                    match failure.map(|trace| trace.evidence.clone()).or(plain.decisions.first().unsound.clone()) {
+                        Some(error) => Some(error),
+                        None => {
+                            settings.push(Setting { check: check.clone(), plain: *plain });
+                            rows.extend(settings.last().map(SettingRow::of));
+                            continue;
+                        }
+                    }
+                }
+                (error, _) => error.map(|(_, sentence)| sentence),
+            };
+            rows.push(SettingRow { name: check.name.clone(), violated: Vec::new(), undecided: Vec::new(), error });
+        }
+        (rows, settings)
+    }
+
+    /// Parameters may decide which roles a model has.
+    fn safeguards(&self, settings: &[Setting]) -> Result<Vec<Safeguard>, String> {
+        let mut all: Vec<Safeguard> = Vec::new();
+        for (ix, Setting { check, .. }) in settings.iter().enumerate() {
+            if settings[..ix].iter().all(|earlier| earlier.check.instance.params != check.instance.params) {
+                let mut found = self.source.safeguards(&check.instance)?;
+                found.retain(|safeguard| !all.contains(safeguard));
+                all.extend(found);
+            }
+        }
+        all.sort_by(|one, other| (&one.file, one.line).cmp(&(&other.file, other.line)));
+        Ok(all)
+    }
+
+    /// Repeats the trials with the indices in `due`.
+    fn try_variant(
+        &self,
+        variant: &Variant,
+        settings: &[Setting],
+        (trials, due): (&mut [Trial], &[usize]),
+        slice: Duration,
+        runner: Runner<'_>,
+    ) {
+        let edited = match variant {
+            Variant::Deviation(_) => Ok(None),
+            Variant::Without(safeguard) => safeguard
+                .removed_from(&self.source.texts())
+                .ok_or_else(|| "its file has changed".to_owned())
+                .and_then(|texts| self.source.entry_with(&texts).map(Some)),
+        };
+        for &ix in due {
+            let Setting { check, plain } = &settings[ix];
+            let mut check = check.clone();
+            if let Variant::Deviation(name) = variant {
+                check.instance.deviations = vec![(*name).to_owned()];
+            }
+            let trial = match &edited {
+                Ok(edited) => {
+                    let entry = edited.as_deref().unwrap_or(self.entry);
+                    Trial::of(plain, &search(&check, entry, slice, runner), entry)
+                }
+                Err(error) => Trial::failed(plain, error.clone()),
+            };
+            // The end of all time may cut a repetition shorter than the search before it.
+            if trial.catches.len() >= trials[ix].catches.len() && trial.open.len() <= trials[ix].open.len() {
+                trials[ix] = trial;
+            }
+            trials[ix].time = slice;
+        }
+    }
+}
+
+/// The time for each of `count` searches, of which `parallel_max` can run side by side.
+fn share(time: Duration, count: usize, parallel_max: usize) -> Duration {
+    time / count.max(1) as u32 * parallel::thread_count().min(parallel_max) as u32
+}

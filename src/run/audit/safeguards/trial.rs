@@ -1,0 +1,110 @@
+//! One search of a model, or of a variant of it, in one setting.
+
+use std::time::Duration;
+
+use serde::Serialize;
+
+use crate::cluster::{Entry, HANDLERS_BEHAVE};
+use crate::engine::{Ended, Method, Paths, StopReason, StopWhen, Verdict};
+use crate::run::board::Job;
+use crate::run::checked::{CheckOutcome, CheckResult};
+use crate::run::runner::Runner;
+use crate::spec::{CheckRequest, Expected};
+use crate::trace::Labels;
+
+/// Searches for all properties of a check, whatever it expects.
+pub(super) fn search(check: &CheckRequest, entry: &dyn Entry, time: Duration, runner: Runner<'_>) -> CheckResult {
+    let mut check = CheckRequest { method: check.method.or(Some(Method::Full)), ..check.clone() };
+    check.loosen();
+    // An expected verdict is not analysed.
+    let names = entry.properties().into_iter().map(|card| card.name).chain([HANDLERS_BEHAVE.to_owned()]);
+    check.expect = names.map(|name| (name, Expected::Anything)).collect();
+    check.limits.time = Some(check.limits.time.map_or(time, |own| own.min(time)));
+    runner.paths(Paths::Violations).stop_when(StopWhen::Never).check_one(&Job::of(check, entry), &runner.interrupt())
+}
+
+/// A property whose verdict a variant changes for the worse.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Catch {
+    pub(crate) property: String,
+    /// The name of the setting.
+    pub(crate) check: String,
+    /// The length of the counterexample. `None` for a `sometimes` property that is no longer reached.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) steps: Option<u32>,
+    /// Whether the code of a handler or of the property fails.
+    #[serde(rename = "error")]
+    pub(crate) is_error: bool,
+}
+
+/// What a search of a variant has shown, compared with the model as it is.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Trial {
+    pub(super) catches: Vec<Catch>,
+    /// Violations of properties that are undecided in the model itself.
+    pub(super) doubtful: Vec<Catch>,
+    /// The properties that might catch it in a larger search.
+    pub(super) open: Vec<String>,
+    /// Why it cannot be checked.
+    pub(super) error: Option<String>,
+    /// The time that it was given.
+    pub(super) time: Duration,
+    /// Whether more time could show more.
+    pub(super) lacks_time: bool,
+    /// Whether it has the steps of the model.
+    pub(super) is_same: bool,
+}
+
+impl Trial {
+    /// A trial that has not run.
+    pub(super) fn pending(plain: &CheckOutcome) -> Self {
+        let is_judged = |ix: &usize| !matches!(plain.verdict(*ix), Verdict::Violated | Verdict::Unreachable);
+        let open = (0..plain.properties.len()).filter(is_judged).map(|ix| plain.properties[ix].name.clone());
+        Self { open: open.collect(), lacks_time: true, ..Self::default() }
+    }
+
+    pub(super) fn failed(plain: &CheckOutcome, error: String) -> Self {
+        Self { error: Some(error), lacks_time: false, ..Self::pending(plain) }
+    }
+
+    pub(super) fn of(plain: &CheckOutcome, checked: &CheckResult, entry: &dyn Entry) -> Self {
+        let outcome = match (checked.outcome(), checked.conclusion.error()) {
+            (Some(outcome), _) if outcome.properties.len() == plain.properties.len() => outcome,
+            (Some(_), _) => return Self::failed(plain, "it has other properties".to_owned()),
+            (None, Some((_, sentence))) => return Self::failed(plain, sentence),
+            (None, None) => return Self::pending(plain),
+        };
+        if let Some(sentence) = &outcome.decisions.first().unsound {
+            return Self::failed(plain, sentence.clone());
+        }
+        let lacks_time = outcome.decisions.first().ended == Ended::Cut(StopReason::Time);
+        let mut trial = Self { is_same: plain.is_same_run(outcome), ..Self::default() };
+        let is_violated = |ix: usize| outcome.verdict(ix) == Verdict::Violated;
+        let fails = outcome.properties.iter().position(|card| card.name == HANDLERS_BEHAVE).is_some_and(is_violated);
+        for (ix, card) in outcome.properties.iter().enumerate() {
+            let labels = outcome.traces[ix].as_ref().map(|trace| Labels::of(trace, &[entry]));
+            let is_error = labels.as_ref().is_some_and(|labels| labels.breakdown().is_some());
+            // A node whose handler has failed does nothing more.
+            let is_consequence = fails && card.name != HANDLERS_BEHAVE && labels.is_none_or(|it| it.has_failed_node());
+            let (property, check) = (card.name.clone(), checked.check.name.clone());
+            let catch = Catch { property, check, steps: outcome.steps(ix), is_error };
+            match (plain.verdict(ix), outcome.verdict(ix)) {
+                (Verdict::Violated | Verdict::Unreachable, _) => {}
+                (_, Verdict::Violated | Verdict::Unreachable) if is_consequence => {}
+                (Verdict::Holds, Verdict::Violated) | (Verdict::Reachable, Verdict::Unreachable) => {
+                    trial.catches.push(catch)
+                }
+                (Verdict::Undecided(_), Verdict::Violated | Verdict::Unreachable) => {
+                    trial.open.push(card.name.clone());
+                    trial.doubtful.push(catch);
+                }
+                (_, Verdict::Undecided(cut)) => {
+                    trial.lacks_time |= lacks_time || cut == StopReason::Time;
+                    trial.open.push(card.name.clone());
+                }
+                _ => {}
+            }
+        }
+        trial
+    }
+}

@@ -1,0 +1,99 @@
+//! The places in which two versions of a source differ.
+
+use super::model::Texts;
+use crate::text::subsequence::common;
+
+/// Beyond this many pairs of lines, all between the equal start and the equal end of a file is one hunk.
+const PAIRS_MAX: usize = 4_000_000;
+
+/// Adjacent lines that differ.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Hunk {
+    /// A key of [`Texts`].
+    pub(crate) file: String,
+    /// The number of lines before it, in the new text.
+    at: usize,
+    pub(crate) removed: Vec<String>,
+    pub(crate) added: Vec<String>,
+}
+
+fn is_code(line: &str) -> bool {
+    let line = line.trim_start();
+    !(line.is_empty() || line.starts_with("//") || line.starts_with('#') && !line.starts_with("#["))
+}
+
+/// The hunks of all new files, without those that change only comments and empty lines.
+pub(crate) fn hunks(old: &Texts, new: &Texts) -> Vec<Hunk> {
+    let of_file = |(file, text): (&String, &String)| between(file, old.get(file).map_or("", String::as_str), text);
+    let has_code = |hunk: &Hunk| hunk.removed.iter().chain(&hunk.added).any(|line| is_code(line));
+    new.iter().flat_map(of_file).filter(has_code).collect()
+}
+
+fn between(file: &str, old: &str, new: &str) -> Vec<Hunk> {
+    let [old, new] = [old, new].map(|text| text.lines().map(str::to_owned).collect::<Vec<_>>());
+    let start = old.iter().zip(&new).take_while(|(old, new)| old == new).count();
+    let end = old[start..].iter().rev().zip(new[start..].iter().rev()).take_while(|(old, new)| old == new).count();
+    let (old, new) = (&old[start..old.len() - end], &new[start..new.len() - end]);
+    let equal = if old.len().saturating_mul(new.len()) <= PAIRS_MAX { common(old, new) } else { Vec::new() };
+    let (mut hunks, mut i, mut j) = (Vec::new(), 0, 0);
+    for (next_i, next_j) in equal.into_iter().chain([(old.len(), new.len())]) {
+        if (i, j) != (next_i, next_j) {
+            let (removed, added) = (old[i..next_i].to_vec(), new[j..next_j].to_vec());
+            hunks.push(Hunk { file: file.to_owned(), at: start + j, removed, added });
+        }
+        (i, j) = (next_i + 1, next_j + 1);
+    }
+    hunks
+}
+
+impl Hunk {
+    /// The numbers of the added lines, from 1.
+    pub(crate) fn lines(&self) -> std::ops::Range<usize> {
+        self.at + 1..self.at + 1 + self.added.len()
+    }
+
+    /// The first added line of code, or else the line before the hunk.
+    pub(crate) fn line(&self) -> usize {
+        self.added.iter().position(|line| is_code(line)).map_or(self.at.max(1), |ix| self.at + 1 + ix)
+    }
+
+    /// The new texts, with the old lines of this hunk.
+    pub(crate) fn undone_in(&self, texts: &Texts) -> Texts {
+        let mut texts = texts.clone();
+        if let Some(text) = texts.get_mut(&self.file) {
+            let lines = || text.lines();
+            let old = self.removed.iter().map(String::as_str);
+            let undone = lines().take(self.at).chain(old).chain(lines().skip(self.at + self.added.len()));
+            *text = undone.flat_map(|line| [line, "\n"]).collect();
+        }
+        texts
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn texts(text: &str) -> Texts {
+        [("a.py".to_owned(), text.to_owned())].into()
+    }
+
+    #[test]
+    fn undoing_all_hunks_gives_the_old_text() {
+        // Every pair of texts with up to four lines of three kinds.
+        let text = |number: u32| -> String {
+            let digits = std::iter::successors(Some(number), |rest| Some(rest / 4)).take(4);
+            digits.map(|rest| ["", "a\n", "b\n", "c\n"][rest as usize % 4]).collect()
+        };
+        for (old, new) in (0..256).flat_map(|old| (0..256).step_by(5).map(move |new| (text(old), text(new)))) {
+            let (old, new) = (texts(&old), texts(&new));
+            assert_eq!(hunks(&old, &new).iter().rev().fold(new, |texts, hunk| hunk.undone_in(&texts)), old);
+        }
+    }
+
+    #[test]
+    fn a_hunk_is_at_its_first_line_of_code_or_before_what_it_removes() {
+        let found = hunks(&texts("a\nb\nc\nd\ne\n"), &texts("# new\na\nc\n\n# why\nx\nd\ne\n"));
+        assert_eq!(found.iter().map(Hunk::line).collect::<Vec<_>>(), [2, 6]);
+    }
+}
