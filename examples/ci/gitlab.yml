@@ -19,8 +19,8 @@ check:
   stage: check
   parallel: 8
   script:
-    - if [ -f timings.json ]; then timings=--timings=timings.json; fi
-    - ./checker check --partition "$CI_NODE_INDEX/$CI_NODE_TOTAL" $timings --output "json=shares/$CI_NODE_INDEX.json"
+    - if [ -f timings.json ]; then timings=--balance-by=timings.json; fi
+    - ./checker check --share "$CI_NODE_INDEX/$CI_NODE_TOTAL" $timings --output "json=shares/$CI_NODE_INDEX.json"
   artifacts:
     when: always
     paths: [shares]

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use clap::{ArgMatches, CommandFactory};
 
-use super::args::{Cli, with_groups};
+use super::args::{Cli, with_groups, with_short_help};
 use super::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::program::subcommands;
@@ -14,7 +14,8 @@ use crate::subcommand::{Invocation, Subcommand};
 /// The whole command line. An added subcommand replaces a built-in one of the same name, so that a new built-in command
 /// does not break a program.
 pub(crate) fn command_line() -> clap::Command {
-    let all = subcommands().iter().map(|added| (added.describe)()).fold(Cli::command(), |all, added| {
+    let built_in = Cli::command().mut_subcommand("check", with_short_help);
+    let all = subcommands().iter().map(|added| (added.describe)()).fold(built_in, |all, added| {
         let name = added.get_name().to_owned();
         if all.find_subcommand(&name).is_some() { all.mut_subcommand(name, |_| added) } else { all.subcommand(added) }
     });

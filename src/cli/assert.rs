@@ -20,7 +20,7 @@ use crate::exit::Exit;
 ///
 /// #[test]
 /// fn the_larger_checks() {
-///     quorate::assert_spec!("specs/lock.toml", CATALOGUE, "--size", "standard", "--time-in-all", "5m");
+///     quorate::assert_spec!("specs/lock.toml", CATALOGUE, "--size", "standard", "--total-time", "5m");
 /// }
 /// ```
 ///

@@ -91,7 +91,7 @@ impl<'a> Bounded<'a> {
         let undecided = |cause, flag| Error::Undecided(format!("{cause} before the end of the input; raise {flag}"));
         match self.reading.stop.get() {
             Some(Stop::Interrupted) => Ok(Exit::Interrupted),
-            Some(Stop::Time) => Err(undecided("the time ran out", "--time")),
+            Some(Stop::Time) => Err(undecided("the time ran out", "--max-time")),
             Some(Stop::Memory) => Err(undecided(OUT_OF_MEMORY, "--memory")),
             None => Err(error),
         }

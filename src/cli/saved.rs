@@ -221,7 +221,7 @@ pub(crate) fn timings(workspace: Workspace<'_>, file: &std::path::Path) -> Resul
     }
 
     let invalid = |problem: String| {
-        Error::Usage(format!("--timings {}: {problem}; expected a report of `check --output json`", file.display()))
+        Error::Usage(format!("--balance-by {}: {problem}; expected a report of `check --output json`", file.display()))
     };
     let text = workspace.read(file)?.text;
     let report: Report = serde_json::from_str(&text).map_err(|error| invalid(error.to_string()))?;

@@ -114,6 +114,10 @@ impl Entry for SelectedProperties<'_> {
         self.entry.aliases()
     }
 
+    fn family(&self) -> Option<&'static str> {
+        self.entry.family()
+    }
+
     fn file(&self) -> Option<&'static str> {
         self.entry.file()
     }

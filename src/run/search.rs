@@ -78,7 +78,8 @@ pub(crate) fn search_with(
     let method = match check.method.unwrap_or(policy.method) {
         Method::Auto if has_equipment || check.needs_full_search() => Method::Full,
         method @ (Method::Reduced | Method::Commuting | Method::Walks) if has_equipment => {
-            let sentence = format!("the search `{}` cannot use checkpoints, a disk, workers or --audit", method.word());
+            let sentence =
+                format!("the search `{}` cannot use checkpoints, a disk, workers or --rerun-handlers", method.word());
             return CheckResult { check, conclusion: CheckConclusion::Rejected(sentence) };
         }
         method => method,

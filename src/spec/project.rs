@@ -4,16 +4,16 @@
 //! specs = ["specs", "services/ledger/specs"]   # folders and files, relative to this file
 //!
 //! [profile.default]                            # always
-//! time = "60s"
+//! max_time = "60s"
 //!
 //! [profile.ci]                                 # with `--profile ci` or QUORATE_PROFILE=ci
 //! size        = ["small", "standard"]
-//! time_in_all = "20m"
+//! total_time  = "20m"
 //! output      = ["junit=target/quorate.xml", "sarif=target/quorate.sarif"]
 //! artifacts   = "target/quorate"
 //! ```
 //!
-//! Precedence, highest first: a command-line flag, an environment variable (such as `QUORATE_TIME_IN_ALL`; lists are
+//! Precedence, highest first: a command-line flag, an environment variable (such as `QUORATE_TOTAL_TIME`; lists are
 //! comma-separated), the selected profile, the profile `default`.
 
 use std::time::Duration;
@@ -26,20 +26,26 @@ use super::{Mistakes, Size, Source};
 
 const PROJECT_KEYS: &[&str] = &["specs", "profile"];
 
-/// The keys of a profile. Each is also an environment variable: `QUORATE_` and the key in upper case.
+/// The keys of a profile. Each is also an environment variable: `QUORATE_` and the key in upper case. The last
+/// two are the former names of `max_time` and `total_time`.
 pub const PROFILE_KEYS: &[&str] = &[
     "size",
     "tag",
     "skip_tag",
     "threads",
     "max_states",
-    "time",
-    "time_in_all",
+    "max_time",
+    "total_time",
     "memory",
     "undecided",
     "output",
     "artifacts",
+    "time",
+    "time_in_all",
 ];
+
+/// Keys, each with its former name. Errors suggest only the first.
+const RENAMED: [(&str, &str); 2] = [("max_time", "time"), ("total_time", "time_in_all")];
 
 /// A `quorate.toml`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -133,15 +139,25 @@ fn project(reader: &mut Reader, root: &Node) -> Option<Project> {
 }
 
 fn profile(reader: &mut Reader, node: &Node) -> Option<Profile> {
-    let section = reader.section(node, PROFILE_KEYS)?;
+    let section = reader.open_section(node)?;
+    for entry in section.entries.iter().filter(|entry| !PROFILE_KEYS.contains(&entry.key.as_str())) {
+        let current = PROFILE_KEYS.iter().copied().filter(|key| RENAMED.iter().all(|(_, former)| former != key));
+        reader.unknown(&entry.key_span, "key", &entry.key, current);
+    }
+    let [time, time_in_all] = RENAMED.map(|(key, former)| {
+        if let Some((_, twice)) = section.entry(key).zip(section.entry(former)) {
+            reader.wrong(&twice.key_span, format!("`{former}` is the former name of `{key}`"), "only one of them");
+        }
+        section.get(key).or(section.get(former)).and_then(|node| duration(reader, node))
+    });
     Some(Profile {
         sizes: section.get("size").map(|node| sizes(reader, node)),
         tags: section.get("tag").map(|node| texts(reader, node)),
         skip_tags: section.get("skip_tag").map(|node| texts(reader, node)),
         threads: section.get("threads").and_then(|node| threads(reader, node)),
         max_states: section.get("max_states").and_then(|node| reader.count(node, i64::MAX as u64)),
-        time: section.get("time").and_then(|node| duration(reader, node)),
-        time_in_all: section.get("time_in_all").and_then(|node| duration(reader, node)),
+        time,
+        time_in_all,
         memory_bytes: section.get("memory").and_then(|node| size(reader, node)),
         undecided_allowed: section
             .get("undecided")
@@ -195,9 +211,19 @@ mod tests {
 
     #[test]
     fn all_errors_are_reported() {
-        let text = "spec = \"checks\"\n[profile.ci]\nsize = \"smal\"\ntime_in_al = \"5m\"\nthreads = 0\nmemory = 3\n";
+        let text = "spec = \"checks\"\n[profile.ci]\nsize = \"smal\"\ntotal_tim = \"5m\"\nthreads = 0\nmemory = 3\n";
         let mistakes = read_project(Source::file("quorate.toml", text)).unwrap_err();
         assert_eq!(mistakes.mistakes.len(), 5, "{mistakes}");
-        assert!(mistakes.to_string().contains("did you mean `time_in_all`?"));
+        assert!(mistakes.to_string().contains("did you mean `total_time`?"));
+    }
+
+    #[test]
+    fn former_keys_mean_the_same_and_exclude_the_new_ones() {
+        let read = |text: &str| read_profile(Source::file("quorate.toml", text));
+        let former = read("time = '1s'\ntime_in_all = '2s'").unwrap();
+        assert_eq!(former, read("max_time = '1s'\ntotal_time = '2s'").unwrap());
+        assert_eq!(former.time, Some(Duration::from_secs(1)));
+        let twice = read("time = '1s'\nmax_time = '2s'").unwrap_err();
+        assert!(twice.to_string().contains("`time` is the former name of `max_time`"), "{twice}");
     }
 }

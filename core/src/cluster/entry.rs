@@ -50,6 +50,12 @@ pub trait Entry: Sync {
         &[]
     }
 
+    /// The top-level module of its crate that defines the protocol, such as `locks`. Long lists are grouped by it.
+    #[doc(hidden)]
+    fn family(&self) -> Option<&'static str> {
+        None
+    }
+
     /// The path of the file that the protocol was loaded from, if it is not part of the program.
     fn file(&self) -> Option<&'static str> {
         None
@@ -258,6 +264,12 @@ trait Instantiated: Protocol {
 
 impl<P: Protocol> Instantiated for P {}
 
+/// `locks` for `quorate_models::locks::aba::Aba`, and `None` for a type at the root of its crate.
+fn module_of(type_name: &'static str) -> Option<&'static str> {
+    let (_, below_crate) = type_name.split('<').next()?.split_once("::")?;
+    Some(below_crate.split_once("::")?.0)
+}
+
 impl<P: Protocol> Entry for [P; 0] {
     fn card(&self) -> ProtocolInfo {
         P::CARD
@@ -265,6 +277,10 @@ impl<P: Protocol> Entry for [P; 0] {
 
     fn aliases(&self) -> &'static [&'static str] {
         P::ALIASES
+    }
+
+    fn family(&self) -> Option<&'static str> {
+        module_of(std::any::type_name::<P>())
     }
 
     fn log_invariants(&self) -> &'static [LogInvariant] {

@@ -187,7 +187,7 @@ pub(crate) struct SearchArgs {
     #[arg(long, value_name = "N")]
     pub(crate) max_depth: Option<u32>,
     /// Time limit for each check: `60s`, `5m`, `1h30m`
-    #[arg(long, value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "max-time", alias = "time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
     /// Time limit for the whole run; the remaining checks are undecided
     #[arg(long = "total-time", alias = "time-in-all", value_name = "DURATION", value_parser = expected(spec::duration))]
@@ -201,7 +201,7 @@ pub(crate) struct SearchArgs {
     pub(crate) memory: Option<u64>,
     /// After the search, run the protocol's code again, and report handlers that are not deterministic and types whose
     /// `Eq`, `Hash` and `Debug` disagree
-    #[arg(long)]
+    #[arg(long = "rerun-handlers", alias = "audit")]
     pub(crate) audit: bool,
     /// Write checkpoints to this folder: regularly, and when a limit, Ctrl-C or SIGTERM ends the search
     #[arg(long, value_name = "FOLDER")]
@@ -261,7 +261,7 @@ pub(crate) struct VariantsArgs {
     #[arg(long, value_name = "N")]
     pub(crate) max_depth: Option<u32>,
     /// Time limit for each run: `60s`, `5m`
-    #[arg(long, value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "max-time", alias = "time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
     /// Time limit for all runs together; the remaining deviations are undecided
     #[arg(long = "total-time", alias = "time-in-all", value_name = "DURATION", value_parser = expected(spec::duration))]
@@ -291,7 +291,7 @@ pub(crate) struct AuditArgs {
     #[arg(long, value_name = "N", default_value_t = 300_000)]
     pub(crate) max_states: u64,
     /// Time limit for each run: `10s`, `5m`
-    #[arg(long, value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "max-time", alias = "time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
     /// Memory limit for all runs together: `512M`, `2G` [default: three quarters of the free memory]
     #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]

@@ -5,6 +5,7 @@ mod check;
 pub(crate) mod extras;
 mod followup;
 mod groups;
+mod help;
 pub(crate) mod logs;
 mod model;
 mod share;
@@ -14,6 +15,7 @@ mod values;
 
 pub(crate) use self::check::{AuditArgs, CheckArgs, HardwareArgs, UndecidedArg, VariantsArgs};
 pub(crate) use self::groups::with_groups;
+pub(crate) use self::help::with_short_help;
 pub(crate) use self::model::{InstanceArgs, WithInstance};
 pub(crate) use self::share::{MergeArgs, ReportCommand};
 pub(crate) use self::simulate::SimulateArgs;
@@ -47,7 +49,7 @@ pub(crate) struct Cli {
     #[command(subcommand)]
     pub(crate) command: Option<Command>,
     /// Run this model, a Python file or an executable, so that traces and workers can use it [repeatable]
-    #[arg(long, global = true, value_name = "FILE", help_heading = "Models in files")]
+    #[arg(long, global = true, value_name = "FILE", help_heading = "Models in files", hide_short_help = true)]
     pub(crate) load: Vec<String>,
 }
 

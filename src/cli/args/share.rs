@@ -10,10 +10,10 @@ use crate::run::share::Partition;
 #[command(next_help_heading = "Several runners")]
 pub(crate) struct CheckShareArgs {
     /// Run share K of N of the checks: `2/8`; `quorate report merge` combines the JSON reports
-    #[arg(long, value_name = "K/N", conflicts_with = "update_lock")]
+    #[arg(long = "share", alias = "partition", value_name = "K/N", conflicts_with = "update_lock")]
     pub(crate) partition: Option<Partition>,
     /// Balance the shares by the times in this JSON report [default: by locked state counts]
-    #[arg(long, value_name = "FILE", requires = "partition")]
+    #[arg(long = "balance-by", alias = "timings", value_name = "FILE", requires = "partition")]
     pub(crate) timings: Option<PathBuf>,
 }
 
@@ -21,7 +21,7 @@ pub(crate) struct CheckShareArgs {
 #[command(next_help_heading = "Several processes and runners")]
 pub(crate) struct WalkShareArgs {
     /// Take share K of N of the walks of each check: `2/8`; `quorate report merge` combines the JSON reports
-    #[arg(long, value_name = "K/N", conflicts_with = "estimate")]
+    #[arg(long = "share", alias = "partition", value_name = "K/N", conflicts_with = "estimate")]
     pub(crate) partition: Option<Partition>,
     /// Divide the walks, the threads and the memory among this many processes
     #[arg(long, value_name = "N", conflicts_with = "estimate", value_parser = clap::value_parser!(u16).range(1..=256))]
@@ -33,7 +33,7 @@ pub(crate) struct WalkShareArgs {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ReportCommand {
-    /// Combine the JSON reports of all shares of `check --partition` or `simulate --partition`
+    /// Combine the JSON reports of all shares of `check --share` or `simulate --share`
     ///
     /// The exit code is that of the whole run. It is 2 if a share is missing, given twice, or from a different run.
     Merge(MergeArgs),

@@ -91,7 +91,7 @@ pub(crate) struct WalkArgs {
     #[arg(long, value_name = "N")]
     pub(crate) max_states: Option<u64>,
     /// Time for each check: `60s`, `5m`; reaching it is not a failure
-    #[arg(long, value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "max-time", alias = "time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
     /// Time limit for the whole run; checks that have not started are undecided
     #[arg(long = "total-time", alias = "time-in-all", value_name = "DURATION", value_parser = expected(spec::duration))]

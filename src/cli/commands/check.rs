@@ -85,7 +85,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     Ok(report.finish(checked, followup, &mut outputs, streams))
 }
 
-/// Removes the checks of other runners. `None` without `--partition`.
+/// Removes the checks of other runners. `None` without `--share`.
 fn take_share(
     session: &Session<'_>,
     args: &CheckArgs,
@@ -94,7 +94,7 @@ fn take_share(
 ) -> Result<Option<Assignment>, Error> {
     let Some(partition) = args.share.partition else { return Ok(None) };
     if selected.model.is_some() {
-        return Err(Error::Usage("--partition divides the checks of specs; name specs, not a protocol".to_owned()));
+        return Err(Error::Usage("--share divides the checks of specs; name specs, not a protocol".to_owned()));
     }
     let timings = args.share.timings.as_ref().map(|file| timings(session.workspace(), file)).transpose()?;
     selected.inputs.extend(args.share.timings.clone());

@@ -55,7 +55,7 @@ pub(super) fn check(
     let name = entry.card().name;
     let quote = |place: &Place| place.text(&mut *files[place.file()?.0].again()?);
     let code = || {
-        let advice = "a limit was reached while the run was rebuilt; raise --memory or --time, or shorten the log";
+        let advice = "a limit was reached while the run was rebuilt; raise --memory or --max-time, or shorten the log";
         bounded.search(|bounds| outcome.code_within(&model, bounds)).ok_or_else(|| Error::Undecided(advice.to_owned()))
     };
     match shared.output {

@@ -127,8 +127,7 @@ impl Share {
             share: Option<Json>,
         }
         let report: Report = serde_json::from_str(text).map_err(|error| format!("not a JSON report: {error}"))?;
-        let share =
-            report.share.ok_or("not the report of a share; write it with `--partition K/N --output json=FILE`")?;
+        let share = report.share.ok_or("not the report of a share; write it with `--share K/N --output json=FILE`")?;
         let other_version = || format!("written by quorate {}, but this is {VERSION}; use one version", report.quorate);
         if !READABLE.contains(&report.quorate.as_str()) {
             return Err(other_version());

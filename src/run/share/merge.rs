@@ -70,7 +70,7 @@ fn restore(workspace: Workspace<'_>, shares: Vec<Searches>, check_count: usize) 
     let mut records: Vec<_> = shares.into_iter().flat_map(|share| share.records).collect();
     records.arrange_by_key(|(position, _)| *position);
     if !records.iter().map(|(position, _)| *position).eq(0..check_count) {
-        let message = "some checks ran twice or not at all; give every share the same `--timings` file";
+        let message = "some checks ran twice or not at all; give every share the same `--balance-by` file";
         return Err(Error::Usage(message.to_owned()));
     }
     let restored = records.into_iter().map(|(_, record)| {

@@ -8,6 +8,7 @@ mod causes;
 mod checkpoints;
 mod explore;
 mod failures;
+mod flags;
 mod formats;
 mod incidents;
 mod labels;

@@ -88,7 +88,7 @@ fn slow_check_gets_a_share_of_its_own() {
     assert!(ran.err.contains("share 1/2: 1 of 4 checks"), "{}", ran.err);
     assert_eq!(project.json("1.json")["checks"][0]["name"], "c");
     let ran = run(&project, "report merge 1.json 2.json");
-    assert!(ran.exit == Exit::Usage && ran.err.contains("the same `--timings`"), "{}", ran.err);
+    assert!(ran.exit == Exit::Usage && ran.err.contains("the same `--balance-by`"), "{}", ran.err);
 }
 
 #[test]

@@ -123,5 +123,5 @@ impl<'a> Member<'a> {
 
 /// Two processes computed different successors of a state.
 pub(super) fn disagreement() -> Halt {
-    Halt::of_peer("the protocol behaves differently in two processes; check it with --audit".to_owned())
+    Halt::of_peer("the protocol behaves differently in two processes; check it with --rerun-handlers".to_owned())
 }

@@ -1,7 +1,7 @@
 //! A counterexample in about ten lines: a line for each step, with its most important effect.
 
 use super::lines::{Lines, visible};
-use super::story::{event, happening, when};
+use super::story::{event_of, happening, when};
 use crate::system::{Action, PropertyKind};
 use crate::trace::{Ending, Labels, Step, Trace};
 
@@ -24,8 +24,18 @@ pub fn brief(trace: &Trace) -> String {
 pub fn brief_labelled(trace: &Trace, labels: &Labels, width: usize) -> String {
     let mut lines = Lines::new(width);
     let (verdict, evidence) = labels.verdict(trace);
-    lines.paragraph(0, "", &format!("{verdict} {}: {evidence}", when(trace)));
+    lines.paragraph(0, "", &format!("{verdict} {}: {evidence}{}", when(trace), duration(trace, labels)));
     lines.finish() + &outline_labelled(trace, labels, width)
+}
+
+/// For how long the evidence of a deadlock or a liveness violation holds. That it holds once is no violation.
+fn duration(trace: &Trace, labels: &Labels) -> &'static str {
+    match (trace.kind, &trace.ending) {
+        _ if labels.breakdown().is_some() || trace.evidence.contains("forever") => "",
+        (PropertyKind::EventuallyAlways, Some(Ending::Loop { .. })) => ", again and again forever",
+        (PropertyKind::NoDeadlock, _) | (_, Some(_)) => ", forever",
+        _ => "",
+    }
 }
 
 /// Like [`brief_labelled`], with only the steps and the ending.
@@ -105,7 +115,7 @@ fn rows(steps: &[Step], labels: &Labels, loop_from: Option<usize>) -> Vec<Row> {
             (_, Action::TearSave { node, .. }) => format!("{node}, and saved data is lost"),
             (_, action) => happening(action),
         };
-        let head = format!("{number:>5}  {} ", event(labels.kind(first, &steps[first].action)));
+        let head = format!("{number:>5}  {} ", event_of(first, &steps[first].action, labels));
         rows.push(Row { head, subject: visible(&subject), note: visible(labels.note(first)) });
         first = end;
     }

@@ -1,6 +1,7 @@
 //! A trace as text.
 
 pub(super) mod brief;
-pub(super) mod lines;
+mod kinds;
+mod lines;
 pub(super) mod setting;
 pub(super) mod story;

@@ -4,6 +4,7 @@ use std::fmt;
 
 use indexmap::IndexMap;
 
+use super::kinds::is_local;
 use super::lines::Lines;
 use super::setting::setting;
 use crate::system::{Action, InFlight, NodeSnapshot, PropertyKind, Snapshot, StepKind, Value};
@@ -52,7 +53,7 @@ fn write_steps(trace: &Trace, labels: &Labels, outcome: impl Fn(&Step) -> Vec<St
         if matches!(trace.ending, Some(Ending::Loop { from, .. }) if from == ix) {
             lines.paragraph(0, "", "------ these steps repeat forever:");
         }
-        let label = format!("{:>3}  {}", ix + 1, event(labels.kind(ix, &step.action)));
+        let label = format!("{:>3}  {}", ix + 1, event_of(ix, &step.action, labels));
         let (full, labelled) = (happening(&step.action), happening(&labels.action(&step.action)));
         let is_own = labels.is_own(&step.action);
         let is_labelled = is_own || matches!(step.action, Action::Timeout { timer: Value::None, .. });
@@ -202,7 +203,7 @@ fn timer(timer: &Value) -> String {
 }
 
 /// What happened, in a word. Faults are in capitals.
-pub(in crate::trace) fn event(kind: StepKind) -> &'static str {
+fn event(kind: StepKind) -> &'static str {
     match kind {
         StepKind::Deliver
         | StepKind::Timeout
@@ -220,6 +221,14 @@ pub(in crate::trace) fn event(kind: StepKind) -> &'static str {
         StepKind::Pause => "PAUSE",
         StepKind::Partition => "PARTITION",
         StepKind::Drift => "DRIFT",
+    }
+}
+
+/// The word before the step with this index.
+pub(super) fn event_of(step_ix: usize, action: &Action, labels: &Labels) -> &'static str {
+    match labels.kind(step_ix, action) {
+        StepKind::Timeout if is_local(action, labels) => "local",
+        kind => event(kind),
     }
 }
 

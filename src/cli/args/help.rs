@@ -1,0 +1,38 @@
+//! `check -h`: the options of a first week on one screen, with examples. `--help` has all options.
+
+use clap::{Arg, ArgAction, Command};
+
+use crate::program;
+
+/// The options in `-h`, each with a description that fits a line of 80 columns.
+const COMMON: [(&str, &str); 9] = [
+    ("-p NAME=VALUE", "Set a parameter"),
+    ("--deviation NAME", "Enable a deliberate mistake; `show` lists them"),
+    ("--crashes N", "Allow faults; also --loss, --duplicates, --partitions"),
+    ("--property NAME", "Check only this property"),
+    ("--keep-going", "Continue after the first violation"),
+    ("--max-time DURATION", "Limit each check; also --max-states, --memory"),
+    ("--name PATTERN", "Run only some checks of a spec; also --size, --tag"),
+    ("--output FORMAT[=FILE]", "Write a report: json, junit, sarif, markdown, html"),
+    ("--verbose", "Show every property, check and change of state"),
+];
+
+const EXAMPLES: [(&str, &str); 4] = [
+    ("", "all specs of the project"),
+    ("model.py --crashes 1", "a model in Python, with one crash"),
+    ("paxos -p acceptors=5", "a protocol of the library"),
+    ("specs/lock.toml --watch", "one spec, again after each save"),
+];
+
+/// Replaces the options in the short help of `check` by a shorter list. One line of it may stand for several options.
+pub(crate) fn with_short_help(check: Command) -> Command {
+    let (header, literal) = (*check.get_styles().get_header(), *check.get_styles().get_literal());
+    let options = COMMON.map(|(option, about)| format!("\n  {literal}{option:24}{literal:#}{about}")).concat();
+    let name = program::name();
+    let examples = EXAMPLES.map(|(words, about)| format!("\n  {name} check {words:25}# {about}")).concat();
+    let examples = format!("{header}Examples:{header:#}{examples}");
+    let short = format!("{header}Options:{header:#}{options}\n\n{examples}\n\n`--help` lists all options.");
+    let help = Arg::new("help").short('h').long("help").action(ArgAction::Help).help("Print help; `-h` is shorter");
+    let check = check.disable_help_flag(true).arg(help);
+    check.mut_args(|arg| arg.hide_short_help(true)).after_help(short).after_long_help(examples)
+}

@@ -1,0 +1,57 @@
+//! The names of options, their former names, and the short help.
+
+use quorate::exit::Exit;
+
+use super::Project;
+
+fn words(line: &str) -> Vec<&str> {
+    line.split(' ').collect()
+}
+
+#[test]
+fn former_names_do_the_same_and_are_not_in_the_help() {
+    let project = Project::with_spec("flags-former", "[[check]]\nname = 'a'\n[[check]]\nname = 'b'\n");
+    project.run(&words("check --output json=last.json"));
+    project.run(&words("check turnstile --deviation let-all-in --output json=bug.json"));
+    let cases = [
+        ("check", "@ 1h", "--max-time", "--time"),
+        ("simulate", "--walks 2 @ 1h", "--max-time", "--time"),
+        ("variants", "turnstile @ 1h", "--max-time", "--time"),
+        ("audit", "@ 1h", "--max-time", "--time"),
+        ("check", "@ 1/2", "--share", "--partition"),
+        ("simulate", "--walks 2 @ 1/2", "--share", "--partition"),
+        ("check", "--share 1/2 @ last.json", "--balance-by", "--timings"),
+        ("check", "@", "--rerun-handlers", "--audit"),
+        ("trace convert", "bug.json --to code @ run.q1", "--save", "--out"),
+        ("trace minimise", "bug.json @ short.json", "--save", "--out"),
+    ];
+    for (command, options, name, former) in cases {
+        let [new, old] =
+            [name, former].map(|name| project.run(&words(&format!("{command} {}", options.replace('@', name)))));
+        assert_ne!(new.exit, Exit::Usage, "{command} {name}: {}", new.err);
+        assert_eq!((new.exit, new.out), (old.exit, old.out), "{command} {former}");
+        let help = project.run(&words(&format!("{command} --help"))).out;
+        let has = |flag: &str| help.split(|c: char| !c.is_alphabetic() && c != '-').any(|word| word == flag);
+        assert!(has(name) && !has(former), "{help}");
+    }
+}
+
+#[test]
+fn variables_have_the_names_of_options_and_keep_their_former_ones() {
+    let project = Project::with_spec("flags-variables", "[[check]]\nname = 'a'\nparams = { clients = 1 }\n");
+    for name in ["QUORATE_MAX_TIME", "QUORATE_TIME", "QUORATE_TOTAL_TIME", "QUORATE_TIME_IN_ALL"] {
+        let (valid, invalid) = (project.run_with(&[(name, "1h")], &[]), project.run_with(&[(name, "soon")], &[]));
+        assert_eq!((valid.exit, &valid.err[..], invalid.exit), (Exit::Expected, "", Exit::Usage), "{name}");
+    }
+}
+
+#[test]
+fn short_help_of_check_fits_a_screen_and_names_real_options() {
+    let project = Project::new("flags-help");
+    let (short, long) = (project.run(&["check", "-h"]).out, project.run(&["check", "--help"]).out);
+    assert!(short.lines().count() <= 24 && short.lines().all(|line| line.len() <= 80), "{short}");
+    assert!(short.contains("Examples:\n  quorate check ") && long.contains("Examples:"), "{short}");
+    for flag in short.split([' ', ',', '`', '\n']).filter(|word| word.starts_with("--")) {
+        assert!(long.contains(&format!(" {flag} ")) || long.contains(&format!(" {flag}\n")), "{flag}");
+    }
+}
