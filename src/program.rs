@@ -18,6 +18,7 @@ static PROGRAM: OnceLock<Program> = OnceLock::new();
 pub struct Program {
     catalogue_path: Option<&'static str>,
     specs: Vec<(&'static str, &'static str)>,
+    first_incidents: &'static [&'static str],
     #[cfg(feature = "commands")]
     subcommands: Vec<Subcommand>,
 }
@@ -36,6 +37,13 @@ impl Program {
         let mut specs: Vec<_> = specs.into_iter().collect();
         specs.arrange();
         Self { specs, ..self }
+    }
+
+    /// Incidents with a short run. New users are shown the first of them that the program has.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn first_incidents(self, first_incidents: &'static [&'static str]) -> Self {
+        Self { first_incidents, ..self }
     }
 
     /// Adds a subcommand. It also appears in the help, the completions and the man pages.
@@ -70,6 +78,11 @@ pub(crate) fn target(entry: &dyn Entry) -> &'static str {
 pub(crate) fn load_option(catalogue: &[&dyn Entry], protocol: &str) -> String {
     let file = find_entry(catalogue, protocol).and_then(Entry::file);
     file.map(|file| format!(" --load {}", shell_word(file))).unwrap_or_default()
+}
+
+/// See [`Program::first_incidents`].
+pub(crate) fn first_incidents() -> &'static [&'static str] {
+    PROGRAM.get().map_or(&[], |program| program.first_incidents)
 }
 
 /// The path of the catalogue in Rust source.

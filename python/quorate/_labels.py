@@ -65,7 +65,23 @@ def _answer(fields: Json, roles: list[Any]) -> str | None:
         return str(own)
     if error is not None:
         return f"{name} raises {error!r}".removesuffix("()")
-    return f"{name} returns" + ("" if value is None else f" {value!r}")
+    is_shown = value is not None or _has_result(role._handlers[fields["call"]])
+    return f"{name} returns" + (f" {value!r}" if is_shown else "")
+
+
+def _has_result(method: Any) -> bool:
+    """Whether a method can return something other than `None`, which then is an answer too."""
+    from dis import get_instructions
+
+    previous = None
+    for step in get_instructions(parameters(method)[0]):
+        is_after_none = previous is not None and previous.opname == "LOAD_CONST" and previous.argval is None
+        if step.opname == "RETURN_VALUE" and (step.is_jump_target or not is_after_none):
+            return True
+        if step.opname == "RETURN_CONST" and step.argval is not None:
+            return True
+        previous = step
+    return False
 
 
 def _message(tag: str, fields: Json, roles: list[Any]) -> str | None:

@@ -18,7 +18,7 @@ TRAPS = {
     "loop_position": (HOLDS, "done sometimes reachable in 8 steps"),
     "mutation": (HOLDS, "sent-by-value always holds"),
     "peek": (REFUSED, "only a property can read `seen`", "peek.py:16"),
-    "prints": (HOLDS, "got a", "from a subprocess", "handlers-behave always holds"),
+    "prints": (HOLDS, "got a", "from a subprocess", "every reachable state was seen"),
     "randomness": (REFUSED, "random numbers", "randomness.py:11"),
     "rare_randomness": (REFUSED, "random numbers", "rare_randomness.py:11"),
     "set_order": (REFUSED, "`log` becomes ['a'] or ['b']", "set_order.py:10"),
@@ -98,7 +98,7 @@ class Traps(Case):
             logging.warning("the clock is %s", "read")
             self.log = copy.deepcopy([self.me])
         """
-        self.handler(textwrap.dedent(body), HOLDS, "handlers-behave always holds")
+        self.handler(textwrap.dedent(body), HOLDS, "every reachable state was seen")
 
     def test_constants_with_caches_are_accepted(self):
         top = """
@@ -110,7 +110,7 @@ class Traps(Case):
             HERE, LOG, PAIR = pathlib.Path("a", "b"), logging.getLogger("model"), Pair(1)
         """
         body = "LOG.debug(str(HERE))\nself.value = double(PAIR.a), bool(~Mode.A)"
-        self.handler(body, HOLDS, "handlers-behave always holds", textwrap.dedent(top))
+        self.handler(body, HOLDS, "every reachable state was seen", textwrap.dedent(top))
 
     def test_chance_and_clocks_are_refused(self):
         for test in ("coin() < 0", "random.SystemRandom().random() < 0", "uuid.uuid4() is None", "os.getpid() < 0"):

@@ -13,6 +13,7 @@
 //! | `saved`, `stream`, `unpacking` | traces, reports and codes as input; logs and histories as input |
 //! | `models`, `loading`, `watch` | the models in files that a command names; running them; checking them again when they change |
 //! | `base/` | the earlier version for `--against`: a revision, a model, an executable or the library |
+//! | `start` | what new users see |
 //! | `trust` | projects of other users |
 //! | `bounded` | the limits of the commands that read them |
 //! | `hardware`, `workers`, `walkers` | the disk and the workers of a search; random walks in child processes |
@@ -33,6 +34,7 @@ mod loading;
 mod models;
 mod output;
 mod saved;
+mod start;
 mod stream;
 mod terminal;
 #[cfg(test)]
@@ -47,7 +49,7 @@ mod workers;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::io::Write;
+use std::io::{IsTerminal, Write};
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::Arc;
@@ -114,6 +116,11 @@ fn process(catalogue: &[&dyn Entry], args: impl IntoIterator<Item = OsString>) -
     let mut err = AutoStream::auto(std::io::stderr());
     if let Some(warning) = warning {
         let _ = writeln!(err, "{warning}");
+    }
+    let is_for_person = args.is_empty() && std::io::stdout().is_terminal();
+    if let Some(greeting) = is_for_person.then(|| start::greeting(&session)).flatten() {
+        let _ = write!(out, "{greeting}");
+        return Exit::Expected;
     }
     session.run_styled(args, &mut out, &mut err)
 }

@@ -1,5 +1,5 @@
-//! The released check. Its tags also hold its former names, its kind of search, and the warnings and the census of its
-//! search.
+//! The released check. Its tags also hold its former names, its kind of search, what it knowingly does not test, and
+//! the warnings and the census of its search.
 
 use indexmap::IndexMap;
 use serde::Serialize;
@@ -14,6 +14,7 @@ use crate::system::{FairnessOverride, PropertyCard};
 // The tags of a spec cannot contain a colon.
 pub(super) const ALIAS: &str = "alias:";
 pub(super) const SEARCH: &str = "search:";
+const NOT_TESTED: &str = "not-tested:";
 pub(super) const WARNING: &str = "warning:";
 pub(super) const CENSUS: &str = "census:";
 
@@ -110,7 +111,7 @@ impl Check {
 }
 
 pub(super) fn is_plain(tag: &str) -> bool {
-    ![ALIAS, SEARCH, WARNING, CENSUS].iter().any(|prefix| tag.starts_with(prefix))
+    ![ALIAS, SEARCH, NOT_TESTED, WARNING, CENSUS].iter().any(|prefix| tag.starts_with(prefix))
 }
 
 pub(super) fn requests(checks: &[Check]) -> Vec<CheckRequest> {
@@ -124,6 +125,7 @@ pub(super) fn released(requests: Vec<CheckRequest>) -> Vec<Check> {
 impl From<&Check> for CheckRequest {
     fn from(check: &Check) -> Self {
         let (aliases, method) = (check.aliases().map(str::to_owned).collect(), check.method());
+        let not_tested = check.decoded::<(String, String)>(NOT_TESTED).into_iter().collect();
         let Check {
             name,
             place,
@@ -158,6 +160,7 @@ impl From<&Check> for CheckRequest {
             tags,
             aliases,
             method,
+            not_tested,
         }
     }
 }
@@ -181,9 +184,11 @@ impl From<CheckRequest> for Check {
             mut tags,
             aliases,
             method,
+            not_tested,
         } = request;
         tags.extend(method.map(|method| SEARCH.to_owned() + method.word()));
         tags.extend(aliases.iter().map(|alias| ALIAS.to_owned() + alias));
+        tags.extend(not_tested.iter().map(|pair| format!("{NOT_TESTED}{}", serde_json::json!(pair))));
         Self {
             name,
             place,

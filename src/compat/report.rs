@@ -149,7 +149,7 @@ pub(crate) mod root {
 
     /// The spec of the instance with these keys, which expects what a search of it found.
     pub fn starter_of(entry: &dyn Entry, keys: &str, outcome: &Outcome) -> String {
-        starter_from(entry, keys, &outcome.into())
+        starter_from(entry, keys, &outcome.into(), &|_| None)
     }
 
     impl Table {

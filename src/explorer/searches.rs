@@ -52,6 +52,7 @@ impl SearchRequest {
             size: Size::Small,
             tags: Vec::new(),
             aliases: Vec::new(),
+            not_tested: indexmap::IndexMap::new(),
             method: None,
             instance: instance.clone(),
             limits: Limits {

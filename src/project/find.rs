@@ -47,6 +47,11 @@ fn nearest_root(workspace: Workspace<'_>) -> Option<(usize, &Path)> {
     workspace.folder.ancestors().enumerate().find(|(_, folder)| is_root(folder))
 }
 
+/// Whether there is a project here or above, also one that may not be used.
+pub(crate) fn is_in_project(workspace: Workspace<'_>) -> bool {
+    nearest_root(workspace).is_some()
+}
+
 /// The nearest project, if it may not be used.
 pub(crate) fn foreign_root(workspace: Workspace<'_>) -> Option<Foreign> {
     let (_, root) = nearest_root(workspace)?;

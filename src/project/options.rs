@@ -96,7 +96,7 @@ impl ModelOptions {
         let values = self.values.iter().map(|(key, value)| format!("{}={value}", key.trim_start_matches("faults.")));
         let words: Vec<String> =
             self.params.iter().chain(&self.deviations).chain(&self.assume).cloned().chain(values).collect();
-        if words.is_empty() { "with all defaults".to_owned() } else { words.join(" ") }
+        if words.is_empty() { CheckRequest::UNNAMED.to_owned() } else { words.join(" ") }
     }
 
     /// The command line of a check with these options that searches for some properties alone, or for all.

@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::numbers::counted;
 use super::text::visible::{cut, visible};
 use crate::cluster::{Entry, Instance, find_entry};
-use crate::model::{Environment, WithinSteps};
+use crate::model::{Environment, FAULTS, WithinSteps};
 use crate::running::places_of_panic;
 use crate::system::{Action, Breakdown, StepKind};
 use crate::trace::{Contrast, Ending, Labels, NoReturn, Outcome, Replay, Step, Trace, replay};
@@ -22,6 +22,9 @@ const QUOTE_WIDTH_MAX: usize = 100;
 pub(crate) struct Cause {
     /// The text that follows "Cause:".
     pub(crate) sentence: String,
+    /// The same without the clause that a run with no deviation and no fault has. `None` if nothing else is known.
+    #[serde(skip)]
+    pub(super) brief: Option<String>,
     /// The first step at which the correct protocol behaves differently.
     diverges: Option<usize>,
     /// The step after which the violation is unavoidable, unless it is the violating step itself.
@@ -37,7 +40,7 @@ impl Cause {
         let places = match labels.breakdown() {
             Some(Breakdown::Refusal(_)) => {
                 let sentence = "a limit of quorate, and no violation of the protocol.".to_owned();
-                return Some(Self { sentence, diverges: None, unavoidable: None });
+                return Some(Self { brief: Some(sentence.clone()), sentence, diverges: None, unavoidable: None });
             }
             Some(Breakdown::Panic(message)) => Some(places_of_panic(message)).filter(|places| !places.is_empty()),
             None => None,
@@ -67,7 +70,14 @@ impl Cause {
             Some(Contrast::Otherwise { step, .. } | Contrast::NotPossible { step, .. }) => Some(*step),
             _ => None,
         };
-        Some(Self { sentence: clauses.join("; ") + ".", diverges, unavoidable })
+        let sentence = clauses.join("; ") + ".";
+        if is_schedule_only && labels.breakdown().is_none() {
+            // It is news only if the check allows faults.
+            let allows_faults = FAULTS.iter().any(|fault| fault.total(&trace.instance.environment).allows_any());
+            clauses.splice(..1, allows_faults.then(|| "the run needs no fault".to_owned()));
+        }
+        let brief = (!clauses.is_empty()).then(|| clauses.join("; ") + ".");
+        Some(Self { sentence, brief, diverges, unavoidable })
     }
 }
 

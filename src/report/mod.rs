@@ -67,10 +67,13 @@ pub(crate) use terminal::table::{status_word, total_line};
 pub(crate) use warnings::warning_lines;
 #[cfg(feature = "commands")]
 pub(crate) use {
+    catalogue::outline,
     formats::html::trace_page,
     formats::markdown::{Artifact, labelled_page, report_with_artifacts},
     problem::failing_traces,
+    terminal::start::{families, invitation},
     terminal::summary::summary,
+    warnings::known_lines,
 };
 
 pub use crate::compat::report::root::*;

@@ -13,7 +13,7 @@ use super::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use super::terminal::detail::Layout;
 use super::text::document::text;
 use super::verdicts::kind_width;
-use crate::cluster::Instance;
+use crate::cluster::{HANDLERS_BEHAVE, Instance};
 pub use crate::compat::report::simulation_reports::*;
 use crate::exit::Exit;
 use crate::program;
@@ -29,7 +29,7 @@ pub const VERSION: u32 = 1;
 
 /// The walks of one check, as text.
 pub(crate) fn walks_report(simulated: &WalkResult, settings: &WalkSettings, layout: Layout<'_>) -> String {
-    let title = format!("{}  {}", paint(STRONG, &simulated.check.instance.protocol), simulated.check.name);
+    let title = format!("{}  {}", paint(STRONG, &simulated.check.instance.protocol), simulated.check.telling_name());
     match &simulated.walked {
         Err(NotWalked::Unsupported(unsupported)) if unsupported.trace.is_some() => {
             format!("{title}\n\n{}", layout.stories(&unsupported.trace.iter().collect::<Vec<_>>()).concat())
@@ -40,21 +40,27 @@ pub(crate) fn walks_report(simulated: &WalkResult, settings: &WalkSettings, layo
             format!(
                 "{}\n\n{}{}\n{}{stories}",
                 title.trim_end(),
-                properties(walked),
-                estimates(walked),
+                properties(walked, settings, layout),
+                estimates(walked, settings),
                 numbers(&walked.simulation, settings)
             )
         }
     }
 }
 
-fn properties(walked: &Walked) -> String {
+fn properties(walked: &Walked, settings: &WalkSettings, layout: Layout<'_>) -> String {
+    let matters = |(ix, card): &(usize, &PropertyCard)| {
+        card.name != HANDLERS_BEHAVE
+            || walked.simulation.met[*ix] > 0
+            || walked.properties.len() == 1
+            || layout.is_full()
+    };
     let width = walked.properties.iter().map(|card| card.name.chars().count()).max().unwrap_or_default();
     let kind_width = kind_width(&walked.properties);
     let line = |(ix, card): (usize, &PropertyCard)| {
         let met = walked.simulation.met[ix];
         let (word, style) = match (card.kind.is_witness(), met > 0) {
-            _ if walked.simulation.evaluated[ix] == 0 => (not_evaluated(card.kind), FAINT),
+            _ if walked.simulation.evaluated[ix] == 0 => (not_evaluated(card.kind, settings), FAINT),
             (false, true) => ("violated", BAD),
             (false, false) => ("no violation found", FAINT),
             (true, true) => ("reached", GOOD),
@@ -73,24 +79,25 @@ fn properties(walked: &Walked) -> String {
             paint(style, word)
         )
     };
-    walked.properties.iter().enumerate().map(line).collect()
+    walked.properties.iter().enumerate().filter(matters).map(line).collect()
 }
 
 /// Why no walk evaluated a property of this kind.
-fn not_evaluated(kind: PropertyKind) -> &'static str {
+fn not_evaluated(kind: PropertyKind, settings: &WalkSettings) -> &'static str {
     match kind.shows_in() {
+        ShowsIn::Graph if settings.walk_on => "not evaluated: walks for estimates ignore liveness",
         ShowsIn::Graph => "not evaluated: no walk came to rest or repeated a state",
         ShowsIn::Deadlock => "not evaluated: no walk reached a final state",
         ShowsIn::State | ShowsIn::Step => "not evaluated: no walk was taken",
     }
 }
 
-fn estimates(walked: &Walked) -> String {
+fn estimates(walked: &Walked, settings: &WalkSettings) -> String {
     let line = |(name, estimate): (&String, &Option<Estimate>)| match estimate {
         Some(estimate) => one_estimate(name, estimate, walked.simulation.walks),
         None => {
             let card = walked.properties.iter().find(|card| card.name == *name);
-            let reason = card.map_or("no walk was taken", |card| not_evaluated(card.kind));
+            let reason = card.map_or("no walk was taken", |card| not_evaluated(card.kind, settings));
             format!("  {}: {reason}\n", paint(STRONG, name))
         }
     };

@@ -16,8 +16,18 @@ pub(super) struct Shared<'a> {
     pub(super) checks: Vec<&'a CheckRequest>,
 }
 
-/// The distinct warnings of some checks, and then their notes.
+/// The distinct warnings of some checks, and then their notes, except those that the specs expect.
 pub(super) fn shared(checks: &[CheckResult]) -> Vec<Shared<'_>> {
+    grouped(checks).into_iter().filter(|one| !one.warning.is_known()).collect()
+}
+
+/// A line for each distinct thing that these checks knowingly do not test, with the reason.
+#[cfg(feature = "commands")]
+pub(crate) fn known_lines(checks: &[CheckResult]) -> String {
+    grouped(checks).iter().filter(|one| one.warning.is_known()).map(Shared::line).collect()
+}
+
+fn grouped(checks: &[CheckResult]) -> Vec<Shared<'_>> {
     let mut all: Vec<Shared<'_>> = Vec::new();
     for checked in checks {
         let check = &checked.check;
@@ -74,6 +84,14 @@ impl Shared<'_> {
         names.extend((self.checks.len() > CHECKS_MAX).then(|| format!("and {} more", self.checks.len() - CHECKS_MAX)));
         let names = if names.is_empty() { String::new() } else { format!(": {}", names.join("; ")) };
         format!("{} ({}{names})", visible(&self.warning.to_string()), self.checks[0].instance.protocol)
+    }
+
+    /// Like [`line`](Self::line), but a note of several checks only counts them.
+    #[cfg(feature = "commands")]
+    pub(super) fn short_line(&self) -> String {
+        let ([first, _, ..], true) = (&self.checks[..], self.warning.is_note()) else { return self.line() };
+        let (note, count) = (visible(&self.warning.to_string()).into_owned(), self.checks.len());
+        format!("{}: {note} ({}: {count} checks)\n", paint(DOUBTFUL, "note"), first.instance.protocol)
     }
 
     pub(super) fn line(&self) -> String {

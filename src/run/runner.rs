@@ -188,6 +188,10 @@ impl<'a> Runner<'a> {
                     outcome.decisions.first_mut().statistics.elapsed_us += started.elapsed().as_micros() as u64;
                 }
             }
+            if self.finds_unused {
+                // A repetition that was stopped finds nothing.
+                checked.compare_with_not_tested(self.has_time() && !progress.interrupted());
+            }
             self.requires_tests.into_iter().for_each(|are_named| checked.require_tests(are_named));
             checked
         };

@@ -25,7 +25,7 @@ impl CheckResult {
     /// Why a property that holds is not tested, if it is not.
     pub(crate) fn not_tested(&self, property_ix: usize) -> Option<String> {
         let outcome = self.outcome().filter(|outcome| outcome.verdict(property_ix) == Verdict::Holds)?;
-        self.warnings().iter().find_map(|warning| match warning {
+        self.warnings().iter().find_map(|warning| match warning.bare() {
             Warning::NotTested { property, reason } => {
                 (*property == outcome.properties[property_ix].name).then(|| reason.to_string())
             }
@@ -39,6 +39,36 @@ impl CheckResult {
         let cards = self.outcome().into_iter().flat_map(|outcome| &outcome.properties).enumerate();
         let mut claims = cards.filter(|(_, card)| !card.kind.is_witness() && card.name != HANDLERS_BEHAVE).peekable();
         claims.peek().is_some() && claims.all(|(ix, _)| self.not_tested(ix).is_some())
+    }
+
+    /// Compares the warnings with `not_tested` of the check, in both directions. `has_repeated` is whether deviations and
+    /// assumptions without effect were sought.
+    pub(crate) fn compare_with_not_tested(&mut self, has_repeated: bool) {
+        let Self { check, conclusion: CheckConclusion::Searched(outcome) } = self else { return };
+        let is_tested = |name: &&String| {
+            let is_certain = match outcome.properties.iter().position(|card| card.name == **name) {
+                // The other searches do not notice every property that has nothing to judge.
+                Some(ix) if outcome.verdict(ix) == Verdict::Holds => {
+                    outcome.decisions.deciding(ix).method == Method::Full
+                }
+                Some(ix) => outcome.verdict(ix) == Verdict::Violated,
+                None => {
+                    let Instance { deviations, environment, .. } = &check.instance;
+                    let is_of_instance = deviations.contains(name) || environment.assume.contains(name);
+                    is_of_instance && has_repeated && outcome.decisions.has_seen_all()
+                }
+            };
+            is_certain && outcome.warnings.iter().all(|warning| !warning.subjects().contains(name))
+        };
+        let tested: Vec<String> = check.not_tested.keys().filter(is_tested).cloned().collect();
+        for warning in &mut outcome.warnings {
+            let reasons: Option<Vec<&str>> =
+                warning.subjects().iter().map(|name| check.not_tested.get(name).map(String::as_str)).collect();
+            if let Some(reasons) = reasons.filter(|reasons| !reasons.is_empty()) {
+                *warning = Warning::Known { warning: Box::new(warning.clone()), reason: reasons.join("; ") };
+            }
+        }
+        outcome.warnings.extend(tested.into_iter().map(|name| Warning::Tested { name }));
     }
 
     /// Makes a check without a spec undecided if it has not tested what the user asked for: its deviations, a property

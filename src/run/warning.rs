@@ -55,6 +55,12 @@ pub enum Warning {
     },
     /// The model does something that is usually a mistake.
     Oversight(Oversight),
+    /// A warning that the spec expects in `not_tested`. That makes it a note.
+    #[doc(hidden)]
+    Known { warning: Box<Warning>, reason: String },
+    /// The check tests something that its `not_tested` names.
+    #[doc(hidden)]
+    Tested { name: String },
 }
 
 impl Warning {
@@ -71,6 +77,8 @@ impl Warning {
             Self::Oversight(Oversight::NeverRan(_)) => "never-ran",
             Self::Oversight(Oversight::IgnoredDuration { .. }) => "ignored-duration",
             Self::Oversight(_) => "oversight",
+            Self::Known { warning, .. } => warning.word(),
+            Self::Tested { .. } => "tested",
         }
     }
 
@@ -83,7 +91,29 @@ impl Warning {
                 | Self::Retransmission { .. }
                 | Self::NamedFacts
                 | Self::Oversight(_)
+                | Self::Known { .. }
         ) && self.lines().is_none()
+    }
+
+    /// Whether the spec expects it.
+    pub(crate) fn is_known(&self) -> bool {
+        matches!(self, Self::Known { .. })
+    }
+
+    /// The warning without the spec's reason.
+    pub(crate) fn bare(&self) -> &Self {
+        if let Self::Known { warning, .. } = self { warning } else { self }
+    }
+
+    /// The names in `not_tested` that make it known, if it has them all.
+    pub(super) fn subjects(&self) -> &[String] {
+        match self {
+            Self::NotTested { property: name, .. } | Self::UnusedAssumption { assumption: name } => {
+                std::slice::from_ref(name)
+            }
+            Self::NeverActed { deviations } | Self::MayNotAct { deviations } => deviations,
+            _ => &[],
+        }
     }
 
     /// The lines of the model that never ran, if it is about such.
@@ -100,6 +130,7 @@ impl Warning {
     pub fn property(&self) -> Option<&str> {
         match self {
             Self::NotTested { property, .. } | Self::Retransmission { property, .. } => Some(property),
+            Self::Known { warning, .. } => warning.property(),
             _ => None,
         }
     }
@@ -119,6 +150,8 @@ impl fmt::Display for Warning {
             Self::Retransmission { property, assumption } => write!(f, "{property} holds assuming that {assumption}"),
             Self::NamedFacts => f.write_str("the search recorded only the facts that `reads_fact` names"),
             Self::Oversight(oversight) => oversight.fmt(f),
+            Self::Known { warning, reason } => write!(f, "{warning}; as the spec says, {reason}"),
+            Self::Tested { name } => write!(f, "{name} is tested, although `not_tested` names it: remove it there"),
             Self::MayNotAct { deviations } => {
                 write!(
                     f,

@@ -79,6 +79,8 @@ pub(crate) struct CheckRequest {
     /// between them. Each is a pattern for the text of an [`Action`](crate::system::Action), such as `crash acceptor*`
     /// or `deliver *Promise*`.
     pub(crate) shapes: IndexMap<String, Vec<String>>,
+    /// Why it knowingly does not test a property, a deviation or an assumption, by name.
+    pub(crate) not_tested: IndexMap<String, String>,
     /// The counts recorded by an earlier run.
     pub(crate) lock: Option<Lock>,
     /// The source of a published count or trace length.
@@ -86,6 +88,14 @@ pub(crate) struct CheckRequest {
 }
 
 impl CheckRequest {
+    /// The name of a check without a spec and without options.
+    pub(crate) const UNNAMED: &str = "with all defaults";
+
+    /// Its name, unless that says nothing.
+    pub(crate) fn telling_name(&self) -> &str {
+        if self.place.is_none() && self.name == Self::UNNAMED { "" } else { &self.name }
+    }
+
     /// Its oldest name, which names its checkpoint folder.
     pub(crate) fn original_name(&self) -> &str {
         self.aliases.first().unwrap_or(&self.name)

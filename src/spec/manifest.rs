@@ -9,6 +9,7 @@ use super::incident;
 use super::names::Names;
 use super::reader::{Node, Reader, Words};
 use super::sweep::{self, Cell};
+use super::untested::{self, Rule};
 use super::{
     CheckRequest, Lock, Mistakes, ParsedSpec, Size, Source, environment, expect, fairness, instance, named, quantity,
 };
@@ -16,7 +17,7 @@ use crate::cluster::{Entry, Instance, accepted_names, find_entry};
 use crate::engine::{Limits, Method};
 use crate::model::Reductions;
 
-const MANIFEST_KEYS: &[&str] = &["protocol", "incident", "check"];
+const MANIFEST_KEYS: &[&str] = &["protocol", "incident", "not_tested", "check"];
 const CHECK_KEYS: &[&str] = &[
     "name",
     "aliases",
@@ -36,6 +37,7 @@ const CHECK_KEYS: &[&str] = &[
     "limits",
     "undecided",
     "expect",
+    "not_tested",
     "lock",
     "source",
     "sweep",
@@ -84,12 +86,18 @@ fn manifest(
         None if !nodes.is_empty() && nodes.iter().all(has_protocol) => None,
         None => section.required(reader, "protocol", "the spec").and(None),
     };
-    let context = SpecContext { catalogue, protocol };
+    let rules = untested::rules(reader, section.get("not_tested"));
+    let context = SpecContext { catalogue, protocol, rules: &rules };
     let mut seen = Seen::new();
-    let mut checks = Vec::new();
+    let mut checks: Vec<CheckRequest> = Vec::new();
     for node in nodes {
         let place = place_known.then(|| (file.to_owned(), reader.line_of(&node.span)));
         checks.extend(context.checks(reader, node, &mut seen, place));
+    }
+    if !rules.is_empty() {
+        let is_used = |entry: &&&dyn Entry| checks.iter().any(|check| check.instance.protocol == entry.card().name);
+        let used: Vec<Names<'_>> = catalogue.iter().filter(is_used).map(|entry| Names::of(*entry)).collect();
+        untested::reject_unused(reader, &rules, &used);
     }
     let protocol = protocol.map(|entry| entry.card().name.to_owned());
     let incident =
@@ -117,6 +125,7 @@ struct SpecContext<'b, 'c> {
     catalogue: &'b [&'c dyn Entry],
     /// The default protocol.
     protocol: Option<&'c dyn Entry>,
+    rules: &'b [Rule<'b>],
 }
 
 impl<'c> SpecContext<'_, 'c> {
@@ -184,6 +193,8 @@ impl<'c> SpecContext<'_, 'c> {
         let expect = expect::read(reader, section.get("expect"), names, search.map(|(_, method)| method));
         let shapes = expect::shapes(reader, section.get("expect"), names);
         let protocol = names?.entry.card().name.to_owned();
+        let instance = Instance { protocol, params, deviations, environment };
+        let not_tested = untested::read(reader, node, self.rules, (names?, self.catalogue), &instance);
         let name = match &cell {
             None => name?.to_owned(),
             Some(cell) => format!("{}: {}", name?, cell.label()),
@@ -196,13 +207,14 @@ impl<'c> SpecContext<'_, 'c> {
             tags,
             aliases: Vec::new(),
             method: None,
-            instance: Instance { protocol, params, deviations, environment },
+            instance,
             limits,
             fairness,
             reductions,
             undecided_allowed: undecided.unwrap_or_default(),
             expect,
             shapes,
+            not_tested,
             lock,
             source,
         };

@@ -10,7 +10,7 @@
 //! | `sweep`, `condition` | sweeps, and conditions on their cells |
 //! | `incident` | the bug report that a spec reproduces |
 //! | `project` | `quorate.toml`: spec locations and profiles |
-//! | `instance`, `environment`, `fairness`, `expect` | the parts of a check |
+//! | `instance`, `environment`, `fairness`, `expect`, `untested` | the parts of a check |
 //! | `mapping` | the parser of log mappings |
 //! | `names` | the names that a protocol declares |
 //! | `reader` | TOML values with positions |
@@ -38,6 +38,7 @@ mod reader;
 mod sweep;
 #[cfg(test)]
 mod tests;
+mod untested;
 
 pub(crate) use check::{CheckRequest, ParsedSpec};
 pub use check::{Expected, Lock, Size};

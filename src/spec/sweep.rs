@@ -292,6 +292,17 @@ fn all_true<'n>(
     all
 }
 
+/// Whether an ordinary check meets all conditions.
+pub(super) fn meets(
+    reader: &mut Reader,
+    check: &Node,
+    names: &Names<'_>,
+    protocols: &[&str],
+    conditions: &[Node],
+) -> bool {
+    all_true(reader, conditions, &CheckScope { check, names: Some(names), declared: &[names], protocols })
+}
+
 /// Overrides the check's expectations with those of a case.
 fn override_expectations(check: &mut Node, expect: &Node) {
     let (Form::Section(entries), Form::Section(own)) = (&mut check.form, &expect.form) else { return };

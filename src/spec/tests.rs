@@ -11,6 +11,11 @@ use quorate_test_support::damage::{config, damaged};
 const MANIFEST: &str = r#"
 protocol = "counters"
 
+[[not_tested]]
+property = "within-limit"
+where = ["params.nodes == 1"]
+reason = "one node"
+
 [[check]]
 name = "one"
 size = "small"
@@ -25,6 +30,7 @@ fairness = "weak"
 limits = { states = 1000, depth = 10, time = "1m", memory = "64M" }
 undecided = "allowed"
 expect = { within-limit = { violated = { at_most_steps = 12, shape = ["timeout *"] } }, "*" = "undecided" }
+not_tested = { overshoot = "too short" }
 source = "by hand"
 
 [[check]]

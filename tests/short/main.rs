@@ -52,7 +52,9 @@ fn outcome(protocol: &dyn Entry, options: &str) -> Vec<String> {
     let printed = run(protocol, format!("check {} --search full {options}", protocol.card().name).trim());
     let counts = printed.lines().position(|line| line.contains("distinct states")).expect(&printed);
     let up_to_depth = |line: &str| line.split(", ").take(3).collect::<Vec<_>>().join(", ");
-    printed.lines().take(counts + 1).skip(1).map(up_to_depth).collect()
+    // Counterexamples come before the verdicts, and name what only one form has.
+    let verdicts = printed.split("\n\n").take_while(|part| !part.contains("distinct states")).last().unwrap();
+    verdicts.lines().chain(printed.lines().nth(counts)).map(up_to_depth).collect()
 }
 
 fn assert_same(short: &dyn Entry, long: &dyn Entry, options: &[&str]) {

@@ -128,23 +128,33 @@ quorate::protocol! {
             Timer::HoldExpires(owner) => ("the lock of {:?} expires", owner.client),
             Timer::PlaceExpires(owner) => ("the place of {:?} in the queue expires", owner.client),
         }
-        note {
-            (State::Server(before), State::Server(after))
-                if (&before.holds, &before.queue) != (&after.holds, &after.queue) => {
-                let holders: Vec<_> = after.holds.iter().map(|hold| hold.owner.client).collect();
-                let queue: Vec<_> = after.queue.iter().map(|owner| owner.client).collect();
-                Some(format!("held by {holders:?}, queue {queue:?}"))
-            },
-            (State::Client(before), State::Client(after))
-                if before.phase != after.phase && after.phase == Phase::Working =>
-                Some(match after.watchdog {
-                    Watchdog::Running { .. } => "holds the lock".to_owned(),
-                    _ => "holds the lock, with no watchdog".to_owned(),
-                }),
-        }
     }
 
     impl {
+        fn step_note(&self, step: &quorate::model::Step<'_, Self::Actor>) -> Option<String> {
+            match (step.before, step.after?) {
+                (None, State::Client(_)) if self.params.readers > 0 => {
+                    Some(if self.params.is_reader(step.node) { "reads" } else { "writes" }.to_owned())
+                }
+                (Some(State::Server(before)), State::Server(after))
+                    if (&before.holds, &before.queue) != (&after.holds, &after.queue) =>
+                {
+                    let holders: Vec<_> = after.holds.iter().map(|hold| hold.owner.client).collect();
+                    let queue: Vec<_> = after.queue.iter().map(|owner| owner.client).collect();
+                    Some(format!("held by {holders:?}, queue {queue:?}"))
+                }
+                (Some(State::Client(before)), State::Client(after))
+                    if before.phase != after.phase && after.phase == Phase::Working =>
+                {
+                    Some(match after.watchdog {
+                        Watchdog::Running { .. } => "holds the lock".to_owned(),
+                        _ => "holds the lock, with no watchdog".to_owned(),
+                    })
+                }
+                _ => None,
+            }
+        }
+
         fn tick_clock(&self, _: Id, state: &mut State) {
             if let State::Client(ClientState { waited: Some(waited), .. }) = state {
                 *waited = (*waited + 1).min(self.params.wait + 1);

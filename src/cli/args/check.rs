@@ -49,7 +49,7 @@ pub(crate) struct CheckArgs {
         conflicts_with = "update_lock"
     )]
     pub(crate) properties: Vec<String>,
-    /// List every check, and show counterexamples with every change of state
+    /// List every check, property and note, and show counterexamples with every change of state
     #[arg(long, help_heading = "Report")]
     pub(crate) verbose: bool,
 }

@@ -5,7 +5,7 @@ use clap::{Arg, ArgAction, Command};
 use crate::program;
 
 /// The options in `-h`, each with a description that fits a line of 80 columns.
-const COMMON: [(&str, &str); 9] = [
+const COMMON: [(&str, &str); 10] = [
     ("-p NAME=VALUE", "Set a parameter"),
     ("--deviation NAME", "Enable a deliberate mistake; `show` lists them"),
     ("--crashes N", "Allow faults; also --loss, --duplicates, --partitions"),
@@ -13,6 +13,7 @@ const COMMON: [(&str, &str); 9] = [
     ("--keep-going", "Continue after the first violation"),
     ("--max-time DURATION", "Limit each check; also --max-states, --memory"),
     ("--name PATTERN", "Run only some checks of a spec; also --size, --tag"),
+    ("--against BASE", "Explain what a change did: a git revision or a model"),
     ("--output FORMAT[=FILE]", "Write a report: json, junit, sarif, markdown, html"),
     ("--verbose", "Show every property, check and change of state"),
 ];

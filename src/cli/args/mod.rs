@@ -43,6 +43,7 @@ Exit codes:
 /// Model checker for distributed protocols. Explores every reachable state under the faults that you allow.
 ///
 /// Without a command, it checks all specs of the project: the nearest `specs` folder, here or in a parent folder.
+/// Outside a project, a terminal gets a short introduction instead.
 #[derive(Debug, Parser)]
 #[command(name = "quorate", version, after_help = EXIT_CODES, max_term_width = 100)]
 pub(crate) struct Cli {
@@ -81,7 +82,7 @@ pub(crate) enum Command {
     /// Merge the reports of several runners
     #[command(subcommand)]
     Report(ReportCommand),
-    /// List the protocols
+    /// List the protocols, by family
     List(ListArgs),
     /// List the real bugs that specs reproduce, with links to their reports
     ///
@@ -103,7 +104,7 @@ pub(crate) enum Command {
     /// holds which deviation breaks it. The exit code is 1 if nothing breaks a property: it may hold vacuously.
     ///
     /// `audit model.py` needs neither deviations nor a spec. It removes one condition, save or send at a time, and shows by
-    /// line which properties catch that. `--time` is then the limit for the whole model [default: 30s].
+    /// line which properties catch that. `--max-time` is then the limit for the whole model [default: 30s].
     Audit(AuditArgs),
     /// Write a commented spec for a protocol
     Init(InitArgs),
@@ -157,6 +158,9 @@ pub(crate) struct ListArgs {
 pub(crate) struct ShowArgs {
     /// Name of the protocol; `quorate list` shows all
     pub(crate) protocol: String,
+    /// Describe every parameter, deviation, property and check, also if the lists are long
+    #[arg(long)]
+    pub(crate) verbose: bool,
     /// Output format
     #[arg(long, value_name = "FORMAT", default_value = "text")]
     pub(crate) output: FormatArg,

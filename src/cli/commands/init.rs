@@ -50,12 +50,13 @@ pub(super) fn init(session: &Session<'_>, args: &InitArgs, streams: &mut Streams
 
 /// The spec of the first instance that completes without a violation, or else of the default instance.
 fn manifest(session: &Session<'_>, entry: &dyn Entry) -> Result<String, Error> {
-    let others = Recipes::as_far_as_readable(session.workspace(), entry).plain();
+    let recipes = Recipes::as_far_as_readable(session.workspace(), entry);
+    let others = recipes.plain();
     let mut first = None;
     for args in [ModelOptions::default()].into_iter().chain(others.into_iter().take(INSTANCES_MAX)) {
         let checked = search(session, entry, &args)?;
         let Some(outcome) = checked.outcome() else { continue };
-        let text = starter_from(entry, &args.keys()?, outcome);
+        let text = starter_from(entry, &args.keys()?, outcome, &|card| recipes.options(card)?.keys().ok());
         if is_calm(outcome) {
             return Ok(text);
         }

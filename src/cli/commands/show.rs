@@ -1,26 +1,25 @@
-//! `quorate show`: a protocol in full.
+//! `quorate show`: describes a protocol.
 
 use crate::cli::args::{FormatArg, ShowArgs};
 use crate::cli::{Session, Streams};
 use crate::exit::Exit;
 use crate::project::recipes::Recipes;
 use crate::project::{Error, find};
-use crate::report::protocols;
+use crate::report::{Detail, outline, protocols};
 
 pub(super) fn show(session: &Session<'_>, args: &ShowArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let entry = session.workspace().protocol(&args.protocol)?;
     match args.output {
         FormatArg::Text => {
             let recipes = Recipes::as_far_as_readable(session.workspace(), entry);
-            write!(streams.out, "{}", protocols::show_with(entry, &|card| recipes.command(card)))?;
-            match find::checks(session.workspace()) {
-                Ok(mut checks) => {
-                    checks.retain(|check| check.instance.protocol == entry.card().name);
-                    write!(streams.out, "{}", protocols::check_list(entry, &checks))?;
-                }
-                // An invalid spec must not hide the names needed to fix it.
-                Err(_) => streams.note("the specs have errors, so no checks are listed; see `quorate check`"),
-            }
+            // An invalid spec must not hide the names needed to fix it.
+            let mut checks = find::checks(session.workspace()).unwrap_or_else(|_| {
+                streams.note("the specs have errors, so no checks are listed; see `quorate check`");
+                Vec::new()
+            });
+            checks.retain(|check| check.instance.protocol == entry.card().name);
+            let layout = session.layout(if args.verbose { Detail::Full } else { Detail::Brief });
+            write!(streams.out, "{}", outline::show(entry, &checks, &|card| recipes.command(card), layout))?;
         }
         FormatArg::Json => write!(streams.out, "{}", protocols::show_json(entry))?,
     }

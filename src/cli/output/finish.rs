@@ -6,7 +6,7 @@ use std::time::Instant;
 use super::{Outputs, artifacts, github, repository};
 use crate::cli::args::CheckArgs;
 use crate::cli::hardware::Acquired;
-use crate::cli::{Session, Streams};
+use crate::cli::{Session, Streams, start};
 use crate::exit::Exit;
 use crate::project::CheckPlan;
 use crate::report::incidents::{Summary, story};
@@ -112,10 +112,15 @@ impl Report<'_> {
             checks if self.args.verbose => {
                 let mut text = report::total_line(checks, run.elapsed_us);
                 text.extend(checks.iter().map(|checked| report::failure_report(checked, layout)));
-                text + &report::sweeps_within(checks, self.width(), &|_| true) + &report::notes(checks)
+                text += &report::sweeps_within(checks, self.width(), &|_| true);
+                text + &report::notes(checks) + &report::known_lines(checks)
             }
             checks if incident.is_some() => report::total_line(checks, run.elapsed_us) + &report::notes(checks),
-            _ => report::summary(run, self.width()),
+            checks => {
+                let is_of_all = selected.is_some() && self.args.targets.is_empty();
+                let invitation = is_of_all.then(|| start::after_all(self.session, checks, run.exit)).flatten();
+                report::summary(run, self.width()) + &invitation.unwrap_or_default()
+            }
         };
         let statistics = if outputs.statistics_text { statistics::as_text(run.checks) } else { String::new() };
         let story = incident.map(|incident| story(&incident, run, layout)).unwrap_or_default();

@@ -38,7 +38,7 @@ pub(crate) fn text(audit: &Safeguards, file: &str) -> String {
         let _ = writeln!(
             text,
             "{}",
-            paint(FAINT, "to decide more, raise --time or --max-states, or choose a smaller instance with -p")
+            paint(FAINT, "to decide more, raise --max-time or --max-states, or choose a smaller instance with -p")
         );
     }
     text + "\n"

@@ -1,5 +1,8 @@
 //! Descriptions of protocols.
 
+pub(super) mod families;
+#[cfg(feature = "commands")]
+pub(crate) mod outline;
 pub mod pages;
 pub mod protocols;
 #[cfg(feature = "cli")]

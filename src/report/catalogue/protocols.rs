@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use super::families::by_family;
 use super::pages::verdict;
 use crate::cluster::{Entry, Instance};
 pub use crate::compat::report::protocol_reports::*;
@@ -11,7 +12,7 @@ use crate::report::style::{BAD, FAINT, NAME, STRONG, paint};
 use crate::spec::CheckRequest;
 use crate::system::{PropertyCard, PropertyKind};
 use crate::text::visible::visible;
-use crate::text::wrap::wrapped;
+use crate::text::wrap::{WIDTH, wrapped_within};
 
 const LIST_FORMAT: &str = "quorate-protocols";
 const SHOW_FORMAT: &str = "quorate-protocol";
@@ -20,8 +21,19 @@ const VERSION: u32 = 1;
 /// Where the text beside `source` and the like starts.
 const HEAD_INDENT: usize = 12;
 
-/// A line for each protocol.
+/// A line for each protocol, below the name of its family if there are families.
 pub fn list(catalogue: &[&dyn Entry]) -> String {
+    let Some(families) = by_family(catalogue.iter().copied()) else { return list_with_counts(catalogue) };
+    let group = |(family, entries): (&&str, &Vec<&dyn Entry>)| {
+        let width = entries.iter().map(|entry| entry.card().name.chars().count()).max().unwrap_or_default();
+        let cards = entries.iter().map(|entry| entry.card());
+        let lines = cards.map(|card| format!("  {}  {}\n", paint(NAME, format!("{:width$}", card.name)), card.title));
+        format!("{}\n{}", paint(STRONG, family), lines.collect::<String>())
+    };
+    families.iter().map(group).collect::<Vec<_>>().join("\n")
+}
+
+fn list_with_counts(catalogue: &[&dyn Entry]) -> String {
     let name_width = catalogue.iter().map(|entry| entry.card().name.chars().count()).max().unwrap_or_default();
     let title_width = catalogue.iter().map(|entry| entry.card().title.chars().count()).max().unwrap_or_default();
     let line = |entry: &&dyn Entry| {
@@ -43,63 +55,74 @@ pub fn show(entry: &dyn Entry) -> String {
 
 /// The same, with the command line that reveals each deviation where one is known.
 pub fn show_with(entry: &dyn Entry, revealing: &dyn Fn(&DeviationCard) -> Option<String>) -> String {
+    head(entry, WIDTH) + &lists(entry, revealing, WIDTH)
+}
+
+/// The name, the source and the model, in `columns` columns.
+pub(super) fn head(entry: &dyn Entry, columns: usize) -> String {
     let card = entry.card();
-    let mut text = format!("{}  {}\n\n", paint(NAME, card.name), paint(STRONG, card.title));
+    let width = card.name.chars().count();
+    let mut text = wrapped_within(columns, &paint(NAME, card.name), width, width + 2, card.title) + "\n";
     let paragraphs = [("source", card.source), ("modelled", card.modelled), ("left out", card.left_out)];
     for (label, paragraph) in paragraphs.into_iter().filter(|(_, paragraph)| !paragraph.is_empty()) {
-        text += &row(label, HEAD_INDENT, paragraph);
+        text += &row(label, HEAD_INDENT, paragraph, columns);
     }
     if let Some((network, roles)) = shape(entry) {
-        text += &row("network", HEAD_INDENT, network_word(network));
+        text += &row("network", HEAD_INDENT, network_word(network), columns);
         let roles: Vec<String> = roles.iter().map(|(role, count)| format!("{count} {role}")).collect();
-        text += &row("roles", HEAD_INDENT, &roles.join(", "));
+        text += &row("roles", HEAD_INDENT, &roles.join(", "), columns);
     }
-    text += &section("parameters", &entry.parameters(), parameter);
-    text += &deviations(entry.deviations(), revealing);
-    text += &section("properties", &entry.properties(), property);
     text
+}
+
+/// The parameters, deviations and properties, each with its description.
+pub(super) fn lists(entry: &dyn Entry, revealing: &dyn Fn(&DeviationCard) -> Option<String>, columns: usize) -> String {
+    let (parameters, properties) = (entry.parameters(), entry.properties());
+    let deviations = entry.deviations().iter().map(|card| (deviation(card), revealing(card)));
+    section("parameters", parameters.iter().map(|one| (parameter(one), None)), columns)
+        + &section("deviations", deviations, columns)
+        + &section("properties", properties.iter().map(|card| (property(card), None)), columns)
 }
 
 /// The checks of a protocol, each with the verdict that it expects.
 pub(crate) fn check_list(entry: &dyn Entry, checks: &[CheckRequest]) -> String {
+    checks_within(entry, checks, WIDTH)
+}
+
+pub(super) fn checks_within(entry: &dyn Entry, checks: &[CheckRequest], columns: usize) -> String {
     let properties = entry.properties();
-    let line = |check: &CheckRequest| {
+    let names: Vec<_> = checks.iter().map(|check| visible(&check.name)).collect();
+    let rows = checks.iter().zip(&names).map(|(check, name)| {
         let states = check.lock.map(|lock| format!("; {} states", count(lock.states))).unwrap_or_default();
-        (visible(&check.name).into_owned(), format!("{}{states}", verdict(check, &properties).replace('`', "")))
-    };
-    let lines: Vec<(String, String)> = checks.iter().map(line).collect();
-    if lines.is_empty() {
-        return String::new();
-    }
-    section("checks", &lines, |(name, verdict)| (name, verdict.clone()))
+        ((&**name, format!("{}{states}", verdict(check, &properties).replace('`', ""))), None)
+    });
+    if checks.is_empty() { String::new() } else { section("checks", rows, columns) }
 }
 
-fn section<T>(title: &str, members: &[T], line: impl Fn(&T) -> (&str, String)) -> String {
-    let lines: Vec<(&str, String)> = members.iter().map(line).collect();
-    let width = lines.iter().map(|(name, _)| name.chars().count()).max().unwrap_or_default();
+/// A name with its description, and perhaps a command. That is not wrapped, so that it can be copied.
+type Member<'a> = ((&'a str, String), Option<String>);
+
+fn section<'a>(title: &str, members: impl Iterator<Item = Member<'a>>, columns: usize) -> String {
+    let members: Vec<Member<'_>> = members.collect();
+    // A longer name gets a line of its own, and leaves room for the others' descriptions.
+    let widths = members.iter().map(|((name, _), _)| name.chars().count()).filter(|width| *width <= columns / 3);
+    let indent = widths.max().unwrap_or_default() + 4;
     let heading = if members.is_empty() { format!("no {title}") } else { title.to_owned() };
-    let rows: String = lines.iter().map(|(name, paragraph)| row(name, width + 4, paragraph)).collect();
-    format!("\n{}\n{rows}", paint(STRONG, heading))
-}
-
-/// The deviations, each with the command line that reveals it in a line of its own, so that it can be copied.
-fn deviations(cards: &[DeviationCard], revealing: &dyn Fn(&DeviationCard) -> Option<String>) -> String {
-    let width = cards.iter().map(|card| card.name.chars().count()).max().unwrap_or_default();
-    let heading = if cards.is_empty() { "no deviations" } else { "deviations" };
     let mut text = format!("\n{}\n", paint(STRONG, heading));
-    for card in cards {
-        let (name, paragraph) = deviation(card);
-        text += &row(name, width + 4, &paragraph);
-        if let Some(command) = revealing(card) {
-            text += &format!("{:indent$}{}\n", "", paint(FAINT, command), indent = width + 4);
-        }
+    for ((name, paragraph), command) in &members {
+        text += &row(name, indent, paragraph, columns);
+        text.extend(command.iter().map(|command| format!("{:indent$}{}\n", "", paint(FAINT, command))));
     }
     text
 }
 
-fn row(label: &str, indent: usize, paragraph: &str) -> String {
+pub(super) fn row(label: &str, indent: usize, paragraph: &str, columns: usize) -> String {
     let width = label.chars().count();
-    wrapped(&format!("  {}", paint(NAME, label)), width + 2, indent.max(width + 4), paragraph)
+    if width + 4 > indent {
+        let label = wrapped_within(columns, "", 0, 2, label);
+        return format!("{}\n{}", paint(NAME, label.trim_end()), wrapped_within(columns, "", 0, indent, paragraph));
+    }
+    wrapped_within(columns, &format!("  {}", paint(NAME, label)), width + 2, indent, paragraph)
 }
 
 fn parameter(parameter: &Parameter) -> (&str, String) {

@@ -12,17 +12,20 @@ use crate::system::PropertyCard;
 /// The spec of the default instance, which expects all properties to hold and all witnesses to be reached.
 pub fn starter(entry: &dyn Entry) -> String {
     let expected = |card: &PropertyCard| Expected::of_kind(card.kind).word();
-    manifest(entry, "", None, &expected)
+    manifest(entry, "", None, &expected, &|_| None)
 }
 
+/// The keys of a check that reveals a deviation, if one is known.
+type Revealing<'a> = &'a dyn Fn(&DeviationCard) -> Option<String>;
+
 /// The spec of the instance with these keys, which expects what a search of it found.
-pub(crate) fn starter_from(entry: &dyn Entry, keys: &str, outcome: &CheckOutcome) -> String {
+pub(crate) fn starter_from(entry: &dyn Entry, keys: &str, outcome: &CheckOutcome, revealing: Revealing<'_>) -> String {
     let states = matches!(outcome.decisions.first().ended, Ended::Cut(_)).then_some(CUT_STATES);
     let expected = |card: &PropertyCard| {
         let found = outcome.properties.iter().position(|other| other.name == card.name);
         found.map_or(Expected::of_kind(card.kind).word(), |ix| outcome.verdict(ix).word())
     };
-    manifest(entry, keys, states, &expected)
+    manifest(entry, keys, states, &expected, revealing)
 }
 
 /// The state limit for an instance that is too large for a small check.
@@ -34,6 +37,7 @@ fn manifest(
     keys: &str,
     states: Option<u64>,
     expected: &dyn Fn(&PropertyCard) -> &'static str,
+    revealing: Revealing<'_>,
 ) -> String {
     let card = entry.card();
     let mut text =
@@ -52,11 +56,11 @@ fn manifest(
     text += "# `quorate check --update-lock` writes the counts; from then on a count that changes fails the check.\n";
     text += "# lock = { states = 0, depth = 0 }\n";
     expectations(&entry.properties(), expected, &mut text);
-    text += "\n# Faults and their budgets.\n# [[check]]\n# name = \"a crash\"\n";
+    text += "\n# Faults and their budgets. The protocol may not be meant to survive these.\n# [[check]]\n# name = \"a crash\"\n";
     text += "# faults = { loss = 1, duplicates = 1, crashes = { total = 1, at_once = 1 } }\n";
     if !entry.deviations().is_empty() {
-        text += "\n# One check for each deviation. Most need a fault or more nodes: see `quorate show`.\n";
-        entry.deviations().iter().for_each(|deviation| deviant(deviation, &mut text));
+        text += "\n# One check for each deviation.\n";
+        entry.deviations().iter().for_each(|deviation| deviant(deviation, revealing(deviation), &mut text));
     }
     text
 }
@@ -83,9 +87,12 @@ fn expectations(properties: &[PropertyCard], expected: &dyn Fn(&PropertyCard) ->
     }
 }
 
-fn deviant(deviation: &DeviationCard, text: &mut String) {
+fn deviant(deviation: &DeviationCard, keys: Option<String>, text: &mut String) {
     let about = deviation.about.lines().next().unwrap_or_default().trim();
-    let _ = writeln!(text, "\n# [[check]]\n# name = \"{about}\"\n# deviations = [\"{}\"]", deviation.name);
+    let name = toml_edit::Value::from(if about.is_empty() { deviation.name } else { about });
+    let _ = writeln!(text, "\n# [[check]]\n# name = {name}");
+    let unknown = || format!("deviations = [\"{}\"]  # it may need a fault or more nodes to act", deviation.name);
+    text.extend(keys.unwrap_or_else(unknown).lines().map(|key| format!("# {key}\n")));
     if let Some(property) = deviation.breaks {
         let _ = writeln!(text, "# expect = {{ {property} = \"violated\" }}");
     }

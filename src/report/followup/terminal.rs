@@ -78,7 +78,7 @@ fn others(causes: &Causes, run: &RunResult<'_>, layout: Layout<'_>) -> String {
     }
     let none = format!("no other cause of {} was found{within}", causes.property);
     match (causes.is_cut, parts.is_empty()) {
-        (true, _) => parts.push(format!("{none} before a limit; raise --time or --max-states\n")),
+        (true, _) => parts.push(format!("{none} before a limit; raise --max-time or --max-states\n")),
         (false, true) => parts.push(format!("{none}\n")),
         (false, false) => {}
     }

@@ -55,9 +55,7 @@ pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
     let mut all: Vec<Json> = changes.iter().map(|change| of_change(run, change, &mut rules)).collect();
     for checked in failures_first(run.checks) {
         match changes.iter().any(|change| change.explains(checked, run)) {
-            true => {
-                all.extend(checked.warnings().iter().map(|warning| of_warning(&checked.check, warning, &mut rules)))
-            }
+            true => all.extend(unexpected(checked).map(|warning| of_warning(&checked.check, warning, &mut rules))),
             false => all.extend(results(run, checked, &mut rules)),
         }
     }
@@ -108,7 +106,7 @@ fn results(run: &RunResult<'_>, checked: &CheckResult, rules: &mut Rules) -> Vec
         CheckConclusion::Searched(outcome) => {
             let failures = outcome.failures.iter().map(|failure| of_failure(run, check, outcome, failure, rules));
             let mut results: Vec<Json> = failures.collect();
-            results.extend(checked.warnings().iter().map(|warning| of_warning(check, warning, rules)));
+            results.extend(unexpected(checked).map(|warning| of_warning(check, warning, rules)));
             results
         }
     }
@@ -138,6 +136,11 @@ fn of_change(run: &RunResult<'_>, change: &Message<'_>, rules: &mut Rules) -> Js
         result["relatedLocations"] = places.into_values().collect();
     }
     result
+}
+
+/// The warnings that the spec does not expect.
+fn unexpected(checked: &CheckResult) -> impl Iterator<Item = &Warning> {
+    checked.warnings().iter().filter(|warning| !warning.is_known())
 }
 
 fn of_warning(check: &CheckRequest, warning: &Warning, rules: &mut Rules) -> Json {

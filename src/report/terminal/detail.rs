@@ -54,6 +54,17 @@ impl<'a> Layout<'a> {
         Self::new(detail, None, &[], None)
     }
 
+    /// Whether nothing is left out.
+    pub(in crate::report) fn is_full(self) -> bool {
+        self.detail == Detail::Full
+    }
+
+    /// In columns.
+    #[cfg(feature = "commands")]
+    pub(crate) fn width(self) -> usize {
+        self.width
+    }
+
     /// The layout of a text that is indented by two columns.
     pub(super) fn indented(self) -> Self {
         Self { width: self.width - 2, ..self }
@@ -79,11 +90,7 @@ impl<'a> Layout<'a> {
                 distinct.push((trace, labels));
             }
         }
-        let mut texts: Vec<String> = distinct.iter().map(|(trace, labels)| self.story(trace, labels)).collect();
-        if let (Detail::Brief, Some(last)) = (self.detail, texts.last_mut()) {
-            *last += &format!("{}\n", paint(FAINT, "`--verbose` shows every value and every change of state"));
-        }
-        texts
+        distinct.iter().map(|(trace, labels)| self.story(trace, labels)).collect()
     }
 
     pub(in crate::report) fn story(self, trace: &Trace, labels: &Labels) -> String {
@@ -97,8 +104,9 @@ impl<'a> Layout<'a> {
         for (name, about) in deviations.into_iter().filter(|(_, about)| !about.is_empty()) {
             text += &paragraph("with:", &visible(&format!("{name}: {}", about.replace('\n', " "))));
         }
-        if let Some(cause) = Cause::of(trace, labels, self.catalogue) {
-            text += &paragraph("cause:", &cause.sentence);
+        let cause = Cause::of(trace, labels, self.catalogue);
+        if let Some(cause) = cause.and_then(|cause| if self.is_full() { Some(cause.sentence) } else { cause.brief }) {
+            text += &paragraph("cause:", &cause);
         }
         if let Ok(code) = Code::of_trace(trace, self.catalogue) {
             let run = if self.detail == Detail::Brief { self.short_name(&code) } else { code };

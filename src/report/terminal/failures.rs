@@ -2,6 +2,7 @@
 
 use super::detail::Layout;
 use super::table::status_word;
+use crate::cluster::HANDLERS_BEHAVE;
 use crate::exit::Exit;
 use crate::program;
 use crate::report::problem::{OUT_OF_TIME, error_text, failing_traces};
@@ -33,7 +34,7 @@ pub(crate) fn failure_report(checked: &CheckResult, layout: Layout<'_>) -> Strin
         CheckConclusion::Searched(outcome) => {
             let stories = layout.indented().stories(&failing_traces(checked));
             let stories: String = stories.iter().map(|story| format!("\n{}", indented(story))).collect();
-            let reasons = reasons(outcome) + &super::census::after_limit(checked);
+            let reasons = reasons(outcome, layout) + &super::census::after_limit(checked);
             format!("\n{}{reasons}{}{stories}{}", heading(checked), origin(checked, outcome), again(checked))
         }
     }
@@ -50,10 +51,16 @@ fn heading(checked: &CheckResult) -> String {
     format!("{}  {name}{place}\n", status_word(checked))
 }
 
-/// A line for each failure. Properties with the same failure share a line.
-fn reasons(outcome: &CheckOutcome) -> String {
+/// A line for each failure. Properties with the same failure share a line, and undecided ones come last.
+fn reasons(outcome: &CheckOutcome, layout: Layout<'_>) -> String {
+    let is_counted = |failure: &&Failure| matches!(failure, Failure::Undecided { .. }) && !layout.is_full();
+    let (counted, others): (Vec<_>, Vec<_>) = outcome.failures.iter().partition(is_counted);
+    let mut counted: Vec<usize> = counted.into_iter().filter_map(Failure::property_ix).collect();
+    if counted.len() > 1 {
+        counted.retain(|ix| outcome.properties[*ix].name != HANDLERS_BEHAVE);
+    }
     let mut lines: Vec<(String, Vec<&str>, Exit)> = Vec::new();
-    for failure in &outcome.failures {
+    for failure in others {
         let name = failure.property_ix().map(|ix| outcome.properties[ix].name.as_str());
         let sentence = match failure {
             Failure::Undecided { property_ix, cut } => {
@@ -71,7 +78,7 @@ fn reasons(outcome: &CheckOutcome) -> String {
         let names = if names.is_empty() { String::new() } else { format!("{}: ", names.join(", ")) };
         format!("  {}{}\n", paint(STRONG, names), paint(style, sentence))
     };
-    lines.iter().map(line).collect()
+    lines.iter().map(line).collect::<String>() + &super::undecided::lines(outcome, &counted)
 }
 
 /// The source of the locked counts, if they have changed.

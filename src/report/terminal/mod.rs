@@ -6,5 +6,8 @@ pub(super) mod detail;
 pub(super) mod failures;
 pub(super) mod single;
 #[cfg(feature = "commands")]
+pub(super) mod start;
+#[cfg(feature = "commands")]
 pub(super) mod summary;
 pub(super) mod table;
+mod undecided;

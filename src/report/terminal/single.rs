@@ -1,8 +1,9 @@
-//! The text report of a single check: a line for each property, then the counterexamples.
+//! The text report of a single check: the counterexamples, then the verdicts and what they rest on.
 
 use super::census::after_limit;
 use super::detail::Layout;
-use crate::engine::Verdict;
+use crate::cluster::HANDLERS_BEHAVE;
+use crate::engine::{StopReason, Verdict};
 use crate::report::assurance::footer;
 use crate::report::numbers::counted;
 use crate::report::problem::{error_text, failing_traces};
@@ -10,12 +11,14 @@ use crate::report::searches::{numbers, origin, undecided};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::report::verdicts::{clear, kind_width};
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, Warning};
+use crate::sort::Arrange;
+use crate::system::{Fairness, PropertyCard};
 use crate::text::visible::visible;
 
 /// The report of a check that was given on the command line.
 pub(crate) fn single_report(checked: &CheckResult, layout: Layout<'_>) -> String {
     let title = paint(STRONG, &checked.check.instance.protocol);
-    let title = format!("{title}  {}", visible(&checked.check.name));
+    let title = format!("{title}  {}", visible(checked.check.telling_name()));
     match &checked.conclusion {
         CheckConclusion::Unsupported(unsupported) if unsupported.trace.is_some() => {
             format!("{}\n\n{}", title.trim_end(), layout.stories(&failing_traces(checked)).concat())
@@ -25,18 +28,40 @@ pub(crate) fn single_report(checked: &CheckResult, layout: Layout<'_>) -> String
         }
         CheckConclusion::Skipped | CheckConclusion::OutOfTime => format!("{}: {title}\n", paint(DOUBTFUL, "not run")),
         CheckConclusion::Searched(outcome) => {
-            let (properties, stories) = (properties(checked, outcome), stories(outcome, layout));
+            let (properties, stories) = (properties(checked, outcome, layout), stories(outcome, layout));
             let rests_on = footer(checked, outcome).map(|line| format!("  {line}\n")).unwrap_or_default();
             let audit = audit(outcome) + &unused(checked) + &after_limit(checked);
-            format!("{}\n\n{properties}\n{}{rests_on}{audit}{stories}", title.trim_end(), numbers(outcome))
+            format!("{}\n{stories}\n{properties}\n{}{rests_on}{audit}", title.trim_end(), numbers(outcome))
         }
     }
 }
 
-fn properties(checked: &CheckResult, outcome: &CheckOutcome) -> String {
-    let width = outcome.properties.iter().map(|card| card.name.chars().count()).max().unwrap_or_default();
-    let kind_width = kind_width(&outcome.properties);
-    let line = |(ix, card): (usize, &crate::system::PropertyCard)| {
+/// The properties that get a row, and the undecided ones that are counted instead.
+fn listed(outcome: &CheckOutcome, layout: Layout<'_>) -> (Vec<usize>, Vec<usize>) {
+    let all = 0..outcome.properties.len();
+    if layout.is_full() {
+        return (all.collect(), Vec::new());
+    }
+    let is_undecided = |ix: &usize| matches!(outcome.verdict(*ix), Verdict::Undecided(_));
+    let (built_in, mut shown): (Vec<_>, Vec<_>) = all.partition(|ix| outcome.properties[*ix].name == HANDLERS_BEHAVE);
+    // It matters if it is violated, or if no other row explains the result.
+    let (is_alone, is_rest_decided) = (shown.is_empty(), !shown.iter().any(is_undecided));
+    shown.extend(built_in.into_iter().filter(|ix| match outcome.verdict(*ix) {
+        Verdict::Violated => true,
+        Verdict::Undecided(reason) if reason != StopReason::Stopped => is_rest_decided,
+        _ => is_alone,
+    }));
+    shown.arrange_by_key(|ix| outcome.verdict(*ix) != Verdict::Violated);
+    let are_counted = shown.iter().filter(|ix| is_undecided(ix)).count() > 1;
+    shown.into_iter().partition(|ix| !(are_counted && is_undecided(ix)))
+}
+
+fn properties(checked: &CheckResult, outcome: &CheckOutcome, layout: Layout<'_>) -> String {
+    let (rows, counted_ixs) = listed(outcome, layout);
+    let cards: Vec<_> = rows.iter().map(|ix| outcome.properties[*ix].clone()).collect();
+    let width = cards.iter().map(|card| card.name.chars().count()).max().unwrap_or_default();
+    let kind_width = kind_width(&cards);
+    let line = |(ix, card): (usize, &PropertyCard)| {
         let verdict = outcome.verdict(ix);
         let not_tested = checked.not_tested(ix);
         let is_untested = not_tested.is_some();
@@ -60,16 +85,19 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome) -> String {
             }
             _ => None,
         });
+        let is_news =
+            |fairness: &Fairness| *fairness != Fairness::default() && !matches!(verdict, Verdict::Undecided(_));
+        let fairness = checked.fairness(ix).filter(|fairness| layout.is_full() || is_news(fairness));
         let more = more + origin(outcome, ix) + &assumed.unwrap_or_default();
         format!(
             "  {:width$}  {}  {}{more}{}\n",
             card.name,
             paint(FAINT, format!("{kind:kind_width$}")),
             paint(style, if is_untested { "not tested" } else { verdict.word() }),
-            checked.fairness(ix).map(|fairness| paint(FAINT, format!("  ({fairness})"))).unwrap_or_default(),
+            fairness.map(|fairness| paint(FAINT, format!("  ({fairness})"))).unwrap_or_default(),
         )
     };
-    outcome.properties.iter().enumerate().map(line).collect()
+    rows.into_iter().zip(&cards).map(line).collect::<String>() + &super::undecided::lines(outcome, &counted_ixs)
 }
 
 /// The deviations and assumptions without effect.

@@ -5,15 +5,18 @@ use std::cmp::Reverse;
 use indexmap::IndexMap;
 
 use super::failures::notes;
+use super::start::family_lines;
 use super::table::{Table, total_line};
+use crate::cluster::{Entry, find_entry};
 use crate::exit::Exit;
+use crate::report::catalogue::families::by_family;
 use crate::report::grid::sweeps_within;
 use crate::report::numbers::{counted, elapsed};
 use crate::report::problem::failures_first;
 use crate::report::run::RunResult;
 use crate::report::style::{DOUBTFUL, FAINT, GOOD, paint};
 use crate::report::warnings::{Shared, shared};
-use crate::run::CheckResult;
+use crate::run::{CheckResult, Warning};
 use crate::sort::Arrange;
 use crate::text::visible::{cut, visible, width as width_of};
 
@@ -21,6 +24,8 @@ use crate::text::visible::{cut, visible, width as width_of};
 const ROWS_MAX: usize = 20;
 /// The most warnings that follow a longer run without `--verbose`.
 const WARNINGS_MAX: usize = 5;
+/// If the protocols need more lines, they are counted by family.
+const PROTOCOL_LINES_MAX: usize = 2;
 const SLOWEST: usize = 3;
 const INDENT: usize = "slowest  ".len();
 
@@ -38,18 +43,50 @@ pub(crate) fn summary(run: &RunResult<'_>, width: usize) -> String {
     // The sweeps of a single spec are what its user wants to see.
     let is_one_spec = checks.iter().all(|checked| file(checked) == file(&checks[0]));
     let sweeps = sweeps_within(checks, width, &|cell| is_one_spec || cell.exit() == Exit::Differs);
-    let mut text = failed + &passed(checks, width) + &slowest(checks, width) + &sweeps + &total;
-    let warnings = shared(checks);
-    text.extend(warnings.iter().take(WARNINGS_MAX).map(Shared::line));
-    if warnings.len() > WARNINGS_MAX {
-        text += &format!("and {} more warnings and notes\n", warnings.len() - WARNINGS_MAX);
-    }
-    let unused = checks.iter().filter(|checked| !checked.unused_faults().is_empty()).count() as u64;
+    let counts = passed_counts(checks);
+    let protocols = counts.keys().filter_map(|name| find_entry(run.catalogue, name));
+    let lines = protocol_lines(&counts, width);
+    let Some(families) = by_family(protocols).filter(|_| lines.len() > PROTOCOL_LINES_MAX) else {
+        let passed = labelled(GOOD, "ok", &lines);
+        return failed + &passed + &slowest(checks, width) + &sweeps + &total + &remarks(checks, &|_| true);
+    };
+    let count = |entries: &[&dyn Entry]| {
+        counted(entries.iter().filter_map(|entry| counts.get(entry.card().name)).sum::<usize>() as u64, "check")
+    };
+    let lines = family_lines(&families, &count, width.saturating_sub("ok  ".len()));
+    let passed: String = lines.iter().map(|line| format!("{}  {line}\n", paint(GOOD, "ok"))).collect();
+    failed + &passed + &sweeps + &total + &remarks(checks, &|warning| !is_advice(warning))
+}
+
+/// Whether it is a note that no verdict rests on. It is for the author of one protocol, not for a run of many.
+fn is_advice(warning: &Warning) -> bool {
+    warning.is_note() && matches!(warning, Warning::Oversight(_) | Warning::UnusedAssumption { .. })
+}
+
+/// The first warnings and notes that are `wanted`, and counts of the rest.
+fn remarks(checks: &[CheckResult], wanted: &dyn Fn(&Warning) -> bool) -> String {
+    let all = shared(checks);
+    let shown: Vec<&Shared<'_>> = all.iter().filter(|one| wanted(&one.warning)).take(WARNINGS_MAX).collect();
+    let mut text: String = shown.iter().map(|one| one.short_line()).collect();
+    let number = |has: &dyn Fn(&CheckResult) -> bool| checks.iter().filter(|checked| has(checked)).count() as u64;
+    let unused = number(&|checked| !checked.unused_faults().is_empty());
     if unused > 0 {
         text +=
             &format!("{}: an allowed fault never happened in {}\n", paint(DOUBTFUL, "note"), counted(unused, "check"));
     }
-    text + &paint(FAINT, "`--verbose` lists every check") + "\n"
+    let known = number(&|checked| checked.warnings().iter().any(Warning::is_known));
+    let warnings = all.iter().filter(|one| !one.warning.is_note()).count().saturating_sub(WARNINGS_MAX);
+    let notes = all.len() - shown.len() - warnings;
+    let rest = [
+        (warnings > 0).then(|| counted(warnings as u64, "more warning")),
+        (notes > 0).then(|| counted(notes as u64, "more note")),
+        (known > 0).then(|| format!("what is knowingly not tested in {}", counted(known, "check"))),
+    ];
+    let rest: Vec<String> = rest.into_iter().flatten().collect();
+    if !rest.is_empty() {
+        text += &format!("`--verbose` lists {}\n", rest.join(", and "));
+    }
+    text
 }
 
 fn file(checked: &CheckResult) -> Option<&str> {
@@ -57,11 +94,15 @@ fn file(checked: &CheckResult) -> Option<&str> {
 }
 
 /// The number of passed checks of each protocol.
-fn passed(checks: &[CheckResult], width: usize) -> String {
+fn passed_counts(checks: &[CheckResult]) -> IndexMap<&str, usize> {
     let mut counts: IndexMap<&str, usize> = IndexMap::new();
     for checked in checks.iter().filter(|checked| checked.exit() == Exit::Expected) {
         *counts.entry(&checked.check.instance.protocol).or_default() += 1;
     }
+    counts
+}
+
+fn protocol_lines(counts: &IndexMap<&str, usize>, width: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for item in counts.iter().map(|(protocol, count)| format!("{protocol} {count}")) {
         match lines.last_mut() {
@@ -69,7 +110,7 @@ fn passed(checks: &[CheckResult], width: usize) -> String {
             _ => lines.push(item),
         }
     }
-    labelled(GOOD, "ok", &lines)
+    lines
 }
 
 fn slowest(checks: &[CheckResult], width: usize) -> String {

@@ -39,6 +39,8 @@ pub(crate) struct CheckDef {
     undecided_allowed: bool,
     expect: IndexMap<String, Expected>,
     shapes: IndexMap<String, Vec<String>>,
+    #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
+    not_tested: IndexMap<String, String>,
     lock: Option<Lock>,
     source: Option<String>,
 }

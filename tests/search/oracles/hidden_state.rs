@@ -181,7 +181,7 @@ fn repeated_steps_reveal_a_hidden_counter() {
         ("--deviation lease -p patience=64", "(64 times)"),
         ("--deviation copies -p patience=60 --network duplicating", "times)"),
     ] {
-        assert_check(&format!("{SAFE} {options}"), Exit::Differs, &["always undecided", INCOMPLETE, repeated]);
+        assert_check(&format!("{SAFE} {options}"), Exit::Differs, &["undecided", INCOMPLETE, repeated]);
     }
 }
 
@@ -219,9 +219,9 @@ fn findings_that_live_nodes_confirm_stand_when_twins_differ() {
         "updated sometimes reachable in 1 step",
         "no-echo always undecided",
     ];
-    assert_check("--deviation ticks --deviation eager --keep-going", Exit::Differs, &parts);
+    assert_check("--deviation ticks --deviation eager --keep-going --verbose", Exit::Differs, &parts);
     // The search ends in a state that only ticks, but the live node takes over there.
-    assert_check("--deviation ticks --keep-going", Exit::Differs, &["takes-over no-deadlock undecided"]);
+    assert_check("--deviation ticks --keep-going --verbose", Exit::Differs, &["takes-over no-deadlock undecided"]);
 }
 
 #[test]

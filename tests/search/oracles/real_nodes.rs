@@ -450,7 +450,7 @@ fn each_random_number_is_tried_and_no_other_change_is_made() {
 
 #[test]
 fn a_timer_does_not_fire_after_a_step_with_draws_cancels_it() {
-    assert_check("--deviation cancels", Exit::Expected, "handlers-behave always holds");
+    assert_check("--deviation cancels --verbose", Exit::Expected, "handlers-behave always holds");
 }
 
 #[test]

@@ -198,7 +198,9 @@ fn the_keys_of_the_schemas_are_those_that_are_read() {
     let check = known("protocol = \"turnstile\"\n[[check]]\nname = \"a\"\nzzz = 3\n", "specs/a.toml");
     let of_schema = keys(&schema("manifest")["definitions"]["check"]["properties"]);
     assert_eq!(sorted(of_schema), sorted(check));
-    let profile = known("[profile.default]\nzzz = 3\n", "quorate.toml");
+    let mut profile = known("[profile.default]\nzzz = 3\n", "quorate.toml");
+    // Errors do not suggest former names.
+    profile.extend(["time", "time_in_all"].map(str::to_owned));
     assert_eq!(sorted(keys(&schema("project")["definitions"]["profile"]["properties"])), sorted(profile));
 }
 

@@ -147,7 +147,7 @@ fn a_counterexample_follows_columns() {
     let widest = |columns| {
         let text = project.run_with(&[("COLUMNS", columns)], &["check", "turnstile", "--deviation", "let-all-in"]).out;
         let lines = text.lines().skip_while(|line| !line.contains(" is violated after"));
-        lines.map(|line| line.chars().count()).max().unwrap()
+        lines.take_while(|line| !line.is_empty()).map(|line| line.chars().count()).max().unwrap()
     };
     assert!(widest("60") <= 60 && widest("200") > 100);
     assert_eq!(widest("wide"), widest("100"));

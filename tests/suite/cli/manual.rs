@@ -12,6 +12,7 @@ fn starter_spec_is_valid_as_written_and_uncommented() {
     assert_eq!((ran.exit, &ran.out[..]), (Exit::Expected, ""));
     let text = project.read("specs/turnstile.toml");
     insta::assert_snapshot!(text);
+    assert_eq!(project.run(&["init", "turnstile", "-"]).out, text);
     let ran = project.run(&["check"]);
     assert_eq!(ran.exit, Exit::Expected, "{}", ran.out);
     let is_toml = |line: &str| line.starts_with("# [[") || line.starts_with("# name") || line.starts_with("# dev");
@@ -19,7 +20,6 @@ fn starter_spec_is_valid_as_written_and_uncommented() {
     project.write("specs/turnstile.toml", &uncommented.join("\n"));
     assert!(project.run(&["check"]).out.contains("5 checks"));
     assert_eq!(project.run(&["init", "turnstile"]).exit, Exit::Usage, "nothing is written over");
-    assert_eq!(project.run(&["init", "turnstile", "-"]).out, text);
     assert!(project.run(&["init", "turnstil"]).err.contains("`turnstile`"));
 }
 
@@ -78,4 +78,16 @@ fn a_manifest_is_a_test() {
     let message = *std::panic::catch_unwind(red).unwrap_err().downcast::<String>().unwrap();
     assert!(message.starts_with("specs/red.toml is not as expected (exit code 1)"));
     assert!(message.contains("one-at-a-time is violated: [client0, client1] are inside"), "{message}");
+}
+
+#[test]
+fn starter_spec_has_the_instances_that_reveal_deviations() {
+    let project = Project::new("init-recipes");
+    let recipe = "params = { rounds = 2 }\ndeviations = ['double']\nexpect = { few-asked = 'violated' }";
+    project.write("specs/known.toml", &format!("protocol = 'errand'\n[[check]]\nname = 'a'\n{recipe}"));
+    let text = project.run_of(crate::errand::CATALOGUE, &["init", "errand", "-"]).out;
+    let check = text.split("\n\n").find(|check| check.contains("[\"double\"]")).unwrap();
+    assert!(check.contains("# params.rounds = 2\n"), "{text}");
+    project.write("new.toml", &format!("protocol = 'errand'\n{}", check.replace("# ", "")));
+    assert_eq!(project.run_of(crate::errand::CATALOGUE, &["check", "new.toml"]).exit, Exit::Expected);
 }

@@ -3,6 +3,7 @@
 mod ad_hoc;
 mod aliases;
 mod audit;
+mod brevity;
 mod catalogue;
 mod causes;
 mod checkpoints;

@@ -21,7 +21,7 @@ fn bare(test: &str) -> Project {
 
 /// The line of a property.
 fn line<'a>(ran: &'a Ran, property: &str) -> &'a str {
-    let line = ran.out.lines().find(|line| line.trim_start().starts_with(property));
+    let line = ran.out.lines().find(|line| line.starts_with(&format!("  {property} ")));
     line.unwrap_or_else(|| panic!("no {property} in\n{}{}", ran.out, ran.err))
 }
 
@@ -119,7 +119,7 @@ fn one_property_can_be_searched_for_alone() {
 #[test]
 fn stopped_search_reports_its_checked_depth() {
     let project = bare("verdicts-cut");
-    let ran = project.errand(&["check", "errand", "-p", "rounds=4", "--max-depth", "5"]);
+    let ran = project.errand(&["check", "errand", "-p", "rounds=4", "--max-depth", "5", "--verbose"]);
     assert_eq!(ran.exit, Exit::Undecided);
     let known = |property: &str| line(&ran, property).split("; ").nth(1).unwrap_or_default().to_owned();
     assert_eq!(known("few-asked"), "no violation in the first 5 steps");
@@ -131,7 +131,7 @@ fn stopped_search_reports_its_checked_depth() {
         "protocol = \"errand\"\n[[check]]\nname = \"a\"\nparams = { rounds = 4 }\nlimits = { depth = 5 }\n",
     );
     let ran = project.errand(&["check", "a.toml"]);
-    assert!(ran.out.contains("no violation in the first 5 steps"), "{}", ran.out);
+    assert!(ran.out.contains(" of them in the first 4 steps"), "{}", ran.out);
 }
 
 const RECIPE: &str = r#"protocol = "errand"

@@ -185,3 +185,65 @@ fn a_panic_of_a_worker_is_an_internal_error_on_both_sides() {
     assert_eq!((leader.exit, worker), (Exit::Internal, Exit::Internal), "{}", leader.err);
     assert!(leader.err.contains("panicked: this thread must not build"), "{}", leader.err);
 }
+
+#[test]
+fn what_a_spec_knowingly_does_not_test_is_named_without_a_warning() {
+    let known =
+        "not_tested = { linearizable = 'no calls', Second_Answered = 'one', double = 'two', five-entries = 'few' }";
+    let project = Project::diary("warnings-known", &format!("{IDLE}{known}"));
+    let ran = project.check("a.toml");
+    assert!(
+        ran.out.contains("8 not tested") && !ran.out.contains("warning") && !ran.out.contains("note"),
+        "{}",
+        ran.out
+    );
+    assert_eq!(project.check("a.toml --output github").out, "");
+    assert!(!project.check("a.toml --output sarif").out.contains("not tested"));
+    project.check("a.toml --share 1/1 --output json=share.json");
+    let merged = project.run_of(CATALOGUE, &["report", "merge", "share.json", "--output", "json"]);
+    assert_eq!(sentences(&merged.out), project.warnings("a.toml"));
+    assert!(project.check("a.toml --verbose").out.contains(&format!("note: {NO_CALL}; as the spec says, no calls")));
+    let report: Json = serde_json::from_str(&merged.out).unwrap();
+    assert_eq!(report["checks"][0]["properties"][1]["not_tested"], "no recorded call returns");
+}
+
+#[test]
+fn a_spec_is_told_if_it_tests_what_it_says_it_does_not() {
+    let told = |keys: &str, name: &str, options: &str| {
+        let project = Project::diary("warnings-tested", &format!("{keys}\nnot_tested = {{ {name} = 'so' }}"));
+        let line = format!("warning: {name} is tested, although `not_tested` names it");
+        project.check(&format!("a.toml{options}")).out.contains(&line)
+    };
+    assert!(told("", "linearizable", "") && !told("params = { calls = false }", "linearizable", ""));
+    assert!(told("deviations = ['echo']", "echo", "") && !told("deviations = ['double']", "double", ""));
+    assert!(told("params = { entries = 2 }\nassume = ['one-entry']", "one-entry", ""));
+    // Nothing is known after a limit, or of a property that was not selected.
+    assert!(!told("", "linearizable", " --max-depth 1") && !told("", "linearizable", " --property kept"));
+    assert!(!told("deviations = ['double']", "double", " --max-depth 1"));
+}
+
+#[test]
+fn a_table_speaks_for_the_checks_that_meet_its_conditions() {
+    let check = |table: &str| {
+        let keys = format!(
+            "params = {{ entries = 2 }}\nsweep = {{ 'params.calls' = [true, false] }}\n[[not_tested]]\n{table}"
+        );
+        Project::diary("warnings-table", &keys).check("a.toml")
+    };
+    let of_calls = "property = 'linearizable'\nreason = 'no calls'\n";
+    let ran = check(&format!("{of_calls}where = 'params.calls == false'"));
+    assert!(ran.exit == Exit::Expected && !ran.out.contains("warning"), "{}{}", ran.out, ran.err);
+    assert!(check(of_calls).out.contains("remove it there (diary: a: calls=true)"));
+    for (table, error) in [
+        (format!("{of_calls}where = 'params.entries == 1'"), "no check meets the conditions"),
+        (format!("{of_calls}where = 'params.call == true'"), "did you mean `params.calls`?"),
+        ("property = 'linearisable'\nreason = 'so'".to_owned(), "did you mean `linearizable`?"),
+        ("property = 'linearizable'".to_owned(), "has no `reason`"),
+        ("property = 'linearizable'\nreason = ' '".to_owned(), "the reason is empty"),
+    ] {
+        let ran = check(&table);
+        assert!(ran.exit == Exit::Usage && ran.err.matches(error).count() == 1, "{table}\n{}", ran.err);
+    }
+    let ran = Project::diary("warnings-table", "not_tested = { double = 'so' }").check("a.toml");
+    assert!(ran.err.contains("unknown property, deviation or assumption `double`"), "{}", ran.err);
+}

@@ -168,7 +168,7 @@ fn the_cause_names_a_fault_or_what_the_correct_protocol_does() {
             "check two-phase-commit --deviation no-prepared-log",
             "crashes at step 9; the violation is unavoidable after step 9.",
         ),
-        ("check paxos-decide-on-promise", "cause: the protocol itself allows this run"),
+        ("check paxos-decide-on-promise --verbose", "cause: the protocol itself allows this run"),
     ] {
         let text = quorate(&command.split(' ').collect::<Vec<_>>());
         assert!(text.split_whitespace().collect::<Vec<_>>().join(" ").contains(expected), "{text}");

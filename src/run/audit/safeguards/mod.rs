@@ -64,7 +64,9 @@ impl SafeguardAudit<'_> {
         }
         if settings.is_empty() {
             let reason = rows.iter().find_map(|row| row.error.as_deref());
-            return Err(reason.map_or_else(|| Error::Undecided("the time ran out; raise --time".to_owned()), invalid));
+            return Err(
+                reason.map_or_else(|| Error::Undecided("the time ran out; raise --max-time".to_owned()), invalid)
+            );
         }
         let safeguards = self.safeguards(&settings).map_err(|reason| invalid(&reason))?;
         let deviations = self.entry.deviations().iter().map(|card| Variant::Deviation(card.name));

@@ -1,0 +1,93 @@
+"""The text that people read first. It needs the family `locks`."""
+
+import contextlib
+import os
+import pty
+import subprocess
+
+from support import QUORATE, Case
+
+
+class Start(Case):
+    def in_terminal(self, **variables):
+        """The exit code and the output of the program without arguments."""
+        reader, terminal = pty.openpty()
+        env = {name: value for name, value in self.env.items() if name != "CI" and not name.startswith("QUORATE_")}
+        env = {**env, "COLUMNS": "100", **variables}
+        ran = subprocess.run([QUORATE], cwd=self.folder, env=env, stdout=terminal, stderr=terminal, timeout=60)
+        os.close(terminal)
+        printed = b""
+        with open(reader, "rb", buffering=0) as file, contextlib.suppress(OSError):
+            while part := file.read(4096):
+                printed += part
+        return ran.returncode, printed.decode()
+
+    def test_a_terminal_outside_a_project_gets_one_screen(self):
+        code, printed = self.in_terminal()
+        lines = printed.splitlines()
+        self.assertEqual(code, 0, printed)
+        self.assertLessEqual(len(lines), 24, printed)
+        self.assertRegex(printed, r"(?s)locks +\d+ protocols.*A real bug.*    5  .*is violated")
+        self.assertEqual([line.split()[1] for line in lines[-3:]], ["check", "explore", "new"])
+        self.quorate(lines[-3].split("#")[0].split(maxsplit=1)[1] + " --name bug", 0, "cause:")
+
+    def test_a_project_or_a_variable_asks_for_checks(self):
+        self.assertIn("nothing selected", self.in_terminal(QUORATE_TAG="no-such-tag")[1])
+        (self.folder / "specs").mkdir()
+        self.assertIn("nothing to check", self.in_terminal()[1])
+
+    def test_a_pipe_gets_all_checks_by_family(self):
+        self.env.update(QUORATE_MAX_STATES="30", QUORATE_UNDECIDED="allowed")
+        ran = subprocess.run([QUORATE], cwd=self.folder, env=self.env, capture_output=True, text=True, timeout=300)
+        self.assertRegex(ran.stdout, r"\bok  locks +\d+ checks")
+
+
+class Runs(Case):
+    def test_none_is_shown_where_it_is_an_answer_and_an_action_is_no_timeout(self):
+        self.model("""
+            class Server(Node):
+                taken = False
+                def take(self):
+                    if not self.taken:
+                        self.taken = True
+                        return 1
+                def ping(self):
+                    pass
+            class Client(Node):
+                done = False
+                @action(times=1)
+                async def click(self):
+                    await server.take(), await server.take(), await server.ping()
+                    self.done = True
+            server, client = Server.one(), Client.one()
+            @always
+            def never_done():
+                return not client.done
+        """)
+        texts = "local client: click()", "take returns 1", "take returns None", "ping returns done"
+        self.assertNotIn("fault", self.quorate("check model.py", 1, *texts))
+        self.quorate("check model.py --loss 1", 1, "cause: the run needs no fault")
+
+    def test_the_model_of_the_readme_holds_with_its_fix(self):
+        model = self.copy("examples/seats.py")
+        self.quorate("check seats.py", 1, "the last seat is sold twice")
+        model.write_text(model.read_text().replace("{}  # the fix: ", ""))
+        self.quorate("check seats.py", 0, "not-oversold always holds")
+
+    def test_a_timed_search_that_explodes_names_the_tick(self):
+        self.model("""
+            class Clock(Node):
+                async def run(self):
+                    await sleep(0.1)
+                    await sleep(0.1)
+            clocks = Clock.many(5)
+            @always
+            def anything():
+                return True
+        """)
+        options = """--timing '{mode="timed",tick_ms=1,skew=9}' --search full --max-states 11000"""
+        self.quorate(f"check model.py {options}", 3, "may help a `tick_ms` above 1")
+
+    def test_a_liveness_violation_lasts_forever_and_names_the_reader(self):
+        texts = "client0 waits for the lock, forever", "start client0: reads", "local client0: calls lock()"
+        self.quorate("check incidents/kazoo-649 --name bug", 0, *texts)
