@@ -19,8 +19,34 @@ pub struct Program {
     catalogue_path: Option<&'static str>,
     specs: Vec<(&'static str, &'static str)>,
     first_incidents: &'static [&'static str],
+    sources: Option<Sources>,
+    famous: &'static [Famous],
     #[cfg(feature = "commands")]
     subcommands: Vec<Subcommand>,
+}
+
+/// Lists files, each with its path from the folder of its crate. Most commands do not need them.
+type Files = fn() -> Vec<(String, &'static str)>;
+
+/// The source files of a crate, inside the program.
+#[derive(Clone, Debug)]
+pub(crate) struct Sources {
+    pub(crate) krate: &'static str,
+    /// The folder of the crate in its repository.
+    pub(crate) folder: &'static str,
+    pub(crate) files: Files,
+}
+
+/// A well-known bug, with which the explorer's start page opens.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+pub struct Famous {
+    pub title: &'static str,
+    /// What goes wrong, in a sentence or two.
+    pub story: &'static str,
+    pub protocol: &'static str,
+    /// The name of the check that shows it.
+    pub check: &'static str,
 }
 
 impl Program {
@@ -44,6 +70,21 @@ impl Program {
     #[must_use]
     pub fn first_incidents(self, first_incidents: &'static [&'static str]) -> Self {
         Self { first_incidents, ..self }
+    }
+
+    /// The source files of the crate with the protocols, from which the explorer shows handlers. Without them it looks
+    /// for the crate on the disk.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sources(self, krate: &'static str, folder: &'static str, files: Files) -> Self {
+        Self { sources: Some(Sources { krate, folder, files }), ..self }
+    }
+
+    /// The bugs with which the explorer's start page opens.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn famous(self, famous: &'static [Famous]) -> Self {
+        Self { famous, ..self }
     }
 
     /// Adds a subcommand. It also appears in the help, the completions and the man pages.
@@ -94,6 +135,16 @@ pub(crate) fn catalogue_path() -> &'static str {
 #[cfg(feature = "commands")]
 pub(crate) fn subcommands() -> &'static [Subcommand] {
     PROGRAM.get().map_or(&[], |program| &program.subcommands)
+}
+
+/// The sources inside the program.
+pub(crate) fn sources() -> Option<&'static Sources> {
+    PROGRAM.get()?.sources.as_ref()
+}
+
+/// The bugs for the explorer's start page.
+pub(crate) fn famous() -> &'static [Famous] {
+    PROGRAM.get().map_or(&[], |program| program.famous)
 }
 
 /// The specs inside the program, by file name.

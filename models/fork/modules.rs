@@ -5,20 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use include_dir::{Dir, include_dir};
+use include_dir::Dir;
 use quorate_models::CATALOGUE;
 
-static FAMILIES: [(&str, Dir<'_>); 9] = [
-    ("byzantine", include_dir!("$CARGO_MANIFEST_DIR/byzantine")),
-    ("chain", include_dir!("$CARGO_MANIFEST_DIR/chain")),
-    ("commit", include_dir!("$CARGO_MANIFEST_DIR/commit")),
-    ("consensus", include_dir!("$CARGO_MANIFEST_DIR/consensus")),
-    ("gallery", include_dir!("$CARGO_MANIFEST_DIR/gallery")),
-    ("gossip", include_dir!("$CARGO_MANIFEST_DIR/gossip")),
-    ("locks", include_dir!("$CARGO_MANIFEST_DIR/locks")),
-    ("replication", include_dir!("$CARGO_MANIFEST_DIR/replication")),
-    ("services", include_dir!("$CARGO_MANIFEST_DIR/services")),
-];
+use crate::sources::FAMILIES;
 
 /// A family, and a module of it.
 type Module = (&'static str, &'static str);

@@ -14,6 +14,7 @@ from . import _environment, _history, _order, _probes, _purity
 from ._context import context, only_while_loading, refuse
 from ._declare import declared
 from ._frames import new_frame, plans, register
+from ._inputs import Inputs
 from ._mentions import mentions, mistakes
 from ._nodes import Durable, prepare
 from ._properties import conditions
@@ -100,6 +101,8 @@ class Loader:
         self.texts: dict[str, str] = {}
         """The sources that have run, by their path from the folder."""
         self.modules: list[dict[str, Any]] = []
+        self.inputs: list[str] = []
+        """The paths of all files that the model has read or imported."""
 
     def find_spec(self, name: str, path: Any = None, target: Any = None) -> ModuleSpec | None:
         package = name.partition(".")[0]
@@ -136,7 +139,9 @@ class Loader:
         known = set(sys.modules)
         sys.modules["__model__"] = model = ModuleType("__model__")
         model.__file__ = self._path
-        self.exec_module(model)
+        with Inputs(_BUILTINS) as inputs:
+            self.exec_module(model)
+        self.inputs = inputs.paths()
         if not context.nodes:
             refuse("the model has no nodes; add some with `Role.one()` or `Role.many(count)`")
         # The first pass finds the classes that first values may have, and the second sees what `prepare` has added.

@@ -135,6 +135,8 @@ class _Server:
 
                 return {"safeguards": safeguards(self.loader.modules, self.loader.texts)}
             reached.clear()
+            if request["op"] == "source":
+                return self.source(request)
             read.clear()
             answer = self.call(request)
             if context.phase is HANDLER:
@@ -161,13 +163,29 @@ class _Server:
         if context.mistake:
             raise context.mistake
         traits = {"repeats": True, "labels": True, "probes": True, "compares": True, "interpreter": sys.executable}
-        return {"version": VERSION, "model": model, "files": self.loader.texts, **traits}
+        files = {"files": self.loader.texts, "inputs": self.loader.inputs, "sources": True}
+        return {"version": VERSION, "model": model, **files, **traits}
 
     def unreached(self, request: Json) -> Json:
         from ._unreached import unreached
 
         context.phase = OTHER
         return {"code": unreached(set(request["reached"]), self.loader.modules, self.loader.texts)}
+
+    def source(self, request: Json) -> Json:
+        """Runs a step once more, and follows its lines. Its failure is one of them."""
+        from ._excerpts import Recording
+
+        recording, sys.stdout = Recording(), self.discard
+        sys.settrace(recording.tracer)
+        try:
+            self.run({**request, "op": request["step"]}, _first_order)
+        except BaseException as error:
+            recording.fail(error)
+        finally:
+            sys.settrace(None)
+        context.phase = OTHER
+        return {"source": recording.excerpts()}
 
     def call(self, request: Json) -> Json:
         """Runs a call at least twice, and in each order of the sets and dicts that it iterates over."""

@@ -41,7 +41,7 @@ def step(request: Json) -> Json:
     for of_last_step in (loose, tentative, kept):
         of_last_step.clear()
     running.loop = loop = Reader(node, state[TASKS]).read() if TASKS in state else Loop()
-    agenda = _Agenda(node, loop, is_start=op == "start")
+    agenda = Agenda(node, loop, is_start=op == "start")
     if op == "start":
         _start(node, loop, request.get("restarts", 0))
     elif op == "tick":
@@ -71,7 +71,7 @@ def _start(node: Any, loop: Loop, restarts: int) -> None:
         loop.run(*loop.ordered())
 
 
-def _handle(node: Any, loop: Loop, op: str, value: Json, agenda: _Agenda) -> None:
+def _handle(node: Any, loop: Loop, op: str, value: Json, agenda: Agenda) -> None:
     ((tag, fields),) = value.items()
     if tag == RETURN and op == "message":
         loop.on_answer(node.sender, fields)
@@ -141,7 +141,7 @@ def _copies_of_state(node: Any, arguments: Json) -> Iterator[tuple[str, Any, Any
                     yield name, copy, encode(copy)
 
 
-class _Agenda:
+class Agenda:
     """The choices and the timers that follow from the state of a node. A step must emit their changes."""
 
     def __init__(self, node: Any, loop: Loop, is_start: bool) -> None:
@@ -150,10 +150,10 @@ class _Agenda:
         self.taken: str | None = None
         """The key of the choice that this step closes."""
         self.awaited = {task.key: loop.awaited(task) for task in loop.tasks.values() if task.deadlines}
-        self.enabled = set() if is_start else self._enabled()
+        self.enabled = set() if is_start else self.enabled_actions()
         """The actions whose timers are set."""
 
-    def _enabled(self) -> set[str]:
+    def enabled_actions(self) -> set[str]:
         enabled, counts = set(), self.loop.action_counts
         for name, action in self.node._actions.items():
             is_running = any(task.name == name for task in self.loop.tasks.values())
@@ -163,7 +163,7 @@ class _Agenda:
         return enabled
 
     def update(self) -> None:
-        function, offers, enabled = context.function, self.loop.offers(), self._enabled()
+        function, offers, enabled = context.function, self.loop.offers(), self.enabled_actions()
         context.function = function
         for key in sorted({*self.offers, *offers}):
             old, new = [] if key == self.taken else self.offers.get(key, []), offers.get(key, [])

@@ -52,7 +52,7 @@ pub(super) fn with_models(
             Err(error) => streams.note(&format!("{file} is not loaded: {error}")),
         }
     }
-    files(loaded.iter().flat_map(|(model, _)| model.files()).collect());
+    files(loaded.iter().flat_map(|(model, _)| model.inputs()).collect());
     let entries = loaded.iter().map(|(_, entry)| entry as &dyn Entry);
     let catalogue: Vec<&dyn Entry> = entries.chain(session.catalogue.iter().copied()).collect();
     let exit = command(&session.with(&catalogue, &session.interrupted), streams);

@@ -59,7 +59,7 @@ impl<'c> Server<'c> {
     /// # Errors
     /// As [`serve`].
     pub fn serve(self, listener: TcpListener, token: &str, ended: &AtomicBool) -> io::Result<()> {
-        let offered = Offered { catalogue: self.contents.catalogue, checks: requests(&self.contents.checks) };
+        let offered = Offered { checks: requests(&self.contents.checks), ..Offered::of(self.contents.catalogue) };
         Explorer::new(&offered).memory(self.memory_bytes).serve(listener, token, ended)
     }
 }

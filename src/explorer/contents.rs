@@ -1,15 +1,23 @@
 //! What the explorer offers.
 
 use crate::cluster::Entry;
-use crate::spec::CheckRequest;
+use crate::spec::{CheckRequest, Incident};
 
 /// The protocols and checks that the explorer offers.
-#[derive(Clone)]
 pub(crate) struct Offered<'c> {
     /// The protocols.
     pub(crate) catalogue: &'c [&'c dyn Entry],
     /// The checks that the home page lists.
     pub(crate) checks: Vec<CheckRequest>,
+    /// The bug reports that some of the checks reproduce, each with the name of its spec.
+    pub(crate) incidents: Vec<(String, Incident)>,
+}
+
+impl<'c> Offered<'c> {
+    /// These protocols, without checks.
+    pub(crate) fn of(catalogue: &'c [&'c dyn Entry]) -> Self {
+        Self { catalogue, checks: Vec::new(), incidents: Vec::new() }
+    }
 }
 
 impl std::fmt::Debug for Offered<'_> {

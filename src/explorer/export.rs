@@ -4,7 +4,7 @@ use super::response::{HttpError, Response};
 use super::runs::{Run, Runs};
 use crate::program::catalogue_path;
 use crate::report::traces::{Retold, TRACE_FORMATS, all_options, page_run};
-use crate::report::viewer::{Explanation, Export, OfflineRun, Page, PageRun, svg};
+use crate::report::viewer::{Explanation, Export, OfflineRun, Page, PageRun, Sources, svg};
 use crate::spec::suggestion;
 use crate::system::Snapshot;
 use crate::trace::{Trace, setting, test_source};
@@ -46,8 +46,9 @@ fn export_steps(runs: &Runs<'_>, run: &Run, name: &str) -> Result<(&'static str,
         let options = all_options(&*run.system, &run.path, &run.instance.environment, runs.labels(run));
         let explanation =
             Explanation::of(&run.instance, None, runs.labels(run), runs.entry(&run.instance.protocol).ok());
+        let sources = Sources::of(&*run.system, &run.path, &run.instance);
         let run = OfflineRun { title, telling: view, options, exports };
-        return Ok(("html", Page::of(PageRun { run, explanation }).html()));
+        return Ok(("html", Page::of(PageRun { run, explanation, sources }).html()));
     }
     let unavailable = || HttpError::bad(format!("{name} needs a counterexample or a witness; use html, svg or code"));
     let export = exports.into_iter().find(|export| export.name == name).ok_or_else(unavailable)?;

@@ -1,18 +1,42 @@
-//! The checks and protocols on the home page.
+//! The famous bugs, incidents, checks and protocols on the home page.
 
 use serde::Serialize;
 
 use super::contents::Offered;
 use crate::cluster::{Entry, Instance};
 use crate::model::Environment;
-use crate::spec::Expected;
+use crate::program::{Famous, famous};
+use crate::spec::{Expected, Incident};
 use crate::trace::{Code, setting};
 
 #[derive(Debug, Serialize)]
-pub(super) struct Library {
+pub(super) struct Library<'c> {
     quorate: &'static str,
+    famous: Vec<FamousCard>,
+    incidents: Vec<IncidentCard<'c>>,
     checks: Vec<CheckCard>,
     protocols: Vec<ProtocolCard>,
+}
+
+#[derive(Debug, Serialize)]
+struct FamousCard {
+    title: &'static str,
+    story: &'static str,
+    /// An index into the checks.
+    check: usize,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct IncidentCard<'c> {
+    name: &'c str,
+    protocol: &'c str,
+    #[serde(flatten)]
+    incident: &'c Incident,
+    /// Indices into the checks.
+    bug_check: usize,
+    fix_check: usize,
+    /// The properties that the bug violates.
+    violates: Vec<&'c str>,
 }
 
 #[derive(Debug, Serialize)]
@@ -31,6 +55,9 @@ struct CheckCard {
 struct ProtocolCard {
     name: &'static str,
     title: &'static str,
+    family: Option<&'static str>,
+    /// The file of a model that is not part of the program.
+    file: Option<&'static str>,
     source: &'static str,
     modelled: &'static str,
     left_out: &'static str,
@@ -47,8 +74,8 @@ struct VariantCard {
     code: String,
 }
 
-impl Library {
-    pub(super) fn of(contents: &Offered<'_>) -> Self {
+impl<'c> Library<'c> {
+    pub(super) fn of(contents: &'c Offered<'_>) -> Self {
         let checks = contents.checks.iter().map(|check| {
             let entry = contents.catalogue.iter().find(|entry| entry.card().name == check.instance.protocol);
             let properties = entry.map(|entry| entry.properties()).unwrap_or_default();
@@ -63,12 +90,38 @@ impl Library {
                 code: Code::of_start(&check.instance),
             }
         });
+        let with_check = |bug: &Famous| {
+            let mut checks = contents.checks.iter();
+            let check = checks.position(|check| check.instance.protocol == bug.protocol && check.name == bug.check)?;
+            Some(FamousCard { title: bug.title, story: bug.story, check })
+        };
         Self {
             quorate: env!("CARGO_PKG_VERSION"),
+            famous: famous().iter().filter_map(with_check).collect(),
+            incidents: contents.incidents.iter().filter_map(|named| incident(contents, named)).collect(),
             checks: checks.collect(),
             protocols: contents.catalogue.iter().map(|entry| protocol(*entry)).collect(),
         }
     }
+}
+
+fn incident<'c>(contents: &'c Offered<'_>, (name, incident): &'c (String, Incident)) -> Option<IncidentCard<'c>> {
+    let check = |part: &str| {
+        let qualified = format!("{name}: {part}");
+        contents.checks.iter().position(|check| check.name == qualified)
+    };
+    let (bug_check, fix_check) = (check("bug")?, check("fix")?);
+    let violated = contents.checks[bug_check].expect.iter().filter(|(_, it)| matches!(it, Expected::Violated { .. }));
+    let violates = violated.map(|(name, _)| name.as_str()).collect();
+    let protocol = &contents.checks[bug_check].instance.protocol;
+    Some(IncidentCard { name, protocol, incident, bug_check, fix_check, violates })
+}
+
+/// The incidents whose bug or fix is checked in this instance.
+pub(super) fn incidents_of<'c>(contents: &'c Offered<'_>, instance: &Instance) -> Vec<IncidentCard<'c>> {
+    let has_instance = |check: usize| contents.checks[check].instance == *instance;
+    let cards = contents.incidents.iter().filter_map(|named| incident(contents, named));
+    cards.filter(|card| has_instance(card.bug_check) || has_instance(card.fix_check)).collect()
 }
 
 fn protocol(entry: &dyn Entry) -> ProtocolCard {
@@ -83,6 +136,8 @@ fn protocol(entry: &dyn Entry) -> ProtocolCard {
     ProtocolCard {
         name: card.name,
         title: card.title,
+        family: entry.family(),
+        file: entry.file(),
         source: card.source,
         modelled: card.modelled,
         left_out: card.left_out,
@@ -99,9 +154,11 @@ fn default_instance(entry: &dyn Entry, deviations: Vec<String>) -> Result<Instan
         deviations,
         environment: Environment::default(),
     };
-    let (network, _) = entry.shape(&plain)?;
-    Ok(Instance {
-        environment: entry.defaults(&plain).applied_to(Environment { network, ..Environment::default() }),
-        ..plain
-    })
+    Ok(Instance { environment: declared_environment(entry, &plain)?, ..plain })
+}
+
+/// The environment of a check that says nothing about it.
+pub(super) fn declared_environment(entry: &dyn Entry, instance: &Instance) -> Result<Environment, String> {
+    let (network, _) = entry.shape(instance)?;
+    Ok(entry.defaults(instance).applied_to(Environment { network, ..Environment::default() }))
 }

@@ -15,7 +15,8 @@
 //! | `runs` | replaying a code, and forking a run |
 //! | `comparison`, `settings` | the same schedule in another variant, or under other settings |
 //! | `export` | a run in other formats |
-//! | `searches` | background searches |
+//! | `searches`, `onward` | background searches, from the start or from a step |
+//! | `machine` | the state machine of a node |
 
 mod comparison;
 mod contents;
@@ -23,6 +24,8 @@ mod export;
 mod guard;
 mod http;
 mod library;
+mod machine;
+mod onward;
 mod response;
 mod routes;
 mod runs;
@@ -43,7 +46,7 @@ use crate::run::Runner;
 pub(crate) use contents::Offered;
 use guard::Guard;
 use http::{Connection, POLL};
-use routes::Router;
+use routes::{Revision, Router};
 use semaphore::Semaphore;
 
 /// Open connections, each with a thread. Further ones wait in the listener's queue.
@@ -75,17 +78,24 @@ pub(crate) struct Explorer<'c> {
     memory_bytes: Option<u64>,
     /// Why the models could not be loaded.
     error: Option<&'c str>,
+    /// Whether another server takes over when a file changes.
+    follows_files: bool,
 }
 
 impl<'c> Explorer<'c> {
     /// An explorer of these protocols and checks.
     pub(crate) fn new(contents: &'c Offered<'c>) -> Self {
-        Self { contents, memory_bytes: None, error: None }
+        Self { contents, memory_bytes: None, error: None, follows_files: false }
     }
 
     /// Limits the memory of searches, and of showing a run. The default is three quarters of the free memory.
     pub(crate) fn memory(self, memory_bytes: Option<u64>) -> Self {
         Self { memory_bytes, ..self }
+    }
+
+    /// Makes the page ask for changes of the code.
+    pub(crate) fn following(self, follows_files: bool) -> Self {
+        Self { follows_files, ..self }
     }
 
     /// Answers every request of the API with this error.
@@ -118,10 +128,9 @@ impl<'c> Explorer<'c> {
         let (page, policy) = served();
         let _ceiling = Ceiling::new(self.memory_bytes);
         let memory_bytes = Runner::default().memory(self.memory_bytes).allowance().memory_bytes.unwrap_or(u64::MAX);
-        let error =
-            || if is_current() { self.error } else { Some("the model has just changed; try again") }.map(str::to_owned);
+        let revision = Revision { id: self::token(), error: self.error, follows_files: self.follows_files, is_current };
         let (is_over, guard) = (&AtomicBool::new(false), Guard::new(address.port(), token));
-        let router = &Router::new(self.contents, memory_bytes, guard, page, is_over, &error);
+        let router = &Router::new(self.contents, memory_bytes, guard, page, is_over, revision);
         let connections = Semaphore::new(CONNECTIONS_MAX);
         thread::scope(|scope| {
             scope.spawn(|| {

@@ -4,14 +4,16 @@
 //! |---|---|
 //! | `GET /`, `GET /assets/…` | the page and its files |
 //! | `GET /api/library` | checks and protocols |
+//! | `GET /api/revision` | an id that changes with the code of the models, and why they do not load |
 //! | `GET /api/run?code=` | a run; with `at=` and `take=`, its fork |
 //! | `GET /api/options?code=&at=` | the enabled and disabled actions after a step |
 //! | `GET /api/insight?code=` | the cause of a violation, with the step that makes it unavoidable |
+//! | `GET /api/machine?code=&node=` | the state machine of a node |
 //! | `GET /api/compare?code=&with=` | the same schedule with other deviations |
 //! | `GET /api/settings?code=` | the parameters and faults that can be changed |
 //! | `GET /api/reconfigure?code=&instance=` | the same schedule under other settings |
 //! | `GET /api/export?code=&form=` | the run in another format |
-//! | `POST /api/checks?token=` | starts a search |
+//! | `POST /api/checks?token=` | starts a search; with `from`, after that step |
 //! | `GET /api/checks/{number}` | its progress, as server-sent events |
 //! | `POST /api/checks/{number}/stop?token=` | stops it |
 
@@ -28,14 +30,15 @@ use super::contents::Offered;
 use super::export::export;
 use super::guard::Guard;
 use super::http::{Connection, POLL, Request};
-use super::library::Library;
+use super::library::{Library, incidents_of};
+use super::machine::machine;
 use super::response::{HttpError, Response};
-use super::runs::Runs;
+use super::runs::{Run, Runs};
 use super::searches::{Search, SearchRequest, Searches};
 use super::semaphore::Semaphore;
 use super::settings::{reconfigure, settings};
 use crate::report::cause::Cause;
-use crate::report::viewer::{ASSETS, labelled_options};
+use crate::report::viewer::{ASSETS, labelled_options, outdated_source};
 
 /// Requests that run protocol code at the same time. With several, a slow one does not block the page.
 const REPLAYS_MAX: usize = 3;
@@ -46,13 +49,28 @@ enum Reply {
     Events(Arc<Search>),
 }
 
+/// The code of the protocols that a server has loaded.
+pub(super) struct Revision<'c> {
+    pub(super) id: String,
+    /// Why the models could not be loaded.
+    pub(super) error: Option<&'c str>,
+    pub(super) follows_files: bool,
+    pub(super) is_current: &'c (dyn Fn() -> bool + Sync),
+}
+
+impl Revision<'_> {
+    /// Why the API cannot answer for the protocols as they are now, if it cannot.
+    fn objection(&self) -> Option<&str> {
+        if (self.is_current)() { self.error } else { Some("the model has just changed; try again") }
+    }
+}
+
 pub(super) struct Router<'c> {
     contents: &'c Offered<'c>,
     guard: Guard,
     page: String,
     stopping: &'c AtomicBool,
-    /// Why the API cannot answer for the protocols as they are now, if it cannot.
-    error: &'c (dyn Fn() -> Option<String> + Sync),
+    revision: Revision<'c>,
     runs: Runs<'c>,
     searches: Searches,
     replays: Semaphore,
@@ -65,10 +83,10 @@ impl<'c> Router<'c> {
         guard: Guard,
         page: String,
         stopping: &'c AtomicBool,
-        error: &'c (dyn Fn() -> Option<String> + Sync),
+        revision: Revision<'c>,
     ) -> Self {
         let (runs, replays) = (Runs::new(contents.catalogue, memory_bytes), Semaphore::new(REPLAYS_MAX));
-        Self { contents, guard, page, stopping, error, runs, searches: Searches::default(), replays }
+        Self { contents, guard, page, stopping, revision, runs, searches: Searches::default(), replays }
     }
 
     /// Answers the request on a connection. Searches run in `scope`.
@@ -85,7 +103,8 @@ impl<'c> Router<'c> {
     fn route<'s>(&'s self, request: &Request, scope: &'s Scope<'s, '_>) -> Result<Reply, HttpError> {
         self.guard.check(request)?;
         let segments: Vec<&str> = request.path.split('/').skip(1).collect();
-        if let Some(error) = (segments.first() == Some(&"api")).then(self.error).flatten() {
+        let needs_code = segments.first() == Some(&"api") && segments.get(1) != Some(&"revision");
+        if let Some(error) = needs_code.then(|| self.revision.objection()).flatten() {
             return Err(HttpError::bad(error));
         }
         let method = if request.method == "HEAD" { "GET" } else { &request.method };
@@ -94,6 +113,11 @@ impl<'c> Router<'c> {
             ("GET", ["assets", name @ ..]) => {
                 let asset = ASSETS.iter().find(|asset| asset.name == name.join("/")).ok_or_else(not_found)?;
                 Response::ok(asset.mime, asset.text)
+            }
+            ("GET", ["api", "revision"]) => {
+                let Revision { id, error, follows_files, .. } = &self.revision;
+                let outdated = outdated_source();
+                Response::json(&json!({ "id": id, "error": error, "follows": follows_files, "outdated": outdated }))?
             }
             ("POST", ["api", "checks"]) => self.start_search(&request.body, scope)?,
             ("GET", ["api", "checks", id]) => return Ok(Reply::Events(self.searches.get(number(id)?)?)),
@@ -115,10 +139,11 @@ impl<'c> Router<'c> {
         let text = |name| request.parameter(name).unwrap_or_default();
         let index = |name| request.parameter(name).map(number).transpose();
         let run = || runs.open(text("code"));
+        let view = |run: &Run| Response::json(&runs.view(run, incidents_of(self.contents, &run.instance)));
         match (name, index("at")?, index("take")?) {
             ("library", ..) => Response::json(&Library::of(self.contents)),
-            ("run", None, None) => Response::json(&runs.view(&*run()?)),
-            ("run", Some(at), Some(take)) => Response::json(&runs.view(&*runs.fork(&*run()?, at, take)?)),
+            ("run", None, None) => view(&*run()?),
+            ("run", Some(at), Some(take)) => view(&*runs.fork(&*run()?, at, take)?),
             ("run", ..) => Err(HttpError::bad("`at` and `take` must be given together")),
             ("options", at, _) => {
                 let run = run()?;
@@ -130,6 +155,11 @@ impl<'c> Router<'c> {
                 let trace = runs.analysed(&run);
                 let cause = trace.and_then(|trace| Cause::of(&trace, runs.labels(&run), self.contents.catalogue));
                 Response::json(&json!({ "cause": cause }))
+            }
+            ("machine", ..) => {
+                let run = run()?;
+                let (system, path) = runs.in_new_system(&run, run.path.steps.len())?;
+                Response::json(&machine(&*system, &path, index("node")?.unwrap_or(0))?)
             }
             ("compare", ..) => Response::json(&compare(runs, &*run()?, text("with"))?),
             ("settings", ..) => Response::json(&settings(runs, &*run()?)?),
@@ -147,8 +177,12 @@ impl<'c> Router<'c> {
         let run = self.runs.open(&request.code)?;
         let entry = self.runs.entry(&run.instance.protocol)?;
         let check = request.check(&run.instance, &self.contents.checks, self.runs.memory_bytes);
+        let onward = request.from.map(|at| self.runs.in_new_system(&run, at)).transpose()?;
         let (id, search) = self.searches.add()?;
-        scope.spawn(move || search.run(&self.runs, entry, check, request.first, self.stopping));
+        scope.spawn(move || match onward {
+            Some((system, before)) => search.run_onward(&*system, &before, &check, &request, self.stopping),
+            None => search.run(&self.runs, entry, check, &request, self.stopping),
+        });
         Response::json(&json!({ "check": id }))
     }
 }

@@ -4,12 +4,14 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use serde::Serialize;
 
+use super::library::{IncidentCard, declared_environment};
 use super::response::HttpError;
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::engine::{Ending, Path};
 use crate::memory::{Meter, Resident};
+use crate::model::Environment;
 use crate::report::numbers::bytes;
-use crate::report::viewer::{Explanation, RunView};
+use crate::report::viewer::{Explanation, RunView, Sources};
 use crate::system::{Explain, PropertyKind, ShowsIn, Successors, Word};
 use crate::trace::{Astray, Bounds, Code, Labels, NoReturn, Trace, analysed_within, contrast, retake, settled};
 
@@ -41,10 +43,15 @@ pub(super) struct Run {
 
 /// A run as the page receives it.
 #[derive(Debug, Serialize)]
-pub(super) struct RunReply {
+pub(super) struct RunReply<'c> {
     #[serde(flatten)]
     view: RunView,
     explanation: Explanation,
+    sources: Sources,
+    /// Those that have a check of this instance.
+    incidents: Vec<IncidentCard<'c>>,
+    /// The network and the time that the model declares. If an edit changes them, the page changes those of the run.
+    declared: Option<Environment>,
     /// The property that the code names; may be empty.
     wanted: String,
     astray: Option<ImpossibleStep>,
@@ -119,17 +126,19 @@ impl<'c> Runs<'c> {
         entry.ok_or_else(|| HttpError::not_found(format!("this program has no protocol `{protocol}`")))
     }
 
-    pub(super) fn view(&self, run: &Run) -> RunReply {
+    pub(super) fn view<'i>(&self, run: &Run, incidents: Vec<IncidentCard<'i>>) -> RunReply<'i> {
         let trace = self.trace(run);
         let view = trace.iter().fold(run.view(self.labels(run)), RunView::shown);
-        let explanation =
-            Explanation::of(&run.instance, trace.as_ref(), self.labels(run), self.entry(&run.instance.protocol).ok());
+        let entry = self.entry(&run.instance.protocol).ok();
+        let explanation = Explanation::of(&run.instance, trace.as_ref(), self.labels(run), entry);
+        let sources = Sources::of(&*run.system, &run.path, &run.instance);
+        let declared = entry.and_then(|entry| declared_environment(entry, &run.instance).ok());
         let astray = run.astray.as_ref().map(|astray| ImpossibleStep {
             step: astray.step,
             words: format!("The protocol has changed: step {} of this run is no longer possible", astray.step),
             possible: astray.enabled.iter().map(ToString::to_string).collect(),
         });
-        RunReply { view, explanation, wanted: run.wanted.clone(), astray }
+        RunReply { view, explanation, sources, incidents, declared, wanted: run.wanted.clone(), astray }
     }
 
     pub(super) fn labels<'r>(&self, run: &'r Run) -> &'r Labels {
@@ -187,6 +196,20 @@ impl<'c> Runs<'c> {
         }
         kept.push((instance.clone(), Arc::clone(&system)));
         Ok(system)
+    }
+
+    /// The first `at` steps of a run in a system of their own. A search would fill the tables of the cached one, and
+    /// labels take longer for each value in them.
+    pub(super) fn in_new_system(&self, run: &Run, at: usize) -> Result<(Box<dyn Explain>, Path), HttpError> {
+        run.state(at)?;
+        let system = self.entry(&run.instance.protocol)?.build(&run.instance).map_err(HttpError::bad)?;
+        let (mut path, _) = Code::of(&*run.system, &run.path, &run.instance, "").follow_far(&*system);
+        if path.steps.len() < at {
+            return Err(HttpError::new(500, "the protocol's code behaves differently in a second replay"));
+        }
+        path.states.truncate(at + 1);
+        path.steps.truncate(at);
+        Ok((system, path))
     }
 
     /// Replays a code, up to its first impossible step.

@@ -9,17 +9,20 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
+use super::onward::{Future, Onward};
 use super::response::HttpError;
 use super::runs::Runs;
 use crate::cluster::{Entry, Instance};
-use crate::engine::{Ended, Limits, Paths, Progress, Statistics, StopWhen, Verdict};
+use crate::engine::{Decisions, Ended, Limits, Path, Paths, Progress, Settings, Statistics, StopWhen, Verdict};
 use crate::model::Reductions;
 use crate::project::SelectedProperties;
-use crate::run::{CheckConclusion, CheckOutcome, Job, Runner};
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Job, Runner};
 use crate::spec::{CheckRequest, Expected, Size};
-use crate::system::{FairnessOverride, PropertyCard};
+use crate::system::{Explain, FairnessOverride, PropertyCard, PropertySet};
+use crate::trace::{Code, Trace};
 
 const NOT_BEGUN: &str = "incomplete: stopped before it began";
+const NEEDS_START: &str = "only a search from the start can decide it";
 const RUNNING_MAX: usize = 2;
 /// Searches whose results are kept.
 const KEPT_MAX: usize = 32;
@@ -36,7 +39,14 @@ pub(super) struct SearchRequest {
     check: Option<usize>,
     /// Whether to stop at the first violation.
     #[serde(default)]
-    pub(super) first: bool,
+    first: bool,
+    /// Whether to search for all properties, although the check expects some to be violated.
+    #[serde(default)]
+    every: bool,
+    /// The step of the run after which the search begins.
+    pub(super) from: Option<usize>,
+    /// With `from` and `first`: the property whose violation ends the search. Without it, any does.
+    until: Option<String>,
     states: Option<u64>,
     seconds: Option<u64>,
 }
@@ -97,6 +107,8 @@ struct PropertyResult {
     words: String,
     /// The code of the counterexample or witness.
     code: Option<String>,
+    /// Why a property that holds had nothing to judge.
+    not_tested: Option<String>,
 }
 
 impl Status {
@@ -109,20 +121,18 @@ impl Status {
         Self { done: true, ended: Some(reason.to_owned()), ..Self::default() }
     }
 
-    fn finished(runs: &Runs<'_>, outcome: &CheckOutcome) -> Self {
-        let decisions = &outcome.decisions;
+    fn finished(decisions: &Decisions, verdicts: Vec<PropertyResult>) -> Self {
         let ended = decisions.first().unsound.clone().unwrap_or_else(|| match decisions.first().ended {
             Ended::Complete if !decisions.has_seen_all() => "the reduced search is complete".to_owned(),
             Ended::Complete => "every reachable state was seen".to_owned(),
             Ended::Stopped => "stopped at the first violation".to_owned(),
             Ended::Cut(reason) => format!("incomplete: {reason}"),
         });
-        let verdicts = (0..outcome.properties.len()).map(|ix| result(runs, outcome, ix)).collect();
         Self { done: true, ended: Some(ended), verdicts, ..Self::running(decisions.statistics(), 0) }
     }
 }
 
-fn result(runs: &Runs<'_>, outcome: &CheckOutcome, ix: usize) -> PropertyResult {
+fn result(runs: &Runs<'_>, checked: &CheckResult, outcome: &CheckOutcome, ix: usize) -> PropertyResult {
     let (card, verdict, trace) = (&outcome.properties[ix], outcome.verdict(ix), outcome.traces[ix].as_ref());
     PropertyResult {
         property: card.name.clone(),
@@ -135,6 +145,31 @@ fn result(runs: &Runs<'_>, outcome: &CheckOutcome, ix: usize) -> PropertyResult 
             (None, _) => card.about.clone(),
         },
         code: trace.and_then(|trace| runs.import(trace)),
+        not_tested: checked.not_tested(ix),
+    }
+}
+
+/// The result of a search that began after a step.
+fn onward_result(system: &dyn Explain, instance: &Instance, ix: usize, future: Future) -> PropertyResult {
+    let card = &system.properties()[ix];
+    let result = |verdict, words| PropertyResult {
+        property: card.name.clone(),
+        kind: card.kind.word(),
+        verdict,
+        steps: None,
+        words,
+        code: None,
+        not_tested: None,
+    };
+    match future {
+        Future::Found(path) => PropertyResult {
+            steps: Some(path.steps.len() as u32),
+            code: Some(Code::of(system, &path, instance, &card.name).text()),
+            ..result(Verdict::Violated.word(), Trace::of(system, &path, instance, ix).evidence)
+        },
+        Future::Other(verdict @ Verdict::Undecided(reason)) => result(verdict.word(), reason.to_string()),
+        Future::Other(verdict) => result(verdict.word(), card.about.clone()),
+        Future::NeedsStart => result("undecided", NEEDS_START.to_owned()),
     }
 }
 
@@ -185,21 +220,58 @@ impl Search {
         runs: &Runs<'_>,
         entry: &dyn Entry,
         mut check: CheckRequest,
-        first: bool,
+        request: &SearchRequest,
         stopping: &AtomicBool,
     ) {
-        let search = || {
-            let selected = expected_violations(entry, &check).filter(|_| first);
+        let first = request.first;
+        self.finish(|| {
+            let selected = expected_violations(entry, &check).filter(|_| first && !request.every);
             let entry = selected.as_ref().map_or(entry, |selected| selected as &dyn Entry);
             // An unexpected violation would be analysed before the search returns. The page requests that later.
             check.expect = entry.properties().into_iter().map(|card| (card.name, Expected::Anything)).collect();
             let runner =
                 Runner::default().paths(Paths::All).stop_when(if first { StopWhen::Violated } else { StopWhen::Never });
-            match runner.check_one(&Job::of(check, entry), &Reporter { search: self, stopping }).conclusion {
-                CheckConclusion::Searched(outcome) => Status::finished(runs, &outcome),
+            let checked = runner.check_one(&Job::of(check, entry), &Reporter { search: self, stopping });
+            match &checked.conclusion {
+                CheckConclusion::Searched(outcome) => {
+                    let verdicts = (0..outcome.properties.len()).map(|ix| result(runs, &checked, outcome, ix));
+                    Status::finished(&outcome.decisions, verdicts.collect())
+                }
                 other => Status::failed(&other.error().map_or_else(|| NOT_BEGUN.to_owned(), |(_, reason)| reason)),
             }
+        });
+    }
+
+    /// Searches the states that can follow the path `before`, within the limits of `check`.
+    pub(super) fn run_onward(
+        &self,
+        system: &dyn Explain,
+        before: &Path,
+        check: &CheckRequest,
+        request: &SearchRequest,
+        stopping: &AtomicBool,
+    ) {
+        let cards = system.properties();
+        let stop_when = match cards.iter().position(|card| Some(&card.name) == request.until.as_ref()) {
+            _ if !request.first => StopWhen::Never,
+            Some(ix) => StopWhen::AllFound(PropertySet::EMPTY.with(ix)),
+            None => StopWhen::Violated,
         };
+        let limits = Limits { depth: None, ..check.limits };
+        let settings = Settings { limits, stop_when, paths: Paths::Violations, ..Settings::default() };
+        self.finish(|| {
+            let onward = Onward::new(system, before);
+            let decisions = onward.search(&settings, &Reporter { search: self, stopping });
+            if let Some(refusal) = system.refusal() {
+                return Status::failed(&refusal.to_string());
+            }
+            let claims = (0..cards.len()).filter(|ix| !cards[*ix].kind.is_witness());
+            let verdicts = claims.map(|ix| onward_result(system, &check.instance, ix, onward.future(&decisions, ix)));
+            Status::finished(&decisions, verdicts.collect())
+        });
+    }
+
+    fn finish(&self, search: impl FnOnce() -> Status) {
         let status = catch_unwind(AssertUnwindSafe(search));
         self.publish(status.unwrap_or_else(|_| Status::failed("the protocol's code panicked")));
     }

@@ -111,6 +111,12 @@ impl Model {
         self.0.files()
     }
 
+    /// The [sources](Self::files), and the other files that the model has read while it loaded.
+    #[cfg(feature = "commands")]
+    pub(crate) fn inputs(&self) -> Vec<PathBuf> {
+        self.0.inputs()
+    }
+
     /// How often the model was called, and how long all threads together have waited for it.
     pub fn calls(&self) -> (u64, Duration) {
         self.0.launcher().calls()

@@ -1,5 +1,6 @@
 //! A dynamic protocol over JSON lines. `docs/model-protocol.md` defines the requests and their answers.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -11,7 +12,7 @@ use super::launch::Launcher;
 use super::pool::{CallError, Pool, VERSION, excerpt};
 use crate::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Judgement, Outcome, Term};
 use crate::model::{NetworkKind, ParamValue};
-use crate::system::Lines;
+use crate::system::{Excerpt, Lines};
 use crate::text::visible::visible;
 
 /// A table has a cell for each probe in a model's code.
@@ -23,11 +24,13 @@ pub(super) struct Program {
     /// The source files as the first process has read them. Later ones get these texts, so an edit during a run has
     /// no effect on it.
     files: Mutex<Map<String, Json>>,
+    /// Other files that it has read while it loaded.
+    inputs: Mutex<BTreeSet<PathBuf>>,
 }
 
 impl Program {
     pub(super) fn new(launcher: Launcher) -> Self {
-        Self { launcher: Arc::new(launcher), files: Mutex::default() }
+        Self { launcher: Arc::new(launcher), files: Mutex::default(), inputs: Mutex::default() }
     }
 
     pub(super) fn launcher(&self) -> &Launcher {
@@ -36,6 +39,12 @@ impl Program {
 
     pub(super) fn files(&self) -> Vec<PathBuf> {
         self.texts().keys().map(|file| self.launcher.folder().join(file)).collect()
+    }
+
+    #[cfg(feature = "commands")]
+    pub(super) fn inputs(&self) -> Vec<PathBuf> {
+        let inputs = self.inputs.lock().unwrap_or_else(PoisonError::into_inner);
+        self.files().into_iter().chain(inputs.iter().cloned()).collect()
     }
 
     pub(super) fn texts(&self) -> MutexGuard<'_, Map<String, Json>> {
@@ -74,6 +83,9 @@ impl Program {
         }
         let (pool, mut answer) = Pool::new(&self.launcher, request)?;
         self.texts().extend(answer["files"].as_object().cloned().unwrap_or_default());
+        let inputs = answer["inputs"].as_array().into_iter().flatten().filter_map(Json::as_str);
+        let inputs = inputs.map(|path| self.launcher.folder().join(path));
+        self.inputs.lock().unwrap_or_else(PoisonError::into_inner).extend(inputs);
         if let Some(interpreter) = answer["interpreter"].as_str().filter(|path| !path.is_empty()) {
             self.launcher.found_interpreter(interpreter);
         }
@@ -87,7 +99,8 @@ impl Program {
         let description =
             description.map_err(|error| format!("invalid model: {}", visible(without_position(&error))))?;
         let [has_labels, has_probes, compares] = ["labels", "probes", "compares"].map(|key| answer[key] == true);
-        Ok(Arc::new(Instance { pool, description, has_labels, has_probes, compares }))
+        let has_sources = answer["sources"] == true;
+        Ok(Arc::new(Instance { pool, description, has_labels, has_probes, has_sources, compares }))
     }
 }
 
@@ -101,11 +114,20 @@ struct Instance {
     description: Description,
     has_labels: bool,
     has_probes: bool,
+    has_sources: bool,
     compares: bool,
 }
 
 fn number(node: usize) -> Term {
     Term::Int(node as i64)
+}
+
+/// The `op` of a step, and its other fields.
+type Request = (&'static str, Vec<(&'static str, Term)>);
+
+fn start_request(node: usize, disk: Option<&Term>, restarts: u32) -> Request {
+    let fields = [("node", number(node)), ("disk", disk.cloned().unwrap_or(Term::Null))].into_iter();
+    ("start", fields.chain((restarts > 0).then(|| ("restarts", Term::Int(restarts.into())))).collect())
 }
 
 fn items(list: &Term) -> Option<&[Term]> {
@@ -152,7 +174,7 @@ impl Instance {
         Ok(read(&answer).unwrap_or_else(|| self.pool.misbehaved(&problem()).raise()))
     }
 
-    fn step(&self, op: &str, fields: Vec<(&'static str, Term)>) -> Result<Outcome, String> {
+    fn step(&self, (op, fields): Request) -> Result<Outcome, String> {
         let read = |answer: &Term| {
             Some((record(&answer["state"])?, items(&answer["effects"])?.to_vec(), probes(&answer["reached"])))
         };
@@ -162,6 +184,26 @@ impl Instance {
             self.effect(effect).unwrap_or_else(|| self.pool.misbehaved(&problem()).raise())
         };
         Ok(Outcome::new(state, effects.iter().map(effect).collect()).reaching(reached))
+    }
+
+    /// The name and the fields of the request for an event.
+    fn request(&self, node: usize, state: &Term, event: &Event) -> Request {
+        let (op, mut fields) = match event {
+            Event::Message(from, message) => ("message", vec![("from", number(*from)), ("value", message.clone())]),
+            Event::Timer(timer) => ("timer", vec![("value", timer.clone())]),
+            Event::Choice(option) => ("choice", vec![("value", option.clone())]),
+            Event::Tick => ("tick", Vec::new()),
+            other => self.pool.misbehaved(&format!("version {VERSION} has no request for {other:?}")).raise(),
+        };
+        fields.extend([("node", number(node)), ("state", state.clone())]);
+        (op, fields)
+    }
+
+    /// A model that cannot show its code must not cost the run.
+    fn source(&self, (step, fields): Request) -> Option<Vec<Excerpt>> {
+        let fields = fields.into_iter().chain([("op", "source".into()), ("step", step.into())]);
+        let answer = self.has_sources.then(|| self.pool.call(&Term::record(fields)))?.ok()?;
+        serde_json::from_str(&answer["source"].to_json()).ok()
     }
 
     fn effect(&self, effect: &Term) -> Option<Effect> {
@@ -205,24 +247,23 @@ impl Handlers for Instance {
     }
 
     fn start(&self, node: usize, disk: Option<&Term>) -> Result<Outcome, String> {
-        self.step("start", vec![("node", number(node)), ("disk", disk.cloned().unwrap_or(Term::Null))])
+        self.restart(node, disk, 0)
     }
 
     fn restart(&self, node: usize, disk: Option<&Term>, restarts: u32) -> Result<Outcome, String> {
-        let (disk, restarts) = (disk.cloned().unwrap_or(Term::Null), Term::Int(restarts.into()));
-        self.step("start", vec![("node", number(node)), ("disk", disk), ("restarts", restarts)])
+        self.step(start_request(node, disk, restarts))
     }
 
     fn handle(&self, node: usize, state: &Term, event: &Event) -> Result<Outcome, String> {
-        let (op, mut fields) = match event {
-            Event::Message(from, message) => ("message", vec![("from", number(*from)), ("value", message.clone())]),
-            Event::Timer(timer) => ("timer", vec![("value", timer.clone())]),
-            Event::Choice(option) => ("choice", vec![("value", option.clone())]),
-            Event::Tick => ("tick", Vec::new()),
-            other => self.pool.misbehaved(&format!("version {VERSION} has no request for {other:?}")).raise(),
-        };
-        fields.extend([("node", number(node)), ("state", state.clone())]);
-        self.step(op, fields)
+        self.step(self.request(node, state, event))
+    }
+
+    fn source_of_start(&self, node: usize, disk: Option<&Term>, restarts: u32) -> Option<Vec<Excerpt>> {
+        self.source(start_request(node, disk, restarts))
+    }
+
+    fn source_of_event(&self, node: usize, state: &Term, event: &Event) -> Option<Vec<Excerpt>> {
+        self.source(self.request(node, state, event))
     }
 
     fn judge(&self, condition: &str, scene: &Term, before: Option<&Term>) -> Result<Option<String>, String> {

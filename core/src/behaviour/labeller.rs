@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 
 use super::{Behaviour, Command, Input, Kind, NodeView, Reads, Reason, StepView};
 use crate::running::{caught, quietly};
-use crate::system::{Action, Evidence, Labelled, Labeller, NodeSnapshot, Value, Word};
+use crate::system::{Action, Evidence, Handler, Labelled, Labeller, NodeSnapshot, Value, Word};
 
 /// A node in a state of the cluster. `None` if a handler of it has failed.
 type ViewOf<'a> = Box<dyn Fn(&[Word], usize) -> Option<NodeView> + 'a>;
@@ -85,7 +85,8 @@ impl Lookup<'_> {
         })
     }
 
-    fn reason(&self, action: &Action) -> Option<Reason> {
+    /// The reasons that an action may stand for. Its value does not show the bookkeeping of a library.
+    fn reasons(&self, action: &Action) -> Option<Vec<Reason>> {
         let (what, value) = match action {
             Action::Deliver { message, .. }
             | Action::Duplicate { message, .. }
@@ -95,16 +96,30 @@ impl Lookup<'_> {
             // A snapshot does not show the number of a restart.
             Action::Restart { node } => {
                 let is_counted = self.behaviour.outline().counting_restarts.contains(&self.node(node)?);
-                return Some(Reason::Restart(is_counted.into()));
+                return Some(vec![Reason::Restart(is_counted.into())]);
             }
             Action::Crash { .. } | Action::LoseSave { .. } | Action::LoseSaves { .. } | Action::TearSave { .. } => {
-                return Some(Reason::Crash);
+                return Some(vec![Reason::Crash]);
             }
             _ => return None,
         };
         let ends = action.message().and_then(|(from, to, _)| self.node(from).zip(self.node(to)));
         let fits = |input: &&Input| !matches!(input, Input::Message(sent) if Some(self.behaviour.ends(*sent)) != ends);
-        self.inputs.get(&(what, value.clone()))?.iter().find(fits).copied().map(Reason::Input)
+        Some(self.inputs.get(&(what, value.clone()))?.iter().filter(fits).copied().map(Reason::Input).collect())
+    }
+
+    /// The one of several reasons that leads from `before` to `after`, which is `None` if the handler fails.
+    fn reason_of(&self, node: usize, reasons: &[Reason], before: NodeView, after: Option<NodeView>) -> Option<Reason> {
+        let leads_there = |reason: &&Reason| {
+            let (Reason::Input(input), Some(state)) = (**reason, before.state) else { return false };
+            let reached = quietly(|| caught(|| self.behaviour.react(node, state, input).state)).ok();
+            reached == after.and_then(|after| after.state)
+        };
+        reasons.iter().filter(|_| reasons.len() > 1).find(leads_there).or(reasons.first()).copied()
+    }
+
+    fn handler_of(&self, node: usize, reason: Reason, before: NodeView, state: Option<u32>) -> Option<Handler> {
+        quietly(|| caught(|| self.behaviour.handler(node, reason, before, state))).ok()?
     }
 }
 
@@ -127,12 +142,28 @@ impl Labeller for Lookup<'_> {
     }
 
     fn note(&self, action: &Action, before: &[Word], after: &[Word]) -> Option<String> {
-        let (node, reason) = (self.node(action.place()?)?, self.reason(action)?);
+        let (node, reason) = (self.node(action.place()?)?, *self.reasons(action)?.first()?);
         self.step_note(node, reason, (self.view_of)(before, node)?, (self.view_of)(after, node)?)
     }
 
     fn start_note(&self, node: &NodeSnapshot) -> Option<String> {
         self.step_note(self.node(&node.name)?, Reason::Start, NodeView { state: None, storage: None }, self.view(node)?)
+    }
+
+    fn handler(&self, action: &Action, before: &[Word], after: &[Word]) -> Option<Handler> {
+        let action = if let Action::CrashWithin { step, .. } = action { step } else { action };
+        let node = self.node(action.place()?)?;
+        let (before, after) = ((self.view_of)(before, node)?, (self.view_of)(after, node));
+        let reason = self.reason_of(node, &self.reasons(action)?, before, after)?;
+        self.handler_of(node, reason, before, before.state.or(after.and_then(|after| after.state)))
+    }
+
+    fn start_handlers(&self, state: &[Word]) -> Vec<Option<Handler>> {
+        let nothing = NodeView { state: None, storage: None };
+        let handler = |node| {
+            self.handler_of(node, Reason::Start, nothing, (self.view_of)(state, node).and_then(|view| view.state))
+        };
+        (0..self.behaviour.outline().members.len()).map(handler).collect()
     }
 
     fn reading(&self, property: &str, node: &NodeSnapshot) -> Option<u32> {

@@ -29,7 +29,7 @@ use self::outline::Declaration;
 pub(crate) use self::outline::{ConditionInfo, MemberInfo, Outline, Reads};
 pub(crate) use self::typed::Erase;
 use crate::refusal::Breakdown;
-use crate::system::{Evidence, Linearization, Omissions, Oversight, Value};
+use crate::system::{Evidence, Handler, Linearization, Omissions, Oversight, Value};
 
 /// An event for a node that is up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -174,6 +174,8 @@ pub(crate) trait Behaviour: Send + Sync {
     }
     /// The protocol's note on a step.
     fn note(&self, step: &StepView<'_>) -> Option<String>;
+    /// The code that runs for a reason other than a crash. `state` is any state of the node, if it has one.
+    fn handler(&self, node: usize, reason: Reason, before: NodeView, state: Option<u32>) -> Option<Handler>;
     /// Known places in the code that may break its symmetry, each as a phrase.
     fn asymmetries(&self) -> &[String] {
         &[]

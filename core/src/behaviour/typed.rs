@@ -5,7 +5,7 @@
 
 #![allow(clippy::manual_map, reason = "a closure is compiled for each protocol")]
 
-use std::any::Any;
+use std::any::{Any, type_name};
 use std::borrow::Cow;
 use std::cmp::Ordering;
 
@@ -24,7 +24,7 @@ use crate::model::{
 };
 use crate::store::{AnyValue, cast};
 use crate::system::words;
-use crate::system::{Evidence, Linearization, Omissions};
+use crate::system::{Compiled, Evidence, Handler, Linearization, Omissions, Value};
 
 type StateOf<P> = <<P as Protocol>::Actor as Actor>::State;
 type StorageOf<P> = <<P as Protocol>::Actor as Actor>::Storage;
@@ -118,6 +118,28 @@ fn add_awaited(reaction: &mut Reaction, awaited: &dyn Fn(u32) -> Vec<Id>) {
             reaction.commands.push(Command::Await { timer, peers });
         }
     }
+}
+
+/// The names of a handler, from the paths of the protocol's type and of the actor's.
+fn compiled(
+    types: [&'static str; 2],
+    role: String,
+    data: &Data,
+    reason: Reason,
+    state: Option<u32>,
+) -> Option<Handler> {
+    let method = match reason {
+        Reason::Start | Reason::Restart(_) => "on_start",
+        Reason::Input(Input::Message(_)) => "on_msg",
+        Reason::Input(Input::Timer(_)) => "on_timeout",
+        Reason::Input(Input::Option { .. }) => "on_random",
+        Reason::Crash => return None,
+    };
+    let state = match state.map(|state| data.datum(Kind::State, state).plain()) {
+        Some(Value::Record { name, .. } | Value::Variant { name, .. }) => name,
+        _ => String::new(),
+    };
+    Some(Handler::Compiled(Compiled { protocol: types[0], actor: types[1], role, state, method }))
 }
 
 /// What the methods of [`Behaviour`] have in common, in the protocol's own types.
@@ -412,6 +434,11 @@ impl<P: Protocol> Behaviour for Typed<P> {
             note = self.0.step_note(step).or_else(|| words::note(step.before?, step.after?));
         });
         note
+    }
+
+    fn handler(&self, node: usize, reason: Reason, _: NodeView, state: Option<u32>) -> Option<Handler> {
+        let role = self.1.roster.members()[node].actor.name();
+        compiled([type_name::<P>(), type_name::<P::Actor>()], role, self.data(), reason, state)
     }
 
     fn ends(&self, message: u32) -> (usize, usize) {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::{Description, Term};
 use crate::model::{NetworkKind, ParamValue};
-use crate::system::Lines;
+use crate::system::{Excerpt, Lines};
 
 /// A protocol whose parameters, deviations, roles and properties are known only at run time.
 pub trait DynamicProtocol: Send + Sync {
@@ -97,6 +97,18 @@ pub trait Handlers: Send + Sync {
     #[doc(hidden)]
     fn comparable(&self, answer: &Term) -> Result<Term, String> {
         Ok(answer.clone())
+    }
+
+    /// The functions that a start or a restart runs.
+    #[doc(hidden)]
+    fn source_of_start(&self, node: usize, disk: Option<&Term>, restarts: u32) -> Option<Vec<Excerpt>> {
+        None
+    }
+
+    /// The functions that an event runs.
+    #[doc(hidden)]
+    fn source_of_event(&self, node: usize, state: &Term, event: &Event) -> Option<Vec<Excerpt>> {
+        None
     }
 
     /// The code that has not run in steps which have [reached](Outcome::reaching) just these probes.

@@ -221,6 +221,15 @@ macro_rules! roles {
             type Storage = <$crate::roles!(@commands $($($actor,)?)+) as $crate::Actor>::Storage;
             type Random = <$crate::roles!(@commands $($($actor,)?)+) as $crate::Actor>::Random;
 
+            /// The path of the role's type. The explorer finds the handlers by it.
+            fn name(&self) -> ::std::string::String {
+                match self {
+                    $($crate::roles!(@variant $member $role _role $(($actor))?) => {
+                        ::std::string::String::from(::std::any::type_name::<$crate::roles!(@type $($actor)?)>())
+                    })+
+                }
+            }
+
             fn on_start(&self, id: $crate::Id, saved: &Option<Self::Storage>, out: &mut $crate::Out<Self>) -> $state {
                 let mut commands = $crate::Out::new();
                 let state = match self {
@@ -302,6 +311,9 @@ macro_rules! roles {
 
     // All roles share the commands of the first.
     (@commands $first:ty, $($other:ty,)*) => { <$first as $crate::model::Role>::Commands };
+
+    (@type $actor:ty) => { $actor };
+    (@type) => { () };
 
     // The call of a handler, if the role has any.
     (@call ($actor:ty) $handler:ident $arguments:tt) => { <$actor as $crate::model::Role>::$handler $arguments };

@@ -1,6 +1,6 @@
 //! A model's own words for its values and steps.
 
-use super::{Action, NodeSnapshot, Value, Word};
+use super::{Action, Handler, NodeSnapshot, Value, Word};
 
 /// What a label names.
 #[doc(hidden)]
@@ -28,6 +28,12 @@ pub trait Labeller {
 
     /// The note on the initial state of a node.
     fn start_note(&self, node: &NodeSnapshot) -> Option<String>;
+
+    /// The code of a step of a node, between two states.
+    fn handler(&self, action: &Action, before: &[Word], after: &[Word]) -> Option<Handler>;
+
+    /// The code that starts each node of an initial state.
+    fn start_handlers(&self, state: &[Word]) -> Vec<Option<Handler>>;
 
     /// A number for what a property reads of a node; `None` if the property does not read the nodes one by one.
     fn reading(&self, property: &str, node: &NodeSnapshot) -> Option<u32>;

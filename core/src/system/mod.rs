@@ -12,6 +12,7 @@ mod census;
 mod deadlock;
 mod evidence;
 mod fairness;
+mod handler;
 mod label;
 mod labeller;
 mod linearization;
@@ -39,6 +40,8 @@ pub use deadlock::is_deadlock;
 pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked};
 pub use evidence::Evidence;
 pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level};
+#[doc(hidden)]
+pub use handler::{Compiled, Excerpt, Handler};
 pub use label::Label;
 pub use labeller::{Labelled, Labeller};
 pub use linearization::Linearization;

@@ -3,10 +3,12 @@
 //! These types derive `Serialize` with `remote = "Self"`, which defines the function but not the trait.
 
 use std::any::Any;
+use std::collections::BTreeMap;
 use std::fmt::{self, Debug, Formatter};
 
 use quorate::system::Value;
-use quorate::system::words::{Changes, serialize_store, serialize_text};
+use quorate::system::words::{Changes, is_for_display, serialize_store, serialize_text};
+use serde::ser::SerializeMap;
 use serde::{Serialize, Serializer};
 
 use crate::objects::{Answer, Ask, Bucket, Condition, Content, ETag, Meta, Reply, Request};
@@ -48,7 +50,30 @@ macro_rules! stores {
     )*};
 }
 
-stores!(sql::Database, server::etcd::Etcd, server::queue::Queue, redis::RedisStore, etcd::Keys);
+stores!(server::etcd::Etcd, server::queue::Queue, redis::RedisStore, etcd::Keys);
+
+impl Serialize for sql::Database {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        let copy = || Box::new(Snapshot(self.clone(), Self::changes_since)) as _;
+        serialize_store(to, &copy, |to| if is_for_display() { rows(self, to) } else { Self::serialize(self, to) })
+    }
+}
+
+/// A database in the explorer: its committed rows, its advisory locks, and the sessions that wait.
+fn rows<S: Serializer>(database: &sql::Database, to: S) -> Result<S::Ok, S::Error> {
+    let mut map = to.serialize_map(None)?;
+    for (table, row) in database.committed() {
+        map.serialize_entry(&(table, row.key()), &row.columns().collect::<BTreeMap<_, _>>())?;
+    }
+    for (key, session) in database.holders() {
+        map.serialize_entry(&("advisory_lock", key), &session.client())?;
+    }
+    let waits: Vec<_> = database.waits().map(|(session, blocker)| (session.client(), blocker.client())).collect();
+    if !waits.is_empty() {
+        map.serialize_entry("waits_for", &waits)?;
+    }
+    map.end()
+}
 
 /// Traces show the keys.
 impl<C> Serialize for server::redis::Redis<C> {

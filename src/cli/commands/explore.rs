@@ -1,6 +1,7 @@
 //! `quorate explore`: serves the explorer.
 
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
+use std::path::PathBuf;
 
 use crate::cli::args::ExploreArgs;
 use crate::cli::loading::with_models;
@@ -16,11 +17,10 @@ use crate::spec::{CheckRequest, Expected};
 use crate::trace::Code;
 
 /// What the page opens with.
-#[derive(Default)]
-struct Opened {
+struct Opened<'c> {
     /// The fragment of the address; empty for the home page.
     code: String,
-    checks: Vec<CheckRequest>,
+    contents: Offered<'c>,
 }
 
 /// Serves the page, and loads the models again whenever one of their files is saved.
@@ -34,23 +34,31 @@ pub(super) fn explore(
     loop {
         let (named, stamps) = (named(), Stamps::default());
         let files: Vec<_> = named.files().map(|file| session.folder.join(file)).collect();
-        stamps.add(if named.models().is_empty() { Vec::new() } else { files.clone() });
+        // A spec may come from a pipe.
+        let files: Vec<_> = files.into_iter().filter(|file| file.is_file() || !file.exists()).collect();
+        stamps.add(files.clone());
         let serve = |server: Explorer<'_>, (port, token): &mut (Port, String)| {
-            server.memory(args.memory).serve_while(port, token, &session.interrupted, &|| stamps.are_current())
+            server.memory(args.memory).following(!files.is_empty()).serve_while(
+                port,
+                token,
+                &session.interrupted,
+                &|| stamps.are_current(),
+            )
         };
         let served = with_models(session, named.models(), streams, &mut |all| stamps.add(all), |session, streams| {
             // The page has the code of its trace, and reports a step that is no longer possible.
             let is_shown = listening.is_some() && args.target.as_deref().is_some_and(is_run);
-            let Opened { code, checks } = if is_shown { Opened::default() } else { open(session, args, streams)? };
+            let bare = Opened { code: String::new(), contents: Offered::of(session.catalogue) };
+            let Opened { code, contents } = if is_shown { bare } else { open(session, args, streams)? };
             let port = listening.take().map_or_else(|| listen(&code, args, streams), Ok)?;
-            serve(Explorer::new(&Offered { catalogue: session.catalogue, checks }), listening.insert(port))?;
+            serve(Explorer::new(&contents), listening.insert(port))?;
             Ok(Exit::Expected)
         });
         let Some(port) = &mut listening else { return served };
         if let Err(error) = served {
             streams.error(&error);
             stamps.add(files.iter().flat_map(|file| neighbours(file)).collect());
-            serve(Explorer::new(&Offered { catalogue: &[], checks: Vec::new() }).failing(&error.to_string()), port)?;
+            serve(Explorer::new(&Offered::of(&[])).failing(&error.to_string()), port)?;
         }
         if session.is_interrupted() {
             return stopped(streams);
@@ -65,8 +73,8 @@ pub(super) fn explore_loaded(
     args: &ExploreArgs,
     streams: &mut Streams<'_>,
 ) -> Result<Exit, Error> {
-    let Opened { code, checks } = open(session, args, streams)?;
-    show(session, &Offered { catalogue: session.catalogue, checks }, &code, args, streams)
+    let Opened { code, contents } = open(session, args, streams)?;
+    show(session, &contents, &code, args, streams)
 }
 
 /// Serves the page until the user stops it. It opens with `code`.
@@ -108,9 +116,9 @@ fn stopped(streams: &mut Streams<'_>) -> Result<Exit, Error> {
 }
 
 /// A protocol opens with a search, a trace at its last step, and specs with the list of their checks.
-fn open(session: &Session<'_>, args: &ExploreArgs, streams: &mut Streams<'_>) -> Result<Opened, Error> {
+fn open<'c>(session: &Session<'c>, args: &ExploreArgs, streams: &mut Streams<'_>) -> Result<Opened<'c>, Error> {
     let workspace = session.workspace();
-    let of_project = || find::read_all(workspace, &find::all_specs(workspace)?);
+    let of_project = || with_specs(session, &find::all_specs(workspace)?);
     // An invalid `quorate.toml` is an error, whatever the target.
     find::root(workspace)?;
     let target = args.target.as_deref();
@@ -119,13 +127,15 @@ fn open(session: &Session<'_>, args: &ExploreArgs, streams: &mut Streams<'_>) ->
         return Err(Error::Usage(message.to_owned()));
     }
     let Some(target) = target else {
-        return Ok(Opened { code: String::new(), checks: of_project()? });
+        return Ok(Opened { code: String::new(), contents: of_project()? });
     };
     if workspace.entry(target).is_some() {
         let check = ad_hoc_check(session, target, args, streams)?;
         // The page runs the first check of the list, and opens what it finds.
         let code = format!("{}@check0", Code::of_start(&check.instance));
-        return Ok(Opened { code, checks: [vec![check], of_project()?].concat() });
+        let mut contents = of_project()?;
+        contents.checks.insert(0, check);
+        return Ok(Opened { code, contents });
     }
     if is_run(target) {
         let code = match load_one(session, target)? {
@@ -133,9 +143,16 @@ fn open(session: &Session<'_>, args: &ExploreArgs, streams: &mut Streams<'_>) ->
             Saved::Code(code) => code,
             Saved::Trace(found) => Code::of_trace(&found.trace, session.catalogue).map_err(Error::Gone)?,
         };
-        return Ok(Opened { code, checks: Vec::new() });
+        return Ok(Opened { code, contents: Offered::of(session.catalogue) });
     }
-    Ok(Opened { code: String::new(), checks: find::read_all(workspace, &find::target(workspace, target)?)? })
+    Ok(Opened { code: String::new(), contents: with_specs(session, &find::target(workspace, target)?)? })
+}
+
+fn with_specs<'c>(session: &Session<'c>, files: &[PathBuf]) -> Result<Offered<'c>, Error> {
+    let specs = find::read_specs(session.workspace(), files)?;
+    let incidents = specs.iter().filter_map(|spec| Some((spec.name(), spec.incident.clone()?))).collect();
+    let checks = specs.into_iter().flat_map(|spec| spec.qualified().checks).collect();
+    Ok(Offered { catalogue: session.catalogue, checks, incidents })
 }
 
 /// The check that `quorate check` runs with the same options.

@@ -5,6 +5,7 @@
 use std::time::Instant;
 
 use crate::exit::Exit;
+use crate::report::numbers::counted;
 use crate::report::problem::{failing_traces, failures_first, open_command, reasons};
 use crate::report::traces::{Retold, page_run};
 use crate::report::viewer::{Page, PageCheck, PageRun};
@@ -65,13 +66,23 @@ fn replayed(run: &RunResult<'_>, checked: &CheckResult, trace: &Trace) -> Option
     Some(page_run(Retold { trace: &trace, states: &states, code: &code, system: &*system, path: &path }, Some(entry)))
 }
 
+/// The verdicts of a check that has passed. A bare "violated" beside "ok" would look like a contradiction.
+fn passed(checked: &CheckResult) -> String {
+    let violations = checked.traces().filter(|trace| trace.verdict == Outcome::Violated);
+    let found = violations.map(|trace| format!("{} in {}", trace.property, counted(trace.steps.len() as u64, "step")));
+    match found.collect::<Vec<_>>().join(", ") {
+        found if found.is_empty() || checked.exit() != Exit::Expected => verdicts::found(checked),
+        found => format!("finds the bug, as expected: a counterexample to {found}"),
+    }
+}
+
 fn row(checked: &CheckResult) -> PageCheck {
     let reasons: Vec<String> = reasons(checked).into_iter().map(|reason| reason.text).collect();
     PageCheck {
         title: format!("{}: {}", checked.check.instance.protocol, checked.check.name),
         expected: checked.exit() == Exit::Expected,
         status: plain(&status_word(checked)),
-        words: if reasons.is_empty() { verdicts::found(checked) } else { reasons.join("; ") },
+        words: if reasons.is_empty() { passed(checked) } else { reasons.join("; ") },
         runs: Vec::new(),
         commands: Vec::new(),
     }

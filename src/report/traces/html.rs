@@ -6,7 +6,7 @@ use crate::engine::Path;
 use crate::model::Environment;
 use crate::program::catalogue_path;
 use crate::report::viewer::{
-    Diagram, Explanation, Export, OfflineRun, Options, Page, PageRun, RunView, labelled_options, svg,
+    Diagram, Explanation, Export, OfflineRun, Options, Page, PageRun, RunView, Sources, labelled_options, svg,
 };
 use crate::system::{Explain, Word};
 use crate::trace::{Labels, Trace, setting, test_source};
@@ -28,6 +28,7 @@ pub(crate) fn page_run(retold: Retold<'_>, entry: Option<&dyn Entry>) -> PageRun
     PageRun {
         run: run(retold, title(trace)),
         explanation: Explanation::of(&trace.instance, Some(trace), &labels, entry),
+        sources: Sources::of(retold.system, retold.path, &trace.instance),
     }
 }
 

@@ -1,5 +1,8 @@
 //! The files of the page, embedded in the program. There is no build step.
 //!
+//! `assets/debug` has the views of a debugger: source, nodes, phases and so on. `.ci/explorer` lints it and checks its
+//! types.
+//!
 //! `assets/vendor` has `preact`, its hooks and `htm` as published on npm, with their licences. A test pins their
 //! hashes.
 
@@ -43,6 +46,17 @@ pub static ASSETS: &[Asset] = &[
     module!("app"),
     module!("arrows"),
     module!("changes"),
+    module!("debug/calls"),
+    module!("debug/code"),
+    module!("debug/fields"),
+    module!("debug/following"),
+    module!("debug/machine"),
+    module!("debug/nodes"),
+    module!("debug/original"),
+    module!("debug/outcome"),
+    module!("debug/phases"),
+    module!("debug/stories"),
+    module!("debug/tasks"),
     module!("diagram"),
     module!("dialogs"),
     module!("find"),

@@ -4,8 +4,8 @@
 
 use serde::Serialize;
 
-use crate::sort::Arrange;
-use crate::system::{Snapshot, Value};
+use super::diagram::Event;
+use crate::system::Value;
 
 /// One call of one client.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -24,24 +24,37 @@ pub struct Call {
     pub returned: Option<usize>,
 }
 
-/// The calls of a run, by client.
-pub(super) fn calls(states: &[Snapshot]) -> Vec<Call> {
-    let mut calls: Vec<Call> = Vec::new();
-    for (row, state) in states.iter().enumerate() {
-        for seen in in_history(&state.history) {
-            let known = calls.iter_mut().find(|call| call.client == seen.client && call.turn == seen.turn);
-            match known {
-                None => calls.push(Call { invoked: row, returned: seen.answer.as_ref().map(|_| row), ..seen }),
-                Some(call) if call.answer.is_none() && seen.answer.is_some() => {
-                    call.answer = seen.answer;
-                    call.returned = Some(row);
-                }
-                Some(_) => {}
+/// Adds what the history in a row has to the calls of a run, which are sorted by client.
+pub(super) fn add_calls(calls: &mut Vec<Call>, row: usize, history: &Value) {
+    for seen in in_history(history) {
+        match calls.binary_search_by(|call| (&call.client, call.turn).cmp(&(&seen.client, seen.turn))) {
+            Err(at) => calls.insert(at, Call { invoked: row, returned: seen.answer.as_ref().map(|_| row), ..seen }),
+            Ok(at) if calls[at].answer.is_none() && seen.answer.is_some() => {
+                calls[at].answer = seen.answer;
+                calls[at].returned = Some(row);
             }
+            Ok(_) => {}
         }
     }
-    calls.arrange_by(|a, b| (&a.client, a.turn).cmp(&(&b.client, b.turn)));
-    calls
+}
+
+/// In a recorded history each step is a call or a return. It is replayed with timers, which readers need not see.
+pub(super) fn show_as_history(calls: &[Call], events: &mut [Event], sentences: Vec<&mut String>) {
+    let kind = |row: usize| {
+        let is_invoked = calls.iter().any(|call| call.invoked == row);
+        let returns = calls.iter().any(|call| call.returned == Some(row));
+        (is_invoked != returns).then_some(if returns { "return" } else { "invoke" })
+    };
+    let client = |row| calls.iter().find(|call| call.invoked == row || call.returned == Some(row));
+    if events.iter().zip(1..).any(|(event, row)| event.kind != "timeout" || !event.is_local || kind(row).is_none()) {
+        return;
+    }
+    for ((event, sentence), row) in events.iter_mut().zip(sentences).zip(1..) {
+        let (Some(kind), Some(call)) = (kind(row), client(row)) else { continue };
+        event.kind = kind;
+        event.label = event.label.trim_start_matches("timeout: ").to_owned();
+        *sentence = format!("{}: {}", call.client, event.label);
+    }
 }
 
 fn in_history(value: &Value) -> Vec<Call> {
@@ -81,5 +94,6 @@ fn call_parts(value: &Value) -> Option<(Value, Option<Value>)> {
     let Value::Record { fields, .. } = value else { return None };
     let field = |name: &str| fields.iter().find(|(field, _)| field == name).map(|(_, value)| value.clone());
     field("after")?;
-    Some((field("operation")?, field("answer").filter(|answer| *answer != Value::None)))
+    let has_returned = field("returned") == Some(Value::Bool(true));
+    Some((field("operation")?, field("answer").filter(|answer| has_returned || *answer != Value::None)))
 }

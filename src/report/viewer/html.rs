@@ -7,7 +7,7 @@ use base64::prelude::{BASE64_STANDARD, Engine};
 use serde::Serialize;
 
 use super::assets::{ASSETS, framed, import_map, sha256_base64};
-use super::{Options, RunView};
+use super::{Options, RunView, Sources};
 use crate::cluster::{Entry, Instance};
 use crate::report::cause::{Cause, deviations};
 use crate::trace::{Labels, Trace};
@@ -101,6 +101,7 @@ pub(crate) struct PageRun {
     #[serde(flatten)]
     pub(crate) run: OfflineRun,
     pub(crate) explanation: Explanation,
+    pub(crate) sources: Sources,
 }
 
 #[derive(Serialize)]

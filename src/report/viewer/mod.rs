@@ -9,22 +9,29 @@
 //! | `diagram`, `svg` | the space-time diagram, on a grid and as a file |
 //! | `options` | enabled and disabled actions |
 //! | `calls` | the calls of clients |
+//! | `sources` | the code of each step |
+//! | `crates`, `rust` | the files of this program's crates, and the functions in them |
 //! | `words` | descriptions of steps |
 //! | `assets` | scripts and styles |
 //! | `html` | the offline page |
 
 mod assets;
 mod calls;
+mod crates;
 mod diagram;
 mod findings;
 mod html;
 mod options;
 mod run_view;
+mod rust;
+mod sources;
 mod svg;
 mod words;
 
 pub use assets::{ASSETS, Asset, import_map, served, sha256_base64};
 pub use calls::Call;
+#[cfg(feature = "explorer")]
+pub(crate) use crates::outdated_source;
 pub use diagram::{Arrow, Band, Diagram, Event, Flag, Span};
 pub use findings::{Found, OrderTold, PropertyTold};
 #[cfg(feature = "commands")]
@@ -33,7 +40,10 @@ pub use html::{CheckLine, Export, Offline, OfflineRun, html};
 pub(crate) use html::{Explanation, Page, PageCheck, PageRun};
 pub(crate) use options::labelled_options;
 pub use options::{Impossible, Options, Possible, options};
+#[cfg(feature = "explorer")]
+pub(crate) use run_view::displayed;
 pub use run_view::{ChangeView, ContrastView, Goal, RunView, StateView, StepView, TELLING_VERSION};
+pub(crate) use sources::Sources;
 pub use svg::svg;
 
 pub use crate::compat::former::viewer::*;

@@ -7,13 +7,14 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::Value as Json;
 
-use super::calls::{Call, calls};
+use super::calls::{Call, add_calls, show_as_history};
 use super::diagram::Diagram;
 use super::findings::{OrderTold, PropertyTold, flags, orders, properties};
 use super::words::sentence;
 use crate::cluster::Instance;
 use crate::engine::Path;
-use crate::system::{Action, Explain, InFlight, Payload, PropertyKind, Snapshot, Value};
+use crate::system::words::for_display;
+use crate::system::{Action, Explain, InFlight, Payload, PropertyKind, Snapshot, Value, Word};
 use crate::trace::{
     Change, Contrast, Ending, Labels, NoReturn, Outcome, Part, Step, Trace, Written, causes_of, setting, steps,
 };
@@ -150,9 +151,12 @@ impl RunView {
     ) -> Self {
         let snapshots: Vec<Snapshot> = path.states.iter().map(|state| system.snapshot(state)).collect();
         let taken = steps(system, path, &snapshots, instance);
-        let calls = calls(&snapshots);
-        let mut pool = Pool::default();
-        let states = snapshots.iter().map(|snapshot| pool.state(snapshot.clone())).collect();
+        let (mut calls, mut pool, mut states) = (Vec::new(), Pool::default(), Vec::new());
+        for (row, state) in path.states.iter().enumerate() {
+            let snapshot = displayed(system, state);
+            add_calls(&mut calls, row, &snapshot.history);
+            states.push(pool.state(snapshot, labels));
+        }
         let snapshots: Vec<Snapshot> = snapshots.written();
         let keeps_delivered = instance.environment.keeps_delivered();
         let causes = causes_of(&snapshots[0], &taken, keeps_delivered);
@@ -163,6 +167,9 @@ impl RunView {
         let properties = properties(system, path);
         let mut diagram = Diagram::labelled(&snapshots, &taken, &causes, keeps_delivered, loop_to, labels);
         diagram.flags = flags(&properties);
+        let mut steps: Vec<_> =
+            taken.into_iter().enumerate().map(|(ix, step)| describe_step(ix, step, labels)).collect();
+        show_as_history(&calls, &mut diagram.events, steps.iter_mut().map(|step| &mut step.sentence).collect());
         Self {
             version: TELLING_VERSION,
             quorate: env!("CARGO_PKG_VERSION"),
@@ -174,7 +181,7 @@ impl RunView {
             diagram,
             calls,
             orders: orders(system, path),
-            steps: taken.into_iter().enumerate().map(|(ix, step)| describe_step(ix, step, labels)).collect(),
+            steps,
             pool: pool.values,
             states,
             properties,
@@ -254,12 +261,18 @@ impl Pool {
         place
     }
 
-    fn state(&mut self, mut snapshot: Snapshot) -> StateView {
-        let values = snapshot.nodes.iter_mut().flat_map(|node| [&mut node.state, &mut node.storage]).flatten();
-        values.chain([&mut snapshot.history]).for_each(name_keys);
+    fn message(&mut self, message: &InFlight, labels: &Labels) -> usize {
+        let place = self.put(message);
+        if self.values[place].get("label").is_none() {
+            self.values[place]["label"] = labels.message_to(&message.to, &message.message.clone().written()).into();
+        }
+        place
+    }
+
+    fn state(&mut self, snapshot: Snapshot, labels: &Labels) -> StateView {
         StateView {
             nodes: snapshot.nodes.iter().map(|node| self.put(node)).collect(),
-            network: snapshot.network.iter().map(|message| self.put(message)).collect(),
+            network: snapshot.network.iter().map(|message| self.message(message, labels)).collect(),
             ticks: snapshot.ticks,
             sides: snapshot.sides,
             history: self.put(&snapshot.history),
@@ -268,11 +281,21 @@ impl Pool {
     }
 }
 
+/// A state in the form that the page shows.
+pub(crate) fn displayed(system: &dyn Explain, state: &[Word]) -> Snapshot {
+    let mut snapshot = for_display(|| system.snapshot(state));
+    let values = snapshot.nodes.iter_mut().flat_map(|node| [&mut node.state, &mut node.storage]).flatten();
+    values.chain([&mut snapshot.history]).for_each(name_keys);
+    snapshot
+}
+
 /// Turns the keys of maps into names. Other maps become lists of pairs in JSON, which the page compares by position.
 fn name_keys(value: &mut Value) {
     if let Value::Map(entries) = value {
         entries.iter_mut().for_each(|(key, value)| {
-            *key = Value::Name(key.to_string());
+            let name = key.to_string();
+            // An object with one such key would be taken for a variant.
+            *key = Value::Name(if name.starts_with(char::is_uppercase) { format!("[{name}]") } else { name });
             name_keys(value);
         });
     }

@@ -23,7 +23,7 @@ use crate::model::{ChoiceKey, Reductions, Rename, Renaming};
 use crate::refusal::{Breakdown, Refusal};
 use crate::running::caught;
 use crate::store::cast;
-use crate::system::{Evidence, Linearization, Oversight, PropertyCard};
+use crate::system::{Evidence, Handler, Linearization, Oversight, PropertyCard};
 
 /// A save that changes more fields can be torn in too many ways.
 const TORN_FIELDS_MAX: usize = 10;
@@ -131,12 +131,16 @@ impl Dynamic {
         or_fail(self.code.step(node, Call::Start { disk: self.disk(storage).cloned(), restarts }))
     }
 
-    fn handled(&self, node: usize, state: u32, input: Option<Input>) -> Arc<Outcome> {
-        let event = input.map_or(Event::Tick, |input| match (input, self.payload(input).clone()) {
+    fn event(&self, input: Input) -> Event {
+        match (input, self.payload(input).clone()) {
             (Input::Message(number), message) => Event::Message(self.message(number).src.into(), message),
             (Input::Timer(_), timer) => Event::Timer(timer),
             (Input::Option { .. }, option) => Event::Choice(option),
-        });
+        }
+    }
+
+    fn handled(&self, node: usize, state: u32, input: Option<Input>) -> Arc<Outcome> {
+        let event = input.map_or(Event::Tick, |input| self.event(input));
         or_fail(self.code.step(node, Call::Handle { state: self.get::<Term>(Kind::State, state).clone(), event }))
     }
 
@@ -337,6 +341,19 @@ impl Behaviour for Dynamic {
             outcome.effects.iter().filter_map(|it| if let Effect::Note(note) = it { Some(&**note) } else { None });
         let notes: Vec<&str> = notes.collect();
         (!notes.is_empty()).then(|| notes.join("; "))
+    }
+
+    fn handler(&self, node: usize, reason: Reason, before: NodeView, _: Option<u32>) -> Option<Handler> {
+        let code = &self.code.code;
+        let excerpts = match reason {
+            Reason::Start => code.source_of_start(node, None, 0),
+            Reason::Restart(count) => code.source_of_start(node, self.disk(before.storage), count),
+            Reason::Input(input) => {
+                code.source_of_event(node, self.get(Kind::State, before.state?), &self.event(input))
+            }
+            Reason::Crash => None,
+        };
+        excerpts.map(Handler::Traced)
     }
 
     fn asymmetries(&self) -> &[String] {

@@ -27,11 +27,13 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::Hash;
 
-use serde::Serialize;
+use serde::ser::SerializeStruct;
+use serde::{Serialize, Serializer};
 use stateright::actor::Id;
 
 use super::{Datum, Gather, History, Rename, Renaming};
 use crate::system::Linearization;
+use crate::system::words::is_for_display;
 
 /// The sequential behaviour of an object.
 pub trait Sequential: Clone + Ord {
@@ -49,7 +51,7 @@ pub trait Sequential: Clone + Ord {
 pub struct Operations<O, A>(BTreeMap<Id, Vec<Call<O, A>>>);
 
 /// One call of one client.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Call<O, A> {
     /// The request.
     pub operation: O,
@@ -57,6 +59,21 @@ pub struct Call<O, A> {
     pub after: BTreeMap<Id, usize>,
     /// The answer; `None` while the call is open, and forever if the client gave it up.
     pub answer: Option<A>,
+}
+
+/// As plain data, an answer of `None` looks like no answer. So the explorer also gets `returned`.
+impl<O: Serialize, A: Serialize> Serialize for Call<O, A> {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        let has_flag = is_for_display();
+        let mut call = to.serialize_struct("Call", 3 + usize::from(has_flag))?;
+        call.serialize_field("operation", &self.operation)?;
+        call.serialize_field("after", &self.after)?;
+        call.serialize_field("answer", &self.answer)?;
+        if has_flag {
+            call.serialize_field("returned", &self.answer.is_some())?;
+        }
+        call.end()
+    }
 }
 
 /// What happens to a call.

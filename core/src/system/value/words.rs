@@ -2,10 +2,10 @@
 //!
 //! Such a type, like the request to a store, can be anywhere in a value. `Serialize` is the only code that visits all
 //! parts of a value, and it has no parameter for a context. So the types report to a thread-local collector from there,
-//! while a report asks for a label.
+//! while a report asks for a label. In the same way they have a second form for the explorer: see [`for_display`].
 
 use std::any::Any;
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fmt::Display;
 
 use serde::{Serialize, Serializer};
@@ -27,6 +27,25 @@ pub trait Changes: Any {
 
 thread_local! {
     static PARTS: RefCell<Option<Parts>> = const { RefCell::new(None) };
+    static IS_FOR_DISPLAY: Cell<bool> = const { Cell::new(false) };
+}
+
+/// Calls `decode`, during which library types serialise as readers want to see them: a database as its rows, and a
+/// call with whether it has returned. Traces do not use this form, so it may change.
+pub fn for_display<T>(decode: impl FnOnce() -> T) -> T {
+    struct Restores(bool);
+    impl Drop for Restores {
+        fn drop(&mut self) {
+            IS_FOR_DISPLAY.set(self.0);
+        }
+    }
+    let _restores = Restores(IS_FOR_DISPLAY.replace(true));
+    decode()
+}
+
+/// Whether [`for_display`] is running.
+pub fn is_for_display() -> bool {
+    IS_FOR_DISPLAY.get()
 }
 
 fn is_collecting() -> bool {

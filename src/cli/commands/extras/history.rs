@@ -41,10 +41,9 @@ pub(super) fn check(session: &Session<'_>, args: &HistoryArgs, streams: &mut Str
     }
     if let Some(unexplained) = outcome.unexplained.as_ref().filter(|_| args.explore) {
         let code = unexplained.replay.code().map_err(Error::Usage)?;
-        let contents = Offered { catalogue: &[&unexplained.replay], checks: Vec::new() };
         explore::show(
             session,
-            &contents,
+            &Offered::of(&[&unexplained.replay]),
             &code,
             &ExploreArgs { memory: bounded.into_rest(), ..ExploreArgs::default() },
             streams,

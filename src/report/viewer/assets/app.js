@@ -8,20 +8,30 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { html, equal, prose } from "quorate/words";
 import { useFetched, useListener } from "quorate/hooks";
 import { offline, source } from "quorate/source";
+import { Calls, isHistory } from "quorate/debug/calls";
+import { Code } from "quorate/debug/code";
+import { Objection, renewed, useRevision } from "quorate/debug/following";
+import { MachineDialog } from "quorate/debug/machine";
+import { Nodes } from "quorate/debug/nodes";
+import { Original, withFork } from "quorate/debug/original";
+import { Outcome, proofOf } from "quorate/debug/outcome";
+import { incidentOf } from "quorate/debug/stories";
 import { Diagram } from "quorate/diagram";
 import { Compare, Export, Help, Share } from "quorate/dialogs";
 import { Find, findSteps } from "quorate/find";
 import { Header } from "quorate/header";
 import { Legend } from "quorate/marks";
 import { Forks, Next, Properties } from "quorate/panels";
-import { Check, OPENING_SEARCH, Searching, bestResult, useSearch } from "quorate/search";
+import { Check, NO_VIOLATION, OPENING_SEARCH, Searching, bestResult, useSearch } from "quorate/search";
 import { Settings } from "quorate/settings";
 import { Library, Report } from "quorate/start";
 import { StatePanel } from "quorate/state";
-import { Calls, Timeline } from "quorate/timeline";
+import { Timeline } from "quorate/timeline";
 import { Why } from "quorate/why";
 
-const DIALOGS = { check: Check, compare: Compare, export: Export, help: Help, settings: Settings, share: Share };
+const DIALOGS = {
+  check: Check, compare: Compare, export: Export, help: Help, machine: MachineDialog, settings: Settings, share: Share,
+};
 const PINS_MAX = 6;
 /** While a key is held down, the enabled actions of the steps in between are not requested. */
 const OPTIONS_DELAY_MS = 60;
@@ -38,12 +48,17 @@ function useNavigation(searches, setNotice) {
   const visited = useRef([]);
   // Counts navigations, so that a slow response does not replace a later one.
   const latest = useRef(0);
+  // The place before an edit that has cut the run short. A later edit may make all its steps possible again.
+  const anchor = useRef(null);
+  // The number of the check that was opened last.
+  const opened = useRef(undefined);
 
   const show = async (request, wanted, method) => {
     const turn = ++latest.current;
     try {
       const run = await request;
       if (turn !== latest.current) return null;
+      anchor.current = null;
       const row = Math.min(wanted ?? Infinity, run.steps.length);
       history[method](null, "", `#${run.code}@${row}`);
       document.title =
@@ -60,6 +75,7 @@ function useNavigation(searches, setNotice) {
 
   const searchAndShow = async (code, check) => {
     const turn = latest.current;
+    opened.current = check;
     const start = await source.run(code).catch(() => null);
     if (turn !== latest.current) return;
     if (start) setPlace({ searching: start.setting });
@@ -88,6 +104,17 @@ function useNavigation(searches, setNotice) {
 
   return {
     ...place,
+    check: opened.current,
+    /** Shows the same place in the model as it is now, and checks that model. */
+    async renew(onShown) {
+      visited.current = [];
+      const wanted = anchor.current ?? place;
+      const run = place.run ? await show(renewed(wanted.run), wanted.row, "replaceState") : followAddress();
+      onShown();
+      if (!run) return setPlace((old) => (old.run && old.run === place.run ? { home: true } : old));
+      if (run.astray) anchor.current = wanted;
+      return searches.start(run, { ...OPENING_SEARCH, check: opened.current, every: true, afterEdit: true });
+    },
     /** Shows the run that `request` resolves to. */
     async visit(request, row) {
       const run = await show(request, row, "pushState");
@@ -123,7 +150,7 @@ function useKeys(keys) {
 const toggled = (list, item) => (list.includes(item) ? list.filter((one) => one !== item) : [...list, item]);
 const focus = (selector) => () => document.querySelector(selector)?.focus();
 
-function RunPage({ navigation, searches, alert, fail }) {
+function RunPage({ navigation, searches, alert, fail, edition }) {
   const { run, row, move } = navigation;
   const [view, setView] = useState({ auto: true, local: false, causes: false, changedOnly: true });
   const [choice, setChoice] = useState({});
@@ -132,14 +159,24 @@ function RunPage({ navigation, searches, alert, fail }) {
   const [forks, setForks] = useState([]);
   const [query, setQuery] = useState("");
   const [dialog, setDialog] = useState(null);
+  const [machineLane, setMachineLane] = useState(0);
   const [busy, setBusy] = useState(false);
-  const options = useFetched(() => source.options(run.code, row), `${run.code}@${row}`, fail, OPTIONS_DELAY_MS);
-  const cause = useFetched(() => source.insight(run.code), run.code, fail)?.cause ?? run.explanation?.cause;
+  const key = `${edition} ${run.code}`;
+  const options = useFetched(() => source.options(run.code, row), `${key}@${row}`, fail, OPTIONS_DELAY_MS);
+  const cause = useFetched(() => source.insight(run.code), key, fail)?.cause ?? run.explanation?.cause;
+  const origin = forks.find((fork) => fork.code === run.code);
+  const original = useFetched(async () => origin && source.run(origin.parent), `${edition} ${origin?.parent}`, fail);
   const matches = useMemo(() => findSteps(run, query), [run, query]);
   const violations = run.diagram.flags.filter((flag) => !flag.witness);
   const chosen = (choice.run === run && choice.name) || (run.goal ?? violations[0])?.property || run.wanted
     || run.properties[0]?.name;
-  const search = equal(searches.search?.instance, run.instance) ? searches.search : null;
+  const latest = equal(searches.search?.instance, run.instance) ? searches.search : null;
+  const isOnward = latest?.limits.from !== undefined;
+  const search = isOnward ? null : latest;
+  const [dismissed, setDismissed] = useState(null);
+  const hasOutcome = latest?.limits !== dismissed && (isOnward ? latest.limits.code === run.code : latest?.limits.afterEdit);
+  const shownCode = useRef(null);
+  shownCode.current = run.code;
 
   const select = (wanted) => move(() => wanted);
   const toggle = (name) => () => setView((old) => ({ ...old, [name]: !old[name] }));
@@ -155,9 +192,23 @@ function RunPage({ navigation, searches, alert, fail }) {
     if (busy || !source.isLive) return undefined;
     setBusy(true);
     const { code } = await navigation.visit(source.fork(run.code, row, option.index), row + 1) ?? {};
-    const fork = { parent: run.code, code, at: row, title: `${option.kind} ${option.text}` };
-    if (code && row < run.steps.length) setForks([...forks.filter((one) => one.code !== code), fork]);
+    if (code) setForks(withFork(forks, run, row, code, `${option.kind} ${option.text}`));
     return setBusy(false);
+  };
+  const openFuture = async (code, from) => {
+    const shown = code === run.code ? select(Infinity) : await navigation.visit(source.run(code));
+    if (shown) setForks((old) => withFork(old, run, from, shown.code, `search from step ${from}`));
+  };
+  const searchFromHere = async () => {
+    const until = run.properties.find(({ name, witness }) => name === chosen && !witness && name === run.wanted)?.name;
+    const { verdicts = [] } = await searches.start(run, { ...OPENING_SEARCH, code: run.code, from: row, until });
+    const found = verdicts.filter((one) => one.code).sort((a, b) => a.steps - b.steps);
+    const best = found.find((one) => one.property === until) ?? found[0];
+    if (best && shownCode.current === run.code) openFuture(best.code, row);
+  };
+  const drawMachine = (lane) => {
+    setMachineLane(lane);
+    setDialog("machine");
   };
 
   const by = (steps) => () => move((at) => at + steps);
@@ -169,6 +220,7 @@ function RunPage({ navigation, searches, alert, fail }) {
       move((at) => (violations.find((flag) => flag.row > at) ?? violations[0])?.row ?? (run.goal ? Infinity : at)),
     l: () => move((at) => run.diagram.loop_to ?? at),
     u: navigation.undo,
+    n: () => source.canCheck && searchFromHere(), m: () => drawMachine(run.diagram.events[row - 1]?.lane ?? 0),
     f: focus(".next li button:enabled"), g: focus(".find input"), "/": focus(".state .filter"),
     a: toggle("auto"), c: toggle("local"), p: toggle("causes"), d: toggle("changedOnly"),
     s: shows("share"), e: shows("export"), "?": shows("help"),
@@ -182,50 +234,71 @@ function RunPage({ navigation, searches, alert, fail }) {
   return html`
     <${Header} run=${run} search=${search} setDialog=${setDialog} home=${navigation.goHome} />
     ${alert}
-    <main class="grid">
+    ${hasOutcome && html`<${Outcome} run=${run} search=${latest} stop=${searches.stop}
+      open=${(code) => (isOnward ? openFuture(code, latest.limits.from) : open(code))}
+      dismiss=${() => setDismissed(latest.limits)} />`}
+    <main class=${isHistory(run) ? "grid history" : "grid"}>
       <div class="middle">
-        <${Why} ...${step} cause=${cause} chosen=${chosen} />
-        <section class="panel diagram" aria-label="Space-time diagram">
-          <header>
-            <${Find} ...${{ ...step, query, setQuery, matches }} />
-            <div class="tools">
-              ${hidden.map((lane) => html`
-                <button type="button" class="chip" onClick=${() => toggleLane(lane)}>+ ${run.nodes[lane]}</button>`)}
-              ${viewButton("auto", "Show all steps", !view.auto)}
-              ${viewButton("local", "Collapse local steps")}${viewButton("causes", "Highlight causes")}
-            </div>
-          </header>
-          <${Diagram} ...${{ ...step, cause, view, hidden, toggleLane, matches }} />
-          <${Forks} run=${run} forks=${forks} open=${open} />
-          <${Legend} diagram=${run.diagram} />
-        </section>
-        <${Timeline} ...${{ ...step, chosen, pins, togglePin }} />
+        <${Why} ...${{ ...step, cause, chosen, search }} incident=${incidentOf(run, navigation.check)} />
         ${run.calls.length > 0 && html`<${Calls} ...${step} />`}
+        <div class="runs">
+          <section class="panel diagram" aria-label="Space-time diagram">
+            <header>
+              <${Find} ...${{ ...step, query, setQuery, matches }} />
+              <div class="tools">
+                ${hidden.map((lane) => html`
+                  <button type="button" class="chip" onClick=${() => toggleLane(lane)}>+ ${run.nodes[lane]}</button>`)}
+                ${viewButton("auto", "Show all steps", !view.auto)}
+                ${viewButton("local", "Collapse local steps")}${viewButton("causes", "Highlight causes")}
+              </div>
+            </header>
+            <${Diagram} ...${{ ...step, cause, view, hidden, toggleLane, matches }} />
+            <${Forks} run=${run} forks=${forks} open=${open} />
+            <${Legend} diagram=${run.diagram} />
+          </section>
+          ${original && html`<${Original} run=${run} original=${original} at=${origin.at} open=${open} />`}
+        </div>
+        <${Timeline} ...${{ ...step, chosen, pins, togglePin }} />
       </div>
-      <div class="right">
-        <${StatePanel} ...${{ ...step, pins, togglePin }} changedOnly=${view.changedOnly}
-          setChangedOnly=${(changedOnly) => setView({ ...view, changedOnly })} />
-        <${Properties} ...${step} chosen=${chosen} choose=${(name) => setChoice({ run, name })} />
-        <${Next} ...${{ ...step, options, take, busy }} />
-      </div>
+      ${!isHistory(run) && html`<div class="right">
+        <${Nodes} ...${step} draw=${drawMachine} />
+        <${Code} ...${step} diverges=${cause?.diverges} />
+        <div class="details">
+          <${StatePanel} ...${{ ...step, pins, togglePin }} changedOnly=${view.changedOnly}
+            setChangedOnly=${(changedOnly) => setView({ ...view, changedOnly })} />
+          <${Properties} ...${step} search=${search} chosen=${chosen} choose=${(name) => setChoice({ run, name })} />
+          <${Next} ...${{ ...step, options, take, busy, searchFromHere }} />
+        </div>
+      </div>`}
     </main>
-    ${dialog && html`<${DIALOGS[dialog]} ...${{ ...step, ...searches, search, open, close }} />`}`;
+    ${dialog && html`<${DIALOGS[dialog]} ...${{ ...step, ...searches, search, open, close }} lane=${machineLane} />`}`;
 }
 
 function Page() {
   const [notice, setNotice] = useState(null);
+  // Counts the edits of the model.
+  const [edition, setEdition] = useState(0);
   const searches = useSearch();
   const navigation = useNavigation(searches, setNotice);
   const { run, searching, home } = navigation;
   const fail = (error) => setNotice(error.message);
-  const alert = notice && html`<p class="alert" role="alert">
+  const revision = useRevision(({ error }) => {
+    searches.forget();
+    if (!error) navigation.renew(() => setEdition((old) => old + 1));
+  }, run);
+  // Nothing on the page may pass for a result of the file as it is now.
+  if (revision?.error) return html`<${Objection} revision=${revision} />`;
+  const isProof = run && searches.search?.limits.from === undefined && equal(searches.search?.instance, run.instance)
+    && notice?.startsWith(NO_VIOLATION) && proofOf(run, searches.search);
+  const alert = html`<${Objection} revision=${revision} />
+  ${notice && html`<p class=${isProof ? "alert good" : "alert"} role="alert">
     <span>${prose(notice)}</span>
     <button type="button" class="quiet" aria-label="Close" onClick=${() => setNotice(null)}>✕</button>
-  </p>`;
+  </p>`}`;
   // Hidden lanes and pins apply only to runs with the same nodes.
-  if (run) return html`<${RunPage} key=${run.nodes.join()} ...${{ navigation, searches, alert, fail }} />`;
+  if (run) return html`<${RunPage} key=${run.nodes.join()} ...${{ navigation, searches, alert, fail, edition }} />`;
   if (searching) return html`<${Searching} setting=${searching} ...${searches} />`;
-  if (home) return html`${alert}<${offline ? Report : Library} fail=${fail} />`;
+  if (home) return html`${alert}<${offline ? Report : Library} key=${edition} fail=${fail} />`;
   return html`<p class="hint waiting" role="status">Loading …</p>`;
 }
 

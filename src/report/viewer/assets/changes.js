@@ -1,6 +1,6 @@
 // What a step changes. The state panel in both modes and the step search read this.
 
-import { equal, notation, partsOf, variantOf } from "quorate/words";
+import { equal, nameOf, notation, partsOf, variantOf } from "quorate/words";
 
 /** The state after a step, with its parts read from the pool. */
 export function stateAt(run, row) {
@@ -8,6 +8,10 @@ export function stateAt(run, row) {
   const read = (index) => run.pool[index];
   return { ...state, nodes: state.nodes.map(read), network: state.network.map(read), history: read(state.history) };
 }
+
+/** Whether a value is how Python's library encodes an answer or a command of a store. Its label says it all. */
+export const isEncoding = (run, value) =>
+  Boolean(run.sources?.is_traced) && /^(Return|Execute|ExecuteBlocking|EndSession|OnExpiry)$/.test(nameOf(value));
 
 /** Pairs the parts of two values as [name, before, after]. Lists are aligned at both ends. */
 function pairParts(before, after) {
@@ -77,8 +81,9 @@ function networkSection(run, row) {
   const [was, is] = [run.states[Math.max(0, row - 1)], run.states[row]];
   const gone = [...was.network];
   const tree = (index, before, after) => {
-    const { from, to, message } = run.pool[index];
-    return compare(before ? message : undefined, after ? message : undefined, `${from} → ${to}`);
+    const { from, to, message, label } = run.pool[index];
+    const node = compare(before ? message : undefined, after ? message : undefined, `${from} → ${to}`);
+    return { ...node, label, isEncoded: isEncoding(run, message) };
   };
   const present = is.network.map((index) => {
     const at = gone.indexOf(index);

@@ -7,6 +7,8 @@ import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { html, equal } from "quorate/words";
 import { useListener } from "quorate/hooks";
 import { Arrow } from "quorate/arrows";
+import { groupsOf } from "quorate/debug/fields";
+import { Phases, phaseAt } from "quorate/debug/phases";
 import { causalPast, foldsOf, linesOf } from "quorate/folding";
 import { headline } from "quorate/labels";
 import { Mark } from "quorate/marks";
@@ -49,7 +51,7 @@ function useViewport(ref) {
 /** The pixel positions of lanes and rows. A hidden lane, and the mark of a folded row, are at null. */
 function gridOf(run, hidden, { lines, lineOf }, width) {
   const lanes = run.nodes.map((_, lane) => lane).filter((lane) => !hidden.includes(lane));
-  const laneWidth = Math.max(LANE_MIN, Math.min(LANE_MAX, Math.floor((width * 0.36) / lanes.length)));
+  const laneWidth = Math.max(LANE_MIN, Math.min(LANE_MAX, Math.floor((width * 0.38) / lanes.length)));
   const x = (lane) => (lanes.includes(lane) ? LEFT + (lanes.indexOf(lane) + 0.5) * laneWidth : null);
   const y = (row) => (row === null ? lines.length : lineOf[row] + 0.5) * LINE;
   const isFolded = (row) => Boolean(lines[lineOf[row]].label);
@@ -80,7 +82,8 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
     const at = line.from;
     const isMatch = matches.some((match) => match >= at && match <= line.to);
     const classes =
-      [line.label ? "fold" : "step", isMatch && "match", isDim(at) && "dim", run.steps[at - 1]?.fault && "fault"];
+      [line.label ? "fold" : "step", isMatch && "match", isDim(at) && "dim", run.steps[at - 1]?.fault && "fault",
+        at > (run.diagram.loop_to ?? Infinity) && "looped"];
     return html`
       <div key=${at} id=${`step-${at}`} role="option" class=${classes.filter(Boolean).join(" ")}
         aria-selected=${at === row} aria-posinset=${at + 1} aria-setsize=${run.steps.length + 1}
@@ -94,23 +97,32 @@ export function Diagram({ run, cause, row, select, view, hidden, toggleLane, mat
   };
   return html`
     <div class="space" ref=${ref} tabindex="-1">
-      <${LaneHeads} names=${run.nodes} grid=${grid} toggleLane=${toggleLane} minWidth=${minWidth} />
+      <${LaneHeads} run=${run} row=${row} grid=${grid} toggleLane=${toggleLane} minWidth=${minWidth} />
       <div class="rows" role="listbox" tabindex="0" aria-label="Steps" aria-activedescendant=${`step-${row}`}
         style=${{ height: `${grid.height}px`, minWidth }}>
         ${shown.map(renderLine)}
-        <${Drawing} diagram=${run.diagram} ...${{ grid, shown, row, isDim, isVisible }} />
+        <${Drawing} ...${{ run, grid, shown, row, isDim, isVisible }} />
       </div>
     </div>`;
 }
 
-function LaneHeads({ names, grid, toggleLane, minWidth }) {
+function LaneHeads({ run, row, grid, toggleLane, minWidth }) {
+  const names = run.nodes;
+  const phases = names.map((_, lane) => phaseAt(run, row, lane));
   const longest = Math.min(16, Math.max(...grid.lanes.map((lane) => names[lane].length))) * CHARACTER;
   const isSlanted = longest + 4 > grid.laneWidth;
-  const height = `${isSlanted ? longest / 2 + 24 : 28}px`;
-  return html`<div class=${isSlanted ? "lanes slanted" : "lanes"} style=${{ height, minWidth }}>
+  const hasPhases = groupsOf(run).some((group) => group.phases.some(Boolean));
+  const height = `${(isSlanted ? longest / 2 + 24 : 28) + (hasPhases ? 14 : 0)}px`;
+  return html`<div class=${`lanes ${isSlanted ? "slanted" : ""} ${hasPhases ? "phased" : ""}`} style=${{ height, minWidth }}>
     ${grid.lanes.map((lane) => html`
       <button key=${lane} type="button" class="lane-head" title=${`Hide ${names[lane]}`}
         style=${{ left: `${grid.x(lane)}px` }} onClick=${() => toggleLane(lane)}>${names[lane]}</button>`)}
+    ${hasPhases && grid.lanes.map((lane) => html`
+      <span class=${`lane-phase tone-${phases[lane].tone}`} title=${phases[lane].name}
+        style=${{ left: `${grid.x(lane)}px`, maxWidth: `${grid.laneWidth - 2}px` }}>${phases[lane].name}</span>`)}
+    ${run.diagram.loop_to !== null && html`<span class="tag warn loop-label">
+      ↻ Steps ${run.diagram.loop_to + 1} to ${run.steps.length} repeat forever
+    </span>`}
   </div>`;
 }
 
@@ -122,6 +134,8 @@ function tagsOf(run, row, cause) {
     cause?.diverges === row && ["warn", "deviation"],
     cause?.unavoidable === row && ["warn", "unavoidable"],
     run.diagram.loop_to === row - 1 && ["warn", "loop starts"],
+    row === run.steps.length && run.diagram.loop_to !== null && ["warn", `↻ back to step ${run.diagram.loop_to + 1}`],
+    row === run.steps.length && run.ending?.kind === "stop" && ["bad", "may stay so forever"],
     flag && (flag.witness ? ["good", `★ ${flag.property}`] : ["bad", `✗ ${flag.property}`]),
   ].filter(Boolean);
 }
@@ -137,7 +151,8 @@ function Label({ run, row, cause }) {
     <div class="tags">${tags.map(([tone, word]) => html`<span class=${`tag ${tone}`}>${word}</span>`)}</div>`;
 }
 
-function Drawing({ diagram, grid, shown, row, isDim, isVisible }) {
+function Drawing({ run, grid, shown, row, isDim, isVisible }) {
+  const { diagram } = run;
   const { x, y } = grid;
   const hasArrow = (arrow) => isVisible(arrow.sent, arrow.ends) && x(arrow.from) !== null && x(arrow.to) !== null
     && !grid.isFolded(arrow.ends ?? arrow.sent) && arrow.kind !== "cut";
@@ -145,12 +160,14 @@ function Drawing({ diagram, grid, shown, row, isDim, isVisible }) {
   return html`<svg class="drawing" width=${grid.width} height=${grid.height} aria-hidden="true">
     ${diagram.bands.map((band) => html`<${Partition} band=${band} arrows=${diagram.arrows} grid=${grid} />`)}
     ${grid.lanes.map((lane) => html`<line class="lane" x1=${x(lane)} x2=${x(lane)} y2=${grid.height} />`)}
+    <${Phases} ...${{ run, grid, isVisible }} />
     ${diagram.spans.filter((span) => x(span.lane) !== null).map(({ what, lane, from, to }) => html`
       <g class=${`span ${what}`}><rect x=${x(lane) - 9} y=${y(from)}
         width="18" height=${y(to) - y(from)} rx="5" /></g>`)}
     ${diagram.arrows.filter(hasArrow).map((arrow) => html`
       <${Arrow} arrow=${arrow} grid=${grid} isSelected=${arrow.ends === row} isDim=${isDim(arrow.ends)} />`)}
     ${diagram.loop_to !== null && html`<${Loop} top=${y(diagram.loop_to) + LINE / 2} bottom=${grid.height - 4} />`}
+    <${Phases} ...${{ run, grid, isVisible }} areNames />
     ${marked.map((at) => html`<g key=${at} data-row=${at} class=${isDim(at) ? "dim" : ""}>
       <${Mark} kind=${diagram.events[at - 1].kind} x=${grid.markX(at)} y=${y(at)} />
       ${diagram.events[at - 1].saves && html`<${Mark} kind="save" x=${grid.markX(at)} y=${y(at) - 13} />`}

@@ -122,6 +122,8 @@ const KEYS = {
   g: "Find steps; Enter goes to the next match",
   "1 – 9": "Take that action",
   f: "Go to the next actions, to fork the run",
+  n: "Search the states that can follow this step",
+  m: "State machine of the node that takes this step",
   u: "Undo: return to the previous run",
   d: "Show the changes or the whole state",
   "/": "Filter the state",

@@ -3,6 +3,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { html, plural } from "quorate/words";
 import { source } from "quorate/source";
+import { proofOf } from "quorate/debug/outcome";
 import { isRunning } from "quorate/search";
 
 /** By theme: its icon, and the theme that a click selects. */
@@ -40,11 +41,14 @@ if (failure.text) {
   history.replaceState(null, "", address);
 }
 
-function Verdict({ run: { code, goal, diagram, explanation } }) {
+function Verdict({ run, search }) {
+  const { code, goal, diagram, explanation } = run;
   if (failure.text && (failure.code ??= code) === code) return html`<span class="verdict bad">${failure.text}</span>`;
   if (explanation?.refusal) return html`<span class="verdict open" title=${explanation.refusal}>cannot be checked</span>`;
   const violated = goal?.outcome === "violated" ? goal : diagram.flags.find((flag) => !flag.witness);
   if (violated) return html`<span class="verdict bad">violated <b>${violated.property}</b></span>`;
+  const proof = proofOf(run, search);
+  if (proof) return html`<span class="verdict proved">✓ ${proof}</span>`;
   if (goal) return html`<span class="verdict seen">reached <b>${goal.property}</b></span>`;
   return html`<span class="verdict open">No violation in this run</span>`;
 }
@@ -61,7 +65,7 @@ export function Header({ run, search, setDialog, home }) {
     <button type="button" class="brand" title="All checks" onClick=${home}>quorate</button>
     <h1 title=${explanation?.protocol?.join(". ")}>${instance.protocol}</h1>
     ${instance.deviations.map((name) => html`<span class="deviation" title=${about.get(name)}>${name}</span>`)}
-    <${Verdict} run=${run} />
+    <${Verdict} run=${run} search=${search} />
     <span class="tools">
       ${source.canCheck
         && button("check", isRunning(search) ? "Checking …" : "Check", "Search all states (r)", "primary")}

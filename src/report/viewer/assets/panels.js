@@ -2,9 +2,12 @@
 
 import { html, after, cut, equal, prose } from "quorate/words";
 import { source } from "quorate/source";
+import { HANDLERS_BEHAVE, isProved, verdictOf } from "quorate/debug/outcome";
 
 /** The status of a property after a step, as [sign, tone, text]. */
-function statusOf(property, row, run) {
+function statusOf(property, row, run, verdict) {
+  if (isProved(verdict)) return ["✓", "proved", "holds"];
+  if (verdict?.not_tested) return ["•", "open", "not tested"];
   const current = property.found.find((one) => one.from <= row && row <= one.to);
   const first = property.found[0];
   if (property.witness) {
@@ -19,13 +22,13 @@ function statusOf(property, row, run) {
   return first.from <= row ? ["✗", "bad", text] : ["•", "warn", text];
 }
 
-export function Properties({ run, row, chosen, choose, select }) {
+export function Properties({ run, row, search, chosen, choose, select }) {
   const rank = ({ name, witness, found, by_graph: isLiveness }) => {
     if (run.goal?.property === name) return 0;
     return witness ? 3 : found.length && !isLiveness ? 1 : 2;
   };
   const item = (property) => {
-    const [sign, tone, text] = statusOf(property, row, run);
+    const [sign, tone, text] = statusOf(property, row, run, verdictOf(search, property.name));
     const click = () => {
       const finding = property.found.find((one) => one.from >= row) ?? property.found[0];
       choose(property.name);
@@ -38,9 +41,10 @@ export function Properties({ run, row, chosen, choose, select }) {
       </button>
     </li>`;
   };
+  const listed = run.properties.filter(({ name, found }) => name !== HANDLERS_BEHAVE || found.length > 0);
   return html`<section class="panel properties" aria-label="Properties">
     <header><h2>Properties <small>${after(row)}</small></h2></header>
-    <ul class="scroll">${[...run.properties].sort((a, b) => rank(a) - rank(b)).map(item)}</ul>
+    <ul class="scroll">${listed.sort((a, b) => rank(a) - rank(b)).map(item)}</ul>
   </section>`;
 }
 
@@ -56,7 +60,7 @@ function Disabled({ actions }) {
       </li>`)}</ul>`;
 }
 
-export function Next({ run, row, options, take, busy }) {
+export function Next({ run, row, options, take, busy, searchFromHere }) {
   const item = (option, at) => {
     const isTaken = equal(option.action, run.steps[row]?.action);
     return html`<li key=${option.index}>
@@ -69,7 +73,11 @@ export function Next({ run, row, options, take, busy }) {
     </li>`;
   };
   return html`<section class="panel next" aria-label="Next actions">
-    <header><h2>Next <small>${options ? `${options.possible.length} enabled ${after(row)}` : "…"}</small></h2></header>
+    <header>
+      <h2>Next <small>${options ? `${options.possible.length} enabled` : "…"}</small></h2>
+      ${source.canCheck && html`<button type="button" class="onward" onClick=${searchFromHere}
+        title=${`Search all states that can follow ${row ? `step ${row}` : "the start"} (n)`}>Search from here</button>`}
+    </header>
     <div class="scroll">
       <ol>${options?.possible.map(item)}</ol>
       ${options?.impossible.length > 0 && html`<${Disabled} actions=${options.impossible} />`}
@@ -80,7 +88,7 @@ export function Next({ run, row, options, take, busy }) {
 /** Links to the run that this one was forked from, and to its own forks. */
 export function Forks({ run, forks, open }) {
   const origin = forks.find((fork) => fork.code === run.code);
-  const children = forks.filter((fork) => fork.parent === run.code);
+  const children = forks.filter((fork) => fork.parent === run.code && !fork.isExtended);
   const chip = (text, code, row) => html`
     <button type="button" class="chip" onClick=${() => open(code, row)}>${text}</button>`;
   return (origin || children.length > 0) && html`<nav class="forks" aria-label="Forks">

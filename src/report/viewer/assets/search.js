@@ -11,6 +11,8 @@ const VERDICTS = ["violated", "undecided", "unreachable", "holds", "reachable"];
 /** The search that opens a check. It stops at the first violation. */
 export const OPENING_SEARCH = { first: true, states: 20_000_000, seconds: 300 };
 
+export const NO_VIOLATION = "No violation found";
+
 export const isRunning = (search) => Boolean(search) && !search.status?.done && !search.error;
 
 /** The latest search, as { instance, limits, status, error }, and the functions that start and stop it. */
@@ -35,7 +37,13 @@ export function useSearch() {
       if (running.current === request) running.current = null;
     }
   };
-  return { search, start, stop };
+  /** Stops the search, and drops its result. */
+  const forget = () => {
+    stop();
+    running.current = null;
+    setSearch(null);
+  };
+  return { search, start, stop, forget };
 }
 
 /** What to open after a search: the shortest counterexample, or else the longest witness, with a notice. */
@@ -48,7 +56,7 @@ export function bestResult({ error, verdicts, distinct, ended }) {
   const undecided = verdicts.filter((one) => one.verdict === "undecided").length;
   const scope = `${plural(distinct, "state")} (${ended}${undecided ? `; ${undecided} undecided` : ""})`;
   const shown = witness ? `This is the longest witness, ${witness.property}.` : "Choose an action under Next.";
-  return { code: witness?.code, notice: `No violation found in ${scope}. ${shown}` };
+  return { code: witness?.code, notice: `${NO_VIOLATION} in ${scope}. ${shown}` };
 }
 
 function Progress({ search }) {

@@ -21,6 +21,8 @@ const server = {
   canCheck: token !== "",
   canExport: () => true,
   library: () => json("library"),
+  revision: () => json("revision"),
+  machine: (code, node) => json("machine", { code, node }),
   run: (code) => json("run", { code }),
   fork: (code, at, take) => json("run", { code, at, take }),
   options: (code, at) => json("options", { code, at }),
@@ -64,7 +66,10 @@ const file = {
   isLive: false,
   canCheck: false,
   canExport: (code, format) => Boolean(embeddedExport(code, format === "png" ? "svg" : format)),
-  run: async (code) => ({ ...embeddedRun(code).telling, explanation: embeddedRun(code).explanation }),
+  async run(code) {
+    const { telling, explanation, sources } = embeddedRun(code);
+    return { ...telling, explanation, sources };
+  },
   options: async (code, at) => embeddedRun(code).options[at],
   insight: async () => null,
   async exported(code, format) {

@@ -4,6 +4,7 @@ import { useState } from "preact/hooks";
 import { html, plural, prose } from "quorate/words";
 import { useFetched } from "quorate/hooks";
 import { offline, source } from "quorate/source";
+import { Famous, Incidents } from "quorate/debug/stories";
 import { CopyField } from "quorate/dialogs";
 
 /** The checks that are listed until the user asks for all. */
@@ -16,7 +17,7 @@ function useFilter(label) {
     onInput=${(event) => setFilter(event.currentTarget.value)} />`;
   const matches = (...texts) =>
     filter.toLowerCase().split(" ").every((word) => texts.join(" ").toLowerCase().includes(word));
-  return [field, matches];
+  return [field, matches, filter.trim() !== ""];
 }
 
 const Expected = ({ property }) => html`<span class="breaks">expected violation: ${property}</span>`;
@@ -52,16 +53,23 @@ function Protocol({ protocol, checks }) {
 
 export function Library({ fail }) {
   const library = useFetched(source.library, "library", fail);
-  const [field, matches] = useFilter("Find a protocol, check or deviation");
+  const [field, matches, isFiltered] = useFilter("Find a protocol, incident, check or deviation");
   const [limit, setLimit] = useState(CHECKS_SHOWN);
   if (!library) return null;
   const all = library.checks.map((check, index) => ({ ...check, address: `#${check.code}@check${index}` }));
   const checks = all.filter((check) => matches(check.name, check.setting, ...check.violates));
   const protocols = library.protocols.filter((one) =>
     matches(one.name, one.title, ...one.variants.map(({ name }) => name)));
+  const famous = library.famous.filter(({ title, story, check }) => matches(title, story, all[check].protocol));
+  const incidents = library.incidents.filter(({ name, protocol, bug }) => matches(name, protocol, bug));
+  // Models from files come first. The library has too many checks to list them unasked.
+  const families = [...Map.groupBy(protocols, ({ family, file }) => (file ? "" : family ?? ""))]
+    .sort(([a], [b]) => a.localeCompare(b));
   return html`<main class="start">
-    <header><h1>quorate <small>explore</small></h1><p>Click a check to run it and open its result.</p>${field}</header>
-    ${all.length > 0 && html`<section aria-label="Checks">
+    <header><h1>quorate <small>explore</small></h1><p>A click runs a check, and opens what it finds.</p>${field}</header>
+    <${Famous} bugs=${famous} checks=${all} />
+    <${Incidents} incidents=${incidents} checks=${all} />
+    ${checks.length > 0 && (isFiltered || library.famous.length === 0) && html`<section aria-label="Checks">
       <h2>Checks <small>${checks.length}</small></h2>
       <ul class="checks">${checks.slice(0, limit).map((check) => html`<li key=${check.address}>
         <a class="cover" href=${check.address}>${check.protocol}: ${check.name}</a><small>${check.size}</small>
@@ -71,10 +79,11 @@ export function Library({ fail }) {
       ${checks.length > limit && html`<button type="button" onClick=${() => setLimit(Infinity)}>Show all</button>`}
     </section>`}
     <section aria-label="Protocols">
-      <h2>Protocols</h2>
-      <div class="cards">${protocols.map((one) => html`
-        <${Protocol} key=${one.name} protocol=${one} checks=${all.filter((check) =>
-          check.protocol === one.name)} />`)}</div>
+      ${families.map(([family, members]) => html`
+        <h2 class="family">Protocols${family && `: ${family}`} <small>${members.length}</small></h2>
+        <div class="cards">${members.map((one) => html`
+          <${Protocol} key=${one.name} protocol=${one} checks=${all.filter((check) =>
+            check.protocol === one.name)} />`)}</div>`)}
     </section>
   </main>`;
 }

@@ -2,33 +2,34 @@
 
 import { useState } from "preact/hooks";
 import { html, after, cut, headOf, notation, partsOf } from "quorate/words";
-import { childPath, compare, differences, sections } from "quorate/changes";
+import { childPath, compare, differences, isEncoding, sections } from "quorate/changes";
 
 const MARKS = { A: "added", M: "modified", D: "deleted" };
 /** Unchanged values that a section shows. */
 const UNCHANGED_MAX = 80;
 
-/** A value, truncated until the user expands it. */
-export function Value({ value, limit = 72 }) {
+/** A value, truncated or replaced by its label until the user expands it. */
+export function Value({ value, label, limit = 72 }) {
   const [open, setOpen] = useState(false);
   if (value === undefined) return html`<span class="none">—</span>`;
   const text = notation(value);
-  if (text.length <= limit) return html`<code>${text}</code>`;
-  return html`<code>${open ? text : cut(text, limit)} </code>
+  if (text.length <= limit && (label ?? text) === text) return html`<code>${text}</code>`;
+  return html`<code>${open ? text : cut(label ?? text, limit)} </code>
     <button type="button" class="more" aria-expanded=${open} onClick=${() => setOpen(!open)}>
       ${open ? "Show less" : "Show all"}
     </button>`;
 }
 
 function Leaf({ node, name, context }) {
-  const { mark } = node;
+  const { mark, label } = node;
+  const value = (shown) => (node.isEncoded ? html`<code>${label}</code>` : html`<${Value} value=${shown} label=${label} />`);
   return html`<li class=${mark ? "change" : "leaf"} data-path=${`${context.name}.${node.path}`}>
     ${mark && html`<span class=${`badge mark-${mark}`} title=${MARKS[mark]} aria-label=${MARKS[mark]}>${mark}</span>`}
     <span class="path">${name} </span>
     <span class="delta">
-      ${mark && mark !== "A" && html`<del><${Value} value=${node.before} /></del>`}
+      ${mark && mark !== "A" && html`<del>${value(node.before)}</del>`}
       ${mark === "M" && " → "}
-      ${mark !== "D" && html`<${Value} value=${node.after} />`}
+      ${mark !== "D" && value(node.after)}
     </span>
     <${Pin} node=${node} context=${context} />
   </li>`;
@@ -43,7 +44,7 @@ function Pin({ node, context: { name, isNode, pins, togglePin } }) {
 
 /** The parts of a node: those of the comparison, or those of a long unchanged value. */
 function childrenOf(node) {
-  if (node.children || node.mark || notation(node.after).length <= 44) return node.children;
+  if (node.children || node.mark || node.label || notation(node.after).length <= 44) return node.children;
   return partsOf(node.after)?.map(([name, value]) => compare(value, value, name, childPath(node.path, name)));
 }
 
@@ -61,13 +62,14 @@ function Tree({ node, context, depth }) {
 }
 
 function renderSection({ name, isNode, note, trees }, { changedOnly, filter, pins, togglePin }) {
-  const text = (node) => `${name} ${node.path} ${notation(node.before)} ${notation(node.after)}`.toLowerCase();
+  const text = (node) =>
+    `${name} ${node.path} ${node.label ?? ""} ${notation(node.before)} ${notation(node.after)}`.toLowerCase();
   const matches = (node) => !filter || text(node).includes(filter.toLowerCase()) || childrenOf(node)?.some(matches);
   const context = { name, isNode, filter, matches, pins, togglePin };
   const nodes = (changedOnly ? trees.flatMap(differences) : trees).filter(matches);
   const shown = nodes.filter((node, at) => at < UNCHANGED_MAX || node.mark);
   const render = (node) => (changedOnly
-    ? html`<${Leaf} node=${node} name=${node.path.replace(/^(state|history)\./, "")} context=${context} />`
+    ? html`<${Leaf} node=${node} name=${node.path.replace(/^(state|history)\._?/, "")} context=${context} />`
     : html`<${Tree} node=${node} context=${context} depth=${0} />`);
   return nodes.length > 0 && html`<section key=${name}>
     <h3>${name} <small>${note}</small></h3>
@@ -94,7 +96,7 @@ export function StatePanel({ run, row, changedOnly, setChangedOnly, pins, toggle
     <input class="filter" type="search" placeholder="Filter by node, field or value" aria-label="Filter the state"
       value=${filter} onInput=${(event) => setFilter(event.currentTarget.value)} />
     <div class=${`scroll ${changedOnly ? "changes" : "whole"}`} tabindex="0" aria-label="State">
-      ${input !== null && !filter && html`<details class="input">
+      ${input !== null && !filter && !isEncoding(run, input) && html`<details class="input">
         <summary>Full value of step ${row}</summary><code>${notation(input)}</code>
       </details>`}
       ${parts.length ? parts : html`<p class="hint">${filter ? "No match." : empty}</p>`}

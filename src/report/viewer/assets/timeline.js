@@ -1,7 +1,7 @@
-// The panels below the diagram: the selected step in a sentence, the timeline, and the calls of clients.
+// The panel below the diagram: the selected step in a sentence, and the timeline.
 
 import { useEffect, useState } from "preact/hooks";
-import { html, after, cut, equal, notation, plural } from "quorate/words";
+import { html, cut, equal, notation } from "quorate/words";
 import { readPath } from "quorate/changes";
 
 const PLAY_MS = 700;
@@ -65,43 +65,12 @@ export function Timeline({ run, row, select, chosen, pins, togglePin }) {
       ${property && html`<${Track} run=${run} row=${row} tone=${tone} name=${chosen}>
         ${property.found.map((finding) => bar(finding, finding.evidence))}
       <//>`}
+      ${run.diagram.loop_to !== null && html`<${Track} run=${run} row=${row} tone="pinned looped" name="loop">
+        ${bar({ from: run.diagram.loop_to, to: last }, "the loop", "↻ repeats forever")}
+      <//>`}
       ${pins.map((path) => html`<${Track} key=${path} run=${run} row=${row} tone="pinned" name=${unpin(path)}>
         ${stretchesOf(run, path).map((one) => bar(one, notation(one.value), cut(notation(one.value), 18)))}
       <//>`)}
     </div>
-  </section>`;
-}
-
-/** The calls of clients as bars, numbered in the order of a linearization. */
-export function Calls({ run, row, select }) {
-  const { order = [], whole = true } = run.orders.find((one) => one.from <= row && row <= one.to) ?? {};
-  const position = (call) =>
-    order.findIndex(([lane, turn]) => run.nodes[lane] === call.client && turn === call.turn) + 1;
-  const hasReturned = (call) => call.returned !== null && call.returned <= row;
-  const unplaced = whole ? [] : run.calls.filter((call) => hasReturned(call) && !position(call));
-  const bar = (call) => {
-    const end = hasReturned(call) ? call.returned : row;
-    const text = `${notation(call.operation)} ${hasReturned(call) ? `→ ${notation(call.answer)}` : "…"}`;
-    const badge = unplaced.includes(call) ? "✗" : position(call) || null;
-    return html`
-      <button type="button" key=${call.turn}
-        class=${unplaced.includes(call) ? "stuck" : hasReturned(call) ? "" : "open"}
-        style=${{ left: percent(run, call.invoked), width: `max(16px, ${percent(run, end - call.invoked)} - 2px)` }}
-        title=${`${text}, invoked in step ${call.invoked}`} onClick=${() =>
-          select(hasReturned(call) ? end : call.invoked)}>
-        ${badge && html`<b>${badge}</b>`}${text}
-      </button>`;
-  };
-  return html`<section class="panel calls" aria-label="Calls of clients">
-    <header>
-      <h2>Calls <small>${after(row)}</small></h2>
-      ${whole
-        ? order.length > 0 && html`<small>Numbered in the order of a linearization</small>`
-        : html`<small class="bad">Not linearizable: ${plural(unplaced.length, "call")} cannot be placed</small>`}
-    </header>
-    <div class="tracks">${[...Map.groupBy(run.calls, (call) => call.client)].map(([client, calls]) => html`
-      <${Track} key=${client} run=${run} row=${row} name=${client}>
-        ${calls.filter((call) => call.invoked <= row).map(bar)}
-      <//>`)}</div>
   </section>`;
 }

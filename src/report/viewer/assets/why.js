@@ -1,6 +1,9 @@
 // The panel above the diagram: the evidence, the property and the cause.
 
 import { html, cut, prose } from "quorate/words";
+import { isHistory } from "quorate/debug/calls";
+import { isProved, verdictOf } from "quorate/debug/outcome";
+import { Story } from "quorate/debug/stories";
 
 const KINDS = {
   "no-deadlock": "no deadlock",
@@ -32,24 +35,30 @@ function Cause({ cause, select }) {
     ${link("Correct protocol diverges at step", cause.diverges)}${link("Unavoidable after step", cause.unavoidable)}`;
 }
 
-export function Why({ run, cause, row, chosen, select }) {
+export function Why({ run, cause, search, incident, row, chosen, select }) {
   const property = run.properties.find((one) => one.name === chosen);
   if (!property) return null;
   const isGoal = run.goal?.property === chosen;
   const found = property.by_graph ? [] : property.found;
   const finding = isGoal ? run.goal : found.find((one) => one.from <= row && row <= one.to) ?? found[0];
   const isPending = property.by_graph && property.found.at(-1)?.to === run.steps.length;
-  const tone = !finding ? "open" : property.witness ? "seen" : "bad";
+  const holds = isProved(verdictOf(search, chosen));
+  const tone = holds ? "proved" : !finding ? "open" : property.witness ? "seen" : "bad";
+  const nothing = holds ? `${chosen} holds in every run.` : `Not ${property.witness ? "reached" : "violated"} in this run.`;
+  const isEndless = isGoal && (run.ending || run.goal.kind === "no-deadlock") && !run.explanation?.refusal
+    && !/forever/.test(finding.evidence);
   const fact = (name, content) => html`<dt>${name}</dt><dd>${content}</dd>`;
   const kind = KINDS[property.kind] ?? property.kind;
   return html`<section class=${`panel why ${tone}`} aria-label="Why">
-    <p class="evidence">${finding?.evidence ?? `Not ${property.witness ? "reached" : "violated"} in this run.`}</p>
+    <p class="evidence">${finding?.evidence ?? nothing}${isEndless && (run.goal.kind === "eventually-always"
+      && run.ending?.kind === "loop" ? ", again and again forever" : ", forever")}</p>
     <dl>
-      ${fact("Property", html`<b>${chosen}</b> (${kind}): ${prose(property.about)}`)}
+      ${incident && html`<${Story} incident=${incident} />`}
+      ${fact("Property", html`<b>${chosen}</b> (${kind})${property.about && ": "}${prose(property.about)}`)}
       ${run.explanation?.deviations.map(([name, about]) => fact("Deviation", html`<b>${name}</b>: ${prose(about)}`))}
-      ${run.explanation?.start?.length > 0 && fact("Start", run.explanation.start.map((note) => html`<div>${note}</div>`))}
-      ${isGoal && cause && fact("Cause", html`<${Cause} cause=${cause} select=${select} />`)}
-      ${!isGoal && isPending && fact("Pending", prose(`${property.found.at(-1).evidence}. ${FAIRNESS_HINT}`))}
+      ${run.explanation?.start?.length > 0 && fact("Start", run.explanation.start.join("; "))}
+      ${isGoal && cause && !isHistory(run) && fact("Cause", html`<${Cause} cause=${cause} select=${select} />`)}
+      ${!isGoal && isPending && !holds && fact("Pending", prose(`${property.found.at(-1).evidence}. ${FAIRNESS_HINT}`))}
       ${isGoal && run.ending && fact("Then", html`<${Ending} run=${run} />`)}
     </dl>
   </section>`;

@@ -14,7 +14,8 @@ export function variantOf(value) {
   return names.length === 1 && /^\p{Lu}/u.test(names[0]) ? names[0] : null;
 }
 
-const fields = (object) => Object.entries(object).map(([name, value]) => `${name}: ${notation(value)}`).join(", ");
+// With `await`, a model in Python matches an answer to its call.
+const fields = (object) => Object.entries(object).filter(([name]) => name !== "await").map(([name, value]) => `${name}: ${notation(value)}`).join(", ");
 
 /** A value on one line, as the command line prints it. */
 export function notation(value) {

@@ -1,0 +1,91 @@
+//! The state machine of one node: its states and steps, in the states around a run.
+//!
+//! The page merges the states by one field, such as the role. A search of a check keeps no edges, so this one is a small
+//! search of its own. It starts from every state of the run, and so has the run's own steps however deep they are.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use indexmap::IndexSet;
+use serde::Serialize;
+
+use super::response::HttpError;
+use crate::engine::Path;
+use crate::report::viewer::displayed;
+use crate::system::{Action, Explain, Payload, Successors, Value, Word};
+
+const STATES_MAX: usize = 20_000;
+const NODE_STATES_MAX: usize = 2_000;
+const TIME_MAX: Duration = Duration::from_secs(3);
+
+#[derive(Debug, Serialize)]
+pub(super) struct Machine {
+    /// The states of the node. An empty list stands for a node that is down.
+    states: Vec<Vec<Value>>,
+    /// From which state, to which, and by what.
+    edges: BTreeSet<(usize, usize, String)>,
+    /// The states of the system that were expanded.
+    expanded: usize,
+    /// Whether those are all.
+    is_complete: bool,
+}
+
+pub(super) fn machine(system: &dyn Explain, path: &Path, node: usize) -> Result<Machine, HttpError> {
+    let nodes = system.snapshot(&path.states[0]).nodes;
+    let name = &nodes.get(node).ok_or_else(|| HttpError::bad(format!("there are only {} nodes", nodes.len())))?.name;
+    let mut of_node: IndexSet<Option<Value>> = IndexSet::new();
+    let mut number = |state: &[Word]| of_node.insert_full(displayed(system, state).nodes.swap_remove(node).state).0;
+    let mut seen: IndexSet<Box<[Word]>> = path.states.iter().cloned().collect();
+    // By state in `seen`: the node's state in it.
+    let mut numbers: Vec<usize> = seen.iter().map(|state| number(state)).collect();
+    let (started, mut successors) = (Instant::now(), Successors::default());
+    let (mut edges, mut expanded, mut largest) = (BTreeSet::new(), 0, 0);
+    while expanded < seen.len() && seen.len() < STATES_MAX && largest < NODE_STATES_MAX && started.elapsed() < TIME_MAX
+    {
+        let (state, from) = (seen[expanded].clone(), numbers[expanded]);
+        system.successors(&state, &mut successors);
+        for (index, successor) in successors.iter().enumerate() {
+            let mut next = state.clone();
+            successor.apply(&mut next);
+            let (at, is_new) = seen.insert_full(next);
+            let action = system.action(&state, index);
+            if is_new {
+                let is_elsewhere = action.place().is_some_and(|place| place != name);
+                numbers.push(if is_elsewhere { from } else { number(&seen[at]) });
+                largest = largest.max(numbers[at]);
+            }
+            if numbers[at] != from {
+                edges.insert((from, numbers[at], event(&action)));
+            }
+        }
+        expanded += 1;
+    }
+    let states = of_node.into_iter().map(Vec::from_iter).collect();
+    Ok(Machine { states, edges, expanded, is_complete: expanded == seen.len() })
+}
+
+/// The kind of a message, a timer or an option, without its contents.
+fn event(action: &Action) -> String {
+    let name = match action {
+        Action::Deliver { message, .. } | Action::Duplicate { message, .. } => name(message),
+        Action::Timeout { timer, .. } => name(timer),
+        Action::Choose { choice, .. } => name(choice),
+        _ => None,
+    };
+    name.unwrap_or_else(|| action.kind().word().to_owned())
+}
+
+fn name(value: &Value) -> Option<String> {
+    let (Value::Variant { name: own, .. } | Value::Record { name: own, .. }) = value else { return None };
+    let inner = match value {
+        // The answer to a call in Python.
+        Value::Variant { payload: Payload::Fields(fields), .. } if own == "Return" => {
+            fields.iter().find(|(field, _)| field == "call").map(|(_, call)| format!("{call} returns"))
+        }
+        Value::Variant { payload: Payload::Values(values), .. } if matches!(values[..], [Value::Variant { .. }]) => {
+            name(&values[0])
+        }
+        _ => None,
+    };
+    inner.or_else(|| Some(own.clone())).filter(|name| !name.is_empty())
+}

@@ -1,0 +1,168 @@
+// All nodes side by side after a step, with what the step has changed.
+
+import { useState } from "preact/hooks";
+import { after, cut, equal, html, nameOf, notation } from "quorate/words";
+import { brief, groupsOf, isFailure, isRecord, nodeAt } from "quorate/debug/fields";
+import { phaseAt } from "quorate/debug/phases";
+import { waitsOf } from "quorate/debug/tasks";
+
+/** @typedef {import("quorate/debug/fields").Group} Group */
+
+const ITEMS_MAX = 12;
+const VALUE_CHARS = 36;
+const TONES = 6;
+
+/** @type {(value: Value) => string} */
+const itemText = (value) =>
+  (isRecord(value) ? Object.values(value).filter((part) => part !== null).map(shortText).join(" ") : shortText(value));
+
+/** @type {(value: Value) => string} */
+function shortText(value) {
+  const text = notation(value);
+  return typeof value === "object" && text.length > 16 ? brief(text) : text;
+}
+
+/** Entries of logs get the colour of their first number, which is usually a term. @type {(value: Value) => string} */
+function itemTone(value) {
+  const first = isRecord(value) || Array.isArray(value) ? Object.values(value)[0] : null;
+  return typeof first === "number" ? `tone-${1 + (Math.abs(first) + TONES - 1) % TONES}` : "";
+}
+
+/** Whether the keys are fields, which a heading can name for all nodes. @type {(value: Fields) => boolean} */
+const isStruct = (value) => Object.keys(value).every((key) => /^[a-z_]+$/.test(key));
+
+/** A list as a box for each item. Items that the step has removed follow. @param {{ was: Value[], is: Value[] }} props */
+function Items({ was, is }) {
+  const gone = [...was];
+  const items = is.map((value) => {
+    const at = gone.findIndex((old) => equal(old, value));
+    if (at >= 0) gone.splice(at, 1);
+    return { value, mark: at < 0 ? "added" : "" };
+  });
+  const all = [...items, ...gone.map((value) => ({ value, mark: "removed" }))];
+  return html`<span class="items">
+    ${all.length === 0 && html`<span class="none">empty</span>`}
+    ${all.length > ITEMS_MAX && html`<span class="none">${all.length - ITEMS_MAX} more</span>`}
+    ${all.slice(-ITEMS_MAX).map(({ value, mark }) => html`
+      <span class=${`item ${mark} ${itemTone(value)}`} title=${notation(value)}>${cut(itemText(value), 24)}</span>`)}
+  </span>`;
+}
+
+/** @param {{ was: Value | undefined, is: Value | undefined }} props */
+function Plain({ was, is }) {
+  const text = (/** @type {Value | undefined} */ value) => (value === undefined ? "—" : cut(shortText(value), VALUE_CHARS));
+  const showsOld = !equal(was, is) && was !== undefined && (is === undefined || text(was).length <= 14);
+  return html`${showsOld && html`<del>${text(was)}</del> → `}${text(is)}`;
+}
+
+/** A record, such as a row of a table. @param {{ was: Fields, is: Fields }} props */
+function Columns({ was, is }) {
+  return html`<span class="items">${Object.keys({ ...is, ...was }).map((name) => html`
+    <span class=${equal(was[name], is[name]) ? "column" : "column added"}>
+      <i>${name}</i> <${Plain} was=${was[name]} is=${is[name]} />
+    </span>`)}</span>`;
+}
+
+/**
+ * The fields of a node before and after a step. While it is down they are those that it has saved.
+ * @type {(run: Run, row: number, lane: number, group: Group) => Map<string, Value>[]}
+ */
+function fieldsAround(run, row, lane, group) {
+  return [row - 1, row].map((at) => {
+    const { state, storage } = nodeAt(run, at, lane);
+    return group.read(isFailure(state) ? undefined : state === undefined ? storage : state);
+  });
+}
+
+/** @param {{ run: Run, row: number, lane: number, group: Group, name: string, fields: Map<string, Value>[] }} props */
+function Cell({ run, row, lane, group, name, fields }) {
+  const [was, is] = fields.map((record) => record.get(name));
+  let content = html`<${Plain} was=${was} is=${is} />`;
+  if (name === group.phaseField && group.phases.includes(nameOf(is) || "?") && notation(is).length > 20) content = nameOf(is);
+  else if (Array.isArray(is)) content = html`<${Items} was=${Array.isArray(was) ? was : []} is=${is} />`;
+  else if (isRecord(is) && Object.keys(is).length > 0 && (group.lanes.length === 1 || !isStruct(is))) {
+    content = html`<${Columns} was=${isRecord(was) ? was : {}} is=${is} />`;
+  }
+  const tone = name === group.phaseField ? `tone-${phaseAt(run, row, lane).tone}` : "";
+  return html`<td class=${`${equal(was, is) ? "" : "changed"} ${tone}`} data-field=${`${run.nodes[lane]}.${name}`}
+    title=${equal(was, is) ? notation(is) : `${notation(was)} → ${notation(is)}`}>${content}</td>`;
+}
+
+/** The lines at which the tasks of a node wait. @param {{ run: Run, row: number, lane: number }} props */
+function Waits({ run, row, lane }) {
+  const [was, is] = [Math.max(0, row - 1), row].map((at) => waitsOf(run)[at][lane]);
+  return html`<td class=${equal(was, is) ? "waiting-at" : "waiting-at changed"} data-waits=${run.nodes[lane]}>
+    ${is.length ? is.map(({ place, text }) => html`<div title=${`${place}\n${text}`}>${cut(text, 30)}</div>`) : "—"}
+  </td>`;
+}
+
+/** @param {{ run: Run, row: number, lane: number, draw(lane: number): void }} props */
+function Name({ run, row, lane, draw }) {
+  const { name, state, paused } = nodeAt(run, row, lane);
+  const status = state === undefined ? "down" : isFailure(state) ? "failed" : paused && "paused";
+  const isActing = run.diagram.events[row - 1]?.lane === lane;
+  return html`<button type="button" class=${isActing ? "node acting" : "node"} title="Draw its state machine"
+    onClick=${() => draw(lane)}>${name}${status && html` <span class="tag bad">${status}</span>`}</button>`;
+}
+
+/**
+ * The heading of a field, with the names of the parts that its cells leave out.
+ * @type {(name: string, values: (Value | undefined)[], isColumn: boolean) => View}
+ */
+function heading(name, values, isColumn) {
+  const items = values.flatMap((value) => (Array.isArray(value) ? value : isColumn ? [value] : [])).filter(isRecord).filter(isStruct);
+  const parts = new Set(items.flatMap((item) => Object.keys(item).filter((key) => item[key] !== null)));
+  return html`${cut(name, 34)}${parts.size > 0 && html` <small>${[...parts].join(" ")}</small>`}`;
+}
+
+/** @param {{ run: Run, row: number, group: Group, names: string[], draw(lane: number): void }} props */
+function Table({ run, row, group, names, draw }) {
+  const fields = group.lanes.map((lane) => fieldsAround(run, row, lane, group));
+  /** @type {(at: number, name: string) => View} */
+  const cell = (at, name) => html`<${Cell} ...${{ run, row, group, name }} lane=${group.lanes[at]} fields=${fields[at]} />`;
+  const head = (/** @type {string} */ name) => heading(name, fields.flat().map((record) => record.get(name)), fields.length > 1);
+  const node = (/** @type {number} */ lane) => html`<${Name} ...${{ run, row, lane, draw }} />`;
+  const hasTasks = waitsOf(run).some((byLane) => group.lanes.some((lane) => byLane[lane].length > 0));
+  const waits = (/** @type {number} */ lane) => html`<${Waits} ...${{ run, row, lane }} />`;
+  if (group.lanes.length === 1) {
+    const present = names.filter((name) => fields[0].some((record) => record.has(name)));
+    return html`<table>
+      <thead><tr><th colspan="2">${node(group.lanes[0])}</th></tr></thead>
+      <tbody>
+        ${present.map((name) => html`<tr><th scope="row">${head(name)}</th>${cell(0, name)}</tr>`)}
+        ${hasTasks && html`<tr><th scope="row">awaits</th>${waits(group.lanes[0])}</tr>`}
+        ${!hasTasks && present.length === 0 && html`<tr><td class="none">empty</td></tr>`}
+      </tbody>
+    </table>`;
+  }
+  return html`<table>
+    <thead><tr>
+      <td></td>${names.map((name) => html`<th scope="col">${head(name)}</th>`)}${hasTasks && html`<th>awaits</th>`}
+    </tr></thead>
+    <tbody>${group.lanes.map((lane, at) => html`
+      <tr><th scope="row">${node(lane)}</th>${names.map((name) => cell(at, name))}${hasTasks && waits(lane)}</tr>`)}</tbody>
+  </table>`;
+}
+
+/** @param {{ run: Run, row: number, draw(lane: number): void }} props */
+export function Nodes({ run, row, draw }) {
+  const [showsAll, setShowsAll] = useState(false);
+  const tables = groupsOf(run).map((group) => {
+    // A row that no step changes may still explain one, and so may the few fields of a small node.
+    const isShown = (/** @type {string} */ name) =>
+      showsAll || group.telling.has(name) || name === group.phaseField || name.endsWith("]") || group.names.length <= 2;
+    const names = group.names.filter(isShown);
+    return { group, names: names.toSorted((a, b) => Number(b === group.phaseField) - Number(a === group.phaseField)) };
+  });
+  const hidden = tables.reduce((sum, { group, names }) => sum + group.names.length - names.length, 0);
+  return html`<section class="panel nodes" aria-label=${`All nodes ${after(row)}`}>
+    <header>
+      <h2>Nodes <small>${after(row)}</small></h2>
+      ${(hidden > 0 || showsAll) && html`<button type="button" class="quiet" aria-pressed=${showsAll}
+        onClick=${() => setShowsAll(!showsAll)}>Constant fields</button>`}
+    </header>
+    <div class="scroll" tabindex="0">
+      ${tables.map((table) => html`<${Table} ...${{ run, row, draw, ...table }} />`)}
+    </div>
+  </section>`;
+}

@@ -1,0 +1,62 @@
+// What a search has decided: whether that is a proof, and the bar that reports a search in the background.
+
+import { html, plural } from "quorate/words";
+
+/** The property that every protocol has. It is listed only if it is violated. */
+export const HANDLERS_BEHAVE = "handlers-behave";
+
+/** The verdict of a finished search on a property. @type {(search: Search | null, name: string) => Verdict | undefined} */
+export const verdictOf = (search, name) => search?.status?.verdicts.find(({ property }) => property === name);
+
+/** @type {(verdict: Verdict | undefined) => boolean} */
+export const isProved = (verdict) => verdict?.verdict === "holds" && !verdict.not_tested;
+
+/**
+ * In words, the claims of the run's protocol if a search has proved them all. Empty otherwise.
+ * @type {(run: Run, search: Search | null) => string}
+ */
+export function proofOf(run, search) {
+  const claims = run.properties.filter(({ name, witness }) => !witness && name !== HANDLERS_BEHAVE);
+  const verdicts = claims.map(({ name }) => verdictOf(search, name));
+  const hasFailed = search?.status?.verdicts.some(({ verdict }) => verdict === "violated");
+  const proved = verdicts.filter(isProved).length;
+  if (hasFailed || !proved || !verdicts.every((one) => one?.verdict === "holds")) return "";
+  if (proved < claims.length) return `${proved} of ${claims.length} properties hold, the rest is not tested`;
+  return proved === 1 ? `${claims[0].name} holds` : `all ${proved} properties hold`;
+}
+
+/** @type {(run: Run, search: Search) => [string, string]} */
+function toneAndText(run, search) {
+  const { status, error, limits: { from } } = search;
+  const where = from === undefined ? "in the changed model" : `after step ${from}`;
+  if (error) return ["", `The search has failed: ${error}`];
+  if (!status?.done) return ["", `Searching ${where}: ${plural(status?.distinct ?? 0, "state")} …`];
+  const scope = `${plural(status.distinct, "state")}, ${status.ended}`;
+  if (status.verdicts.some(({ verdict }) => verdict === "violated")) return ["bad", `A violation ${where} (${scope}):`];
+  const proof = proofOf(run, search);
+  if (proof) return ["good", `${where[0].toUpperCase()}${where.slice(1)}, ${proof} (${scope}).`];
+  const names = (/** @type {string} */ word) => status.verdicts
+    .filter(({ property, verdict }) => verdict === word && property !== HANDLERS_BEHAVE).map(({ property }) => property);
+  const [held, open] = [names("holds"), names("undecided")];
+  const parts = [held.length && `Holds: ${held.join(", ")}.`, open.length && `Undecided: ${open.join(", ")}.`];
+  return ["", [`No violation found ${where} (${scope}).`, ...parts].filter(Boolean).join(" ")];
+}
+
+/**
+ * The search after an edit, or from a step.
+ * @param {{ run: Run, search: Search, open(code: string): void, stop(): void, dismiss(): void }} props
+ */
+export function Outcome({ run, search, open, stop, dismiss }) {
+  const [tone, text] = toneAndText(run, search);
+  const isRunning = !search.status?.done && !search.error;
+  const violations = search.status?.verdicts.filter(({ verdict }) => verdict === "violated") ?? [];
+  return html`<p class=${`outcome ${tone}`} aria-live="polite">
+    <span>${text} ${violations.map(({ property, code, steps }) => html`
+      <button type="button" class="link" disabled=${!code} onClick=${() => code && open(code)}>
+        ${property} in ${plural(steps ?? 0, "step")}
+      </button> `)}</span>
+    ${isRunning
+      ? html`<button type="button" onClick=${stop}>Stop</button>`
+      : html`<button type="button" class="quiet" aria-label="Close" onClick=${dismiss}>✕</button>`}
+  </p>`;
+}

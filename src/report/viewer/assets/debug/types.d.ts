@@ -1,0 +1,81 @@
+// The data that the server sends, as far as the modules of this folder read it, and what they use of the other modules.
+
+/** A value of a model, as serde writes it. */
+type Value = null | boolean | number | string | Value[] | { [name: string]: Value };
+type Fields = { [name: string]: Value };
+type View = import("preact").ComponentChildren;
+
+interface Instance { protocol: string; deviations: string[]; environment: Fields }
+interface NodeState { name: string; state?: Value; storage?: Value; paused?: boolean }
+interface Step { kind: string; action: { message?: Value; timer?: Value; choice?: Value } }
+interface Call { client: string; turn: number; operation: Value; answer: Value; invoked: number; returned: number | null }
+interface Excerpt {
+  file: string; name: string; line: number; text: string; ran: number[]; resumes: number[]; waits: number[]; fails: number[];
+}
+interface Incident {
+  name: string; protocol: string; url: string; bug: string; fix: string; differs?: string;
+  bug_check: number; fix_check: number; violates: string[];
+}
+
+interface Run {
+  code: string;
+  instance: Instance;
+  nodes: string[];
+  steps: Step[];
+  pool: unknown[];
+  states: { nodes: number[] }[];
+  goal: { property: string; outcome: string; evidence: string } | null;
+  properties: { name: string; witness: boolean }[];
+  calls: Call[];
+  orders: { from: number; to: number; order: [number, number][]; whole: boolean }[];
+  diagram: {
+    events: { kind: string; lane: number | null }[];
+    arrows: { sent: number; ends: number | null }[];
+    flags: { row: number; property: string; witness: boolean }[];
+  };
+  sources?: { excerpts: Excerpt[]; starts: number[][]; rows: number[][]; is_traced: boolean; deviations: Excerpt[] };
+  incidents?: Incident[];
+  declared?: Fields | null;
+  astray?: unknown;
+}
+
+interface Verdict { property: string; verdict: string; steps: number | null; code: string | null; not_tested: string | null }
+interface Status { done: boolean; distinct: number; ended: string | null; verdicts: Verdict[] }
+interface Search { limits: { from?: number; afterEdit?: boolean }; status?: Status; error?: string }
+interface Revision { id: string; error: string | null; follows: boolean; outdated: string | null }
+interface Machine { states: Value[][]; edges: [number, number, string][]; expanded: number; is_complete: boolean }
+interface Check { protocol: string; name: string; address: string }
+
+/** The pixel positions in the diagram. */
+interface Grid { lanes: number[]; laneWidth: number; x(lane: number): number; y(row: number | null): number; isFolded(row: number): boolean }
+
+declare module "quorate/words" {
+  export function html(strings: TemplateStringsArray, ...values: unknown[]): View;
+  export function variantOf(value: unknown): string | null;
+  export function nameOf(value: unknown): string;
+  export function notation(value: Value | undefined): string;
+  export function cut(text: string, limit: number): string;
+  export function plural(count: number, word: string): string;
+  export function equal(a: unknown, b: unknown): boolean;
+  export function after(row: number): string;
+  export function prose(text: string): View;
+}
+declare module "quorate/hooks" {
+  export function useFetched<T>(load: () => Promise<T>, key: unknown, fail: (error: Error) => void): T | undefined;
+  export function useListener(type: string, listener: () => void): void;
+}
+declare module "quorate/labels" {
+  export function headline(run: Run, row: number): { who: string; what: string; note: string };
+}
+declare module "quorate/dialogs" {
+  export function Dialog(props: { title: string; close(): void; wide?: boolean }): View;
+}
+declare module "quorate/source" {
+  export const source: {
+    isLive: boolean;
+    run(code: string): Promise<Run>;
+    revision(): Promise<Revision>;
+    machine(code: string, node: number): Promise<Machine>;
+    reconfigure(code: string, instance: Instance): Promise<{ code: string; blocked: string | null }>;
+  };
+}

@@ -1,0 +1,95 @@
+//! The source of each step of a run.
+
+use std::collections::BTreeMap;
+
+use indexmap::IndexSet;
+use serde::Serialize;
+
+use super::crates::Crate;
+use super::rust;
+use crate::cluster::Instance;
+use crate::engine::Path;
+use crate::system::{Compiled, Excerpt, Explain, Handler};
+
+const TOOLKIT: [&str; 3] = ["quorate", "quorate_core", "quorate_tokio"];
+
+/// The functions that the steps of a run call.
+#[derive(Debug, Default, Serialize)]
+pub(crate) struct Sources {
+    /// Each occurs once.
+    excerpts: Vec<Excerpt>,
+    /// By node: its start, as indices into `excerpts`.
+    starts: Vec<Vec<usize>>,
+    /// The same by row. Row 0 has all starts.
+    rows: Vec<Vec<usize>>,
+    /// Whether the excerpts say which lines have run. Those of Rust do not.
+    is_traced: bool,
+    /// For Rust: the functions that consult a deviation of the run. Their `ran` has the lines that do.
+    deviations: Vec<Excerpt>,
+}
+
+impl Sources {
+    pub(crate) fn of(system: &dyn Explain, path: &Path, instance: &Instance) -> Self {
+        let Some(labeller) = system.labeller() else { return Self::default() };
+        let (mut sources, mut compiled) = (Self::default(), BTreeMap::new());
+        let starts = labeller.start_handlers(&path.states[0]).into_iter();
+        sources.starts = starts.map(|handler| sources.add(handler, &mut compiled)).collect();
+        sources.rows.push(sources.starts.iter().flatten().copied().collect::<IndexSet<_>>().into_iter().collect());
+        for (states, index) in path.states.windows(2).zip(&path.steps) {
+            let handler = labeller.handler(&system.action(&states[0], *index), &states[0], &states[1]);
+            let row = sources.add(handler, &mut compiled);
+            sources.rows.push(row);
+        }
+        if let Some(names) = compiled.keys().next() {
+            let (module, _) = split(names.protocol);
+            let files = Crate::named(module.first().copied().unwrap_or_default());
+            let uses = |name: &String| rust::uses_of_deviation(&files.beside(&module), name);
+            sources.deviations = instance.deviations.iter().flat_map(uses).collect();
+        }
+        sources
+    }
+
+    /// Returns the indices of its excerpts. `compiled` has the handlers in Rust that were looked up so far.
+    fn add(&mut self, handler: Option<Handler>, compiled: &mut BTreeMap<Compiled, Option<Excerpt>>) -> Vec<usize> {
+        self.is_traced |= matches!(handler, Some(Handler::Traced(_)));
+        let excerpts = match handler {
+            Some(Handler::Traced(excerpts)) => excerpts,
+            Some(Handler::Compiled(names)) => {
+                Vec::from_iter(compiled.entry(names).or_insert_with_key(find_handler).clone())
+            }
+            None => Vec::new(),
+        };
+        excerpts.into_iter().map(|excerpt| self.intern(excerpt)).collect()
+    }
+
+    fn intern(&mut self, excerpt: Excerpt) -> usize {
+        self.excerpts.iter().position(|known| *known == excerpt).unwrap_or_else(|| {
+            self.excerpts.push(excerpt);
+            self.excerpts.len() - 1
+        })
+    }
+}
+
+/// The module of a type, from its crate on, and its name without parameters.
+fn split(path: &str) -> (Vec<&str>, &str) {
+    let mut module: Vec<&str> = path.split('<').next().unwrap_or(path).split("::").collect();
+    let name = module.pop().unwrap_or_default();
+    (module, name)
+}
+
+/// The handler in its source. Without the source it has only a name. `None` if it is part of the toolkit.
+fn find_handler(names: &Compiled) -> Option<Excerpt> {
+    let (module, owner) = if names.role.contains("::") {
+        split(&names.role)
+    } else if names.actor.starts_with("quorate::short::") {
+        // `protocol!` declares a struct for each role, which is its state too.
+        (split(names.protocol).0, names.state.as_str())
+    } else {
+        // An adapter of the toolkit has the user's type as its parameter.
+        let mut types = names.actor.split(['<', '>', ',', ' ']).map(split);
+        types.find(|(module, _)| module.first().is_some_and(|krate| !TOOLKIT.contains(krate)))?
+    };
+    let files = Crate::named(module.first().copied().unwrap_or_default());
+    let name = format!("{}::{owner}", module.join("::"));
+    Some(rust::handler(&files.nearest(&module), owner, names.method).unwrap_or(Excerpt { name, ..Excerpt::default() }))
+}

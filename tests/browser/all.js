@@ -1,0 +1,24 @@
+// The explorer in Chromium, with the real binary. All files share one browser.
+
+import { after, test } from "node:test";
+import { Session, launch } from "./support.js";
+import editing from "./editing.js";
+import histories from "./histories.js";
+import nodes from "./nodes.js";
+import source from "./source.js";
+import start from "./start.js";
+import whatIf from "./what-if.js";
+
+const browser = await launch();
+after(() => browser.close());
+
+for (const [name, body] of [editing, source, nodes, whatIf, start, histories].flatMap(Object.entries)) {
+  test(name, async () => {
+    const session = await Session.start(browser);
+    try {
+      await body(session);
+    } finally {
+      await session.close();
+    }
+  });
+}

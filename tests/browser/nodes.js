@@ -1,0 +1,50 @@
+// All nodes side by side, their phases, and their state machines.
+
+import assert from "node:assert/strict";
+
+export default {
+  async "Figure 8 shows the three logs, who leads, and the machine of a server"(s) {
+    await s.serve("explore raft --deviation commit-previous-term");
+    await s.expect(".top .verdict.bad");
+    assert.deepEqual(await s.texts("[data-field$='.log'] .item"), ["1 server0", "2 server1", "1 server0"]);
+    assert.deepEqual(await s.texts(".lane-phase"), ["Follower", "Leader", "Follower"]);
+    const phases = await s.page.$$eval(".phase[data-lane='0']", (all) => all.map((one) => one.dataset.phase));
+    assert.deepEqual(phases, ["Follower", "Candidate", "Leader", "Follower"]);
+
+    await s.select("appends entry 1");
+    assert.deepEqual(await s.page.$$eval(".nodes .changed", (all) => all.map((one) => one.dataset.field)), ["server2.log"]);
+    assert.deepEqual(await s.texts(".item.added"), ["1 server0"]);
+
+    await s.click(".node", "server1");
+    await s.expect("dialog [role=status]", "From ");
+    assert.deepEqual((await s.texts(".machine .value")).sort(), ["Candidate", "Follower", "Leader"]);
+    const edges = await s.texts(".edges tbody tr");
+    assert.ok(edges.some((edge) => /^FollowerCandidateElection.*step 9/.test(edge)), edges.join("\n"));
+    assert.ok(edges.some((edge) => /^CandidateFollower/.test(edge) && !edge.includes("step")), "a step outside the run");
+    assert.ok(!edges.some((edge) => edge.startsWith("FollowerLeader")));
+  },
+
+  async "a database shows its rows, in Rust and in Python"(s) {
+    await s.serve("explore row-lock --deviation release-by-name");
+    await s.expect(".changed[data-field='database.lock[1]']", "held 1 → 0");
+    await s.expect(".phase-name", "Holding");
+    assert.doesNotMatch((await s.texts(".state"))[0], /columns|Committed/);
+
+    s.example("version.py");
+    await s.serve("explore version.py --deviation no-version");
+    await s.select("UPDATE");
+    await s.expect(".changed[data-field='sql.show[1]']", "seats 1 → 0");
+    assert.doesNotMatch((await s.texts(".right .nodes, .right .state")).join(), /await:|live|Return|Execute/);
+    // The API has one task for each client.
+    assert.deepEqual((await s.texts("[data-waits=api] div")).map((wait) => wait.split("(")[0]), ["15: db.get", "19: db.update"]);
+    await s.expect("[data-waits=client1]", "api.book()");
+  },
+
+  async "a flag of a task is its phase, and a key of Redis has its value"(s) {
+    s.example("lease.py");
+    await s.serve("explore lease.py --deviation no-deadline");
+    await s.expect(".top .verdict.bad");
+    assert.deepEqual((await s.texts(".lane-phase")).filter(Boolean), ["working", "working"]);
+    await s.expect(".nodes [data-field^=redis]", "worker1");
+  },
+};

@@ -1,0 +1,15 @@
+// Makes docs/explorer.png, the picture in the README. `.ci/explorer QUORATE picture` runs it.
+
+import path from "node:path";
+import { ROOT, Session, launch } from "./support.js";
+
+const browser = await launch();
+const session = await Session.start(browser);
+try {
+  await session.serve("explore raft --deviation commit-previous-term");
+  await session.expect(".next li");
+  await session.page.screenshot({ path: path.join(ROOT, "docs/explorer.png") });
+} finally {
+  await session.close();
+  await browser.close();
+}

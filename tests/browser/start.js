@@ -1,0 +1,55 @@
+// The start page, and the list of an offline report.
+
+import assert from "node:assert/strict";
+
+const SPEC = `protocol = "version.py"
+
+[[check]]
+name = "correct"
+
+[[check]]
+name = "no version"
+deviations = ["no-version"]
+expect = { not-oversold = "violated" }
+`;
+
+export default {
+  async "the start page has six famous bugs, and each opens a counterexample"(s) {
+    await s.serve("explore");
+    await s.expect(".famous");
+    const titles = await s.texts(".famous h3");
+    for (const title of titles) {
+      await s.click(".famous a", title);
+      await s.expect(".top .verdict.bad");
+      await s.expect(".code .handler .place, .code .hint");
+      await s.click(".brand");
+    }
+    assert.equal(titles.length, 6);
+  },
+
+  async "incidents follow the famous bugs, and then protocols by family"(s) {
+    await s.serve("explore");
+    await s.expect(".family", "locks");
+    const sections = await s.page.$$eval(".start > section", (all) => all.map((one) => one.ariaLabel));
+    assert.deepEqual(sections, ["Famous bugs", "Incidents", "Protocols"]);
+    await s.page.type(".filter", "shedlock-74");
+    await s.expect(".checks", "shedlock-74: fix");
+    const [story] = await s.texts(".incident p");
+    await s.click(".incident h3 a", "shedlock-74");
+    await s.expect(".top .verdict.bad");
+    await s.expect(".why .story", story);
+    assert.match(await s.page.$eval(".why .report", (link) => link.href), /ShedLock\/issues\/74$/);
+    await s.page.reload();
+    await s.expect(".why .story", "shedlock-74");
+  },
+
+  async "a project opens on its own checks, and its report explains an expected violation"(s) {
+    s.example("version.py");
+    s.write("spec.toml", SPEC);
+    await s.serve("explore spec.toml");
+    await s.expect(".start > section:first-of-type", "no version");
+    s.run("check spec.toml --output html=report.html");
+    await s.open("report.html");
+    await s.expect(".checks .good", "finds the bug, as expected: a counterexample to not-oversold in");
+  },
+};

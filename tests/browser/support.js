@@ -1,0 +1,104 @@
+// Runs the binary in `QUORATE` in a temporary folder, and shows its pages in one Chromium.
+
+import assert from "node:assert/strict";
+import { spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import fs from "node:fs";
+import os from "node:os";
+import path from "node:path";
+import readline from "node:readline";
+import puppeteer from "puppeteer-core";
+
+export const ROOT = path.resolve(import.meta.dirname, "../..");
+const QUORATE = path.resolve(process.env.QUORATE ?? path.join(ROOT, "target/release/quorate"));
+const WAIT = { timeout: 90_000, polling: 50 };
+
+export const launch = () => puppeteer.launch({
+  executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
+  pipe: true,
+  args: ["--no-sandbox", "--disable-gpu", "--disable-component-update", "--hide-scrollbars"],
+  defaultViewport: { width: 1440, height: 900 },
+});
+
+/** A folder, the explorers that run in it, and a tab. */
+export class Session {
+  folder = fs.mkdtempSync(path.join(os.tmpdir(), "quorate-browser-"));
+  #children = [];
+  #errors = [];
+
+  static async start(browser) {
+    const session = new Session();
+    session.page = await browser.newPage();
+    session.page.on("pageerror", (error) => session.#errors.push(error.message));
+    return session;
+  }
+
+  /** Ends everything, and fails if a script of the page has. */
+  async close() {
+    await this.page.close();
+    const running = this.#children.filter((child) => child.exitCode === null);
+    await Promise.all(running.map((child) => child.kill("SIGINT") && once(child, "exit")));
+    fs.rmSync(this.folder, { recursive: true });
+    assert.deepEqual(this.#errors, []);
+  }
+
+  write(name, text) {
+    fs.writeFileSync(path.join(this.folder, name), text);
+  }
+
+  /** Copies a model of `python/examples`, and returns its text. */
+  example(name) {
+    const text = fs.readFileSync(path.join(ROOT, "python/examples", name), "utf8");
+    this.write(name, text);
+    return text;
+  }
+
+  run(command) {
+    return spawnSync(QUORATE, command.split(" "), { cwd: this.folder, encoding: "utf8" });
+  }
+
+  /** Starts a command that serves the explorer, and opens the address that it prints. */
+  async serve(command) {
+    const child = spawn(QUORATE, command.split(" "), { cwd: this.folder });
+    let errors = "";
+    child.stderr.on("data", (text) => { errors += text; });
+    this.#children.push(child);
+    for await (const line of readline.createInterface(child.stdout)) {
+      if (line.startsWith("http://")) return this.page.goto(line);
+    }
+    throw new Error(`\`${command}\` has printed no address: ${errors}`);
+  }
+
+  open(file) {
+    return this.page.goto(`file://${path.join(this.folder, file)}`);
+  }
+
+  /** Waits until an element that matches `selector` contains `text`. */
+  async expect(selector, text = "") {
+    const has = (all, part) =>
+      [...document.querySelectorAll(all)].some((one) => one.textContent.replace(/\s+/g, " ").includes(part));
+    try {
+      await this.page.waitForFunction(has, WAIT, selector, text);
+    } catch (cause) {
+      const shown = await this.page.evaluate(() => document.body.innerText);
+      throw new Error(`no \`${selector}\` contains \`${text}\`; the page says:\n${shown}`, { cause });
+    }
+  }
+
+  texts(selector) {
+    return this.page.$$eval(selector, (all) => all.map((one) => one.textContent.replace(/\s+/g, " ").trim()));
+  }
+
+  /** Clicks the first element that matches `selector` and contains `text`. */
+  async click(selector, text = "") {
+    await this.expect(selector, text);
+    const at = (await this.texts(selector)).findIndex((one) => one.includes(text));
+    await (await this.page.$$(selector))[at].click();
+  }
+
+  /** Selects the first step whose label contains `text`. */
+  async select(text) {
+    await this.click(".step", text);
+    await this.expect(".step[aria-selected=true]", text);
+  }
+}
