@@ -85,7 +85,7 @@ class Runs(Case):
             def anything():
                 return True
         """)
-        options = """--timing '{mode="timed",tick_ms=1,skew=9}' --search full --max-states 11000"""
+        options = """--timing '{mode="timed",tick_ms=1,skew=9}' --search full --max-states 40000"""
         self.quorate(f"check model.py {options}", 3, "may help a `tick_ms` above 1")
 
     def test_a_liveness_violation_lasts_forever_and_names_the_reader(self):
