@@ -1,0 +1,51 @@
+//! `fork --python`: a protocol as one file in Python, with its spec.
+
+use std::fs;
+use std::io;
+use std::path::Path;
+
+use include_dir::{Dir, include_dir};
+use quorate::report::command_line;
+
+/// `two_phase_commit.py` and `specs/two-phase-commit.toml` for each protocol. A fork has the same layout.
+static FILES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/python");
+
+/// The names of the protocols, in order.
+fn names() -> impl Iterator<Item = &'static str> {
+    let specs = FILES.get_dir("specs").into_iter().flat_map(Dir::files);
+    specs.filter_map(|spec| spec.path().file_name()?.to_str()?.strip_suffix(".toml"))
+}
+
+/// Names ignore case, `-` and `_`, as they do everywhere.
+fn find(wanted: &str) -> io::Result<&'static str> {
+    let plain = |name: &str| name.replace(['-', '_'], "").to_lowercase();
+    names().find(|name| plain(name) == plain(wanted)).ok_or_else(|| {
+        let all = names().collect::<Vec<_>>().join(", ");
+        io::Error::other(format!(
+            "`{wanted}` is not among the protocols in Python: choose one of {all}, or leave out `--python` for a crate"
+        ))
+    })
+}
+
+/// Writes the files into `folder`, which is relative to `base`. Returns what to print: the next commands.
+pub(super) fn write(protocol: &str, folder: Option<&Path>, base: &Path) -> io::Result<String> {
+    let name = find(protocol)?;
+    let folder = folder.unwrap_or(Path::new(name));
+    let (root, shown) = (base.join(folder), folder.display().to_string());
+    if root.exists() && !root.read_dir().is_ok_and(|mut files| files.next().is_none()) {
+        return Err(io::Error::other(format!("{shown} exists, and is not an empty folder: choose another name")));
+    }
+    let (model, spec) = (format!("{}.py", name.replace('-', "_")), format!("specs/{name}.toml"));
+    let shipped =
+        [&model, &spec].into_iter().filter_map(|path| Some((path.as_str(), FILES.get_file(path)?.contents())));
+    for (path, contents) in shipped.chain([(".gitignore", &b"/quorate-out\n/.quorate\n"[..])]) {
+        let written = fs::create_dir_all(root.join("specs")).and_then(|()| fs::write(root.join(path), contents));
+        written.map_err(|error| io::Error::other(format!("cannot write {}: {error}", folder.join(path).display())))?;
+    }
+    let enter = command_line(["cd", &shown].into_iter());
+    Ok(format!(
+        "{shown} written, 3 files\n  {enter}\n  quorate check {model} --watch\n  quorate check\n\
+         The protocol is in {model}. `quorate check` runs {spec}, with its faults and deviations.\n\
+         After a change, `quorate check --against library` says what it has changed.\n"
+    ))
+}

@@ -1,0 +1,49 @@
+//! `fork` without `--python`: a crate with the source of one protocol.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use quorate::project::{NewCrate, Origin, Workspace};
+use quorate_models::CATALOGUE;
+
+use super::modules::Copied;
+use crate::SPECS;
+
+/// Writes the crate into `folder`, which is relative to `base`. Returns what to print: the next commands.
+pub(super) fn write(protocol: &str, folder: Option<PathBuf>, origin: Option<&str>, base: &Path) -> io::Result<String> {
+    let protocol = Workspace::new(CATALOGUE, base).protocol(protocol).map_err(io::Error::other)?.card().name;
+    let origin = Origin::find(origin, base).map_err(io::Error::other)?;
+    let new = NewCrate::new(&folder.unwrap_or_else(|| protocol.into()), origin).map_err(io::Error::other)?;
+    let copied =
+        Copied::for_protocol(protocol).ok_or_else(|| io::Error::other(format!("`{protocol}` has no source here")))?;
+    let source = copied.own_path();
+    let advice = fill(new, protocol, copied).write(base).map_err(io::Error::other)?;
+    Ok(format!(
+        "{advice}The protocol is in {source}. After a change, `check --update-lock` renews the counts in its spec.\n\
+         `check --against library` says what the change has done to its verdicts.\n"
+    ))
+}
+
+fn fill(mut new: NewCrate, protocol: &str, copied: Copied) -> NewCrate {
+    let library = new.name().replace('-', "_");
+    let main = format!(
+        "use {library}::CATALOGUE;\n\n\
+         fn main() -> std::process::ExitCode {{\n    \
+             quorate::cli::main_with(CATALOGUE, quorate::cli::Program::default().catalogue_path(\"{library}::CATALOGUE\"))\n\
+         }}\n\n\
+         #[test]\n\
+         fn the_protocol_meets_its_specs() {{\n    quorate::assert_spec!(\"specs\", CATALOGUE);\n}}\n"
+    );
+    let spec =
+        ["", "gallery/"].iter().find_map(|folder| SPECS.get_file(format!("{folder}{protocol}.toml"))?.contents_utf8());
+    new = new
+        .dependency(r#"serde = { version = "1", features = ["derive"] }"#)
+        .dependency(r#"stateright = "0.31""#)
+        .file("src/main.rs", main)
+        .file(format!("specs/{protocol}.toml"), spec.unwrap_or_default())
+        .file("LICENSE", include_str!("../LICENSE"));
+    if copied.uses_stores() {
+        new = new.with_stores();
+    }
+    copied.into_files(protocol).into_iter().fold(new, |new, (path, text)| new.file(format!("src/{path}"), text))
+}
