@@ -1,10 +1,10 @@
 //! Types that all commit protocols share: votes, outcomes and multicast modes.
 
-use quorate::{choice_param, rename};
+use quorate::{Rename, choice_param};
 use serde::Serialize;
 
 /// How a transaction ends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Outcome {
     /// All its effects persist.
     Commit,
@@ -13,17 +13,12 @@ pub enum Outcome {
 }
 
 /// A participant's answer to the question whether it can commit.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Vote {
     /// It promises to carry out either outcome.
     Yes,
     /// It has aborted.
     No,
-}
-
-rename! {
-    no ids in Outcome
-    no ids in Vote
 }
 
 choice_param! {

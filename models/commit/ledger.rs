@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use quorate::model::History;
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 use super::decision::{Outcome, Vote};
 
 /// What the observer records.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Ledger {
     /// Participants that have not voted Yes.
     pub silent: BTreeSet<Id>,
@@ -24,7 +24,7 @@ pub struct Ledger {
 }
 
 /// A reason to abort.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Excuse {
     /// A participant has voted No.
     No,
@@ -41,7 +41,7 @@ pub enum Excuse {
 }
 
 /// An action that the protocol forbids under any fault.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Offence {
     /// A node commits although not all participants voted Yes.
     CommitsAgainst {
@@ -94,7 +94,7 @@ pub enum Offence {
 }
 
 /// An event that the observer records.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Fact {
     /// A participant has voted.
     Voted(Id, Vote),
@@ -112,31 +112,6 @@ pub enum Fact {
     ToldUnrecorded(Id),
     /// A participant has acknowledged an outcome and has no record of it.
     AckedUnrecorded(Id),
-}
-
-rename! {
-    struct Ledger { silent, refused, lost, excuse, offences }
-    no ids in Excuse
-    enum Offence {
-        CommitsAgainst { node, unwilling },
-        CommitsUnwilling { node },
-        VotesForNothing { node },
-        AbortsWithoutExcuse { node },
-        Reverses { node, from, to },
-        Retracts { node, from },
-        TellsUnrecorded { to },
-        AcksUnrecorded { node },
-    }
-    enum Fact {
-        Voted(node, vote),
-        Lost(node),
-        Excused(excuse),
-        Decided(node, outcome),
-        Reversed(node, old, new),
-        Retracted(node, old),
-        ToldUnrecorded(to),
-        AckedUnrecorded(node),
-    }
 }
 
 impl Fact {

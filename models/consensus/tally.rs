@@ -2,21 +2,17 @@
 
 use std::fmt;
 
+use quorate::Rename;
 use quorate::model::Sequential;
-use quorate::rename;
 use serde::Serialize;
 
 /// An operation of a client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Operation {
     /// Appends an element and returns its position, from 1.
     Append,
     /// Returns the number of elements.
     Read,
-}
-
-rename! {
-    no ids in Operation
 }
 
 impl fmt::Display for Operation {

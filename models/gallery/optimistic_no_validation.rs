@@ -45,6 +45,7 @@ use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
+use crate::locks::exclusion::mutual_exclusion;
 use crate::stores::redis::{Answer, Call, Command, Expire, Key, RedisServer, RedisStore, Reply, Request, Value};
 
 /// The key of the version of the one resource.
@@ -339,13 +340,6 @@ fn held(phase: Phase) -> Option<u32> {
     }
 }
 
-fn two_believers(phases: &[Option<Phase>]) -> Option<String> {
-    match clients(phases, held).as_slice() {
-        [(one, _), (other, _), ..] => Some(format!("{one:?} and {other:?} both believe that they hold the lock")),
-        [_] | [] => None,
-    }
-}
-
 fn same_version(phases: &[Option<Phase>]) -> Option<String> {
     let holders = clients(phases, held);
     let twin = |(ix, (one, version)): (usize, &(Id, u32))| {
@@ -375,7 +369,7 @@ fn all_properties() -> Vec<Property<OptimisticNoValidation>> {
     };
     vec![
         by(Property::always("no-raise", "The lock's code raises no exception"), raised),
-        by(Property::always("mutual-exclusion", "At most one client believes that it has the lock"), two_believers),
+        mutual_exclusion(|node| phase(node).and_then(held).is_some()),
         by(Property::always("unique-version", "No two clients hold the same version"), same_version),
         by(Property::sometimes("retry", "A client tries again"), |phases| {
             first_at(phases, Phase::Sleeping, "sleeps before the next try")

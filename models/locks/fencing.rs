@@ -10,13 +10,14 @@
 //! [How to do distributed locking]: https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
 
 use std::collections::BTreeSet;
+use std::marker::PhantomData;
 
-use quorate::model::{History, WriteAhead};
-use quorate::{Actor, Id, Out, rename};
+use quorate::model::{History, Role, WriteAhead};
+use quorate::{Actor, Id, Out, Rename};
 use serde::Serialize;
 
 /// A write to the resource.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 pub struct Write {
     /// The client's round, from 1.
     pub round: u8,
@@ -29,7 +30,7 @@ pub struct Write {
 }
 
 /// The result of a write.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 pub struct Written {
     /// The client's round.
     pub round: u8,
@@ -42,7 +43,7 @@ pub struct Written {
 /// The largest token with which the resource accepted a write; 0 before the first.
 ///
 /// Invariant: it never gets smaller. It is saved before a write is acknowledged.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 pub struct Fence(pub u32);
 
 /// The handlers of the resource, generic over a protocol's messages and storage.
@@ -52,35 +53,65 @@ pub struct Resource {
     pub fencing: bool,
 }
 
-rename! {
-    no ids in Write
-    no ids in Written
-    no ids in Fence
-    enum Breach { Overtaken { client, grant, after }, Stale { by, grant, after }, Late { by, grant, after } }
-    enum GrantFact { Enters { client, grant }, Takes { by, grant } }
-    struct Grants { entered, last, entered_before, written, breaches }
-}
-
 impl Resource {
-    /// Accepts a write unless its token is smaller than the last. A holder may write repeatedly, but not after a later
-    /// holder has written.
+    /// Accepts a write unless its token is smaller than `last`, which then becomes that token. A holder may write
+    /// repeatedly, but not after a later holder has written.
+    pub(super) fn accepts(self, last: &mut u32, token: u32) -> bool {
+        let accepted = token >= *last || !self.fencing;
+        if accepted {
+            *last = token;
+        }
+        accepted
+    }
+
+    /// Answers a write. Returns the fence if it has changed, which is saved before the answer.
     pub fn write<A>(self, fence: Fence, src: Id, write: Write, out: &mut Out<A>) -> Option<Fence>
     where
         A: Actor<Msg: From<Written>, Storage: From<Fence>>,
     {
-        let Write { round, again, token, .. } = write;
-        let accepted = token >= fence.0 || !self.fencing;
+        let (Write { round, again, token, .. }, mut after) = (write, fence);
+        let accepted = self.accepts(&mut after.0, token);
         out.send(src, Written { round, again, accepted }.into());
-        let after = Fence(token);
-        (accepted && after != fence).then(|| {
+        (after != fence).then(|| {
             out.save_before_sending(after.into());
             after
         })
     }
 }
 
+/// The commands of a protocol that has the resource.
+pub(super) trait Fenced: Actor<Msg: From<Written>, Storage: From<Fence>> {
+    /// The write in a message.
+    fn write(msg: Self::Msg) -> Option<Write>;
+
+    /// The fence in the resource's storage.
+    fn fence(saved: &Self::Storage) -> Option<Fence>;
+}
+
+/// The resource as a role of the protocol with these commands.
+pub(super) struct ResourceOf<Commands>(Resource, PhantomData<Commands>);
+
+impl<Commands> ResourceOf<Commands> {
+    pub(super) fn new(resource: Resource) -> Self {
+        Self(resource, PhantomData)
+    }
+}
+
+impl<Commands: Fenced> Role for ResourceOf<Commands> {
+    type Commands = Commands;
+    type State = Fence;
+
+    fn on_start(&self, _: Id, saved: Option<&Commands::Storage>, _: &mut Out<Commands>) -> Fence {
+        saved.and_then(Commands::fence).unwrap_or_default()
+    }
+
+    fn on_msg(&self, _: Id, fence: &mut Fence, src: Id, msg: Commands::Msg, out: &mut Out<Commands>) {
+        *fence = Commands::write(msg).and_then(|write| self.0.write(*fence, src, write, out)).unwrap_or(*fence);
+    }
+}
+
 /// A violation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 pub enum Breach {
     /// A client got the lock by an older grant than a previous holder.
     Overtaken {
@@ -112,7 +143,7 @@ pub enum Breach {
 }
 
 /// Something that happened to a grant.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum GrantFact {
     /// A client began to believe that it has the lock.
     Enters {
@@ -131,7 +162,7 @@ pub enum GrantFact {
 }
 
 /// The order of grants and writes. This is ghost state, which protocol code never reads.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Grants {
     /// The largest grant by which a client has got the lock; 0 before the first.
     pub entered: u32,

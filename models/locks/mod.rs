@@ -3,6 +3,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `properties` | the properties that locks share |
+//! | `exclusion` | the property of mutual exclusion |
 //! | `answers` | an observer that checks whether the answers of a lock are those of a single lock |
 //! | `fencing` | what a lock protects: a resource that checks tokens, and an observer that knows their order |
 //! | `ownership` | an observer of all locks on a key: which client owns the key, and which removed a key that it did not own |
@@ -27,6 +28,7 @@ mod advisory;
 pub mod answers;
 pub mod election;
 pub mod etcd;
+pub(crate) mod exclusion;
 pub mod failover;
 pub mod fair;
 pub mod fencing;

@@ -5,20 +5,16 @@
 
 use std::fmt;
 
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 /// One round of one client.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 pub struct Grant {
     /// The client.
     pub client: Id,
     /// The client's round, from 1.
     pub round: u8,
-}
-
-rename! {
-    struct Grant { client, round }
 }
 
 impl fmt::Debug for Grant {

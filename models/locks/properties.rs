@@ -69,11 +69,7 @@ pub(super) fn by_stances<P: Lock>(
 
 /// At most one client believes that it has the lock.
 pub(crate) fn mutual_exclusion<P: Lock>() -> Property<P> {
-    by_stances(Property::always("mutual-exclusion", "At most one client believes that it has the lock"), |stances| {
-        let mut believers = at(stances, Stance::Believes);
-        let (one, other) = (believers.next()?, believers.next()?);
-        Some(format!("{one:?} and {other:?} both believe that they hold the lock"))
-    })
+    super::exclusion::mutual_exclusion(believes::<P>)
 }
 
 fn no_breach<P: Granting>(name: &str, about: &str, sentence: fn(&Breach) -> Option<String>) -> Property<P> {

@@ -2,24 +2,20 @@
 
 use std::fmt;
 
+use quorate::Rename;
 use quorate::model::Sequential;
-use quorate::rename;
 use serde::Serialize;
 
 /// A value of the register: 0 before it is written; each write has a value of its own, so that it shows which was read.
 pub type Value = usize;
 
 /// An operation of a client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Operation {
     /// Write this; the answer is what was written.
     Write(Value),
     /// The answer is what was written last.
     Read,
-}
-
-rename! {
-    enum Operation { Write(value), Read }
 }
 
 impl fmt::Display for Operation {

@@ -15,8 +15,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
+use quorate::Rename;
 use quorate::model::WriteAhead;
-use quorate::rename;
 use serde::Serialize;
 use stateright::actor::{Actor, Id, Out, model_timeout};
 
@@ -28,7 +28,7 @@ use super::ticks;
 pub type Key = &'static str;
 
 /// The value of a key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 pub enum Value {
     /// A number.
     Number(u32),
@@ -42,7 +42,7 @@ pub enum Value {
 }
 
 /// A command, with its arguments.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 #[serde(remote = "Self")]
 pub enum Command {
     /// `SETNX key value`.
@@ -124,7 +124,7 @@ impl Command {
 }
 
 /// The scripts that clients send.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 pub enum Script {
     /// `if GET key == value then return DEL key else return 0`.
     CompareAndDelete {
@@ -175,7 +175,7 @@ pub enum Script {
 }
 
 /// The body of a reply.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 #[serde(remote = "Self")]
 pub enum Reply {
     /// `OK`.
@@ -193,7 +193,7 @@ pub enum Reply {
 }
 
 /// An existing key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 pub struct Entry {
     /// The value.
     pub value: Value,
@@ -202,7 +202,7 @@ pub struct Entry {
 }
 
 /// A client's connection. Watches belong to a connection, so a client that reconnects starts without any.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 #[serde(untagged)]
 enum Connection {
     /// The client's first connection, which traces show as the client itself.
@@ -218,7 +218,7 @@ impl Connection {
 }
 
 /// The keys of a server.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 #[serde(remote = "Self")]
 pub struct RedisStore {
     pub(crate) entries: BTreeMap<Key, Entry>,
@@ -419,7 +419,7 @@ impl Running {
 ///
 /// It models the connection and the position of the reply on it. A client reads only the reply to its last command, on
 /// its current connection.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 pub struct Call {
     /// The client's round, from 1.
     pub round: u8,
@@ -437,7 +437,7 @@ fn is_first(step: &u8) -> bool {
 }
 
 /// A command to the server.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 #[serde(remote = "Self")]
 pub struct Request {
     /// The id of the command.
@@ -447,7 +447,7 @@ pub struct Request {
 }
 
 /// A reply to a client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 #[serde(remote = "Self")]
 pub struct Answer {
     /// The id of the command.
@@ -466,43 +466,9 @@ pub fn extended(command: &Command) -> Option<Key> {
 }
 
 /// The timer that expires a key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 #[serde(remote = "Self")]
 pub struct Expire(pub Key);
-
-rename! {
-    enum Value { Number(number), Token { client, round } }
-    enum Command {
-        SetNx { key, value },
-        SetNxPx { key, value },
-        Set { key, value },
-        Get { key },
-        Del { key },
-        Incr { key },
-        PExpire { key },
-        Watch { key },
-        Exec { key, value },
-        ExecPartly { key, value },
-        Unwatch,
-        ExecDel { key },
-        Eval(script),
-    }
-    enum Script {
-        CompareAndDelete { key, value },
-        CompareAndExpire { key, value },
-        CompareAndSet { key, old, new },
-        LockFenced { key, value, expires, fence, again },
-        ExpireOrSet { key, value, expires },
-    }
-    enum Connection { First(client), Later(client, number) }
-    enum Reply { Ok, Nil, Number(number), Value(value), PartlyFailed, NoReplicas }
-    struct Entry { value, expires }
-    struct RedisStore { entries, watches, clocked, watchers }
-    no ids in Call
-    struct Request { call, command }
-    struct Answer { call, reply }
-    no ids in Expire
-}
 
 /// The handlers of the server, generic over a protocol's messages, timers and storage.
 #[derive(Clone, Copy, Debug)]

@@ -116,6 +116,10 @@ where
 /// Each state variant holds its role's `State` in one named or unnamed field, or has no field if that type is `()`.
 /// A role without a field, such as a node that stays silent, has no state and ignores every event.
 ///
+/// A variant may also hold values that are no role, such as a server that several protocols share. A closure then makes
+/// the role from references to them: `Store(Server, bool) => |server, syncs| Store::new(server, *syncs)`. The first
+/// variant with a field must hold a role.
+///
 /// ```
 /// use quorate::model::Role;
 /// use quorate::serde::Serialize;
@@ -193,7 +197,10 @@ macro_rules! roles {
     (
         $(#[$member_meta:meta])*
         $member_vis:vis enum $member:ident {
-            $($(#[$role_meta:meta])* $role:ident $(($actor:ty))?),+ $(,)?
+            $(
+                $(#[$role_meta:meta])*
+                $role:ident $(($($actor:ty),+))? $(=> |$($held:ident),+| $adapter:expr)?
+            ),+ $(,)?
         }
 
         $(#[$state_meta:meta])*
@@ -206,7 +213,7 @@ macro_rules! roles {
     ) => {
         $(#[$member_meta])*
         $member_vis enum $member {
-            $($(#[$role_meta])* $role $(($actor))?),+
+            $($(#[$role_meta])* $role $(($($actor),+))?),+
         }
 
         $(#[$state_meta])*
@@ -215,17 +222,18 @@ macro_rules! roles {
         }
 
         impl $crate::Actor for $member {
-            type Msg = <$crate::roles!(@commands $($($actor,)?)+) as $crate::Actor>::Msg;
-            type Timer = <$crate::roles!(@commands $($($actor,)?)+) as $crate::Actor>::Timer;
+            type Msg = <$crate::roles!(@commands $($($($actor,)+)?)+) as $crate::Actor>::Msg;
+            type Timer = <$crate::roles!(@commands $($($($actor,)+)?)+) as $crate::Actor>::Timer;
             type State = $state;
-            type Storage = <$crate::roles!(@commands $($($actor,)?)+) as $crate::Actor>::Storage;
-            type Random = <$crate::roles!(@commands $($($actor,)?)+) as $crate::Actor>::Random;
+            type Storage = <$crate::roles!(@commands $($($($actor,)+)?)+) as $crate::Actor>::Storage;
+            type Random = <$crate::roles!(@commands $($($($actor,)+)?)+) as $crate::Actor>::Random;
 
             /// The path of the role's type. The explorer finds the handlers by it.
             fn name(&self) -> ::std::string::String {
                 match self {
-                    $($crate::roles!(@variant $member $role _role $(($actor))?) => {
-                        ::std::string::String::from(::std::any::type_name::<$crate::roles!(@type $($actor)?)>())
+                    $($crate::roles!(@member $member $role role [$($($actor),+)?] [$($($held),+)?]) => {
+                        let role = $crate::roles!(@role role [$($($actor),+)?] [$($adapter)?]);
+                        ::std::string::String::from(::std::any::type_name_of_val(role))
                     })+
                 }
             }
@@ -233,9 +241,10 @@ macro_rules! roles {
             fn on_start(&self, id: $crate::Id, saved: &Option<Self::Storage>, out: &mut $crate::Out<Self>) -> $state {
                 let mut commands = $crate::Out::new();
                 let state = match self {
-                    $($crate::roles!(@variant $member $role role $(($actor))?) => {
-                        let $crate::roles!(@own own $(($unnamed))? $({ $field })?) = $crate::roles!(@call $(($actor))?
-                            on_start(role, id, saved.as_ref(), &mut commands));
+                    $($crate::roles!(@member $member $role role [$($($actor),+)?] [$($($held),+)?]) => {
+                        let $crate::roles!(@own own $(($unnamed))? $({ $field })?) = $crate::roles!(
+                            @call role [$($($actor),+)?] [$($adapter)?] on_start(id, saved.as_ref(), &mut commands)
+                        );
                         $crate::roles!(@variant $state $own own $(($unnamed))? $({ $field })?)
                     })+
                 };
@@ -253,11 +262,11 @@ macro_rules! roles {
             ) {
                 $crate::model::handle(state, out, |state, out| match (self, state) {
                     $((
-                        $crate::roles!(@variant $member $role role $(($actor))?),
+                        $crate::roles!(@member $member $role role [$($($actor),+)?] [$($($held),+)?]),
                         $crate::roles!(@variant $state $own own $(($unnamed))? $({ $field })?),
                     ) => {
-                        $crate::roles!(@call $(($actor))? on_msg(
-                            role, id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), src, msg, out
+                        $crate::roles!(@call role [$($($actor),+)?] [$($adapter)?] on_msg(
+                            id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), src, msg, out
                         ));
                     })+
                     #[allow(unreachable_patterns, reason = "there may be one role")]
@@ -274,11 +283,11 @@ macro_rules! roles {
             ) {
                 $crate::model::handle(state, out, |state, out| match (self, state) {
                     $((
-                        $crate::roles!(@variant $member $role role $(($actor))?),
+                        $crate::roles!(@member $member $role role [$($($actor),+)?] [$($($held),+)?]),
                         $crate::roles!(@variant $state $own own $(($unnamed))? $({ $field })?),
                     ) => {
-                        $crate::roles!(@call $(($actor))? on_timeout(
-                            role, id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), timer, out
+                        $crate::roles!(@call role [$($($actor),+)?] [$($adapter)?] on_timeout(
+                            id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), timer, out
                         ));
                     })+
                     #[allow(unreachable_patterns, reason = "there may be one role")]
@@ -295,11 +304,11 @@ macro_rules! roles {
             ) {
                 $crate::model::handle(state, out, |state, out| match (self, state) {
                     $((
-                        $crate::roles!(@variant $member $role role $(($actor))?),
+                        $crate::roles!(@member $member $role role [$($($actor),+)?] [$($($held),+)?]),
                         $crate::roles!(@variant $state $own own $(($unnamed))? $({ $field })?),
                     ) => {
-                        $crate::roles!(@call $(($actor))? on_random(
-                            role, id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), random, out
+                        $crate::roles!(@call role [$($($actor),+)?] [$($adapter)?] on_random(
+                            id, $crate::roles!(@borrowed own $(($unnamed))? $({ $field })?), random, out
                         ));
                     })+
                     #[allow(unreachable_patterns, reason = "there may be one role")]
@@ -312,14 +321,23 @@ macro_rules! roles {
     // All roles share the commands of the first.
     (@commands $first:ty, $($other:ty,)*) => { <$first as $crate::model::Role>::Commands };
 
-    (@type $actor:ty) => { $actor };
-    (@type) => { () };
+    // A member, as a pattern.
+    (@member $member:ident $variant:ident $role:ident [] []) => { $member::$variant };
+    (@member $member:ident $variant:ident $role:ident [$actor:ty] []) => { $member::$variant($role) };
+    (@member $member:ident $variant:ident $role:ident $actors:tt [$($held:ident),+]) => { $member::$variant($($held),+) };
+
+    // A reference to the role of a member that has matched.
+    (@role $role:ident [] []) => { &() };
+    (@role $role:ident [$actor:ty] []) => { $role };
+    (@role $role:ident $actors:tt [$adapter:expr]) => { &$adapter };
 
     // The call of a handler, if the role has any.
-    (@call ($actor:ty) $handler:ident $arguments:tt) => { <$actor as $crate::model::Role>::$handler $arguments };
-    (@call $handler:ident $arguments:tt) => { () };
+    (@call $role:ident [] [] $handler:ident $arguments:tt) => { () };
+    (@call $role:ident $actors:tt $adapter:tt $handler:ident($($argument:tt)*)) => {
+        $crate::model::Role::$handler($crate::roles!(@role $role $actors $adapter), $($argument)*)
+    };
 
-    // A variant that holds a role or its state, as a pattern or a value.
+    // A variant that holds a role's state, as a pattern or a value.
     (@variant $state:ident $variant:ident $own:ident) => { $state::$variant };
     (@variant $state:ident $variant:ident $own:ident ($unnamed:ty)) => { $state::$variant($own) };
     (@variant $state:ident $variant:ident $own:ident { $field:ident }) => { $state::$variant { $field: $own } };
@@ -403,6 +421,7 @@ mod tests {
             Named(Register),
             Unnamed(Register),
             Relay(Relay),
+            Sum(usize, usize) => |one, other| Relay(Id::from(one + other)),
         }
 
         #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -411,6 +430,7 @@ mod tests {
             Named { number: u32 },
             Unnamed(u32),
             Relay,
+            Sum,
         }
     }
 
@@ -444,6 +464,12 @@ mod tests {
         assert_eq!(Member::Unnamed(Register).on_start(ID.into(), &Some(5), &mut out), State::Unnamed(5));
         assert_eq!(out.len(), 1);
         assert_eq!(Member::Relay(Relay(ID.into())).on_start(ID.into(), &None, &mut Out::new()), State::Relay);
+    }
+
+    #[test]
+    fn a_closure_makes_a_role_of_other_values() {
+        assert_eq!(Member::Sum(3, 4).on_start(ID.into(), &None, &mut Out::new()), State::Sum);
+        assert_eq!(receive(&Member::Sum(3, 4), &State::Sum, Msg::Read), (None, vec!["Send(Id(7), Read)".to_owned()]));
     }
 
     #[test]

@@ -3,8 +3,9 @@
 use proc_macro2::TokenStream;
 use quote::{ToTokens, format_ident, quote};
 use syn::punctuated::Punctuated;
-use syn::{Attribute, Fields, Generics, Ident, Item, ItemEnum, Path, Token, Type, Visibility, parse_quote};
+use syn::{Attribute, Generics, Ident, Item, ItemEnum, Path, Token, Type, Visibility, parse_quote};
 
+use crate::rename::{Form, implementation, members};
 use crate::syntax::{Declaration, Listed, kebab, summary};
 
 /// The traits of every value in a state. Messages, timers and choices are also ordered.
@@ -126,10 +127,6 @@ fn data(declaration: &Declaration, mut item: Item) -> TokenStream {
     quote!(#derives #item #rename)
 }
 
-fn members(fields: &Fields) -> Vec<TokenStream> {
-    fields.members().map(ToTokens::into_token_stream).collect()
-}
-
 fn is_param(declaration: &Declaration, ident: &Ident) -> bool {
     let Listed::Here(params) = &declaration.params else { return false };
     params.iter().any(|param| matches!(&param.ty, Type::Path(ty) if ty.path.is_ident(ident)))
@@ -145,30 +142,12 @@ fn choice_param(item: &ItemEnum) -> TokenStream {
     quote!(::quorate::choice_param! { #derives #(#attrs)* #vis enum #ident { #(#options),* } })
 }
 
-/// Implements `Rename` if the protocol has a symmetry. A form is the path of a struct or variant, and its fields.
+/// Implements `Rename` if the protocol has a symmetry.
 pub(super) fn rename(
     declaration: &Declaration,
     ident: &Ident,
     generics: &Generics,
-    forms: impl IntoIterator<Item = (TokenStream, Vec<TokenStream>)>,
+    forms: impl IntoIterator<Item = Form>,
 ) -> Option<TokenStream> {
-    let arms = forms.into_iter().map(|(path, fields)| {
-        let values: Vec<Ident> = (0..fields.len()).map(|ix| format_ident!("value{ix}")).collect();
-        quote!(#path { #(#fields: ref #values),* } => #path { #(#fields: Rename::rename(#values, names)),* })
-    });
-    let mut generics = generics.clone();
-    generics.type_params_mut().for_each(|param| param.bounds.push(parse_quote!(::quorate::model::Rename)));
-    let (introduced, used, bounds) = generics.split_for_impl();
-    (!declaration.symmetric.is_empty()).then(|| {
-        quote! {
-            #[automatically_derived]
-            impl #introduced ::quorate::model::Rename for #ident #used #bounds {
-                #[allow(unused_variables, unused_imports, clippy::init_numbered_fields)]
-                fn rename(&self, names: &::quorate::model::Renaming<'_>) -> Self {
-                    use ::quorate::model::Rename;
-                    match *self { #(#arms,)* }
-                }
-            }
-        }
-    })
+    (!declaration.symmetric.is_empty()).then(|| implementation(ident, generics, forms))
 }

@@ -50,7 +50,7 @@ mod site;
 use std::collections::BTreeSet;
 
 use quorate::model::{Deviations, Facts, Gather, Property, Protocol, ProtocolInfo, Reductions, Roster, Step, Symmetry};
-use quorate::{Id, deviations, params, rename};
+use quorate::{Id, Rename, deviations, params};
 use serde::Serialize;
 
 pub use site::{Duty, Phase, Record, Site, SiteState};
@@ -102,7 +102,7 @@ deviations! {
 }
 
 /// A message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Msg {
     /// Coordinator to participant: vote.
     CanCommit,
@@ -118,18 +118,6 @@ pub enum Msg {
     Prepared(usize),
     /// To all: this is the outcome.
     Decide(Outcome),
-}
-
-rename! {
-    enum Msg {
-        CanCommit,
-        Vote(vote),
-        Elect(number),
-        Joined(record),
-        Prepare(number, outcome),
-        Prepared(number),
-        Decide(outcome),
-    }
 }
 
 /// Commitment of one transaction by quorums.

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::model::{Deviations, Gather, WriteAhead};
-use quorate::{Actor, Id, Out, rename};
+use quorate::{Actor, Id, Out, Rename};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -32,7 +32,7 @@ pub struct Site {
 }
 
 /// The phase of a site, with the letters of [S82].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Phase {
     /// `q`: it has not voted.
     Working,
@@ -55,7 +55,7 @@ impl Phase {
 }
 
 /// A site's log.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Record {
     /// Its phase.
     pub phase: Phase,
@@ -68,7 +68,7 @@ pub struct Record {
 }
 
 /// A site's state.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct SiteState {
     /// A copy of its log.
     pub record: Record,
@@ -77,7 +77,7 @@ pub struct SiteState {
 }
 
 /// The current task of a site.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Duty {
     /// It follows.
     None,
@@ -90,16 +90,8 @@ pub enum Duty {
 }
 
 /// The timeout at which a site suspects the others and starts an election.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Overdue;
-
-rename! {
-    no ids in Phase
-    no ids in Overdue
-    struct Record { phase, elected, attempted }
-    struct SiteState { record, duty }
-    enum Duty { None, Voting(yes), Standing(joined), Attempting(outcome, prepared) }
-}
 
 impl Site {
     fn breaks(&self, deviation: Deviation) -> bool {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use quorate::model::{Deviations, Disk, Role, SaveCompletion, SaveOutcome};
-use quorate::{Id, Out, rename};
+use quorate::{Id, Out, Rename};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -27,7 +27,7 @@ pub struct Coordinator {
 }
 
 /// The stage of the coordinator.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum CoordinatorState {
     /// It collects votes. Invariant: its log says `Start`.
     Voting {
@@ -52,15 +52,6 @@ pub enum CoordinatorState {
     Ended,
     /// It waits for the write of its commit record. Invariant: its log says `Start`.
     Committing,
-}
-
-rename! {
-    enum CoordinatorState {
-        Voting { yes, unsent },
-        Decided { outcome, unsent, unacked, resends_left },
-        Ended,
-        Committing,
-    }
 }
 
 impl CoordinatorState {

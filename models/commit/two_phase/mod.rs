@@ -40,7 +40,7 @@ mod participant;
 mod properties;
 
 use quorate::model::{Facts, Gather, SaveCompletion, Step};
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 pub use coordinator::{Coordinator, CoordinatorState};
@@ -279,7 +279,7 @@ quorate::roles! {
     }
 
     /// The volatile state of a member.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
     #[serde(untagged)]
     pub enum State {
         /// The state of the coordinator.
@@ -287,8 +287,4 @@ quorate::roles! {
         /// The state of a participant.
         Participant(ParticipantState),
     }
-}
-
-rename! {
-    enum State { Coordinator(state), Participant(state) }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use quorate::model::{Deviations, Role};
-use quorate::{Id, Out, rename};
+use quorate::{Id, Out, Rename};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -26,7 +26,7 @@ pub struct Participant {
 }
 
 /// The state of a participant.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum ParticipantState {
     /// It has not voted, and may still abort on its own. Invariant: its log says nothing.
     Working,
@@ -40,10 +40,6 @@ pub enum ParticipantState {
     },
     /// It knows the outcome. Invariant: its log says the same.
     Decided(Outcome),
-}
-
-rename! {
-    enum ParticipantState { Working, Prepared { queries_left, asked_by }, Decided(outcome) }
 }
 
 impl Role for Participant {

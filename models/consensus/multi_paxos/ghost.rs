@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::model::{CallFact, Cause, Facts, History, Operations, Step};
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 use super::member::{Member, State};
@@ -11,7 +11,7 @@ use super::message::{Command, Msg, Slot, Vote, Votes};
 use crate::consensus::tally::Operation;
 
 /// The history of the run.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Ghost {
     /// Every vote, with its voter.
     pub votes: BTreeSet<(Slot, Vote, Id)>,
@@ -22,7 +22,7 @@ pub struct Ghost {
 }
 
 /// An event that the observer records.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Fact {
     /// A replica voted in a slot.
     Voted(Slot, Vote, Id),
@@ -30,11 +30,6 @@ pub enum Fact {
     Executed(Slot, Command, bool),
     /// A client call began or returned.
     Call(CallFact<Operation, usize>),
-}
-
-rename! {
-    struct Ghost { votes, executed, calls }
-    enum Fact { Voted(slot, vote, voter), Executed(slot, command, effect), Call(call) }
 }
 
 impl History for Ghost {

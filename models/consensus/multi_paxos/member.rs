@@ -1,6 +1,6 @@
 //! Replicas and clients as one actor.
 
-use quorate::rename;
+use quorate::Rename;
 use serde::Serialize;
 
 use super::client::Client;
@@ -17,7 +17,7 @@ quorate::roles! {
     }
 
     /// A member's state.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
     pub enum State {
         /// The state of a replica.
         Replica(ReplicaState),
@@ -37,8 +37,4 @@ impl State {
             Self::Client { .. } => None,
         }
     }
-}
-
-rename! {
-    enum State { Replica(me), Client { request } }
 }

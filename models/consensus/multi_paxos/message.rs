@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 /// A ballot number: ordered by round, then by the replica that owns it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Ballot {
     /// The round, from 1.
     pub round: usize,
@@ -25,7 +25,7 @@ impl fmt::Display for Ballot {
 pub type Slot = usize;
 
 /// The content of a slot.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Command {
     /// Fills a hole in the log.
     NoOp,
@@ -34,7 +34,7 @@ pub enum Command {
 }
 
 /// A request of a client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Request {
     /// The client that sent it.
     pub client: Id,
@@ -54,7 +54,7 @@ impl fmt::Display for Command {
 }
 
 /// A vote in one slot.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Vote {
     /// The ballot of the vote.
     pub ballot: Ballot,
@@ -75,7 +75,7 @@ impl Vote {
 pub type Votes = BTreeMap<Slot, Vote>;
 
 /// A message.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Msg {
     /// Client to replicas: a request.
     Request {
@@ -109,27 +109,10 @@ pub enum Msg {
 }
 
 /// The timers. Each may fire at any moment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Timer {
     /// A replica suspects that there is no leader.
     Lead,
     /// A reply is overdue: resend.
     Resend,
-}
-
-rename! {
-    no ids in Timer
-    struct Ballot { round, leader }
-    enum Command { NoOp, Request(request) }
-    struct Request { client, number, reads }
-    struct Vote { ballot, command }
-    enum Msg {
-        Request { number, reads },
-        Reply { number, answer },
-        Prepare(ballot),
-        Promise { ballot, votes },
-        Accept(slot, vote),
-        Accepted(slot, ballot),
-        Commit(slot, ballot),
-    }
 }

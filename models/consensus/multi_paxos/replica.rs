@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::model::{Deviations, WriteAhead};
-use quorate::{Id, Out, rename};
+use quorate::{Id, Out, Rename};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -22,7 +22,7 @@ pub struct Replica {
 }
 
 /// A replica's state.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct ReplicaState {
     /// The state that survives a crash.
     pub durable: Durable,
@@ -39,7 +39,7 @@ pub struct ReplicaState {
 
 /// A proposer whose acceptor is a separate process. The acceptor may have promised a higher ballot, or not have voted
 /// yet.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Proposer {
     /// The ballot that it has begun.
     pub ballot: Ballot,
@@ -60,7 +60,7 @@ impl ReplicaState {
 }
 
 /// The role of a replica in the promised ballot.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Role {
     /// It votes.
     Follower,
@@ -76,12 +76,6 @@ pub enum Role {
         /// The voters in each slot that is not known to be chosen, the leader included.
         voters: BTreeMap<Slot, BTreeSet<Id>>,
     },
-}
-
-rename! {
-    struct ReplicaState { durable, role, executed, proposer }
-    struct Proposer { ballot, asked }
-    enum Role { Follower, Preparing { promises }, Leading { carried, voters } }
 }
 
 impl Replica {

@@ -1,6 +1,6 @@
 //! The state that survives a crash.
 
-use quorate::rename;
+use quorate::Rename;
 use serde::Serialize;
 
 use super::message::{Ballot, Msg, Timer, Votes};
@@ -9,7 +9,7 @@ use super::message::{Ballot, Msg, Timer, Votes};
 pub type Commands = quorate::model::Commands<Msg, Timer, (), Stored>;
 
 /// The state that survives a crash.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Stored {
     /// The state of a replica.
     Replica(Durable),
@@ -21,7 +21,7 @@ pub enum Stored {
 }
 
 /// The durable state of an acceptor.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Durable {
     /// The highest ballot that it promised or voted in, for all slots: it votes in none below.
     pub promised: Option<Ballot>,
@@ -34,9 +34,4 @@ impl Durable {
     pub(super) fn is_past(&self, ballot: Ballot) -> bool {
         Some(ballot) < self.promised || self.votes.values().any(|vote| vote.ballot == ballot)
     }
-}
-
-rename! {
-    enum Stored { Replica(durable), Client { request } }
-    struct Durable { promised, votes }
 }

@@ -6,13 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::model::{Cause, Facts, History, Step};
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::{Deserialize, Serialize};
 
 use super::{Ballot, Member, Msg, State, Value, Vote};
 
 /// What was proposed, promised, voted and learned so far.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, Rename)]
 pub struct Ghost {
     /// The proposals of phase 2a.
     pub proposed: BTreeSet<Vote>,
@@ -27,7 +27,7 @@ pub struct Ghost {
 }
 
 /// An event that the observer records.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Rename)]
 pub enum Fact {
     /// A proposer ran phase 2a.
     Proposed(Vote),
@@ -37,11 +37,6 @@ pub enum Fact {
     Voted(Id, Vote),
     /// A learner learned.
     Learned(Id, Value),
-}
-
-rename! {
-    struct Ghost { proposed, promised, votes, broken_promise, learned }
-    enum Fact { Proposed(vote), Promised(acceptor, ballot), Voted(acceptor, vote), Learned(learner, value) }
 }
 
 impl History for Ghost {

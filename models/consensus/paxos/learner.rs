@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use quorate::model::{Deviations, Gather, Role};
-use quorate::{Id, Out, rename};
+use quorate::{Id, Out, Rename};
 use serde::{Deserialize, Serialize};
 
 use super::deviation::Deviation;
@@ -21,7 +21,7 @@ pub struct Learner {
 }
 
 /// A learner's state.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, Rename)]
 pub struct LearnerState {
     /// The votes that it knows of, each with its acceptor; empty once it has learned.
     pub votes: BTreeSet<(Vote, Id)>,
@@ -29,10 +29,6 @@ pub struct LearnerState {
     ///
     /// Invariant: once set, it stays.
     pub learned: Option<Value>,
-}
-
-rename! {
-    struct LearnerState { votes, learned }
 }
 
 impl Learner {

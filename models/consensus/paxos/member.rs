@@ -1,6 +1,6 @@
 //! The three roles as one actor.
 
-use quorate::rename;
+use quorate::Rename;
 use serde::{Deserialize, Serialize};
 
 use super::acceptor::Acceptor;
@@ -21,7 +21,7 @@ quorate::roles! {
     }
 
     /// A member's state.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Rename)]
     pub enum State {
         /// The state of a proposer.
         Proposer(ProposerState),
@@ -30,8 +30,4 @@ quorate::roles! {
         /// The state of a learner.
         Learner(LearnerState),
     }
-}
-
-rename! {
-    enum State { Proposer(state), Acceptor(state), Learner(state) }
 }

@@ -2,14 +2,14 @@
 
 use std::fmt;
 
-use quorate::rename;
+use quorate::Rename;
 use serde::{Deserialize, Serialize};
 use stateright::actor::Id;
 
 /// The number of a proposal: ordered by round, then by the proposer that owns it.
 ///
 /// Invariant: no two proposers have the same ballot (section 2.2: "different proposals have different numbers").
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Rename)]
 pub struct Ballot {
     /// The proposer's attempt, from 1.
     pub round: usize,
@@ -18,16 +18,8 @@ pub struct Ballot {
 }
 
 /// The timer of a proposer: it is time to try again.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Rename)]
 pub struct Retry;
-
-rename! {
-    no ids in Retry
-    struct Ballot { round, proposer }
-    no ids in Value
-    struct Vote { ballot, value }
-    enum Msg { Prepare { ballot }, Promise { ballot, vote }, Accept(vote), Accepted(vote) }
-}
 
 impl fmt::Display for Ballot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -36,7 +28,7 @@ impl fmt::Display for Ballot {
 }
 
 /// A proposed value: a letter.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Rename)]
 pub struct Value(pub char);
 
 impl Value {
@@ -53,7 +45,7 @@ impl fmt::Display for Value {
 }
 
 /// An acceptor's vote: the proposal that it accepted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Rename)]
 pub struct Vote {
     /// The ballot of the vote.
     pub ballot: Ballot,
@@ -69,7 +61,7 @@ impl Vote {
 }
 
 /// A message.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Rename)]
 pub enum Msg {
     /// Phase 1a, proposer to acceptor: asks for a promise to vote in no earlier ballot.
     Prepare {

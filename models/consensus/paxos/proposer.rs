@@ -1,7 +1,7 @@
 //! The proposer: phases 1a and 2a.
 
-use quorate::model::{Deviations, Rename, Renaming, Role};
-use quorate::{Id, Out, rename};
+use quorate::model::{Deviations, Renaming, Role};
+use quorate::{Id, Out, Rename};
 use serde::{Deserialize, Serialize};
 use stateright::actor::model_timeout;
 
@@ -28,7 +28,7 @@ pub struct Proposer {
 }
 
 /// A proposer's state.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Rename)]
 pub struct ProposerState {
     /// The ballot that it is trying.
     ///
@@ -50,17 +50,12 @@ pub enum Phase {
 }
 
 /// An acceptor's promise, as the proposer keeps it.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Rename)]
 pub struct Promise {
     /// The acceptor that promised.
     pub acceptor: Id,
     /// Its latest vote.
     pub vote: Option<Vote>,
-}
-
-rename! {
-    struct ProposerState { ballot, phase }
-    struct Promise { acceptor, vote }
 }
 
 impl Rename for Phase {

@@ -1,6 +1,6 @@
 //! The state that survives a crash.
 
-use quorate::rename;
+use quorate::Rename;
 use serde::{Deserialize, Serialize};
 
 use super::message::{Ballot, Msg, Retry, Vote};
@@ -9,7 +9,7 @@ use super::message::{Ballot, Msg, Retry, Vote};
 pub type Commands = quorate::model::Commands<Msg, Retry, (), Stored>;
 
 /// The state that survives a crash.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Rename)]
 pub enum Stored {
     /// The state of a proposer.
     Proposer {
@@ -23,15 +23,10 @@ pub enum Stored {
 /// An acceptor's state, all of which must survive a crash (section 2.5).
 ///
 /// Invariant: it never voted in a ballot above `promised`, and `promised` never decreases.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize, Rename)]
 pub struct AcceptorState {
     /// The highest ballot that it promised or voted in: it votes in none below.
     pub promised: Option<Ballot>,
     /// Its latest vote.
     pub vote: Option<Vote>,
-}
-
-rename! {
-    enum Stored { Proposer { round }, Acceptor(state) }
-    struct AcceptorState { promised, vote }
 }

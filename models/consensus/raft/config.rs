@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use quorate::model::{Rename, Renaming};
-use quorate::{Id, rename};
+use quorate::model::Renaming;
+use quorate::{Id, Rename};
 use serde::{Serialize, Serializer};
 
 /// A set of servers.
@@ -66,12 +66,8 @@ impl Rename for Members {
     }
 }
 
-rename! {
-    enum Config { Simple(members), Joint { old, new } }
-}
-
 /// A configuration. It is an entry of the log, and counts as soon as it is there.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Config {
     /// A majority of these decides.
     Simple(Members),

@@ -1,7 +1,7 @@
 //! The extensions of deployed implementations, and the step that shows each of them at work.
 
+use quorate::Rename;
 use quorate::model::{Cause, Step};
-use quorate::rename;
 use serde::Serialize;
 
 use super::Params;
@@ -10,7 +10,7 @@ use super::server::Server;
 use super::state::{FollowerRead, Role, Timer};
 
 /// An extension, named after its parameter. Each variant describes the step that counts for `extensions-used`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 #[non_exhaustive]
 pub enum Extension {
     /// A candidate learns a later term from a refusal.
@@ -34,8 +34,6 @@ pub enum Extension {
     /// A heartbeat deposes a leader that has accepted an entry and not yet appended it.
     FastHeartbeats,
 }
-
-rename! { no ids in Extension }
 
 impl Extension {
     /// The extensions that are on. With one term `sticky` only permits leases, so it does not count.

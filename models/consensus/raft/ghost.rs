@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::model::{CallFact, Cause, Facts, History, Operations, Step};
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 use super::config::{Config, Members};
@@ -17,7 +17,7 @@ use super::state::{FollowerRead, Read, Role, ServerState, Timer, is_default};
 use crate::consensus::tally::Operation;
 
 /// What happened so far.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Rename)]
 pub struct Ghost {
     /// The term, leader and log of each election that was won.
     pub won: BTreeSet<(Term, Id, Log)>,
@@ -52,7 +52,7 @@ pub struct Ghost {
 }
 
 /// A step that must never be taken.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Breach {
     /// A server voted twice in one term.
     VotedTwice {
@@ -76,7 +76,7 @@ pub enum Breach {
 }
 
 /// What the observer records of a step.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Fact {
     /// A server became leader of a term, with this log.
     Won(Term, Id, Log),
@@ -112,52 +112,6 @@ pub enum Fact {
     ContactsExpired(Id),
     /// An extension acted.
     Used(Extension),
-}
-
-rename! {
-    struct Ghost {
-        won,
-        votes,
-        committed,
-        truncated,
-        undone,
-        stepped_down,
-        installed,
-        reads,
-        silent,
-        stood,
-        calls,
-        breaches,
-        contacts,
-        used,
-    }
-    enum Breach {
-        VotedTwice { voter, term, candidates },
-        Overwrote(server),
-        CommitFell(server, from, to),
-        StaleRead(server, index, due),
-        OutOfContact(leader, answered),
-        LeaderRefused(follower, leader),
-    }
-    enum Fact {
-        Won(term, leader, log),
-        Voted(term, voter, candidate),
-        Committed(term, index, entry),
-        Truncated,
-        Undone,
-        SteppedDown,
-        Installed,
-        Asked(server),
-        Answered(server, index),
-        Silent(server),
-        Stood(term),
-        Call(call),
-        Breach(breach),
-        Contact(leader, server),
-        PassedCheck(leader, config),
-        ContactsExpired(leader),
-        Used(extension),
-    }
 }
 
 impl History for Ghost {

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 use super::config::Config;
@@ -14,7 +14,7 @@ pub type Term = usize;
 /// index of its term (Leader Append-Only).
 ///
 /// Invariant: one index and one term mean one entry (Log Matching).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Entry {
     /// The term in which it was proposed.
     pub term: Term,
@@ -32,7 +32,7 @@ impl fmt::Display for Entry {
 }
 
 /// A position in a log. The order is "more up-to-date" of section 5.4.1: by term, then by index.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Position {
     /// The term of the entry there; 0 before the first.
     pub term: Term,
@@ -41,14 +41,8 @@ pub struct Position {
 }
 
 /// A log; its entries are indexed from 1.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Log(Vec<Entry>);
-
-rename! {
-    struct Entry { term, leader, config }
-    no ids in Position
-    struct Log(entries)
-}
 
 impl Log {
     /// A log with these entries.

@@ -1,13 +1,13 @@
 //! The messages between servers.
 
-use quorate::rename;
+use quorate::Rename;
 use serde::Serialize;
 
 use super::log::{Entry, Log, Position, Term};
 use super::state::is_default;
 
 /// A message.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Rename)]
 pub enum Msg {
     /// A candidate asks for a vote (section 5.2).
     RequestVote {
@@ -115,27 +115,6 @@ pub enum Msg {
         /// The leader's term.
         term: Term,
     },
-}
-
-rename! {
-    enum Msg {
-        RequestVote { term, end, by_transfer },
-        Vote { term },
-        RequestPreVote { term, end },
-        PreVote { term },
-        Behind { term },
-        Append { term, prev, entries, commit },
-        InstallSnapshot { term, snapshot },
-        Appended { term, matched },
-        Confirm { term },
-        Confirmed { term },
-        NotAppended { term, hint },
-        RequestLease { term, round },
-        LeaseAck { term, round },
-        RequestReadIndex { term },
-        ReadIndex { term, index },
-        TimeoutNow { term },
-    }
 }
 
 impl Msg {

@@ -2,8 +2,8 @@
 //!
 //! The fields of an extension keep their default while it is off, and traces then omit them.
 
-use quorate::model::{Rename, Renaming};
-use quorate::{Id, rename};
+use quorate::model::Renaming;
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 use super::config::{Config, Members};
@@ -15,7 +15,7 @@ pub(super) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 }
 
 /// What must be on stable storage before a message that depends on it is sent (figure 2, "persistent state").
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Rename)]
 pub struct Durable {
     /// The latest term that it has seen.
     ///
@@ -35,7 +35,7 @@ pub struct Durable {
 }
 
 /// A server's memory.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Rename)]
 pub struct ServerState {
     /// What survives a crash.
     pub durable: Durable,
@@ -118,7 +118,7 @@ pub struct Read {
 }
 
 /// A read that a follower has taken from a client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum FollowerRead {
     /// The follower has asked this leader for the read index.
     Asked(Id),
@@ -129,7 +129,7 @@ pub enum FollowerRead {
 }
 
 /// A leader's request for a lease. The lease is valid while a quorum has acknowledged it and ticks are left.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Lease {
     /// The number of the request in its term, from 1.
     pub round: usize,
@@ -140,7 +140,7 @@ pub struct Lease {
 }
 
 /// The stage of a transfer of leadership.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Transfer {
     /// The leader waits until this target has its whole log.
     CatchingUp(Id),
@@ -151,7 +151,7 @@ pub enum Transfer {
 }
 
 /// What may happen to a server at any moment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Timer {
     /// The election timeout expires. A server that cannot campaign only forgets its leader.
     Election,
@@ -183,18 +183,6 @@ pub enum Timer {
     AbortTransfer,
     /// The main thread appends the entry that it has accepted.
     Dispatch,
-}
-
-rename! {
-    struct Durable { term, voted_for, log, snapshot, config }
-    struct ServerState { durable, commit, hears_leader, role, leader, config, follower_read, is_dispatching }
-    struct Lease { round, acks, ticks_left }
-    enum FollowerRead { Asked(leader), Waiting(index), Closed }
-    enum Transfer { CatchingUp(target), Sent(target), Aborted }
-    enum Timer {
-        Election, Request, Change(members), LeaveJoint, Compact, Read, Resend, Write,
-        Silence, CheckQuorum, Lease, FollowerRead, Transfer(target), AbortTransfer, Dispatch,
-    }
 }
 
 /// Lists of servers stay sorted, and lists indexed by server are permuted.

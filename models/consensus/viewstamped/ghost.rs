@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::model::{CallFact, Cause, Facts, History, Operations, Step};
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 use super::member::{Member, State};
@@ -12,7 +12,7 @@ use super::replica::{ReplicaState, Status};
 use crate::consensus::tally::Operation;
 
 /// The history of the run.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Ghost {
     /// The request committed under each op-number, and the earliest view in which a replica knew it.
     pub committed: BTreeMap<(usize, Entry), View>,
@@ -29,7 +29,7 @@ pub struct Ghost {
 }
 
 /// An event that the observer records.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Fact {
     /// A replica in this view knows that a request is committed.
     Committed(View, usize, Entry),
@@ -43,18 +43,6 @@ pub enum Fact {
     Fell(Id, View, View),
     /// A client call began or returned.
     Call(CallFact<Operation, usize>),
-}
-
-rename! {
-    struct Ghost { committed, began, dropped, transferred, fell, calls }
-    enum Fact {
-        Committed(view, op, entry),
-        Began(view, log),
-        Dropped,
-        Transferred,
-        Fell(replica, from, to),
-        Call(call),
-    }
 }
 
 impl History for Ghost {

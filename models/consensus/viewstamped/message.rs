@@ -2,14 +2,14 @@
 
 use std::fmt;
 
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 /// The number of a view; the first is 0.
 pub type View = usize;
 
 /// A request in the log. Its operation is not modelled.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Entry {
     /// The client that sent it.
     pub client: Id,
@@ -29,7 +29,7 @@ impl fmt::Display for Entry {
 pub type Log = Vec<Entry>;
 
 /// The log and the commit-number of a replica.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Record {
     /// The log; its length is the op-number.
     pub log: Log,
@@ -38,7 +38,7 @@ pub struct Record {
 }
 
 /// The state that a replica contributes to a view change.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Vote {
     /// The latest view in which its status was normal.
     pub last_normal: View,
@@ -47,7 +47,7 @@ pub struct Vote {
 }
 
 /// An answer to a replica that recovers.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Response {
     /// The sender's view.
     pub view: View,
@@ -56,7 +56,7 @@ pub struct Response {
 }
 
 /// A message.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Msg {
     /// Client to replicas: a request.
     Request {
@@ -149,32 +149,10 @@ pub enum Msg {
 }
 
 /// The timers. Each may fire at any moment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Timer {
     /// A replica suspects the primary.
     ViewChange,
     /// A client's request has timed out.
     Resend,
-}
-
-rename! {
-    no ids in Timer
-    struct Entry { client, request, reads }
-    struct Record { log, commit }
-    struct Vote { last_normal, record }
-    struct Response { view, record }
-    enum Msg {
-        Request { request, reads },
-        Reply { request, answer },
-        Prepare { view, op, entry, commit },
-        PrepareOk { view, op },
-        Commit { view, commit },
-        StartViewChange { view },
-        DoViewChange { view, vote },
-        StartView { view, record },
-        Recovery { nonce },
-        RecoveryResponse { nonce, response },
-        GetState { view, op },
-        NewState { view, after, entries, commit },
-    }
 }

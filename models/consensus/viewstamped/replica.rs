@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::model::{Deviations, Role, WriteAhead};
-use quorate::{Id, Out, rename};
+use quorate::{Id, Out, Rename};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -23,7 +23,7 @@ pub struct Replica {
 }
 
 /// A replica's state (figure 2), all of which a crash destroys.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct ReplicaState {
     /// How often it has started.
     pub incarnation: usize,
@@ -40,7 +40,7 @@ pub struct ReplicaState {
 }
 
 /// The status of a replica.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Status {
     /// It takes part in the view.
     Normal {
@@ -61,15 +61,6 @@ pub enum Status {
         /// The latest answer of each other replica.
         responses: BTreeMap<Id, Response>,
     },
-}
-
-rename! {
-    struct ReplicaState { incarnation, view, status, record, last_normal }
-    enum Status {
-        Normal { prepared },
-        ViewChange { starts, votes },
-        Recovering { known, responses },
-    }
 }
 
 impl ReplicaState {

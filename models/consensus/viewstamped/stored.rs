@@ -1,6 +1,6 @@
 //! The state that survives a crash.
 
-use quorate::rename;
+use quorate::Rename;
 use serde::Serialize;
 
 use super::message::{Msg, Timer, View};
@@ -9,7 +9,7 @@ use super::message::{Msg, Timer, View};
 pub type Commands = quorate::model::Commands<Msg, Timer, (), Stored>;
 
 /// The state that survives a crash.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Stored {
     /// The state of a replica.
     Replica {
@@ -24,8 +24,4 @@ pub enum Stored {
         /// The number of its open request.
         request: usize,
     },
-}
-
-rename! {
-    no ids in Stored
 }

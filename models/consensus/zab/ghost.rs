@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::model::{CallFact, Cause, Facts, History as Remembered, Operations, Step};
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 use super::member::{Member, State};
@@ -13,7 +13,7 @@ use super::state::{Role, ServerState};
 use crate::consensus::tally::Operation;
 
 /// The history of the run.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Ghost {
     /// The leader of each epoch, with its initial history.
     pub led: BTreeSet<(Epoch, Id, History)>,
@@ -41,7 +41,7 @@ pub struct Ghost {
 }
 
 /// An event that the observer records.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Fact {
     /// A server leads in an epoch, which begins with this history.
     Led(Epoch, Id, History),
@@ -61,21 +61,6 @@ pub enum Fact {
     Joined(usize, Id, Id),
     /// A client call began or returned.
     Call(CallFact<Operation, usize>),
-}
-
-rename! {
-    struct Ghost { led, delivered, broadcast, accepted, fell, dropped, votes, elected, joined, astray, calls }
-    enum Fact {
-        Led(epoch, leader, history),
-        Delivered(epoch, place, txn),
-        Broadcast(epoch, delivered),
-        Accepted(server, epoch),
-        Dropped,
-        Voted(round, voter, leader),
-        Elected(round, leader),
-        Joined(round, server, leader),
-        Call(call),
-    }
 }
 
 impl Remembered for Ghost {

@@ -1,6 +1,6 @@
 //! Servers and clients as one actor.
 
-use quorate::rename;
+use quorate::Rename;
 use serde::Serialize;
 
 use super::client::Client;
@@ -18,7 +18,7 @@ quorate::roles! {
     }
 
     /// A member's state.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
     pub enum State {
         /// The state of a server.
         Server(Box<ServerState>),
@@ -38,8 +38,4 @@ impl State {
             Self::Client { .. } => None,
         }
     }
-}
-
-rename! {
-    enum State { Server(me), Client { request } }
 }

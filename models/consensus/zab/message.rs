@@ -2,14 +2,14 @@
 
 use std::fmt;
 
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 /// The number of an epoch; the first is 1.
 pub type Epoch = usize;
 
 /// The number of a transaction: ordered by epoch, then by counter.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Zxid {
     /// The epoch of the primary that broadcast it.
     pub epoch: Epoch,
@@ -18,7 +18,7 @@ pub struct Zxid {
 }
 
 /// A transaction. Its content is not modelled.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Txn {
     /// Its number.
     pub zxid: Zxid,
@@ -41,7 +41,7 @@ pub type History = Vec<Txn>;
 /// One connection between a leader and a follower. A connection that breaks is never restored: its packets are lost,
 /// and the next connection has other numbers. Two servers may lead each other in turn under the same numbers. The kind
 /// of a packet, from leader or from follower, distinguishes those connections.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Link {
     /// The attempt of the leader.
     pub leader: usize,
@@ -51,7 +51,7 @@ pub struct Link {
 
 /// A vote of the fast election. The order says which is better: the later epoch, then the later transaction, then, to
 /// break ties, the greater id.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Vote {
     /// The current epoch of the candidate.
     pub epoch: Epoch,
@@ -62,7 +62,7 @@ pub struct Vote {
 }
 
 /// The role that a server reports with its vote.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Standing {
     /// It looks for a leader.
     Looking,
@@ -73,7 +73,7 @@ pub enum Standing {
 }
 
 /// A message.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Msg {
     /// Client to servers: a request.
     Request {
@@ -116,7 +116,7 @@ pub enum Msg {
 }
 
 /// The payload of a packet, with the paper's names.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Body {
     /// CEPOCH, follower to leader: the last epoch that it accepted (f.p).
     CEpoch(Epoch),
@@ -151,7 +151,7 @@ pub enum Body {
 }
 
 /// The timers. Each may fire at any moment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Timer {
     /// The oracle names it.
     Lead,
@@ -163,33 +163,6 @@ pub enum Timer {
     Write,
     /// A client's request has timed out.
     Resend,
-}
-
-rename! {
-    no ids in Timer
-    no ids in Zxid
-    no ids in Link
-    no ids in Standing
-    struct Txn { zxid, client, request }
-    struct Vote { epoch, zxid, leader }
-    enum Msg {
-        Request { request, reads },
-        Reply { request, place },
-        Lead { attempt },
-        Notification { standing, round, vote },
-        Packet { link, seq, body },
-    }
-    enum Body {
-        CEpoch(accepted),
-        NewEpoch(epoch),
-        AckEpoch { counts, current, history },
-        NewLeader { epoch, history },
-        AckLeader(count),
-        CommitLeader(count),
-        Propose(txn),
-        Ack(count),
-        Commit(count),
-    }
 }
 
 impl Body {

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 use super::message::{Epoch, History, Link, Standing, Vote};
 use super::stored::Durable;
 
 /// A server's state.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct ServerState {
     /// The state that survives a crash.
     pub durable: Durable,
@@ -22,7 +22,7 @@ pub struct ServerState {
 }
 
 /// The role of a server.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Role {
     /// It looks for a leader.
     Looking,
@@ -54,7 +54,7 @@ pub enum Role {
 }
 
 /// A phase of the protocol; phase 0, the election, is that of a server that is looking.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Phase {
     /// Phase 1.
     Discovery,
@@ -65,7 +65,7 @@ pub enum Phase {
 }
 
 /// A follower, as its leader sees it.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Learner {
     /// The connection.
     pub link: Link,
@@ -78,7 +78,7 @@ pub struct Learner {
 }
 
 /// The progress of a follower.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Progress {
     /// CEPOCH has arrived, with this epoch.
     Connected(Epoch),
@@ -100,7 +100,7 @@ pub enum Progress {
 }
 
 /// A server's state in the election. A crash loses all of it, including the clock.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Election {
     /// The logical clock: the number of the round.
     pub round: usize,
@@ -112,19 +112,6 @@ pub struct Election {
     pub settled: BTreeMap<Id, (Standing, usize, Vote)>,
     /// The elected leader, once the server has found it.
     pub elected: Option<Id>,
-}
-
-rename! {
-    struct Election { round, vote, received, settled, elected }
-    struct ServerState { durable, delivered, role, election }
-    enum Role {
-        Looking,
-        Following { leader, link, phase, sent, received },
-        Leading { phase, epoch, learners, written },
-    }
-    no ids in Phase
-    struct Learner { link, sent, received, progress }
-    enum Progress { Connected(accepted), Asked, Accepted { counts, current, history }, Syncing, Synced(count) }
 }
 
 impl ServerState {

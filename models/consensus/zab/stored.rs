@@ -1,6 +1,6 @@
 //! The state that survives a crash.
 
-use quorate::rename;
+use quorate::Rename;
 use serde::Serialize;
 
 use super::message::{Epoch, History, Msg, Timer, Zxid};
@@ -9,7 +9,7 @@ use super::message::{Epoch, History, Msg, Timer, Zxid};
 pub type Commands = quorate::model::Commands<Msg, Timer, (), Stored>;
 
 /// The state that survives a crash.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Stored {
     /// The state of a server.
     Server(Durable),
@@ -21,7 +21,7 @@ pub enum Stored {
 }
 
 /// The durable state.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Durable {
     /// How often it has begun to lead or to follow. ZooKeeper has no such number: TCP distinguishes its connections.
     pub attempt: usize,
@@ -40,9 +40,4 @@ impl Durable {
     pub fn last_zxid(&self) -> Option<Zxid> {
         self.history.last().map(|txn| txn.zxid)
     }
-}
-
-rename! {
-    enum Stored { Server(durable), Client { request } }
-    struct Durable { attempt, accepted, current, history }
 }

@@ -5,6 +5,7 @@ use quorate::model::{Node, Property, World};
 use quorate::system::Evidence;
 
 use super::{Ledger, Member, Phase, RedisSetnxNoOwner, State, held};
+use crate::locks::exclusion::mutual_exclusion;
 use crate::locks::ownership::WrongDelete;
 use crate::locks::properties::{deadlock_free, lockout_free};
 
@@ -29,15 +30,7 @@ fn clients(phases: &[Option<Phase>], fits: impl Fn(Phase) -> bool) -> Vec<Id> {
 
 fn safety() -> Vec<Property<RedisSetnxNoOwner>> {
     vec![
-        Property::always("mutual-exclusion", "At most one client believes that it has the lock").by_nodes(
-            |_, node| phase(node),
-            |_, phases: &[Option<Phase>]| match clients(phases, |phase| phase == Phase::Critical).as_slice() {
-                [one, other, ..] => {
-                    Some(Evidence::new(format!("{one:?} and {other:?} both believe that they hold the lock")))
-                }
-                [_] | [] => None,
-            },
-        ),
+        mutual_exclusion(|node| phase(node) == Some(Phase::Critical)),
         Property::always("no-wrong-delete", "A delete removes only a key that the deleter had set").by_history(
             |_, ledger: &Ledger| {
                 ledger.wrong_delete.map(|WrongDelete { by, of }| {

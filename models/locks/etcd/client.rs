@@ -1,11 +1,11 @@
 //! A client that follows etcd's lock recipe.
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, Role};
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::{Deviation, Member, Msg, Protected, Sizes, Storage, Timer, Unlock};
+use super::{Commands, Deviation, Msg, Protected, Sizes, Storage, Timer, Unlock};
 use crate::locks::answers::Want;
 use crate::locks::fencing::{Write, Written};
 use crate::locks::properties::Stance;
@@ -138,16 +138,15 @@ pub struct Client {
     pub(super) deviations: Deviations<Deviation>,
 }
 
-type Output = Out<Member>;
+type Output = Out<Commands>;
 
-/// Receiving.
-impl Client {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
+impl Role for Client {
+    type Commands = Commands;
+    type State = ClientState;
 
     /// Starts the client. After a crash, its old key remains until the lease expires.
-    pub(super) fn on_start(&self, round: u8, out: &mut Output) -> ClientState {
+    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Output) -> ClientState {
+        let round = if let Some(Storage::Client { round }) = saved { *round } else { 0 };
         let me = ClientState {
             phase: Phase::Failed,
             round,
@@ -162,7 +161,39 @@ impl Client {
         self.round_over(me, Phase::Failed, out)
     }
 
-    pub(super) fn on_answer(&self, me: ClientState, answer: &Answer, out: &mut Output) -> Option<ClientState> {
+    fn on_msg(&self, _: Id, me: &mut ClientState, _: Id, msg: Msg, out: &mut Output) {
+        *me = match msg {
+            Msg::Answer(answer) => self.answered(*me, &answer, out).unwrap_or(*me),
+            Msg::Written(Written { round, again, accepted })
+                if me.phase == Phase::Writing && (round, again) == (me.round, me.again) =>
+            {
+                out.cancel_timer(Timer::NoReply);
+                self.release(*me, accepted, out)
+            }
+            Msg::Written(_) | Msg::Request(_) | Msg::Write(_) => return,
+        };
+    }
+
+    fn on_timeout(&self, _: Id, me: &mut ClientState, timer: &Timer, out: &mut Output) {
+        *me = match timer {
+            Timer::Start => self.begin(*me, out),
+            Timer::Work => self.ask(*me, Phase::Writing, out),
+            Timer::NoReply => self.ask_again(*me, out),
+            Timer::KeepAlive => self.keep_alive(*me, out),
+            Timer::SessionDone => self.lease_lost(*me, out),
+            Timer::Impatient => self.ask(*me, Phase::Leaving, out),
+            Timer::LeaseOver(_) | Timer::Heartbeat(_) => return,
+        };
+    }
+}
+
+/// Receiving.
+impl Client {
+    fn breaks(&self, deviation: Deviation) -> bool {
+        self.deviations.has(deviation)
+    }
+
+    fn answered(&self, me: ClientState, answer: &Answer, out: &mut Output) -> Option<ClientState> {
         if answer.keep_alive {
             return self.kept_alive(me, answer, out);
         }
@@ -207,26 +238,6 @@ impl Client {
                 Some(self.round_over(me, if accepted { Phase::Done } else { Phase::Refused }, out))
             }
             _ => None,
-        }
-    }
-
-    pub(super) fn on_written(&self, me: ClientState, written: Written, out: &mut Output) -> Option<ClientState> {
-        let mine = me.phase == Phase::Writing && (written.round, written.again) == (me.round, me.again);
-        mine.then(|| {
-            out.cancel_timer(Timer::NoReply);
-            self.release(me, written.accepted, out)
-        })
-    }
-
-    pub(super) fn on_timeout(&self, me: ClientState, timer: Timer, out: &mut Output) -> Option<ClientState> {
-        match timer {
-            Timer::Start => Some(self.begin(me, out)),
-            Timer::Work => Some(self.ask(me, Phase::Writing, out)),
-            Timer::NoReply => Some(self.ask_again(me, out)),
-            Timer::KeepAlive => Some(self.keep_alive(me, out)),
-            Timer::SessionDone => Some(self.lease_lost(me, out)),
-            Timer::Impatient => Some(self.ask(me, Phase::Leaving, out)),
-            Timer::LeaseOver(_) | Timer::Heartbeat(_) => None,
         }
     }
 }

@@ -7,6 +7,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `client` | the recipe |
+//! | `cluster` | etcd |
 //! | `ledger` | the history |
 //! | `properties` | the properties and the assumption |
 //!
@@ -32,20 +33,20 @@
 //! have no order.
 
 mod client;
+mod cluster;
 mod ledger;
 mod properties;
 
-use std::borrow::Cow;
-
-use quorate::model::{Assumption, Facts, Step, WriteAhead};
-use quorate::{Actor, Id, Out, choice_param};
+use quorate::model::{Assumption, Facts, Step};
+use quorate::{Id, choice_param};
 use serde::Serialize;
 
 pub use client::{Client, ClientState, Phase};
 pub use ledger::{Fact, Ledger};
 
+use self::cluster::Cluster;
 use super::answers::Answers;
-use super::fencing::{Fence, Resource, Write, Written};
+use super::fencing::{Fence, Fenced, Resource, ResourceOf, Write, Written};
 use crate::stores::Numbering;
 use crate::stores::etcd::{Answer, EtcdServer, Heartbeat, Keys, LeaseOver, Request};
 
@@ -247,17 +248,6 @@ impl From<Heartbeat> for Timer {
     }
 }
 
-/// The state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum State {
-    /// A client's state.
-    Client(ClientState),
-    /// The cluster's state.
-    Cluster(Keys),
-    /// The resource's state.
-    Resource(Fence),
-}
-
 /// What survives a crash.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Storage {
@@ -278,83 +268,41 @@ impl From<Fence> for Storage {
     }
 }
 
-/// A member of the cluster.
-#[derive(Clone, Debug)]
-pub enum Member {
-    /// A caller with its client library.
-    Client(Client),
-    /// The etcd cluster, and how it numbers revisions.
-    Cluster(EtcdServer, Numbering),
-    /// What the lock protects.
-    Resource(Resource),
-}
+/// What the roles have in common.
+type Commands = quorate::model::Commands<Msg, Timer, (), Storage>;
 
-impl Actor for Member {
-    type Msg = Msg;
-    type Timer = Timer;
-    type State = State;
-    type Storage = Storage;
-    type Random = ();
-
-    fn on_start(&self, _: Id, storage: &Option<Storage>, out: &mut Out<Self>) -> State {
-        match (self, storage) {
-            (Self::Client(client), Some(Storage::Client { round })) => State::Client(client.on_start(*round, out)),
-            (Self::Client(client), _) => State::Client(client.on_start(0, out)),
-            (Self::Cluster(server, _), Some(Storage::Cluster(saved))) => State::Cluster(server.restart(saved, out)),
-            (Self::Cluster(server, numbering), _) => {
-                server.on_start(out);
-                State::Cluster(Keys { numbering: *numbering, ..Keys::default() })
-            }
-            (Self::Resource(_), Some(Storage::Resource(fence))) => State::Resource(*fence),
-            (Self::Resource(_), _) => State::Resource(Fence::default()),
-        }
+impl Fenced for Commands {
+    fn write(msg: Msg) -> Option<Write> {
+        if let Msg::Write(write) = msg { Some(write) } else { None }
     }
 
-    fn on_msg(&self, _: Id, state: &mut Cow<State>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref(), msg) {
-            (Self::Client(client), State::Client(me), Msg::Answer(answer)) => {
-                client.on_answer(*me, &answer, out).map(State::Client)
-            }
-            (Self::Client(client), State::Client(me), Msg::Written(written)) => {
-                client.on_written(*me, written, out).map(State::Client)
-            }
-            (Self::Cluster(server, _), State::Cluster(keys), Msg::Request(request)) => {
-                Some(replicated(keys, server.on_request(keys, &request, out), out))
-            }
-            (Self::Resource(resource), State::Resource(fence), Msg::Write(write)) => {
-                resource.write(*fence, src, write, out).map(State::Resource)
-            }
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<State>, timer: &Timer, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref(), *timer) {
-            (Self::Cluster(server, _), State::Cluster(keys), Timer::LeaseOver(over)) => {
-                Some(replicated(keys, server.on_lease_over(keys, over, out), out))
-            }
-            (Self::Cluster(server, _), State::Cluster(keys), Timer::Heartbeat(_)) => {
-                Some(State::Cluster(server.on_heartbeat(keys, out)))
-            }
-            (Self::Client(client), State::Client(me), timer) => client.on_timeout(*me, timer, out).map(State::Client),
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
+    fn fence(saved: &Storage) -> Option<Fence> {
+        if let Storage::Resource(fence) = saved { Some(*fence) } else { None }
     }
 }
 
-/// Saves the state: the cluster replies only after a majority has written to disk.
-fn replicated(before: &Keys, after: Keys, out: &mut Out<Member>) -> State {
-    let saved = Keys { idle_ticks: 0, ..after.clone() };
-    if saved != (Keys { idle_ticks: 0, ..before.clone() }) {
-        out.save_before_sending(Storage::Cluster(saved));
+quorate::roles! {
+    /// A member of the cluster.
+    #[derive(Clone, Debug)]
+    pub enum Member {
+        /// A caller with its client library.
+        Client(Client),
+        /// The etcd cluster, and how it numbers revisions.
+        Cluster(EtcdServer, Numbering) => |server, numbering| Cluster { server: *server, numbering: *numbering },
+        /// What the lock protects.
+        Resource(Resource) => |resource| ResourceOf::<Commands>::new(*resource),
     }
-    State::Cluster(after)
+
+    /// The state of a member.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum State {
+        /// A client's state.
+        Client(ClientState),
+        /// The cluster's state.
+        Cluster(Keys),
+        /// The resource's state.
+        Resource(Fence),
+    }
 }
 
 impl EtcdLock {

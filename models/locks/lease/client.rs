@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, Role};
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::{Deviation, Member, Msg, Sizes, Storage, Timer};
+use super::{Commands, Deviation, Msg, Sizes, Storage, Timer};
 use crate::locks::fencing::{Write, Written};
 use crate::locks::properties::Stance;
 use crate::stores::ticks;
@@ -124,35 +124,36 @@ pub struct Client {
     pub(super) deviations: Deviations<Deviation>,
 }
 
-type Output = Out<Member>;
+type Output = Out<Commands>;
 
-impl Client {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
+impl Role for Client {
+    type Commands = Commands;
+    type State = ClientState;
 
     /// Starts the client. After a crash, its old lock remains until the lease expires.
-    pub(super) fn on_start(&self, round: u8, out: &mut Output) -> ClientState {
+    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Output) -> ClientState {
+        let round = if let Some(Storage::Client(round)) = saved { *round } else { 0 };
         let valid = (self.sizes.lease - self.sizes.guard) as u8;
         let me = ClientState { phase: Phase::Failed, round, taken: 0, again: 0, since: valid, valid };
         self.round_over(me, Phase::Failed, out)
     }
 
-    pub(super) fn on_msg(&self, me: ClientState, src: Id, msg: Msg, out: &mut Output) -> Option<ClientState> {
-        let mine = |round: u8, again: u8| (round, again) == (me.round, self.number(&me));
-        match (me.phase, msg) {
+    fn on_msg(&self, _: Id, me: &mut ClientState, src: Id, msg: Msg, out: &mut Output) {
+        let mine = |round: u8, again: u8| (round, again) == (me.round, self.number(me));
+        *me = match (me.phase, msg) {
             (Phase::Asking, Msg::Granted { round, again, token, grant }) if mine(round, again) => {
-                Some(self.granted(me, Grant { token, number: grant }, out))
+                self.granted(*me, Grant { token, number: grant }, out)
             }
             (Phase::Asking, Msg::Taken { round, again }) if mine(round, again) => {
                 out.cancel_timer(Timer::NoReply);
-                Some(self.taken(me, out))
+                self.taken(*me, out)
             }
             (Phase::Writing(grant), Msg::Written(Written { round, again, accepted })) if mine(round, again) => {
                 if self.resources.len() > 1 {
-                    return Some(ClientState { phase: Phase::Half { grant, by: src, accepted }, ..me });
+                    ClientState { phase: Phase::Half { grant, by: src, accepted }, ..*me }
+                } else {
+                    self.written(*me, if accepted { Phase::Done } else { Phase::Refused }, out)
                 }
-                Some(self.written(me, if accepted { Phase::Done } else { Phase::Refused }, out))
             }
             (Phase::Half { by, accepted: one, .. }, Msg::Written(Written { round, again, accepted: other }))
                 if mine(round, again) && src != by =>
@@ -162,24 +163,30 @@ impl Client {
                     (false, false) => Phase::Refused,
                     (true, false) | (false, true) => Phase::Torn,
                 };
-                Some(self.written(me, phase, out))
+                self.written(*me, phase, out)
             }
-            _ => None,
-        }
+            _ => return,
+        };
     }
 
-    pub(super) fn on_timeout(&self, me: ClientState, timer: Timer, out: &mut Output) -> Option<ClientState> {
-        match (timer, me.phase) {
+    fn on_timeout(&self, _: Id, me: &mut ClientState, timer: &Timer, out: &mut Output) {
+        *me = match (timer, me.phase) {
             (Timer::Start, _) => {
                 out.save(Storage::Client(me.round + 1));
-                Some(self.ask(ClientState { round: me.round + 1, ..me }, out))
+                self.ask(ClientState { round: me.round + 1, ..*me }, out)
             }
-            (Timer::Wake, _) => Some(self.ask(me, out)),
-            (Timer::Work, Phase::Holding(grant)) => Some(self.check(me, grant, out)),
-            (Timer::Send, Phase::Sending(grant)) => Some(self.send(me, grant, out)),
-            (Timer::NoReply, _) => Some(self.ask_again(me, out)),
-            (Timer::Work | Timer::Send | Timer::Over, _) => None,
-        }
+            (Timer::Wake, _) => self.ask(*me, out),
+            (Timer::Work, Phase::Holding(grant)) => self.check(*me, grant, out),
+            (Timer::Send, Phase::Sending(grant)) => self.send(*me, grant, out),
+            (Timer::NoReply, _) => self.ask_again(*me, out),
+            (Timer::Work | Timer::Send | Timer::Over, _) => return,
+        };
+    }
+}
+
+impl Client {
+    fn breaks(&self, deviation: Deviation) -> bool {
+        self.deviations.has(deviation)
     }
 
     /// The number of its newest request in this round. A reply to an older one would start the lease too late.

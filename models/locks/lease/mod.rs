@@ -35,17 +35,15 @@
 mod client;
 mod server;
 
-use std::borrow::Cow;
-
+use quorate::Id;
 use quorate::model::{Cause, Facts, Property, Step};
 use quorate::system::Evidence;
-use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
 pub use client::{Client, ClientState, Phase};
 pub use server::{Holder, Server, ServerState};
 
-use super::fencing::{Fence, GrantFact, Grants, Resource, Write, Written};
+use super::fencing::{Fence, Fenced, GrantFact, Grants, Resource, ResourceOf, Write, Written};
 use super::properties::{self, Granting, Lock, Stance};
 
 quorate::protocol! {
@@ -206,17 +204,6 @@ pub enum Timer {
     Over,
 }
 
-/// The state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum State {
-    /// A client's state.
-    Client(ClientState),
-    /// The server's state.
-    Server(ServerState),
-    /// The resource's state.
-    Resource(Fence),
-}
-
 /// What survives a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Storage {
@@ -234,59 +221,40 @@ impl From<Fence> for Storage {
     }
 }
 
-/// A member of the cluster.
-#[derive(Clone, Debug)]
-pub enum Member {
-    /// A client.
-    Client(Client),
-    /// The server that grants the lock.
-    Server(Server),
-    /// The protected resource.
-    Resource(Resource),
+/// What the roles have in common.
+type Commands = quorate::model::Commands<Msg, Timer, (), Storage>;
+
+impl Fenced for Commands {
+    fn write(msg: Msg) -> Option<Write> {
+        if let Msg::Write(write) = msg { Some(write) } else { None }
+    }
+
+    fn fence(saved: &Storage) -> Option<Fence> {
+        if let Storage::Resource(fence) = saved { Some(*fence) } else { None }
+    }
 }
 
-impl Actor for Member {
-    type Msg = Msg;
-    type Timer = Timer;
-    type State = State;
-    type Storage = Storage;
-    type Random = ();
-
-    fn on_start(&self, _: Id, storage: &Option<Storage>, out: &mut Out<Self>) -> State {
-        match (self, storage) {
-            (Self::Client(client), Some(Storage::Client(rounds))) => State::Client(client.on_start(*rounds, out)),
-            (Self::Client(client), _) => State::Client(client.on_start(0, out)),
-            (Self::Server(server), Some(Storage::Server(granted))) => State::Server(server.restart(*granted, out)),
-            (Self::Server(_), _) => State::Server(ServerState::default()),
-            (Self::Resource(_), Some(Storage::Resource(fence))) => State::Resource(*fence),
-            (Self::Resource(_), _) => State::Resource(Fence::default()),
-        }
+quorate::roles! {
+    /// A member of the cluster.
+    #[derive(Clone, Debug)]
+    pub enum Member {
+        /// A client.
+        Client(Client),
+        /// The server that grants the lock.
+        Server(Server),
+        /// The protected resource.
+        Resource(Resource) => |resource| ResourceOf::<Commands>::new(*resource),
     }
 
-    fn on_msg(&self, _: Id, state: &mut Cow<State>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref()) {
-            (Self::Client(client), State::Client(me)) => client.on_msg(*me, src, msg, out).map(State::Client),
-            (Self::Server(server), State::Server(me)) => server.on_msg(*me, src, msg, out).map(State::Server),
-            (Self::Resource(resource), State::Resource(fence)) => match msg {
-                Msg::Write(write) => resource.write(*fence, src, write, out).map(State::Resource),
-                _ => None,
-            },
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<State>, timer: &Timer, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref()) {
-            (Self::Client(client), State::Client(me)) => client.on_timeout(*me, *timer, out).map(State::Client),
-            (Self::Server(_), State::Server(me)) => Some(State::Server(me.over())),
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
+    /// The state of a member.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum State {
+        /// A client's state.
+        Client(ClientState),
+        /// The server's state.
+        Server(ServerState),
+        /// The resource's state.
+        Resource(Fence),
     }
 }
 

@@ -3,11 +3,11 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use quorate::model::{Deviations, WriteAhead};
+use quorate::model::{Deviations, Role, WriteAhead};
 use quorate::{Id, Out};
 use serde::Serialize;
 
-use super::{Deviation, Member, Msg, Storage, Timer};
+use super::{Commands, Deviation, Msg, Storage, Timer};
 use crate::stores::ticks;
 
 /// The holder of the lock, as far as the server knows.
@@ -38,13 +38,6 @@ pub struct ServerState {
     pub granted: u32,
 }
 
-impl ServerState {
-    /// The lease expires on the server's clock, which frees the lock (2).
-    pub(super) fn over(self) -> Self {
-        Self { holder: Holder::Nobody, ..self }
-    }
-}
-
 /// The server.
 #[derive(Clone, Debug)]
 pub struct Server {
@@ -52,13 +45,13 @@ pub struct Server {
     pub(super) deviations: Deviations<Deviation>,
 }
 
-impl Server {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
-    }
+impl Role for Server {
+    type Commands = Commands;
+    type State = ServerState;
 
-    /// It starts again, and waits until every lease that it may have granted is over (5).
-    pub(super) fn restart(&self, granted: u32, out: &mut Out<Member>) -> ServerState {
+    /// After a restart it waits until every lease that it may have granted is over (5).
+    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Out<Commands>) -> ServerState {
+        let Some(&Storage::Server(granted)) = saved else { return ServerState::default() };
         if self.breaks(Deviation::GrantAtOnce) {
             return ServerState { holder: Holder::Nobody, granted };
         }
@@ -66,36 +59,40 @@ impl Server {
         ServerState { holder: Holder::Unknown, granted }
     }
 
-    pub(super) fn on_msg(&self, me: ServerState, src: Id, msg: Msg, out: &mut Out<Member>) -> Option<ServerState> {
+    fn on_msg(&self, _: Id, me: &mut ServerState, src: Id, msg: Msg, out: &mut Out<Commands>) {
         match msg {
             Msg::Ask { round, again } => self.asked(me, src, round, again, out),
             Msg::Release { round } if me.holder == (Holder::Client { id: src, round }) => {
                 out.cancel_timer(Timer::Over);
-                Some(me.over())
+                me.holder = Holder::Nobody;
             }
-            Msg::Release { .. } | Msg::Granted { .. } | Msg::Taken { .. } | Msg::Write(_) | Msg::Written(_) => None,
+            Msg::Release { .. } | Msg::Granted { .. } | Msg::Taken { .. } | Msg::Write(_) | Msg::Written(_) => {}
         }
     }
 
+    /// The lease expires on the server's clock, which frees the lock (2).
+    fn on_timeout(&self, _: Id, me: &mut ServerState, _: &Timer, _: &mut Out<Commands>) {
+        me.holder = Holder::Nobody;
+    }
+}
+
+impl Server {
+    fn breaks(&self, deviation: Deviation) -> bool {
+        self.deviations.has(deviation)
+    }
+
     /// Grants a free lock, or renews it for its holder. The lease starts now (2).
-    fn asked(&self, me: ServerState, src: Id, round: u8, again: u8, out: &mut Out<Member>) -> Option<ServerState> {
+    fn asked(&self, me: &mut ServerState, src: Id, round: u8, again: u8, out: &mut Out<Commands>) {
         let asker = Holder::Client { id: src, round };
-        let granted = match me.holder {
-            Holder::Nobody => me.granted + 1,
-            holder if holder == asker => me.granted,
-            Holder::Client { .. } | Holder::Unknown => {
-                out.send(src, Msg::Taken { round, again });
-                return None;
-            }
-        };
-        let after = ServerState { holder: asker, granted };
-        if after != me {
-            out.save_before_sending(Storage::Server(granted));
+        if me.holder == Holder::Nobody {
+            *me = ServerState { holder: asker, granted: me.granted + 1 };
+            out.save_before_sending(Storage::Server(me.granted));
+        } else if me.holder != asker {
+            return out.send(src, Msg::Taken { round, again });
         }
         out.set_timer(Timer::Over, self.span());
-        let token = if self.breaks(Deviation::NotNumbered) { number_of(src) } else { granted };
-        out.send(src, Msg::Granted { round, again, token, grant: granted });
-        Some(after)
+        let token = if self.breaks(Deviation::NotNumbered) { number_of(src) } else { me.granted };
+        out.send(src, Msg::Granted { round, again, token, grant: me.granted });
     }
 
     /// The lease, by the server's clock.

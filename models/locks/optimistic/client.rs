@@ -1,11 +1,11 @@
 //! A client: it reads the counter, adds one, and writes unless the counter was written in between.
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, Role};
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::{COUNTER, Deviation, Member, Msg, Scheme, Sizes, Storage, Timer};
+use super::{COUNTER, Commands, Deviation, Msg, Scheme, Sizes, Storage, Timer};
 use crate::stores::redis::{Answer, Call, Command, Reply, Request, Script, Value};
 
 /// The phase of a client.
@@ -53,35 +53,48 @@ pub struct Client {
     pub(super) deviations: Deviations<Deviation>,
 }
 
+impl Role for Client {
+    type Commands = Commands;
+    type State = ClientState;
+
+    /// Opens a new connection, which has neither the watches nor the replies of the previous one.
+    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Out<Commands>) -> ClientState {
+        let connection = match saved {
+            Some(Storage::Client { connection }) if !self.breaks(Deviation::ReuseConnection) => connection + 1,
+            _ => 0,
+        };
+        out.set_timer(Timer::Start, model_timeout());
+        ClientState { phase: Phase::Idle, added: 0, refused: false, retries: 0, connection }
+    }
+
+    fn on_msg(&self, _: Id, me: &mut ClientState, _: Id, msg: Msg, out: &mut Out<Commands>) {
+        let Msg::Answer(Answer { call, reply }) = msg else { return };
+        *me = match (me.phase, reply) {
+            _ if call != Self::call(me) => return,
+            (Phase::Watching, Reply::Ok) => self.read(*me, out),
+            (Phase::Reading, reply) => number(reply).map_or(*me, |base| self.was_read(*me, base, out)),
+            (Phase::WatchingLate(base), Reply::Ok) => self.write(*me, base, out),
+            (Phase::Writing(_), Reply::Ok | Reply::Number(_)) => self.added(*me, out),
+            (Phase::Writing(_), Reply::PartlyFailed) => self.partly_failed(*me, out),
+            (Phase::Writing(base), Reply::Nil) => self.refused(*me, base, out),
+            _ => return,
+        };
+    }
+
+    fn on_timeout(&self, _: Id, me: &mut ClientState, timer: &Timer, out: &mut Out<Commands>) {
+        if *timer == Timer::Start {
+            *me = self.begin(*me, out);
+        }
+    }
+}
+
 impl Client {
     fn breaks(&self, deviation: Deviation) -> bool {
         self.deviations.has(deviation)
     }
 
-    /// Opens a new connection, which has neither the watches nor the replies of the `previous` one.
-    pub(super) fn on_start(&self, previous: Option<u8>, out: &mut Out<Member>) -> ClientState {
-        let connection = previous.filter(|_| !self.breaks(Deviation::ReuseConnection)).map_or(0, |number| number + 1);
-        out.set_timer(Timer::Start, model_timeout());
-        ClientState { phase: Phase::Idle, added: 0, refused: false, retries: 0, connection }
-    }
-
-    pub(super) fn on_answer(&self, me: ClientState, answer: Answer, out: &mut Out<Member>) -> Option<ClientState> {
-        if answer.call != Self::call(&me) {
-            return None;
-        }
-        match (me.phase, answer.reply) {
-            (Phase::Watching, Reply::Ok) => Some(self.read(me, out)),
-            (Phase::Reading, reply) => Some(self.was_read(me, number(reply)?, out)),
-            (Phase::WatchingLate(base), Reply::Ok) => Some(self.write(me, base, out)),
-            (Phase::Writing(_), Reply::Ok | Reply::Number(_)) => Some(self.added(me, out)),
-            (Phase::Writing(_), Reply::PartlyFailed) => Some(self.partly_failed(me, out)),
-            (Phase::Writing(base), Reply::Nil) => Some(self.refused(me, base, out)),
-            _ => None,
-        }
-    }
-
     /// Starts an increment. The key must be watched before it is read.
-    pub(super) fn begin(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
+    fn begin(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         out.save(Storage::Client { connection: me.connection });
         match self.sizes.scheme {
             Scheme::Watch if !self.breaks(Deviation::WatchAfterGet) => {
@@ -92,11 +105,11 @@ impl Client {
         }
     }
 
-    fn read(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
+    fn read(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         self.ask(me, Phase::Reading, Command::Get { key: COUNTER }, out)
     }
 
-    fn was_read(&self, me: ClientState, base: u32, out: &mut Out<Member>) -> ClientState {
+    fn was_read(&self, me: ClientState, base: u32, out: &mut Out<Commands>) -> ClientState {
         if self.sizes.scheme == Scheme::Watch && self.breaks(Deviation::WatchAfterGet) {
             return self.ask(me, Phase::WatchingLate(base), Command::Watch { key: COUNTER }, out);
         }
@@ -104,7 +117,7 @@ impl Client {
     }
 
     /// Validation and write, in one step of the store.
-    fn write(&self, me: ClientState, base: u32, out: &mut Out<Member>) -> ClientState {
+    fn write(&self, me: ClientState, base: u32, out: &mut Out<Commands>) -> ClientState {
         let (key, value) = (COUNTER, Value::Number(base + 1));
         let command = match self.sizes.scheme {
             _ if self.breaks(Deviation::Unconditional) => Command::Set { key, value },
@@ -117,7 +130,7 @@ impl Client {
     }
 
     /// The write succeeded.
-    fn added(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
+    fn added(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         let me = ClientState { phase: Phase::Done, added: me.added + 1, refused: false, retries: 0, ..me };
         if usize::from(me.added) == self.sizes.rounds {
             return me;
@@ -127,7 +140,7 @@ impl Client {
     }
 
     /// One command of the transaction failed. The others were executed: nothing is rolled back.
-    fn partly_failed(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
+    fn partly_failed(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         if self.breaks(Deviation::MultiIsRollback) {
             return ClientState { phase: Phase::Done, refused: false, ..me };
         }
@@ -135,7 +148,7 @@ impl Client {
     }
 
     /// Another client has written since the read, so the client starts again.
-    fn refused(&self, me: ClientState, base: u32, out: &mut Out<Member>) -> ClientState {
+    fn refused(&self, me: ClientState, base: u32, out: &mut Out<Commands>) -> ClientState {
         let me = ClientState { refused: true, ..me };
         if self.breaks(Deviation::IgnoreNil) {
             return self.added(me, out);
@@ -146,7 +159,7 @@ impl Client {
         self.begin(ClientState { retries: me.retries + 1, ..me }, out)
     }
 
-    fn ask(&self, me: ClientState, phase: Phase, command: Command, out: &mut Out<Member>) -> ClientState {
+    fn ask(&self, me: ClientState, phase: Phase, command: Command, out: &mut Out<Commands>) -> ClientState {
         let me = ClientState { phase, ..me };
         out.send(self.store, Msg::Request(Request { call: Self::call(&me), command }));
         me

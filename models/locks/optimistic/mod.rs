@@ -20,11 +20,10 @@
 mod client;
 mod properties;
 
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Cause, Facts, History, Step};
-use quorate::{Actor, Id, Out, choice_param};
+use quorate::model::{Cause, Facts, History, Role, Step};
+use quorate::{Id, Out, choice_param};
 use serde::Serialize;
 
 pub use client::{Client, ClientState, Phase};
@@ -142,15 +141,6 @@ impl From<Expire> for Timer {
     }
 }
 
-/// The state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum State {
-    /// A client's state.
-    Client(ClientState),
-    /// The store's state.
-    Store(RedisStore),
-}
-
 /// What survives a crash.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[serde(untagged)]
@@ -170,52 +160,46 @@ impl From<RedisStore> for Storage {
     }
 }
 
-/// A member of the cluster.
-#[derive(Clone, Debug)]
-pub enum Member {
-    /// A client that increments the counter.
-    Client(Client),
-    /// The server with the counter.
-    Store(RedisServer),
+/// What the roles have in common.
+type Commands = quorate::model::Commands<Msg, Timer, (), Storage>;
+
+/// The role of the server.
+struct Store(RedisServer);
+
+impl Role for Store {
+    type Commands = Commands;
+    type State = RedisStore;
+
+    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Out<Commands>) -> RedisStore {
+        self.0.on_start(if let Some(Storage::Store(keys)) = saved { Some(keys) } else { None }, out)
+    }
+
+    fn on_msg(&self, _: Id, keys: &mut RedisStore, src: Id, msg: Msg, out: &mut Out<Commands>) {
+        if let Msg::Request(request) = msg
+            && let Some(after) = self.0.on_request(keys, src, request, out)
+        {
+            *keys = after;
+        }
+    }
 }
 
-impl Actor for Member {
-    type Msg = Msg;
-    type Timer = Timer;
-    type State = State;
-    type Storage = Storage;
-    type Random = ();
-
-    fn on_start(&self, _: Id, storage: &Option<Storage>, out: &mut Out<Self>) -> State {
-        match (self, storage) {
-            (Self::Client(client), Some(Storage::Client { connection })) => {
-                State::Client(client.on_start(Some(*connection), out))
-            }
-            (Self::Client(client), _) => State::Client(client.on_start(None, out)),
-            (Self::Store(server), Some(Storage::Store(saved))) => State::Store(server.on_start(Some(saved), out)),
-            (Self::Store(server), _) => State::Store(server.on_start(None, out)),
-        }
+quorate::roles! {
+    /// A member of the cluster.
+    #[derive(Clone, Debug)]
+    pub enum Member {
+        /// A client that increments the counter.
+        Client(Client),
+        /// The server with the counter.
+        Store(RedisServer) => |server| Store(*server),
     }
 
-    fn on_msg(&self, _: Id, state: &mut Cow<State>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref(), msg) {
-            (Self::Client(client), State::Client(me), Msg::Answer(answer)) => {
-                client.on_answer(*me, answer, out).map(State::Client)
-            }
-            (Self::Store(server), State::Store(store), Msg::Request(request)) => {
-                server.on_request(store, src, request, out).map(State::Store)
-            }
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<State>, timer: &Timer, out: &mut Out<Self>) {
-        if let (Self::Client(client), State::Client(me), Timer::Start) = (self, state.as_ref(), timer) {
-            *state = Cow::Owned(State::Client(client.begin(*me, out)));
-        }
+    /// The state of a member.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum State {
+        /// A client's state.
+        Client(ClientState),
+        /// The store's state.
+        Store(RedisStore),
     }
 }
 

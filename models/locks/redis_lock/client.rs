@@ -1,13 +1,13 @@
 //! A client: it gets the lock, writes to the resource, and releases the lock.
 
-use quorate::model::Deviations;
+use quorate::model::{Deviations, Role};
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::{Deviation, FENCE, LOCK, Member, Msg, Release, Sizes, Stance, Storage, Timer, Write};
+use super::{Commands, Deviation, FENCE, LOCK, Msg, Release, Sizes, Stance, Storage, Timer, Write};
 use crate::locks::answers::Want;
-use crate::stores::redis::{Answer, Call, Command, Reply, Request, Script, Value};
+use crate::stores::redis::{Call, Command, Reply, Request, Script, Value};
 use crate::stores::ticks;
 
 /// The phase of a client.
@@ -141,346 +141,275 @@ pub struct Client {
     pub(super) deviations: Deviations<Deviation>,
 }
 
-impl Client {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
+/// What a handler needs besides the client's state.
+struct Cx<'a> {
+    client: &'a Client,
+    params: &'a Sizes,
+    out: &'a mut Out<Commands>,
+}
+
+impl<'a> Cx<'a> {
+    fn new(client: &'a Client, out: &'a mut Out<Commands>) -> Self {
+        Self { client, params: &client.sizes, out }
     }
 
-    /// Starts the client. After a crash, its old lock remains until it expires.
-    pub(super) fn on_start(&self, rounds_begun: u8, out: &mut Out<Member>) -> ClientState {
-        let me = ClientState {
-            phase: Phase::Failed,
-            round: rounds_begun,
-            attempt: 0,
-            fence: None,
-            outcome: None,
-            resends_left: self.sizes.resends as u8,
-            looks: 0,
-            unanswered: 0,
-            clocked: false,
-        };
-        self.round_over(me, out)
+    fn has(&self, deviation: Deviation) -> bool {
+        self.client.deviations.has(deviation)
     }
 
-    pub(super) fn on_timeout(&self, me: ClientState, timer: Timer, out: &mut Out<Member>) -> Option<ClientState> {
+    fn send(&mut self, call: Call, command: Command) {
+        self.out.send(self.client.store, Msg::Request(Request { call, command }));
+    }
+
+    fn arm_watchdog(&mut self) {
+        if self.params.renew > 0 {
+            self.out.set_timer(Timer::Renew, ticks(self.params.renew as u8));
+        }
+    }
+}
+
+impl Role for Client {
+    type Commands = Commands;
+    type State = ClientState;
+
+    /// After a crash, its old lock remains until it expires.
+    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Out<Commands>) -> ClientState {
+        let round = if let Some(Storage::Client(round)) = saved { *round } else { 0 };
+        let mut me = ClientState::between_rounds(round, self.sizes.resends as u8, false);
+        me.take(Phase::Failed, &mut Cx::new(self, out));
+        me
+    }
+
+    fn on_msg(&self, _: Id, me: &mut ClientState, _: Id, msg: Msg, out: &mut Out<Commands>) {
+        let cx = &mut Cx::new(self, out);
+        match msg {
+            Msg::Answer(answer) if answer.call == me.renewal() => me.renewed(answer.reply, cx),
+            Msg::Answer(answer) if answer.call == me.call(cx) => me.answered(answer.reply, cx),
+            Msg::Written { call, accepted } if me.phase == Phase::Writing && call == me.call(cx) => {
+                cx.out.cancel_timer(Timer::NoReply);
+                me.release(accepted, cx);
+            }
+            Msg::Answer(_) | Msg::Written { .. } | Msg::Request(_) | Msg::Write(_) => {}
+        }
+    }
+
+    fn on_timeout(&self, _: Id, me: &mut ClientState, timer: &Timer, out: &mut Out<Commands>) {
+        let cx = &mut Cx::new(self, out);
         match timer {
-            Timer::Start => Some(self.acquire(me, out)),
-            Timer::Wake => Some(self.try_again(me, out)),
-            Timer::Work => Some(self.work(me, out)),
-            Timer::Renew => self.renew(me, out),
-            Timer::NoReply => Some(self.ask_again(me, out)),
-            Timer::Expire(_) | Timer::Sync => None,
+            // A new round has a token that was never used before.
+            Timer::Start => {
+                (me.round, me.attempt) = (if cx.params.rounds == 0 { 1 } else { me.round + 1 }, 1);
+                cx.out.save(Storage::Client(me.round));
+                me.take(Phase::Acquiring, cx);
+            }
+            Timer::Wake => {
+                me.attempt += u8::from(cx.params.tries > 0);
+                me.take(Phase::Acquiring, cx);
+            }
+            // The release waits for the acknowledgement: a write that is in flight after it has no lock.
+            Timer::Work => {
+                me.take(Phase::Writing, cx);
+                if cx.has(Deviation::NoWriteAck) {
+                    me.release(true, cx);
+                }
+            }
+            Timer::Renew => me.renew(cx),
+            // It reconnects, and sends the command again.
+            Timer::NoReply if me.resends_left > 0 => {
+                me.resends_left -= 1;
+                me.take(me.phase, cx);
+            }
+            // The call fails, and the lock remains until it expires.
+            Timer::NoReply => {
+                cx.out.cancel_timer(Timer::Renew);
+                me.take(Phase::Failed, cx);
+            }
+            Timer::Expire(_) | Timer::Sync => {}
         }
     }
+}
 
-    pub(super) fn on_answer(&self, me: ClientState, answer: Answer, out: &mut Out<Member>) -> Option<ClientState> {
-        if answer.call == self.watchdogs_call(&me) {
-            return self.renewed(me, answer.reply, out);
-        }
-        if answer.call != self.call(&me) {
-            return None;
-        }
-        let me = match (me.phase, answer.reply) {
-            (Phase::Acquiring, Reply::Number(fence)) => self.granted(self.heard(me, out), fence, out),
-            (Phase::Acquiring, Reply::Nil) => self.taken(self.heard(me, out), out),
-            (Phase::Arming, Reply::Number(_)) => self.hold(self.heard(me, out), out),
-            (Phase::Checking, held @ (Reply::Value(_) | Reply::Nil)) => self.checked(self.heard(me, out), held, out),
-            (Phase::Watching, Reply::Ok) => self.watched(self.heard(me, out), out),
-            (Phase::Releasing, Reply::Number(_)) => self.released(self.heard(me, out), out),
-            (Phase::Releasing, Reply::Nil) => self.not_executed(self.heard(me, out), out),
-            (Phase::Unwatching, Reply::Ok) => self.released(self.heard(me, out), out),
-            _ => return None,
+/// The lock.
+impl ClientState {
+    fn between_rounds(round: u8, resends_left: u8, clocked: bool) -> Self {
+        let phase = Phase::Idle;
+        Self { phase, round, attempt: 0, fence: None, outcome: None, resends_left, looks: 0, unanswered: 0, clocked }
+    }
+
+    /// Which phase follows the reply to a command.
+    fn answered(&mut self, reply: Reply, cx: &mut Cx<'_>) {
+        let (watches, is_late) = (cx.params.release == Release::Transaction, cx.has(Deviation::WatchLate));
+        let next = match (self.phase, reply) {
+            (Phase::Acquiring, Reply::Number(fence)) => {
+                (self.attempt, self.fence) = (0, Some(fence));
+                if cx.has(Deviation::ExpireSeparately) { Phase::Arming } else { Phase::Holding }
+            }
+            (Phase::Acquiring, Reply::Nil) if usize::from(self.attempt) == cx.params.tries => Phase::GaveUp,
+            (Phase::Acquiring, Reply::Nil) => Phase::Sleeping,
+            (Phase::Arming, Reply::Number(_)) => Phase::Holding,
+            (Phase::Watching, Reply::Ok) if is_late => Phase::Releasing,
+            (Phase::Watching, Reply::Ok) => Phase::Checking,
+            (Phase::Checking, Reply::Value(owner)) if owner == self.token(cx) => {
+                if watches && is_late {
+                    Phase::Watching
+                } else {
+                    Phase::Releasing
+                }
+            }
+            (Phase::Checking, Reply::Value(_) | Reply::Nil) if watches && !is_late => Phase::Unwatching,
+            (Phase::Checking, Reply::Value(_) | Reply::Nil) => Phase::Done,
+            // `EXEC` has found the key written. A late renewal of this client does that too, so it checks again.
+            (Phase::Releasing, Reply::Nil) if watches && !cx.has(Deviation::NilIsReleased) => {
+                self.looks += 1;
+                first_of_release(cx)
+            }
+            (Phase::Releasing, Reply::Number(_) | Reply::Nil) | (Phase::Unwatching, Reply::Ok) => Phase::Done,
+            _ => return,
         };
-        Some(me)
+        cx.out.cancel_timer(Timer::NoReply);
+        self.take(next, cx);
     }
 
-    pub(super) fn on_written(
-        &self,
-        me: ClientState,
-        call: Call,
-        accepted: bool,
-        out: &mut Out<Member>,
-    ) -> Option<ClientState> {
-        let mine = me.phase == Phase::Writing && call == self.call(&me);
-        mine.then(|| self.written(self.heard(me, out), accepted, out))
+    /// The client releases the lock whatever the resource has answered.
+    fn release(&mut self, accepted: bool, cx: &mut Cx<'_>) {
+        self.outcome = Some(if accepted { Outcome::Written } else { Outcome::Refused });
+        (self.fence, self.unanswered) = (None, 0);
+        cx.out.cancel_timer(Timer::Renew);
+        self.take(first_of_release(cx), cx);
     }
 
-    /// The caller wants the lock: the first try, with a token that was never used before.
-    fn acquire(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
-        let round = if self.sizes.rounds == 0 { 1 } else { me.round + 1 };
-        out.save(Storage::Client(round));
-        self.ask(ClientState { phase: Phase::Acquiring, round, attempt: 1, ..me }, out)
-    }
-
-    /// The script has set the lock, and returned the number of the grant.
-    fn granted(&self, me: ClientState, fence: u32, out: &mut Out<Member>) -> ClientState {
-        let me = ClientState { attempt: 0, fence: Some(fence), ..me };
-        if !self.expires_separately() {
-            return self.hold(me, out);
+    /// Enters a phase: sends its command, or sets its timer.
+    fn take(&mut self, phase: Phase, cx: &mut Cx<'_>) {
+        self.phase = phase;
+        let (call, key, value) = (self.call(cx), LOCK, self.token(cx));
+        match phase {
+            Phase::Acquiring => {
+                let expires = !cx.has(Deviation::ExpireSeparately) && !cx.has(Deviation::NoTtl);
+                let (fence, again) =
+                    ((cx.params.rounds > 0).then_some(FENCE), !cx.has(Deviation::AcquireNotIdempotent));
+                cx.send(call, Command::Eval(Script::LockFenced { key, value, expires, fence, again }));
+            }
+            Phase::Sleeping => cx.out.set_timer(Timer::Wake, model_timeout()),
+            Phase::Arming => cx.send(call, Command::PExpire { key }),
+            Phase::Holding => {
+                cx.out.set_timer(Timer::Work, model_timeout());
+                cx.arm_watchdog();
+            }
+            Phase::Writing => {
+                let grant = self.fence.expect("a writer has a grant");
+                let token = if cx.has(Deviation::TokenNotMonotone) { self.own_number(cx) } else { grant };
+                cx.out.send(cx.client.resource, Msg::Write(Write { call, token, grant }));
+            }
+            Phase::Watching => cx.send(call, Command::Watch { key }),
+            Phase::Checking => cx.send(call, Command::Get { key }),
+            Phase::Unwatching => cx.send(call, Command::Unwatch),
+            Phase::Releasing if cx.params.release == Release::Transaction => cx.send(call, Command::ExecDel { key }),
+            Phase::Releasing if cx.has(Deviation::GetThenDelete) || cx.has(Deviation::PlainDelete) => {
+                cx.send(call, Command::Del { key });
+            }
+            Phase::Releasing => cx.send(call, Command::Eval(Script::CompareAndDelete { key, value })),
+            Phase::Idle | Phase::Done | Phase::GaveUp | Phase::Failed => {
+                *self = Self::between_rounds(self.round, self.resends_left, self.clocked);
+                if cx.params.rounds > 0 && usize::from(self.round) == cx.params.rounds {
+                    self.phase = phase;
+                } else {
+                    cx.out.set_timer(Timer::Start, model_timeout());
+                }
+            }
         }
-        self.ask(ClientState { phase: Phase::Arming, ..me }, out)
-    }
-
-    /// The caller has the lock, as far as it knows.
-    fn hold(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
-        out.set_timer(Timer::Work, model_timeout());
-        self.arm_watchdog(out);
-        ClientState { phase: Phase::Holding, ..me }
-    }
-
-    fn arm_watchdog(&self, out: &mut Out<Member>) {
-        if self.sizes.renew > 0 {
-            out.set_timer(Timer::Renew, ticks(self.sizes.renew as u8));
+        if self.waits() && cx.params.resends > 0 && !cx.has(Deviation::WaitForEver) {
+            cx.out.set_timer(Timer::NoReply, model_timeout());
         }
     }
 
-    /// The limit of unanswered renewals: as many as fit into the time to live. In asynchronous time a timer may fire
-    /// any number of times, so the limit is 1.
-    fn renewals(&self, me: &ClientState) -> u8 {
-        if me.clocked && !self.breaks(Deviation::RenewalStops) {
-            self.sizes.ttl.div_ceil(self.sizes.renew).max(1) as u8
+    /// The value of the lock, which identifies its owner.
+    fn token(&self, cx: &Cx<'_>) -> Value {
+        if cx.has(Deviation::ConstantToken) {
+            Value::Number(1)
+        } else {
+            Value::Token { client: cx.client.id, round: self.round }
+        }
+    }
+
+    /// A number that is unique to this client and round, but ignores the order of grants.
+    fn own_number(&self, cx: &Cx<'_>) -> u32 {
+        (usize::from(self.round - 1) * cx.params.clients + usize::from(cx.client.id) + 1) as u32
+    }
+
+    /// The id of the current command. It is unique, so that a duplicated reply cannot match the next command.
+    fn call(&self, cx: &Cx<'_>) -> Call {
+        let step = match self.phase {
+            Phase::Arming => 1,
+            Phase::Watching => 2 + 4 * self.looks,
+            Phase::Checking => 3 + 4 * self.looks,
+            Phase::Unwatching => 4 + 4 * self.looks,
+            Phase::Releasing => 5 + 4 * self.looks,
+            _ => 0,
+        };
+        Call { round: self.round, attempt: self.attempt, connection: cx.params.resends as u8 - self.resends_left, step }
+    }
+}
+
+/// The phase with which a release begins. The key must be watched before it is read.
+fn first_of_release(cx: &Cx<'_>) -> Phase {
+    match cx.params.release {
+        Release::Script if cx.has(Deviation::GetThenDelete) => Phase::Checking,
+        Release::Script => Phase::Releasing,
+        Release::Transaction if cx.has(Deviation::WatchLate) => Phase::Checking,
+        Release::Transaction => Phase::Watching,
+    }
+}
+
+/// The watchdog.
+impl ClientState {
+    /// Renews the lock if it is still this client's, whether or not the last renewal was answered.
+    fn renew(&mut self, cx: &mut Cx<'_>) {
+        let (key, value) = (LOCK, self.token(cx));
+        let command = if cx.has(Deviation::RenewBySet) {
+            Command::Set { key, value }
+        } else if cx.has(Deviation::RenewUnchecked) {
+            Command::PExpire { key }
+        } else {
+            Command::Eval(Script::CompareAndExpire { key, value })
+        };
+        cx.send(self.renewal(), command);
+        self.unanswered += 1;
+        if self.unanswered < self.unanswered_max(cx) {
+            cx.arm_watchdog();
+        }
+    }
+
+    /// Handles the reply to a renewal. If the lock was lost, a caller that has not written yet stops.
+    fn renewed(&mut self, reply: Reply, cx: &mut Cx<'_>) {
+        let is_lost = reply == Reply::Number(0);
+        match self.phase {
+            Phase::Holding if is_lost => {
+                cx.out.cancel_timer(Timer::Work);
+                cx.out.cancel_timer(Timer::Renew);
+                self.take(Phase::Failed, cx);
+            }
+            Phase::Holding | Phase::Writing if !is_lost => {
+                if self.unanswered >= self.unanswered_max(cx) {
+                    cx.arm_watchdog();
+                }
+                self.unanswered = 0;
+            }
+            _ => {}
+        }
+    }
+
+    /// As many renewals as fit into the time to live may be unanswered. In asynchronous time a timer may fire any
+    /// number of times, so the limit is 1.
+    fn unanswered_max(&self, cx: &Cx<'_>) -> u8 {
+        if self.clocked && !cx.has(Deviation::RenewalStops) {
+            cx.params.ttl.div_ceil(cx.params.renew).max(1) as u8
         } else {
             1
         }
     }
 
-    /// The watchdog renews the lock if it is still this client's, in one step of the store. It does so periodically,
-    /// whether or not the last renewal was answered.
-    fn renew(&self, me: ClientState, out: &mut Out<Member>) -> Option<ClientState> {
-        let (key, value) = (LOCK, self.token(&me));
-        let command = if self.breaks(Deviation::RenewBySet) {
-            Command::Set { key, value }
-        } else if self.breaks(Deviation::RenewUnchecked) {
-            Command::PExpire { key }
-        } else {
-            Command::Eval(Script::CompareAndExpire { key, value })
-        };
-        out.send(self.store, Msg::Request(Request { call: self.watchdogs_call(&me), command }));
-        let unanswered = me.unanswered + 1;
-        if unanswered < self.renewals(&me) {
-            self.arm_watchdog(out);
-        }
-        Some(ClientState { unanswered, ..me })
-    }
-
-    /// Handles the reply to a renewal. If the lock was lost, a caller that has not written yet stops.
-    fn renewed(&self, me: ClientState, reply: Reply, out: &mut Out<Member>) -> Option<ClientState> {
-        let is_lost = reply == Reply::Number(0);
-        match me.phase {
-            Phase::Holding if is_lost => {
-                out.cancel_timer(Timer::Work);
-                out.cancel_timer(Timer::Renew);
-                Some(self.round_over(ClientState { phase: Phase::Failed, fence: None, unanswered: 0, ..me }, out))
-            }
-            Phase::Holding | Phase::Writing if !is_lost => {
-                if me.unanswered >= self.renewals(&me) {
-                    self.arm_watchdog(out);
-                }
-                Some(ClientState { unanswered: 0, ..me })
-            }
-            _ => None,
-        }
-    }
-
-    /// The id of the watchdog's command, which is independent of other commands.
-    fn watchdogs_call(&self, me: &ClientState) -> Call {
-        Call { round: me.round, attempt: u8::MAX, connection: 0, step: 0 }
-    }
-
-    /// The script returned nil: another client holds the lock.
-    fn taken(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
-        if self.sizes.tries == 0 || usize::from(me.attempt) < self.sizes.tries {
-            out.set_timer(Timer::Wake, model_timeout());
-            return ClientState { phase: Phase::Sleeping, ..me };
-        }
-        self.round_over(ClientState { phase: Phase::GaveUp, attempt: 0, ..me }, out)
-    }
-
-    /// The next try, with the same token.
-    fn try_again(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
-        let attempt = if self.sizes.tries == 0 { 1 } else { me.attempt + 1 };
-        self.ask(ClientState { phase: Phase::Acquiring, attempt, ..me }, out)
-    }
-
-    /// The caller writes, with its fencing token, and waits for the acknowledgement before it releases: a write that is
-    /// still in flight after the release is a write without a lock.
-    fn work(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
-        let me = self.ask(ClientState { phase: Phase::Writing, ..me }, out);
-        if !self.breaks(Deviation::NoWriteAck) {
-            return me;
-        }
-        self.written(me, true, out)
-    }
-
-    /// The resource has replied. The client releases the lock whatever the result.
-    fn written(&self, me: ClientState, accepted: bool, out: &mut Out<Member>) -> ClientState {
-        let outcome = if accepted { Outcome::Written } else { Outcome::Refused };
-        self.release(ClientState { outcome: Some(outcome), ..me }, out)
-    }
-
-    /// The caller is done with the lock: it is deleted if it is still this client's, in one step of the store.
-    fn release(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
-        out.cancel_timer(Timer::Renew);
-        let phase = if !self.compares_itself() {
-            Phase::Releasing
-        } else if self.sizes.release == Release::Transaction && !self.breaks(Deviation::WatchLate) {
-            Phase::Watching
-        } else {
-            Phase::Checking
-        };
-        self.ask(ClientState { phase, fence: None, unanswered: 0, ..me }, out)
-    }
-
-    /// `EXEC` has executed nothing: the watched key was written. It may have been renewed by a command that was still
-    /// in flight, and then it is still this client's: the client checks again.
-    fn not_executed(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
-        if self.sizes.release != Release::Transaction || self.breaks(Deviation::NilIsReleased) {
-            return self.released(me, out);
-        }
-        let phase = if self.breaks(Deviation::WatchLate) { Phase::Checking } else { Phase::Watching };
-        self.ask(ClientState { phase, looks: me.looks + 1, ..me }, out)
-    }
-
-    /// The key is watched, so `EXEC` will detect later writes. The client reads it next.
-    fn watched(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
-        let phase = if self.breaks(Deviation::WatchLate) { Phase::Releasing } else { Phase::Checking };
-        self.ask(ClientState { phase, ..me }, out)
-    }
-
-    /// `GET` is answered; only if the client itself compares.
-    fn checked(&self, me: ClientState, held: Reply, out: &mut Out<Member>) -> ClientState {
-        let is_watched = self.sizes.release == Release::Transaction;
-        let phase = match (held == Reply::Value(self.token(&me)), is_watched) {
-            (true, true) if self.breaks(Deviation::WatchLate) => Phase::Watching,
-            (true, _) => Phase::Releasing,
-            (false, true) if !self.breaks(Deviation::WatchLate) => Phase::Unwatching,
-            (false, _) => return self.released(me, out),
-        };
-        self.ask(ClientState { phase, ..me }, out)
-    }
-
-    /// The lock is not this client's any more.
-    fn released(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
-        self.round_over(ClientState { phase: Phase::Done, outcome: None, looks: 0, ..me }, out)
-    }
-
-    /// Ends a round: in the phase that `me` has, if it was the last.
-    fn round_over(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
-        if self.sizes.rounds > 0 && usize::from(me.round) == self.sizes.rounds {
-            return me;
-        }
-        out.set_timer(Timer::Start, model_timeout());
-        ClientState { phase: Phase::Idle, ..me }
-    }
-
-    /// Reconnects and resends after a timeout. After the last retry the call fails, and the lock remains until it
-    /// expires.
-    fn ask_again(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
-        if me.resends_left > 0 {
-            return self.ask(ClientState { resends_left: me.resends_left - 1, ..me }, out);
-        }
-        out.cancel_timer(Timer::Renew);
-        let me = ClientState { phase: Phase::Failed, attempt: 0, fence: None, outcome: None, unanswered: 0, ..me };
-        self.round_over(me, out)
-    }
-
-    /// Sends the message of the current phase.
-    fn ask(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
-        match self.command(&me) {
-            Some(command) => out.send(self.store, Msg::Request(Request { call: self.call(&me), command })),
-            None => out.send(self.resource, Msg::Write(self.write(&me))),
-        }
-        if self.sizes.resends > 0 && !self.breaks(Deviation::WaitForEver) {
-            out.set_timer(Timer::NoReply, model_timeout());
-        }
-        me
-    }
-
-    /// The reply has come.
-    fn heard(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
-        out.cancel_timer(Timer::NoReply);
-        me
-    }
-
-    /// The command of the current phase; `None` while it writes to the resource.
-    fn command(&self, me: &ClientState) -> Option<Command> {
-        let (key, value) = (LOCK, self.token(me));
-        match me.phase {
-            Phase::Acquiring => {
-                let expires = !self.expires_separately() && !self.breaks(Deviation::NoTtl);
-                let again = !self.breaks(Deviation::AcquireNotIdempotent);
-                let fence = (self.sizes.rounds > 0).then_some(FENCE);
-                Some(Command::Eval(Script::LockFenced { key, value, expires, fence, again }))
-            }
-            Phase::Arming => Some(Command::PExpire { key }),
-            Phase::Watching => Some(Command::Watch { key }),
-            Phase::Checking => Some(Command::Get { key }),
-            Phase::Unwatching => Some(Command::Unwatch),
-            Phase::Releasing if self.sizes.release == Release::Transaction => Some(Command::ExecDel { key }),
-            Phase::Releasing if !self.compares_itself() && !self.breaks(Deviation::PlainDelete) => {
-                Some(Command::Eval(Script::CompareAndDelete { key, value }))
-            }
-            Phase::Releasing => Some(Command::Del { key }),
-            Phase::Idle
-            | Phase::Sleeping
-            | Phase::Holding
-            | Phase::Writing
-            | Phase::Done
-            | Phase::GaveUp
-            | Phase::Failed => None,
-        }
-    }
-
-    /// The write of the round that `me` is in.
-    fn write(&self, me: &ClientState) -> Write {
-        let grant = me.fence.expect("a writer has a grant");
-        let token = if !self.breaks(Deviation::TokenNotMonotone) { grant } else { self.own_number(me) };
-        Write { call: self.call(me), token, grant }
-    }
-
-    /// The value of the lock, which identifies its owner.
-    fn token(&self, me: &ClientState) -> Value {
-        if !self.breaks(Deviation::ConstantToken) {
-            Value::Token { client: self.id, round: me.round }
-        } else {
-            Value::Number(1)
-        }
-    }
-
-    /// A number that is unique to this client and round, but ignores the order of grants.
-    fn own_number(&self, me: &ClientState) -> u32 {
-        let (ix, clients) = (usize::from(self.id), self.sizes.clients);
-        (usize::from(me.round - 1) * clients + ix + 1) as u32
-    }
-
-    /// Whether the time to live comes by a second command.
-    fn expires_separately(&self) -> bool {
-        self.breaks(Deviation::ExpireSeparately)
-    }
-
-    /// Whether the client checks the owner itself, instead of by a script.
-    fn compares_itself(&self) -> bool {
-        self.breaks(Deviation::GetThenDelete) || self.sizes.release == Release::Transaction
-    }
-
-    /// The id of the current command. It is unique, so that a duplicated reply cannot match the next command.
-    fn call(&self, me: &ClientState) -> Call {
-        let connection = self.sizes.resends as u8 - me.resends_left;
-        let step = match me.phase {
-            Phase::Arming => 1,
-            Phase::Watching => 2 + 4 * me.looks,
-            Phase::Checking => 3 + 4 * me.looks,
-            Phase::Unwatching => 4 + 4 * me.looks,
-            Phase::Releasing => 5 + 4 * me.looks,
-            Phase::Idle
-            | Phase::Acquiring
-            | Phase::Sleeping
-            | Phase::Holding
-            | Phase::Writing
-            | Phase::Done
-            | Phase::GaveUp
-            | Phase::Failed => 0,
-        };
-        Call { round: me.round, attempt: me.attempt, connection, step }
+    /// The id of a renewal, which is independent of other commands.
+    fn renewal(&self) -> Call {
+        Call { round: self.round, attempt: u8::MAX, connection: 0, step: 0 }
     }
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::Id;
 use quorate::model::History;
+use quorate::system::Evidence;
 use serde::Serialize;
 
 use crate::locks::answers::{Answers, CallFact};
@@ -107,6 +108,26 @@ pub enum Breach {
     FalseSuccess(Grant),
 }
 
+impl Breach {
+    fn sentence(self) -> String {
+        match self {
+            Self::WrongDelete(WrongDelete { by, of }) => format!("{by:?} deleted the lock of {of:?}"),
+            Self::WrongExtend { by, of } => format!("{by:?} renews the lock of {of:?}"),
+            Self::SelfBlock(by) => format!("{by:?} finds the lock taken, although it is the owner"),
+            Self::StaleWrite { by, grant, after } => {
+                format!("the write of {by:?}, under grant {grant}, was accepted after one under grant {after}")
+            }
+            Self::FenceFell { by, token, after } => {
+                format!("the write of {by:?}, with token {token}, was accepted after one with token {after}")
+            }
+            Self::WrongfulRefusal(by) => {
+                format!("the write of {by:?} was refused, although no newer write was accepted")
+            }
+            Self::FalseSuccess(by) => format!("{by:?} reports success, and its write was not accepted"),
+        }
+    }
+}
+
 /// The history that the observer records.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
 pub struct Ledger {
@@ -178,6 +199,11 @@ impl Ledger {
     /// The clients that believe that they hold the lock.
     pub fn believers(&self) -> impl Iterator<Item = Id> + '_ {
         self.engaged.iter().filter(|(_, engagement)| engagement.stance == Stance::Believes).map(|(client, _)| *client)
+    }
+
+    /// The evidence for the first violation of a kind.
+    pub(super) fn first(&self, is_of_kind: fn(Breach) -> bool) -> Option<Evidence> {
+        self.breaches.iter().find(|breach| is_of_kind(**breach)).map(|breach| Evidence::new(breach.sentence()))
     }
 
     fn engagement(&mut self, grant: Grant) -> Option<&mut Engagement> {

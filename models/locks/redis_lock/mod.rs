@@ -1,13 +1,22 @@
-//! A lock on one Redis: an owner's token, a time to live, and a fencing token that the resource checks.
+//! When does a key on one Redis work as a lock, and what protects the data when it does not?
+//!
+//! Each client sets the key with its own token and a time to live, writes to a resource, and deletes the key.
+//!
+//! ```text
+//! quorate check redis-lock --deviation get-then-delete -p expiry=event --property no-wrong-delete
+//! quorate check redis-lock -p expiry=event --keep-going
+//! ```
+//!
+//! The lock works because the test and the write are one step of the server, both to take the key and to delete it.
+//! It excludes only while the key lasts. If the key expires under a slow holder, two clients believe that they have the
+//! lock. So each grant has a number, its *fencing token*, and the resource refuses a number below the last.
+//! `quorate fork --python redis-lock` writes the lock alone, as one short file.
 //!
 //! Source: redis.io, "[Distributed Locks with Redis]", the single-instance part (`SET NX PX` with a random value, a
 //! script that deletes the key only for its owner); fencing from Burrows, "The Chubby lock service" (2006), 2.4
 //! (sequencers), and Kleppmann, "[How to do distributed locking]" (2016).
 //!
-//! Modelled: each command, reply, write and acknowledgement; clients that pause anywhere, crash and come back; a client
-//! library that sends a command again when no reply comes; a store that restarts; a resource that accepts a write only
-//! with a token that is not smaller than the last it accepted. Each reply says which command it belongs to, as the
-//! order of replies on a connection does.
+//! Each reply says which command it belongs to, as the order of replies on a connection does.
 //!
 //! # Durability
 //!
@@ -54,10 +63,11 @@
 //! | file | contains |
 //! |---|---|
 //! | `client` | acquire, write, release |
+//! | `store` | Redis and its disk |
 //! | `resource` | what the lock protects |
 //! | `observer` | extracts the facts of a step |
 //! | `ledger` | the history and its violations |
-//! | `properties` | the properties |
+//! | `properties` | the properties of progress, and the witnesses |
 //!
 //! [Distributed Locks with Redis]: https://redis.io/docs/latest/develop/use/patterns/distributed-locks/
 //! [How to do distributed locking]: https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html
@@ -67,20 +77,22 @@ mod ledger;
 mod observer;
 mod properties;
 mod resource;
+mod store;
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use quorate::model::{Facts, Step};
-use quorate::{Actor, Id, Out, choice_param};
+use quorate::system::Evidence;
+use quorate::{Id, choice_param};
 use serde::Serialize;
-use stateright::actor::model_timeout;
 
 pub use client::{Client, ClientState, Outcome, Phase};
 pub use ledger::{Breach, Engagement, Fact, Ledger, Stance};
 pub use resource::{Resource, ResourceState};
 
+use self::store::Store;
 use super::answers::Answers;
+use super::exclusion::two_believers;
 use crate::stores::redis::{Answer, Call, Expire, Key, RedisServer, RedisStore, Request};
 
 /// The key of the lock.
@@ -230,7 +242,24 @@ quorate::protocol! {
         order: deviations.has(Deviation::VolatileCounter).then(BTreeMap::new),
         ..Ledger::default()
     };
-    properties properties::all();
+
+    /// At most one client believes that it has the lock.
+    always mutual_exclusion(history) -> Option<Evidence> { two_believers(history.believers()) }
+    /// A delete removes only a key that the deleter had set.
+    always no_wrong_delete(history) -> Option<Evidence> { history.first(|it| matches!(it, Breach::WrongDelete(_))) }
+    /// A command renews only a key that its sender had set.
+    always no_wrong_extend(history) -> Option<Evidence> { history.first(|it| matches!(it, Breach::WrongExtend { .. })) }
+    /// The resource accepts no write after one with a newer grant.
+    always no_stale_write(history) -> Option<Evidence> { history.first(|it| matches!(it, Breach::StaleWrite { .. })) }
+    /// The resource accepts no token after a larger one.
+    always fence_monotone(history) -> Option<Evidence> { history.first(|it| matches!(it, Breach::FenceFell { .. })) }
+    /// A write is refused only after one under a newer grant.
+    always no_wrongful_refusal(history) -> Option<Evidence> { history.first(|it| matches!(it, Breach::WrongfulRefusal(_))) }
+    /// A client reports success only when its write was accepted.
+    always no_false_success(history) -> Option<Evidence> { history.first(|it| matches!(it, Breach::FalseSuccess(_))) }
+    /// The owner of the lock never finds it taken.
+    always no_self_block(history) -> Option<Evidence> { history.first(|it| matches!(it, Breach::SelfBlock(_))) }
+    properties properties::further();
 
     labels {
         message {
@@ -334,17 +363,6 @@ impl From<Expire> for Timer {
     }
 }
 
-/// The state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum State {
-    /// A client's state.
-    Client(ClientState),
-    /// The store's state.
-    Store(RedisStore),
-    /// The resource's state.
-    Resource(ResourceState),
-}
-
 /// What survives a crash.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Storage {
@@ -362,89 +380,31 @@ impl From<RedisStore> for Storage {
     }
 }
 
-/// A member of the cluster.
-#[derive(Clone, Debug)]
-pub enum Member {
-    /// A caller with its client library.
-    Client(Client),
-    /// The server with the lock, and when it writes to disk.
-    Store(RedisServer, Durability),
-    /// What the lock protects.
-    Resource(Resource),
-}
+/// What the roles have in common.
+type Commands = quorate::model::Commands<Msg, Timer, (), Storage>;
 
-impl Actor for Member {
-    type Msg = Msg;
-    type Timer = Timer;
-    type State = State;
-    type Storage = Storage;
-    type Random = ();
-
-    fn on_start(&self, _: Id, storage: &Option<Storage>, out: &mut Out<Self>) -> State {
-        match (self, storage) {
-            (Self::Client(client), Some(Storage::Client(rounds))) => State::Client(client.on_start(*rounds, out)),
-            (Self::Client(client), _) => State::Client(client.on_start(0, out)),
-            (Self::Store(server, _), Some(Storage::Store(saved))) => State::Store(server.recover(saved, out)),
-            (Self::Store(server, _), _) => State::Store(server.on_start(None, out)),
-            (Self::Resource(_), Some(Storage::Resource(saved))) => State::Resource(*saved),
-            (Self::Resource(_), _) => State::Resource(ResourceState::default()),
-        }
+quorate::roles! {
+    /// A member of the cluster.
+    #[derive(Clone, Debug)]
+    pub enum Member {
+        /// A caller with its client library.
+        Client(Client),
+        /// The server with the lock, and when it writes to disk.
+        Store(RedisServer, Durability) => |server, durability| Store { server: *server, durability: *durability },
+        /// What the lock protects.
+        Resource(Resource),
     }
 
-    fn on_msg(&self, _: Id, state: &mut Cow<State>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref(), msg) {
-            (Self::Client(client), State::Client(me), Msg::Answer(answer)) => {
-                client.on_answer(*me, answer, out).map(State::Client)
-            }
-            (Self::Client(client), State::Client(me), Msg::Written { call, accepted }) => {
-                client.on_written(*me, call, accepted, out).map(State::Client)
-            }
-            (Self::Store(server, durability), State::Store(store), Msg::Request(request)) => {
-                let after = server.on_request(store, src, request, out);
-                sync_later(server, *durability, store, after, out).map(State::Store)
-            }
-            (Self::Resource(resource), State::Resource(me), Msg::Write(write)) => {
-                resource.write(*me, src, write, out).map(State::Resource)
-            }
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
+    /// The state of a member.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum State {
+        /// A client's state.
+        Client(ClientState),
+        /// The store's state.
+        Store(RedisStore),
+        /// The resource's state.
+        Resource(ResourceState),
     }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<State>, timer: &Timer, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref(), *timer) {
-            (Self::Client(client), State::Client(me), timer) => client.on_timeout(*me, timer, out).map(State::Client),
-            (Self::Store(server, durability), State::Store(store), Timer::Expire(expire)) => {
-                let after = server.on_expire(store, expire, out);
-                sync_later(server, *durability, store, after, out).map(State::Store)
-            }
-            (Self::Store(server, _), State::Store(store), Timer::Sync) => {
-                out.save(Storage::Store(server.on_disk(store)));
-                None
-            }
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
-    }
-}
-
-/// With `everysec`, schedules a write to disk after a change.
-fn sync_later(
-    server: &RedisServer,
-    durability: Durability,
-    before: &RedisStore,
-    after: Option<RedisStore>,
-    out: &mut Out<Member>,
-) -> Option<RedisStore> {
-    let has_changed = |after: &RedisStore| server.on_disk(before) != server.on_disk(after);
-    if durability == Durability::EverySecond && after.as_ref().is_some_and(has_changed) {
-        out.set_timer(Timer::Sync, model_timeout());
-    }
-    after
 }
 
 impl RedisLock {

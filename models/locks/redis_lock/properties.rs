@@ -1,86 +1,25 @@
-//! The properties and their evidence.
+//! The properties of progress, linearizability and the witnesses.
 
 use quorate::Id;
 use quorate::model::{Node, Property, World};
 use quorate::system::Evidence;
 
-use super::ledger::{Breach, Ledger};
+use super::ledger::Ledger;
 use super::observer::held;
 use super::{ClientState, Member, Outcome, Phase, RedisLock, Stance, State};
-use crate::locks::ownership::WrongDelete;
 use crate::locks::properties::{deadlock_free, linearizable, lockout_free};
 
-/// All properties.
-pub(super) fn all() -> Vec<Property<RedisLock>> {
-    let exclusion = Property::always("mutual-exclusion", "At most one client believes that it has the lock");
-    [
-        vec![exclusion.by_history(|_, ledger| two_believers(ledger))],
-        never().into_iter().map(|(name, about, sentence)| no_breach(name, about, sentence)).collect(),
-        vec![
-            Property::no_deadlock("no-orphan", "When no step is left, the key is gone").by_world(orphan),
-            no_waiter(),
-            lockout_free(asks),
-            deadlock_free(asks, believes),
-            linearizable(|ledger: &Ledger| ledger.answers.as_ref()),
-        ],
-        witnesses(),
-    ]
-    .into_iter()
-    .flatten()
-    .collect()
-}
-
-fn two_believers(ledger: &Ledger) -> Option<Evidence> {
-    let mut believers = ledger.believers();
-    let (one, other) = (believers.next()?, believers.next()?);
-    Some(Evidence::new(format!("{one:?} and {other:?} both believe that they hold the lock")))
-}
-
-type Sentence = fn(&Breach) -> Option<String>;
-
-/// The invariants of the history: name, description and evidence.
-fn never() -> [(&'static str, &'static str, Sentence); 7] {
-    [
-        ("no-wrong-delete", "A delete removes only a key that the deleter had set", |breach| match breach {
-            Breach::WrongDelete(WrongDelete { by, of }) => Some(format!("{by:?} deleted the lock of {of:?}")),
-            _ => None,
-        }),
-        ("no-wrong-extend", "A command renews only a key that its sender had set", |breach| match breach {
-            Breach::WrongExtend { by, of } => Some(format!("{by:?} renews the lock of {of:?}")),
-            _ => None,
-        }),
-        ("no-stale-write", "The resource accepts no write after one with a newer grant", |breach| match breach {
-            Breach::StaleWrite { by, grant, after } => {
-                Some(format!("the write of {by:?}, under grant {grant}, was accepted after one under grant {after}"))
-            }
-            _ => None,
-        }),
-        ("fence-monotone", "The resource accepts no token after a larger one", |breach| match breach {
-            Breach::FenceFell { by, token, after } => {
-                Some(format!("the write of {by:?}, with token {token}, was accepted after one with token {after}"))
-            }
-            _ => None,
-        }),
-        ("no-wrongful-refusal", "A write is refused only after one under a newer grant", |breach| match breach {
-            Breach::WrongfulRefusal(by) => {
-                Some(format!("the write of {by:?} was refused, although no newer write was accepted"))
-            }
-            _ => None,
-        }),
-        ("no-false-success", "A client reports success only when its write was accepted", |breach| match breach {
-            Breach::FalseSuccess(by) => Some(format!("{by:?} reports success, and its write was not accepted")),
-            _ => None,
-        }),
-        ("no-self-block", "The owner of the lock never finds it taken", |breach| match breach {
-            Breach::SelfBlock(by) => Some(format!("{by:?} finds the lock taken, although it is the owner")),
-            _ => None,
-        }),
-    ]
-}
-
-fn no_breach(name: &str, about: &str, sentence: Sentence) -> Property<RedisLock> {
-    Property::always(name, about)
-        .by_history(move |_, ledger: &Ledger| ledger.breaches.iter().find_map(sentence).map(Evidence::new))
+/// The properties that follow the invariants of the declaration.
+pub(super) fn further() -> Vec<Property<RedisLock>> {
+    let mut properties = vec![
+        Property::no_deadlock("no-orphan", "When no step is left, the key is gone").by_world(orphan),
+        no_waiter(),
+        lockout_free(asks),
+        deadlock_free(asks, believes),
+        linearizable(|ledger: &Ledger| ledger.answers.as_ref()),
+    ];
+    properties.extend(witnesses());
+    properties
 }
 
 fn orphan(protocol: &RedisLock, world: &World<'_, RedisLock>) -> Option<Evidence> {

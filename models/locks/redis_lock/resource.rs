@@ -1,10 +1,11 @@
 //! The protected resource: a separate store that checks fencing tokens.
 
-use quorate::model::{Deviations, WriteAhead};
+use quorate::model::{Deviations, Role, WriteAhead};
 use quorate::{Id, Out};
 use serde::Serialize;
 
-use super::{Deviation, Member, Msg, Storage, Write};
+use super::{Commands, Deviation, Msg, Storage, Write};
+use crate::locks::fencing;
 
 /// The storage.
 #[derive(Clone, Debug)]
@@ -21,34 +22,36 @@ pub struct ResourceState {
     pub fence: u32,
 }
 
-impl Resource {
-    fn breaks(&self, deviation: Deviation) -> bool {
-        self.deviations.has(deviation)
+impl Role for Resource {
+    type Commands = Commands;
+    type State = ResourceState;
+
+    fn on_start(&self, _: Id, saved: Option<&Storage>, _: &mut Out<Commands>) -> ResourceState {
+        if let Some(Storage::Resource(saved)) = saved { *saved } else { ResourceState::default() }
     }
 
-    /// Accepts a write unless its token is smaller than the last. A holder may write repeatedly, but not after a later
-    /// holder has written (Burrows 2006, 2.4; Kleppmann 2016).
-    pub(super) fn write(
-        &self,
-        me: ResourceState,
-        src: Id,
-        Write { call, token, .. }: Write,
-        out: &mut Out<Member>,
-    ) -> Option<ResourceState> {
-        let only_equal = self.breaks(Deviation::RefuseOnlyEqual);
-        let refuses_equal = only_equal || self.breaks(Deviation::RefuseEqualToken);
-        let in_order = token > me.fence || token == me.fence && !refuses_equal;
-        let is_unseen = only_equal && token != me.fence;
-        let is_past_check = self.breaks(Deviation::CheckAtProxy) && usize::from(src) % 2 == 1;
-        let accepted = in_order || is_unseen || is_past_check || self.breaks(Deviation::NoFencing);
+    fn on_msg(&self, _: Id, me: &mut ResourceState, src: Id, msg: Msg, out: &mut Out<Commands>) {
+        let Msg::Write(Write { call, token, .. }) = msg else { return };
+        let before = *me;
+        let accepted = self.accepts(me, src, token);
         out.send(src, Msg::Written { call, accepted });
-        if !accepted || is_past_check || token == me.fence {
-            return None;
+        if *me != before && !self.deviations.has(Deviation::ResourceForgets) {
+            out.save_before_sending(Storage::Resource(*me));
         }
-        let me = ResourceState { fence: token };
-        if !self.breaks(Deviation::ResourceForgets) {
-            out.save_before_sending(Storage::Resource(me));
+    }
+}
+
+impl Resource {
+    /// The rule of [`fencing::Resource`], and the deviations from it.
+    fn accepts(&self, me: &mut ResourceState, src: Id, token: u32) -> bool {
+        let has = |deviation| self.deviations.has(deviation);
+        if has(Deviation::CheckAtProxy) && usize::from(src) % 2 == 1 {
+            return true;
         }
-        Some(me)
+        let (fencing, only_equal) = (!has(Deviation::NoFencing), has(Deviation::RefuseOnlyEqual));
+        if fencing && token == me.fence && (only_equal || has(Deviation::RefuseEqualToken)) {
+            return false;
+        }
+        fencing::Resource { fencing: fencing && !only_equal }.accepts(&mut me.fence, token)
     }
 }

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use quorate::model::{Deviations, Ids};
-use quorate::{Id, Out, rename};
+use quorate::model::{Deviations, Ids, Role};
+use quorate::{Id, Out, Rename};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::{Deviation, LOCK, Member, Msg, Sizes, Storage, Timer};
+use super::{Commands, Deviation, LOCK, Msg, Sizes, Storage, Timer};
 use crate::locks::fencing::{Write, Written};
 use crate::locks::properties::Stance;
 use crate::stores::redis::{Answer, Call, Command, Reply, Request, Script, Value};
@@ -17,7 +17,7 @@ use crate::stores::ticks;
 const SENDING: u8 = 1;
 
 /// The phase of a client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Phase {
     /// Has not requested the lock yet.
     Idle,
@@ -57,7 +57,7 @@ pub enum Phase {
 }
 
 /// The result of a round.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum End {
     /// It had the lock, and finished its work.
     Done,
@@ -68,7 +68,7 @@ pub enum End {
 }
 
 /// The state of a client. A crash loses all of it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct ClientState {
     /// The current phase.
     pub phase: Phase,
@@ -86,23 +86,6 @@ pub struct ClientState {
     pub extended: u8,
     /// The reading of its clock since it asked for an extension, up to the same bound; 0 while it waits for none.
     pub asked: u8,
-}
-
-rename! {
-    enum Phase {
-        Idle,
-        Asking { granted, refused },
-        Holding,
-        Extending { granted, refused },
-        Sending,
-        Writing,
-        Releasing { replied, end },
-        Done,
-        GaveUp,
-        Failed,
-    }
-    no ids in End
-    struct ClientState { phase, round, since, valid, extended, asked }
 }
 
 impl ClientState {
@@ -166,21 +149,47 @@ pub struct Client {
     pub(super) deviations: Deviations<Deviation>,
 }
 
-type Output = Out<Member>;
+type Output = Out<Commands>;
+
+impl Role for Client {
+    type Commands = Commands;
+    type State = ClientState;
+
+    /// Starts the client. After a crash, its old keys remain until they expire.
+    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Output) -> ClientState {
+        let round = if let Some(Storage::Client(round)) = saved { *round } else { 0 };
+        let valid = (self.sizes.ttl - self.sizes.guard) as u8;
+        let me = ClientState { phase: Phase::Failed, round, since: valid, valid, extended: 0, asked: 0 };
+        self.round_over(me, Phase::Failed, out)
+    }
+
+    fn on_msg(&self, _: Id, me: &mut ClientState, src: Id, msg: Msg, out: &mut Output) {
+        *me = match msg {
+            Msg::Answer(answer) => self.answered(*me, src, answer, out).unwrap_or(*me),
+            Msg::Written(Written { round, .. }) if me.phase == Phase::Writing && round == me.round => {
+                self.release(*me, End::Done, out)
+            }
+            Msg::Written(_) | Msg::Request(_) | Msg::Write(_) => return,
+        };
+    }
+
+    fn on_timeout(&self, _: Id, me: &mut ClientState, timer: &Timer, out: &mut Output) {
+        *me = match timer {
+            Timer::Start => self.begin(*me, out),
+            Timer::Work => self.work(*me, out),
+            Timer::Send => self.write(*me, out),
+            Timer::NoReply => self.waited(*me, out).unwrap_or(*me),
+            Timer::Expire(_) => return,
+        };
+    }
+}
 
 impl Client {
     fn breaks(&self, deviation: Deviation) -> bool {
         self.deviations.has(deviation)
     }
 
-    /// Starts the client. After a crash, its old keys remain until they expire.
-    pub(super) fn on_start(&self, round: u8, out: &mut Output) -> ClientState {
-        let valid = (self.sizes.ttl - self.sizes.guard) as u8;
-        let me = ClientState { phase: Phase::Failed, round, since: valid, valid, extended: 0, asked: 0 };
-        self.round_over(me, Phase::Failed, out)
-    }
-
-    pub(super) fn on_answer(&self, me: ClientState, src: Id, answer: Answer, out: &mut Output) -> Option<ClientState> {
+    fn answered(&self, me: ClientState, src: Id, answer: Answer, out: &mut Output) -> Option<ClientState> {
         if answer.call != call(&me) || !self.masters.contains(&src) {
             return None;
         }
@@ -207,20 +216,6 @@ impl Client {
             | Phase::Done
             | Phase::GaveUp
             | Phase::Failed => None,
-        }
-    }
-
-    pub(super) fn on_written(&self, me: ClientState, written: Written, out: &mut Output) -> Option<ClientState> {
-        (me.phase == Phase::Writing && written.round == me.round).then(|| self.release(me, End::Done, out))
-    }
-
-    pub(super) fn on_timeout(&self, me: ClientState, timer: Timer, out: &mut Output) -> Option<ClientState> {
-        match timer {
-            Timer::Start => Some(self.begin(me, out)),
-            Timer::Work => Some(self.work(me, out)),
-            Timer::Send => Some(self.write(me, out)),
-            Timer::NoReply => self.waited(me, out),
-            Timer::Expire(_) => None,
         }
     }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use quorate::model::{Cause, Facts, History, Step};
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 use super::{ClientState, LOCK, Member, Msg, State, Timer};
@@ -13,7 +13,7 @@ use crate::locks::properties::Stance;
 use crate::stores::redis::Value;
 
 /// An event for the history.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Fact {
     /// A client is engaged from now on: it asks for the lock in this round, or has it; or in no round.
     Engaged {
@@ -45,7 +45,7 @@ pub enum Fact {
 }
 
 /// The history that the observer records.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct Ledger {
     /// The round of each engaged client.
     pub engaged: BTreeMap<Id, u8>,
@@ -61,18 +61,6 @@ pub struct Ledger {
     pub numbers: BTreeMap<Id, u32>,
     /// The order of holders and writes.
     pub grants: Grants,
-}
-
-rename! {
-    enum Fact {
-        Engaged { client, round },
-        Enters(grant),
-        Took(grant),
-        Expired(of),
-        Crashed { master, had },
-        Back { master, holds },
-    }
-    struct Ledger { engaged, down, expired, outlasted, forgotten, numbers, grants }
 }
 
 impl Ledger {

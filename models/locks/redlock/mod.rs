@@ -37,16 +37,14 @@ mod client;
 mod ledger;
 mod properties;
 
-use std::borrow::Cow;
-
-use quorate::model::{Assumption, Facts, Node, Step};
-use quorate::{Actor, Envelope, Id, Out, rename};
+use quorate::model::{Assumption, Facts, Node, Role, Step};
+use quorate::{Envelope, Id, Out, Rename};
 use serde::Serialize;
 
 pub use client::{Client, ClientState, Phase};
 pub use ledger::{Fact, Ledger};
 
-use super::fencing::{Fence, Resource, Write, Written};
+use super::fencing::{Fence, Fenced, Resource, ResourceOf, Write, Written};
 use crate::stores::redis::{Answer, Expire, Key, RedisServer, RedisStore, Request};
 
 /// The key of the lock, on each server.
@@ -171,7 +169,7 @@ quorate::protocol! {
 }
 
 /// The messages.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 pub enum Msg {
     /// A command, to a server.
     Request(Request),
@@ -196,7 +194,7 @@ impl From<Written> for Msg {
 }
 
 /// The timers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Rename)]
 pub enum Timer {
     /// The caller wants the lock.
     Start,
@@ -216,19 +214,8 @@ impl From<Expire> for Timer {
     }
 }
 
-/// The state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum State {
-    /// A client's state.
-    Client(ClientState),
-    /// A server's state.
-    Master(RedisStore),
-    /// The resource's state.
-    Resource(Fence),
-}
-
 /// What survives a crash.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Storage {
     /// A client's round, which keeps its tokens unique across crashes. Real clients use random tokens.
     Client(u8),
@@ -250,74 +237,68 @@ impl From<Fence> for Storage {
     }
 }
 
-rename! {
-    enum Msg { Request(request), Answer(answer), Write(write), Written(written) }
-    no ids in Timer
-    enum State { Client(state), Master(store), Resource(fence) }
-    enum Storage { Client(rounds), Master(store), Resource(fence) }
+/// What the roles have in common.
+type Commands = quorate::model::Commands<Msg, Timer, (), Storage>;
+
+impl Fenced for Commands {
+    fn write(msg: Msg) -> Option<Write> {
+        if let Msg::Write(write) = msg { Some(write) } else { None }
+    }
+
+    fn fence(saved: &Storage) -> Option<Fence> {
+        if let Storage::Resource(fence) = saved { Some(*fence) } else { None }
+    }
 }
 
-/// A member of the cluster.
-#[derive(Clone, Debug)]
-pub enum Member {
-    /// A caller with its client library.
-    Client(Client),
-    /// One of the servers.
-    Master(RedisServer),
-    /// What the lock protects.
-    Resource(Resource),
-}
+/// The role of a server.
+struct Master(RedisServer);
 
-impl Actor for Member {
-    type Msg = Msg;
-    type Timer = Timer;
-    type State = State;
-    type Storage = Storage;
-    type Random = ();
+impl Role for Master {
+    type Commands = Commands;
+    type State = RedisStore;
 
-    fn on_start(&self, _: Id, storage: &Option<Storage>, out: &mut Out<Self>) -> State {
-        match (self, storage) {
-            (Self::Client(client), Some(Storage::Client(rounds))) => State::Client(client.on_start(*rounds, out)),
-            (Self::Client(client), _) => State::Client(client.on_start(0, out)),
-            (Self::Master(server), Some(Storage::Master(saved))) => State::Master(server.on_start(Some(saved), out)),
-            (Self::Master(server), _) => State::Master(server.on_start(None, out)),
-            (Self::Resource(_), Some(Storage::Resource(fence))) => State::Resource(*fence),
-            (Self::Resource(_), _) => State::Resource(Fence::default()),
+    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Out<Commands>) -> RedisStore {
+        self.0.on_start(if let Some(Storage::Master(keys)) = saved { Some(keys) } else { None }, out)
+    }
+
+    fn on_msg(&self, _: Id, keys: &mut RedisStore, src: Id, msg: Msg, out: &mut Out<Commands>) {
+        if let Msg::Request(request) = msg
+            && let Some(after) = self.0.on_request(keys, src, request, out)
+        {
+            *keys = after;
         }
     }
 
-    fn on_msg(&self, _: Id, state: &mut Cow<State>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref(), msg) {
-            (Self::Client(client), State::Client(me), Msg::Answer(answer)) => {
-                client.on_answer(*me, src, answer, out).map(State::Client)
-            }
-            (Self::Client(client), State::Client(me), Msg::Written(written)) => {
-                client.on_written(*me, written, out).map(State::Client)
-            }
-            (Self::Master(server), State::Master(store), Msg::Request(request)) => {
-                server.on_request(store, src, request, out).map(State::Master)
-            }
-            (Self::Resource(resource), State::Resource(fence), Msg::Write(write)) => {
-                resource.write(*fence, src, write, out).map(State::Resource)
-            }
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
+    fn on_timeout(&self, _: Id, keys: &mut RedisStore, timer: &Timer, out: &mut Out<Commands>) {
+        if let Timer::Expire(expire) = *timer
+            && let Some(after) = self.0.on_expire(keys, expire, out)
+        {
+            *keys = after;
         }
     }
+}
 
-    fn on_timeout(&self, _: Id, state: &mut Cow<State>, timer: &Timer, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref(), *timer) {
-            (Self::Client(client), State::Client(me), timer) => client.on_timeout(*me, timer, out).map(State::Client),
-            (Self::Master(server), State::Master(store), Timer::Expire(expire)) => {
-                server.on_expire(store, expire, out).map(State::Master)
-            }
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
+quorate::roles! {
+    /// A member of the cluster.
+    #[derive(Clone, Debug)]
+    pub enum Member {
+        /// A caller with its client library.
+        Client(Client),
+        /// One of the servers.
+        Master(RedisServer) => |server| Master(*server),
+        /// What the lock protects.
+        Resource(Resource) => |resource| ResourceOf::<Commands>::new(*resource),
+    }
+
+    /// The state of a member.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
+    pub enum State {
+        /// A client's state.
+        Client(ClientState),
+        /// A server's state.
+        Master(RedisStore),
+        /// The resource's state.
+        Resource(Fence),
     }
 }
 

@@ -45,6 +45,7 @@ pub use line::Line;
 pub use queue::ZookeeperQueue;
 pub use single::ZookeeperLock;
 
+use super::fencing::Resource;
 use super::properties::Stance;
 use crate::stores::zookeeper::{Call, Ensemble, FromEnsemble, Mark, Request, SessionTimeout, Tree};
 use crate::stores::{Numbering, ticks};
@@ -210,13 +211,12 @@ pub enum Member<C> {
     },
 }
 
-/// Accepts a write unless its token is smaller than the last. A holder may write repeatedly, but not after a later
-/// holder has written (Burrows 2006, 2.4; Kleppmann 2016).
+/// Answers a write. Returns the fence if it has changed.
 fn write<C: LockClient>(fencing: bool, fence: Fence, src: Id, write: Write, out: &mut Out<Member<C>>) -> Option<Fence> {
-    let accepted = write.token >= fence.0 || !fencing;
+    let mut after = fence;
+    let accepted = Resource { fencing }.accepts(&mut after.0, write.token);
     out.send(src, Msg::Written { call: write.call, accepted });
-    let after = Fence(write.token);
-    (accepted && after != fence).then(|| {
+    (after != fence).then(|| {
         out.save_before_sending(Storage::Resource(after));
         after
     })

@@ -1,6 +1,6 @@
 //! Servers and clients as one actor.
 
-use quorate::rename;
+use quorate::Rename;
 use serde::Serialize;
 
 use super::client::Client;
@@ -19,7 +19,7 @@ quorate::roles! {
     }
 
     /// A member's state.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
     pub enum State {
         /// The state of a server: its value.
         Server(Tagged),
@@ -36,8 +36,4 @@ impl State {
             Self::Server(_) => None,
         }
     }
-}
-
-rename! {
-    enum State { Server(tagged), Client(state) }
 }

@@ -1,12 +1,12 @@
 //! Tags, and the messages.
 
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 use crate::replication::register::Value;
 
 /// The place of a write in the order of all writes: by count, then by writer.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Tag {
     /// One more than the highest count that the writer knew; 0 before the first write.
     pub count: usize,
@@ -15,7 +15,7 @@ pub struct Tag {
 }
 
 /// A value with the tag of its write.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Tagged {
     /// The tag.
     pub tag: Tag,
@@ -24,7 +24,7 @@ pub struct Tagged {
 }
 
 /// A message. Its number says to which operation of the client it belongs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Msg {
     /// To the servers: report your value.
     Query {
@@ -53,12 +53,5 @@ pub enum Msg {
 }
 
 /// A client begins its next operation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub struct Invoke;
-
-rename! {
-    struct Tag { count, writer }
-    struct Tagged { tag, value }
-    enum Msg { Query { number }, Report { number, has }, Store { number, tagged }, Stored { number } }
-    no ids in Invoke
-}

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use quorate::{Id, rename};
+use quorate::{Id, Rename};
 use serde::Serialize;
 
 use super::message::{Invoke, Msg, Tagged};
@@ -11,7 +11,7 @@ use super::message::{Invoke, Msg, Tagged};
 pub type Commands = quorate::model::Commands<Msg, Invoke, (), Stored>;
 
 /// The state that survives a crash.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 #[serde(untagged)]
 pub enum Stored {
     /// The state of a server: its value.
@@ -21,7 +21,7 @@ pub enum Stored {
 }
 
 /// A client's state.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub struct ClientState {
     /// The number of its open or its next operation, from 1.
     pub number: usize,
@@ -30,7 +30,7 @@ pub struct ClientState {
 }
 
 /// The phase of an operation.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Phase {
     /// It has not begun.
     Idle,
@@ -50,17 +50,6 @@ pub enum Phase {
     },
     /// All operations are finished.
     Done,
-}
-
-rename! {
-    enum Stored { Server(tagged), Client(state) }
-    struct ClientState { number, phase }
-    enum Phase {
-        Idle,
-        Querying { heard, highest },
-        Storing { heard, tagged },
-        Done,
-    }
 }
 
 impl ClientState {

@@ -1,7 +1,7 @@
 //! The messages, bookies, the writer and the reader.
 
 use quorate::model::{Deviations, Ids, Role};
-use quorate::{Id, Out};
+use quorate::{Id, Out, Rename};
 use serde::Serialize;
 
 use super::{Deviation, Params};
@@ -13,7 +13,7 @@ pub type Entry = usize;
 pub type Commands = quorate::model::Commands<Msg, (), (), Stored>;
 
 /// A message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Rename)]
 pub enum Msg {
     /// Writer to bookie: store an entry.
     Add {
@@ -39,7 +39,7 @@ pub enum Msg {
 }
 
 /// The state that survives a crash.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Stored {
     /// A bookie's copy of the ledger.
     Bookie(Ledger),
@@ -50,7 +50,7 @@ pub enum Stored {
 }
 
 /// A bookie's copy of the ledger.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Rename)]
 #[non_exhaustive]
 pub struct Ledger {
     /// The stored entries, sorted.
@@ -150,7 +150,7 @@ impl Role for Writer {
 }
 
 /// The progress of the reader.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
 pub enum Recovery {
     /// The highest confirmed entry reported so far, and the fenced bookies.
     Fencing(Entry, Ids),
@@ -238,7 +238,7 @@ quorate::roles! {
     }
 
     /// A member's state.
-    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Rename)]
     pub enum State {
         /// The state of a bookie.
         Bookie(Ledger),
@@ -250,12 +250,4 @@ quorate::roles! {
         /// The state of the reader.
         Reader(Recovery),
     }
-}
-
-quorate::rename! {
-    no ids in Msg
-    no ids in Stored
-    no ids in Ledger
-    enum Recovery { Fencing(entry, bookies), Reading(entry, bookies), Writing(entry, bookies), Closed(entry) }
-    enum State { Bookie(ledger), Writer { acks }, Reader(recovery) }
 }

@@ -40,8 +40,8 @@ impl<'a> Renaming<'a> {
 
 /// A value whose members can be renamed.
 ///
-/// Every [`Id`] in the value is replaced, also in sets and in the keys of maps. [`rename!`](crate::rename) implements
-/// this for structs and enums. Two cases need your own code: a number that stands for a member, and a list that is
+/// Every [`Id`] in the value is replaced, also in sets and in the keys of maps. `#[derive(quorate::Rename)]`
+/// implements this for structs and enums. Two cases need your own code: a number that stands for a member, and a list that is
 /// indexed by member (see [`Renaming::places`]). The search detects a mistake: it compares what handlers do with
 /// renamed values with the renamed result.
 pub trait Rename {
@@ -135,8 +135,8 @@ impl<M: Rename> Rename for Envelope<M> {
     }
 }
 
-/// Implements [`Rename`] for structs and enums. List all of their fields. `no ids in` is for types that contain no
-/// member.
+/// Implements [`Rename`] for structs and enums, as `#[derive(quorate::Rename)]` does. List all of their fields.
+/// `no ids in` is for types that contain no member, even if their fields lack the trait.
 ///
 /// ```
 /// use quorate::stateright::actor::Id;
