@@ -103,6 +103,16 @@ class Audit(Case):
         self.assertEqual(found["model.py", 9, "self.count < 2"], ["undecided"])
         self.assertEqual(self.properties, {"positive": "undecided"})
 
+    def test_a_model_too_large_for_the_full_search_gets_the_commuting_one(self):
+        self.model(COUNTER.replace("many(2)", "many(3)"))
+        self.quorate("check model.py --max-states 100", 3)
+        found = self.audit("--loss 0 --max-states 100")
+        self.assertEqual(found["model.py", 16, "self.number != old"], ["caught", "counted"])
+
+    def test_an_endless_model_catches_only_within_the_depth_that_it_was_searched_to(self):
+        self.model(PING.replace("self.count < 2:", "self.count < 0:\n                self.count = -1\n            else:"))
+        self.quorate("audit model.py --loss 0 --max-states 20 --time 4s", 3, "caught: positive in 1 step [the model itself")
+
     def test_a_property_that_nothing_breaks_fails_the_audit(self):
         self.model(
             PING.replace("self.count += 1", "self.count = 2").replace("    peer.ping()\n\n    peer =", "\n    peer =")

@@ -18,6 +18,7 @@ pub(super) struct Wanted {
     pub(super) spellings: Vec<String>,
     /// Whether the command cannot do without it.
     pub(super) is_needed: bool,
+    #[cfg_attr(not(feature = "cli"), allow(dead_code))]
     pub(super) limits: LoadLimits,
 }
 

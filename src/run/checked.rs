@@ -170,6 +170,11 @@ impl CheckOutcome {
         self.decisions.verdict(property_ix, self.properties[property_ix].kind)
     }
 
+    /// Whether every property has a verdict.
+    pub(crate) fn is_decided(&self) -> bool {
+        (0..self.properties.len()).all(|ix| !matches!(self.verdict(ix), Verdict::Undecided(_)))
+    }
+
     /// Length of the shortest path to the property's finding.
     pub(crate) fn steps(&self, property_ix: usize) -> Option<u32> {
         self.decisions.findings()[property_ix].as_ref().map(|finding| finding.depth)

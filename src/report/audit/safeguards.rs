@@ -88,7 +88,8 @@ fn edit(safeguard: &Safeguard) -> String {
 fn catch(catch: &Catch, first: &str) -> String {
     let how = catch.steps.map_or("is not reached".to_owned(), |steps| format!("in {}", counted(steps.into(), "step")));
     let setting = if catch.check == first { String::new() } else { format!(" ({})", visible(&catch.check)) };
-    format!("{how}{setting}")
+    let clear = catch.clear_steps.map(|steps| format!(" [the model itself has no violation within {steps}]"));
+    format!("{how}{setting}{}", clear.unwrap_or_default())
 }
 
 fn catches(all: &[Catch], first: &str) -> String {

@@ -92,6 +92,7 @@ pub(crate) fn compare(
     for (ix, (job, checked)) in jobs.iter().zip(results).enumerate() {
         let compared = match (&bases[&job.check.instance.protocol], checked.outcome()) {
             _ if runner.interrupt().is_set() => Err("the run was interrupted".to_owned()),
+            _ if !timer(runner, Duration::MAX)() => Err("the time limit of the whole run was reached".to_owned()),
             (Err(reason), _) => Err(reason.clone()),
             (_, None) => Err("the new version has no verdicts".to_owned()),
             (Ok(base), Some(outcome)) => guarded(|| Subject { ix, job, checked, outcome, base, runner }.case(&cases)),

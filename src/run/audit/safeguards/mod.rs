@@ -1,17 +1,22 @@
 //! Which properties notice when one safeguard is removed from the source of a model.
 //!
-//! A variant without a guard often has infinitely many states. So the searches run in rounds, each with more time than
-//! the last, and a round repeats only those that could still show something new.
+//! | file | contains |
+//! |---|---|
+//! | `trial` | one search of one variant in one setting |
+//! | `rounds` | which searches get the time |
+//! | `result` | what they add up to |
 
 mod result;
+mod rounds;
 mod trial;
 
 use std::time::{Duration, Instant};
 
+use self::result::Setting;
 pub(crate) use self::result::{Fallible, Safeguards, SettingRow, Tested, Variant};
-use self::result::{Setting, breaking, claimed};
+use self::rounds::{Rounds, share};
 pub(crate) use self::trial::Catch;
-use self::trial::{Trial, search};
+use self::trial::{Trial, first_search, search};
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
 use crate::engine::Verdict;
 use crate::memory::Ceiling;
@@ -25,10 +30,6 @@ use crate::text::visible::visible;
 
 /// The time for one model, unless it is given.
 const TIME: Duration = Duration::from_secs(30);
-/// A search in the first round gets this, and a few times what the model itself took.
-const FIRST_SLICE: Duration = Duration::from_millis(500);
-/// Less than this shows nothing.
-const SLICE_MIN: Duration = Duration::from_millis(100);
 /// The faults of a model without a spec, one in each setting.
 const FAULTS: [&str; 3] = ["faults.crashes", "faults.loss", "faults.duplicates"];
 
@@ -73,39 +74,15 @@ impl SafeguardAudit<'_> {
         let pending: Vec<Trial> = settings.iter().map(|setting| Trial::pending(&setting.plain)).collect();
         let variants = deviations.chain(safeguards.into_iter().map(Variant::Without));
         let mut variants: Vec<(Variant, Vec<Trial>)> = variants.map(|variant| (variant, pending.clone())).collect();
-        let decided = || settings.iter().filter(|setting| setting.is_decided());
-        let slowest = decided().map(|setting| setting.plain.decisions.statistics().elapsed_us).max();
         let left = || time.saturating_sub(started.elapsed());
         let has_time = || !left().is_zero() && !runner.interrupt().is_set();
-        let mut wanted = FIRST_SLICE + 3 * Duration::from_micros(slowest.unwrap_or(0));
-        for round in (0..).take_while(|_| has_time()) {
-            let is_unbroken = |name: &String| variants.iter().all(|(_, trials)| breaking(trials, name).is_none());
-            let unbroken: Vec<String> = claimed(&settings[0].plain).map(|(_, name)| name).filter(is_unbroken).collect();
-            let due = |trials: &[Trial]| -> Vec<usize> {
-                let is_caught = trials.iter().any(|trial| !trial.catches.is_empty());
-                let matters = |ix: usize| match round {
-                    // A setting that is too large for the model itself must not take the time of the others.
-                    0 => settings[ix].is_decided() || slowest.is_none(),
-                    _ => !is_caught || trials[ix].open.iter().any(|property| unbroken.contains(property)),
-                };
-                (0..trials.len()).filter(|ix| trials[*ix].lacks_time && matters(*ix)).collect()
-            };
-            let mut due: Vec<Vec<usize>> = variants.iter().map(|(_, trials)| due(trials)).collect();
-            let busy = due.iter().filter(|due| !due.is_empty()).count();
-            // Starting a variant and reading its counterexamples take time too.
-            let slice = wanted.min(share(left() / 3 * 2, due.iter().map(Vec::len).sum(), busy).max(SLICE_MIN));
-            for ((_, trials), due) in variants.iter().zip(&mut due) {
-                due.retain(|ix| trials[*ix].time < slice);
-            }
-            if round > 0 && due.iter().all(Vec::is_empty) {
-                break;
-            }
+        let mut rounds = Rounds::new(&settings);
+        while let Some((due, slice)) = has_time().then(|| rounds.next(&variants, left())).flatten() {
             parallel::map(variants.iter_mut().zip(due), |((variant, trials), due)| {
                 if !due.is_empty() && has_time() {
                     self.try_variant(variant, &settings, (trials, &due), slice, runner);
                 }
             });
-            wanted = wanted.saturating_mul(4);
         }
         Ok((!runner.interrupt().is_set()).then(|| Safeguards::of(rows, &settings, &variants)))
     }
@@ -146,7 +123,7 @@ impl SafeguardAudit<'_> {
         let slice = share(time, checks.len(), checks.len());
         let (mut rows, mut settings) = (Vec::new(), Vec::new());
         for (check, checked) in
-            checks.iter().zip(parallel::map(checks.iter(), |it| search(it, self.entry, slice, runner)))
+            checks.iter().zip(parallel::map(checks.iter(), |it| first_search(it, self.entry, slice, runner)))
         {
             let error = match (checked.conclusion.error(), checked.conclusion) {
                 (_, CheckConclusion::Searched(plain)) => {
@@ -157,7 +134,8 @@ impl SafeguardAudit<'_> {
                     match failure.map(|trace| trace.evidence.clone()).or(plain.decisions.first().unsound.clone()) {
                         Some(error) => Some(error),
                         None => {
-                            settings.push(Setting { check: check.clone(), plain: *plain });
+                            let check = CheckRequest { method: Some(plain.decisions.first().method), ..check.clone() };
+                            settings.push(Setting { check, plain: *plain });
                             rows.extend(settings.last().map(SettingRow::of));
                             continue;
                         }
@@ -220,9 +198,4 @@ impl SafeguardAudit<'_> {
             trials[ix].time = slice;
         }
     }
-}
-
-/// The time for each of `count` searches, of which `parallel_max` can run side by side.
-fn share(time: Duration, count: usize, parallel_max: usize) -> Duration {
-    time / count.max(1) as u32 * parallel::thread_count().min(parallel_max) as u32
 }

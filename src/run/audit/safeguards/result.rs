@@ -17,12 +17,6 @@ pub(super) struct Setting {
     pub(super) plain: CheckOutcome,
 }
 
-impl Setting {
-    pub(super) fn is_decided(&self) -> bool {
-        (0..self.plain.properties.len()).all(|ix| !matches!(self.plain.verdict(ix), Verdict::Undecided(_)))
-    }
-}
-
 #[derive(Clone, Debug)]
 pub(crate) enum Variant {
     Without(Safeguard),
@@ -130,10 +124,10 @@ pub(super) fn breaking<'t>(trials: &'t [Trial], property: &str) -> Option<&'t Ca
 fn fallible(settings: &[Setting], variants: &[(Variant, Vec<Trial>)], property_ix: usize) -> Fallible {
     let name = &settings[0].plain.properties[property_ix].name;
     let breaks = || variants.iter().filter_map(|(variant, trials)| Some((variant, breaking(trials, name)?)));
-    if let Some((by, catch)) = breaks().min_by_key(|(_, catch)| catch.steps) {
+    let with = |verdict| settings.iter().find(|setting| setting.plain.verdict(property_ix) == verdict);
+    if let Some((by, catch)) = with(Verdict::Holds).and(breaks().min_by_key(|(_, catch)| catch.steps)) {
         return Fallible::Broken { count: breaks().count(), by: by.clone(), catch: catch.clone() };
     }
-    let with = |verdict| settings.iter().find(|setting| setting.plain.verdict(property_ix) == verdict);
     let is_open = settings.iter().any(|setting| matches!(setting.plain.verdict(property_ix), Verdict::Undecided(_)))
         || variants.iter().flat_map(|(_, trials)| trials).any(|trial| trial.open.contains(name));
     match (with(Verdict::Holds), with(Verdict::Violated)) {

@@ -7,13 +7,34 @@ use serde::Serialize;
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
 use crate::engine::{Ended, Method, Paths, StopReason, StopWhen, Verdict};
 use crate::run::board::Job;
-use crate::run::checked::{CheckOutcome, CheckResult};
+use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::runner::Runner;
 use crate::spec::{CheckRequest, Expected};
 use crate::trace::Labels;
 
-/// Searches for all properties of a check, whatever it expects.
+/// Searches the model as it is: in full, and if that does not end, with the commuting search.
+pub(super) fn first_search(check: &CheckRequest, entry: &dyn Entry, time: Duration, runner: Runner<'_>) -> CheckResult {
+    let full = search(check, entry, time / 2, runner);
+    if full.outcome().is_none_or(CheckOutcome::is_decided) || check.method.is_some_and(|it| it != Method::Auto) {
+        return full;
+    }
+    let commuting = by(&CheckRequest { method: Some(Method::Commuting), ..check.clone() }, entry, time / 2, runner);
+    if commuting.outcome().is_some_and(CheckOutcome::is_decided) { commuting } else { full }
+}
+
+/// Searches by the method of the check, or in full if that does not apply to a variant.
 pub(super) fn search(check: &CheckRequest, entry: &dyn Entry, time: Duration, runner: Runner<'_>) -> CheckResult {
+    let checked = by(check, entry, time, runner);
+    match (&checked.conclusion, check.method) {
+        (CheckConclusion::Rejected(_), Some(Method::Commuting | Method::Reduced)) => {
+            by(&CheckRequest { method: Some(Method::Full), ..check.clone() }, entry, time, runner)
+        }
+        _ => checked,
+    }
+}
+
+/// Searches for all properties of a check, whatever it expects.
+fn by(check: &CheckRequest, entry: &dyn Entry, time: Duration, runner: Runner<'_>) -> CheckResult {
     let mut check = CheckRequest { method: check.method.or(Some(Method::Full)), ..check.clone() };
     check.loosen();
     // An expected verdict is not analysed.
@@ -35,6 +56,9 @@ pub(crate) struct Catch {
     /// Whether the code of a handler or of the property fails.
     #[serde(rename = "error")]
     pub(crate) is_error: bool,
+    /// If the model itself is undecided: the number of steps within which it has no violation. It is at least `steps`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) clear_steps: Option<u32>,
 }
 
 /// What a search of a variant has shown, compared with the model as it is.
@@ -87,12 +111,16 @@ impl Trial {
             // A node whose handler has failed does nothing more.
             let is_consequence = fails && card.name != HANDLERS_BEHAVE && labels.is_none_or(|it| it.has_failed_node());
             let (property, check) = (card.name.clone(), checked.check.name.clone());
-            let catch = Catch { property, check, steps: outcome.steps(ix), is_error };
+            let catch = Catch { property, check, steps: outcome.steps(ix), is_error, clear_steps: None };
+            let clear_steps = plain.decisions.clear_steps(ix, card.kind);
             match (plain.verdict(ix), outcome.verdict(ix)) {
                 (Verdict::Violated | Verdict::Unreachable, _) => {}
                 (_, Verdict::Violated | Verdict::Unreachable) if is_consequence => {}
                 (Verdict::Holds, Verdict::Violated) | (Verdict::Reachable, Verdict::Unreachable) => {
                     trial.catches.push(catch)
+                }
+                (Verdict::Undecided(_), Verdict::Violated) if clear_steps.is_some() && clear_steps >= catch.steps => {
+                    trial.catches.push(Catch { clear_steps, ..catch });
                 }
                 (Verdict::Undecided(_), Verdict::Violated | Verdict::Unreachable) => {
                     trial.open.push(card.name.clone());
@@ -102,7 +130,7 @@ impl Trial {
                     trial.lacks_time |= lacks_time || cut == StopReason::Time;
                     trial.open.push(card.name.clone());
                 }
-                _ => {}
+                (Verdict::Holds | Verdict::Reachable | Verdict::Undecided(_), _) => {}
             }
         }
         trial
