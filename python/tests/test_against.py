@@ -115,6 +115,7 @@ class Changes(Repository):
         cause = "the base first differs at step 3: in the base server also saves `{number: 1}`"
         printed = self.one_message(self.line("self.number = new"), "holds -> violated in 5 steps", cause)
         self.assertNotIn("--update-lock", printed)
+        self.quorate(f"check --against HEAD {CRASH} --output markdown", 1, "`demo.py`:22 ```diff - self.save() ```")
 
     def test_a_typo_is_one_message_for_all_checks(self):
         self.edit(TYPO)
@@ -159,6 +160,18 @@ class Changes(Repository):
         self.edit(("# A method", "# Each method"))
         printed = self.quorate(f"check --against HEAD {CRASH}", 1, "FAILED", "1 failing in the base too")
         self.assertNotIn("CHANGED", printed)
+
+    def test_a_changed_data_file_is_not_blamed_on_a_line(self):
+        self.write("compare.txt", "yes")
+        self.edit(
+            ("not BLIND_WRITE", "COMPARES"),
+            ("\n\nclass Server", '\nCOMPARES = open("compare.txt").read()\n\nclass Server'),
+        )
+        self.commit()
+        self.write("compare.txt", "")
+        self.edit(FIELD)
+        [change] = self.changes("demo.py --against HEAD")
+        self.assertEqual((change["diverges"], change.get("place")), (7, None))
 
     def test_the_base_has_its_own_network(self):
         self.edit(

@@ -110,8 +110,12 @@ class Audit(Case):
         self.assertEqual(found["model.py", 16, "self.number != old"], ["caught", "counted"])
 
     def test_an_endless_model_catches_only_within_the_depth_that_it_was_searched_to(self):
-        self.model(PING.replace("self.count < 2:", "self.count < 0:\n                self.count = -1\n            else:"))
-        self.quorate("audit model.py --loss 0 --max-states 20 --time 4s", 3, "caught: positive in 1 step [the model itself")
+        self.model(
+            PING.replace("self.count < 2:", "self.count < 0:\n                self.count = -1\n            else:")
+        )
+        self.quorate(
+            "audit model.py --loss 0 --max-states 20 --time 4s", 3, "caught: positive in 1 step [the model itself"
+        )
 
     def test_a_property_that_nothing_breaks_fails_the_audit(self):
         self.model(

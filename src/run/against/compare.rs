@@ -227,11 +227,11 @@ impl<'a> Subject<'a> {
         let suspects: Vec<_> = earlier.iter().filter_map(|case| Some(&case.place.as_ref()?.hunk)).collect();
         let goes_on = timer(runner, EXPLAINING_TIME);
         let is_undone = |version: &Version| {
-            let answers = goes_on().then(|| version.answers(Question { time: EXPLAINING_TIME / 2, ..question }))?;
-            Some(answers.is_ok_and(|answers| changed.is_undone_in(&answers, property)))
+            let answers = version.answers(Question { time: EXPLAINING_TIME / 2, ..question }).ok()?;
+            Some(changed.is_undone_in(&answers, property)).filter(|is_undone| *is_undone || !is_open(&answers))
         };
         let clues = Clues { panic, words: &format!("{words} {action}"), suspects: &suspects };
-        let (place, without) = base.edits.locate(&clues, &is_undone).unzip();
+        let (place, without) = base.edits.locate(&clues, &is_undone, &goes_on).unzip();
         let undone = without.flatten().and_then(|version| diverge(&version, &job.check.instance));
         let undone =
             undone.filter(|it| it.step().is_some() && it.step() != divergence.as_ref().and_then(Divergence::step));

@@ -58,11 +58,12 @@ fn words(text: &str) -> BTreeSet<String> {
 }
 
 impl Edits {
-    /// Also returns the version without the hunk, if it was run. `is_undone` is `None` once the time is up.
+    /// Also returns the version without the hunk, if it was run. `is_undone` is `None` if a version is undecided.
     pub(super) fn locate(
         &self,
         clues: &Clues<'_>,
         is_undone: &dyn Fn(&Version) -> Option<bool>,
+        goes_on: &dyn Fn() -> bool,
     ) -> Option<(Place, Option<Version>)> {
         let place = |hunk: &Hunk, line, basis| Place {
             file: self.folder.join(&hunk.file).display().to_string(),
@@ -79,7 +80,11 @@ impl Edits {
             }
         }
         if let [hunk] = &self.hunks[..] {
-            return Some((place(hunk, hunk.line(), Basis::Only), None));
+            // A data file or a library may have changed too.
+            let source = self.source.as_ref().filter(|_| !clues.suspects.contains(&hunk) && goes_on());
+            let undone = source.and_then(|source| source.entry_with(&hunk.undone_in(&source.texts())).ok());
+            let is_harmless = undone.is_some_and(|undone| is_undone(&Version::Model(undone)) == Some(false));
+            return (!is_harmless).then(|| (place(hunk, hunk.line(), Basis::Only), None));
         }
         let wanted = words(clues.words);
         let mut hunks: Vec<&Hunk> = self.hunks.iter().collect();
@@ -89,13 +94,11 @@ impl Edits {
         });
         if let Some(source) = &self.source {
             let texts = source.texts();
-            for hunk in hunks.iter().take(TRIALS_MAX) {
+            for hunk in hunks.iter().take(TRIALS_MAX).take_while(|_| goes_on()) {
                 // The other hunks may need this one.
                 let Ok(undone) = source.entry_with(&hunk.undone_in(&texts)).map(Version::Model) else { continue };
-                match is_undone(&undone) {
-                    Some(true) => return Some((place(hunk, hunk.line(), Basis::Undone), Some(undone))),
-                    Some(false) => {}
-                    None => break,
+                if is_undone(&undone) == Some(true) {
+                    return Some((place(hunk, hunk.line(), Basis::Undone), Some(undone)));
                 }
             }
         }

@@ -5,12 +5,14 @@ use std::time::Duration;
 use serde::Serialize;
 
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::engine::{Ended, Method, Paths, StopReason, StopWhen, Verdict};
+use crate::engine::{Ended, Limits, Method, Paths, StopReason, StopWhen, Verdict};
 use crate::run::board::Job;
 use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::runner::Runner;
 use crate::spec::{CheckRequest, Expected};
 use crate::trace::Labels;
+
+const FEW_STATES: u64 = 2_000;
 
 /// Searches the model as it is: in full, and if that does not end, with the commuting search.
 pub(super) fn first_search(check: &CheckRequest, entry: &dyn Entry, time: Duration, runner: Runner<'_>) -> CheckResult {
@@ -24,6 +26,14 @@ pub(super) fn first_search(check: &CheckRequest, entry: &dyn Entry, time: Durati
 
 /// Searches by the method of the check, or in full if that does not apply to a variant.
 pub(super) fn search(check: &CheckRequest, entry: &dyn Entry, time: Duration, runner: Runner<'_>) -> CheckResult {
+    if check.method == Some(Method::Commuting) {
+        // Many variants stop early, and that search learns the whole graph of each node first.
+        let limits = Limits { states: check.limits.states.map(|states| states.min(FEW_STATES)), ..check.limits };
+        let small = by(&CheckRequest { method: Some(Method::Full), limits, ..check.clone() }, entry, time / 4, runner);
+        if small.outcome().is_some_and(CheckOutcome::is_decided) {
+            return small;
+        }
+    }
     let checked = by(check, entry, time, runner);
     match (&checked.conclusion, check.method) {
         (CheckConclusion::Rejected(_), Some(Method::Commuting | Method::Reduced)) => {
