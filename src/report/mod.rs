@@ -52,7 +52,7 @@ pub use catalogue::starter::starter;
 pub(crate) use catalogue::starter::starter_from;
 pub use catalogue::{pages, protocols};
 pub use comparison::comparison;
-pub(crate) use formats::format::{REPORT_FORMATS, ReportFormat, find_format};
+pub(crate) use formats::format::{ReportFormat, find_format};
 pub use formats::json;
 pub use formats::markdown::page;
 pub(crate) use grid::sweeps_within;
@@ -68,6 +68,7 @@ pub(crate) use warnings::warning_lines;
 #[cfg(feature = "commands")]
 pub(crate) use {
     catalogue::outline,
+    formats::format::REPORT_FORMATS,
     formats::html::trace_page,
     formats::markdown::{Artifact, labelled_page, report_with_artifacts},
     problem::failing_traces,

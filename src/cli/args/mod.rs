@@ -105,7 +105,7 @@ pub(crate) enum Command {
     ///
     /// `audit model.py` needs neither deviations nor a spec. It removes one condition, save or send at a time, and shows by
     /// line which properties catch that. `--max-time` is then the limit for the whole model [default: 30s].
-    Audit(AuditArgs),
+    Audit(Box<AuditArgs>),
     /// Write a commented spec for a protocol
     Init(InitArgs),
     /// Print the JSON Schema of specs, reports or traces

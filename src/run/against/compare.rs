@@ -59,7 +59,7 @@ pub(crate) enum Shown {
         property_ix: usize,
         divergence: Divergence,
         /// Where the new version without the changed lines diverges, if that is at another step.
-        undone: Option<Divergence>,
+        undone: Option<Box<Divergence>>,
     },
     /// The runs of the first check, or of all if they do not differ.
     Runs(Runs),
@@ -166,7 +166,7 @@ impl Case<'_> {
     fn runs(&self, runner: Runner<'_>, length_max: usize, goes_on: &dyn Fn() -> bool) -> Result<Runs, String> {
         let new = || Local::new(self.job.entry, &self.job.check.instance);
         let base = || self.base.version.walker(&self.instance, runner);
-        let (side, run) = match runs::only_in_one([&mut new()?, &mut *base()?], length_max, goes_on)? {
+        let (side, run) = match runs::only_in_one(&mut [&mut new()?, &mut *base()?], length_max, goes_on)? {
             Runs::Only(side, run) => (side, run),
             other => return Ok(other),
         };
@@ -248,7 +248,7 @@ impl<'a> Subject<'a> {
         let violation = violation.as_ref().zip(divergence).map(|((property_ix, ..), divergence)| Shown::Violation {
             property_ix: *property_ix,
             divergence,
-            undone,
+            undone: undone.map(Box::new),
         });
         Ok(Some(Case { changed, job, base, instance: old.instance, place, violation, rank }))
     }

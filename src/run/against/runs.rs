@@ -3,7 +3,7 @@
 //! A run is a sequence of actions: which message is delivered, which timer fires, which fault occurs. The search is
 //! breadth first over the sets of states that a run leads to in each version, so the states need not look alike.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 
@@ -36,14 +36,14 @@ pub(crate) enum Runs {
 
 /// `walkers` are the new version and the base. Runs of more than `length_max` steps are not tried.
 pub(super) fn only_in_one(
-    walkers: [&mut dyn Walker; 2],
+    walkers: &mut [&mut dyn Walker; 2],
     length_max: usize,
     goes_on: &dyn Fn() -> bool,
 ) -> Result<Runs, String> {
     let mut pairs: IndexMap<[Vec<usize>; 2], Origin> = IndexMap::new();
     pairs.insert([vec![START], vec![START]], (None, 0));
     // An action for each essence, and the place of each action's essence.
-    let (mut known, mut numbers): (IndexMap<String, Action>, HashMap<Action, usize>) = Default::default();
+    let (mut known, mut numbers): (IndexMap<String, Action>, IndexMap<Action, usize>) = Default::default();
     let mut next = 0;
     while let Some((pair, &(_, depth))) = pairs.get_index(next) {
         if next >= PAIRS_MAX || depth >= length_max || !goes_on() {

@@ -127,7 +127,7 @@ impl Trial {
                 (Verdict::Violated | Verdict::Unreachable, _) => {}
                 (_, Verdict::Violated | Verdict::Unreachable) if is_consequence => {}
                 (Verdict::Holds, Verdict::Violated) | (Verdict::Reachable, Verdict::Unreachable) => {
-                    trial.catches.push(catch)
+                    trial.catches.push(catch);
                 }
                 (Verdict::Undecided(_), Verdict::Violated) if clear_steps.is_some() && clear_steps >= catch.steps => {
                     trial.catches.push(Catch { clear_steps, ..catch });
