@@ -230,6 +230,15 @@ class Bases(Repository):
         [change] = self.changes(f"--against old.py {CRASH}")
         self.assertEqual((change["diverges"], change["place"]["file"]), (3, "demo.py"))
 
+    def test_the_library_is_the_base_of_a_fork(self):
+        self.quorate("fork --python two-phase-commit ../fork", 0)
+        self.folder, file = self.folder.with_name("fork"), "two_phase_commit.py"
+        self.edit(("LOG:\n            self.save()", "LOG:\n            pass"), file=file)
+        [change] = self.changes(f"{file} -p participants=2 --crashes 1 --against library")
+        self.assertEqual(change["place"]["file"], file)
+        self.assertIn("also saves", change["sentence"])
+        self.quorate(f"check {file} --against library:nothing", 2, "--against library:nothing", "library:NAME")
+
     def program(self):
         """A program that runs the model as it is now. `QUORATE_BASE` names another build for it."""
         old = self.folder.parent / "old/demo.py"
