@@ -18,8 +18,35 @@ static PROGRAM: OnceLock<Program> = OnceLock::new();
 pub struct Program {
     catalogue_path: Option<&'static str>,
     specs: Vec<(&'static str, &'static str)>,
+    first_incidents: &'static [&'static str],
+    sources: Option<Sources>,
+    famous: &'static [Famous],
     #[cfg(feature = "commands")]
     subcommands: Vec<Subcommand>,
+}
+
+/// Lists files, each with its path from the folder of its crate. Most commands do not need them.
+type Files = fn() -> Vec<(String, &'static str)>;
+
+/// The source files of a crate, inside the program.
+#[derive(Clone, Debug)]
+pub(crate) struct Sources {
+    pub(crate) krate: &'static str,
+    /// The folder of the crate in its repository.
+    pub(crate) folder: &'static str,
+    pub(crate) files: Files,
+}
+
+/// A well-known bug, with which the explorer's start page opens.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug)]
+pub struct Famous {
+    pub title: &'static str,
+    /// What goes wrong, in a sentence or two.
+    pub story: &'static str,
+    pub protocol: &'static str,
+    /// The name of the check that shows it.
+    pub check: &'static str,
 }
 
 impl Program {
@@ -36,6 +63,28 @@ impl Program {
         let mut specs: Vec<_> = specs.into_iter().collect();
         specs.arrange();
         Self { specs, ..self }
+    }
+
+    /// Incidents with a short run. New users are shown the first of them that the program has.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn first_incidents(self, first_incidents: &'static [&'static str]) -> Self {
+        Self { first_incidents, ..self }
+    }
+
+    /// The source files of the crate with the protocols, from which the explorer shows handlers. Without them it looks
+    /// for the crate on the disk.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sources(self, krate: &'static str, folder: &'static str, files: Files) -> Self {
+        Self { sources: Some(Sources { krate, folder, files }), ..self }
+    }
+
+    /// The bugs with which the explorer's start page opens.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn famous(self, famous: &'static [Famous]) -> Self {
+        Self { famous, ..self }
     }
 
     /// Adds a subcommand. It also appears in the help, the completions and the man pages.
@@ -72,6 +121,11 @@ pub(crate) fn load_option(catalogue: &[&dyn Entry], protocol: &str) -> String {
     file.map(|file| format!(" --load {}", shell_word(file))).unwrap_or_default()
 }
 
+/// See [`Program::first_incidents`].
+pub(crate) fn first_incidents() -> &'static [&'static str] {
+    PROGRAM.get().map_or(&[], |program| program.first_incidents)
+}
+
 /// The path of the catalogue in Rust source.
 pub(crate) fn catalogue_path() -> &'static str {
     PROGRAM.get().and_then(|program| program.catalogue_path).unwrap_or("crate::CATALOGUE")
@@ -81,6 +135,16 @@ pub(crate) fn catalogue_path() -> &'static str {
 #[cfg(feature = "commands")]
 pub(crate) fn subcommands() -> &'static [Subcommand] {
     PROGRAM.get().map_or(&[], |program| &program.subcommands)
+}
+
+/// The sources inside the program.
+pub(crate) fn sources() -> Option<&'static Sources> {
+    PROGRAM.get()?.sources.as_ref()
+}
+
+/// The bugs for the explorer's start page.
+pub(crate) fn famous() -> &'static [Famous] {
+    PROGRAM.get().map_or(&[], |program| program.famous)
 }
 
 /// The specs inside the program, by file name.

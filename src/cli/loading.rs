@@ -52,7 +52,7 @@ pub(super) fn with_models(
             Err(error) => streams.note(&format!("{file} is not loaded: {error}")),
         }
     }
-    files(loaded.iter().flat_map(|(model, _)| model.files()).collect());
+    files(loaded.iter().flat_map(|(model, _)| model.inputs()).collect());
     let entries = loaded.iter().map(|(_, entry)| entry as &dyn Entry);
     let catalogue: Vec<&dyn Entry> = entries.chain(session.catalogue.iter().copied()).collect();
     let exit = command(&session.with(&catalogue, &session.interrupted), streams);
@@ -63,7 +63,7 @@ pub(super) fn with_models(
     exit
 }
 
-fn loader(session: &Session<'_>) -> Result<Loader, Error> {
+pub(super) fn loader(session: &Session<'_>) -> Result<Loader, Error> {
     let mut loader = Loader::default().interrupted_by(&session.interrupted);
     if let Some(python) = session.variable(PYTHON) {
         loader = loader.python(python);

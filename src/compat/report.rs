@@ -52,7 +52,14 @@ pub(crate) mod root {
 
     fn write(name: &str, run: &Run<'_>) -> String {
         let Run { checks, exit, command, elapsed_us, catalogue } = *run;
-        (working(name).end)(&RunResult { checks: &results(checks), exit, command, elapsed_us, catalogue })
+        (working(name).end)(&RunResult {
+            checks: &results(checks),
+            exit,
+            command,
+            elapsed_us,
+            catalogue,
+            followup: &crate::run::Followup::NONE,
+        })
     }
 
     fn jsonl_row(checked: &Checked) -> String {
@@ -142,7 +149,7 @@ pub(crate) mod root {
 
     /// The spec of the instance with these keys, which expects what a search of it found.
     pub fn starter_of(entry: &dyn Entry, keys: &str, outcome: &Outcome) -> String {
-        starter_from(entry, keys, &outcome.into())
+        starter_from(entry, keys, &outcome.into(), &|_| None)
     }
 
     impl Table {

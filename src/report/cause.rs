@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::numbers::counted;
 use super::text::visible::{cut, visible};
 use crate::cluster::{Entry, Instance, find_entry};
-use crate::model::{Environment, WithinSteps};
+use crate::model::{Environment, FAULTS, WithinSteps};
 use crate::running::places_of_panic;
 use crate::system::{Action, Breakdown, StepKind};
 use crate::trace::{Contrast, Ending, Labels, NoReturn, Outcome, Replay, Step, Trace, replay};
@@ -22,6 +22,9 @@ const QUOTE_WIDTH_MAX: usize = 100;
 pub(crate) struct Cause {
     /// The text that follows "Cause:".
     pub(crate) sentence: String,
+    /// The same without the clause that a run with no deviation and no fault has. `None` if nothing else is known.
+    #[serde(skip)]
+    pub(super) brief: Option<String>,
     /// The first step at which the correct protocol behaves differently.
     diverges: Option<usize>,
     /// The step after which the violation is unavoidable, unless it is the violating step itself.
@@ -37,7 +40,7 @@ impl Cause {
         let places = match labels.breakdown() {
             Some(Breakdown::Refusal(_)) => {
                 let sentence = "a limit of quorate, and no violation of the protocol.".to_owned();
-                return Some(Self { sentence, diverges: None, unavoidable: None });
+                return Some(Self { brief: Some(sentence.clone()), sentence, diverges: None, unavoidable: None });
             }
             Some(Breakdown::Panic(message)) => Some(places_of_panic(message)).filter(|places| !places.is_empty()),
             None => None,
@@ -67,7 +70,14 @@ impl Cause {
             Some(Contrast::Otherwise { step, .. } | Contrast::NotPossible { step, .. }) => Some(*step),
             _ => None,
         };
-        Some(Self { sentence: clauses.join("; ") + ".", diverges, unavoidable })
+        let sentence = clauses.join("; ") + ".";
+        if is_schedule_only && labels.breakdown().is_none() {
+            // It is news only if the check allows faults.
+            let allows_faults = FAULTS.iter().any(|fault| fault.total(&trace.instance.environment).allows_any());
+            clauses.splice(..1, allows_faults.then(|| "the run needs no fault".to_owned()));
+        }
+        let brief = (!clauses.is_empty()).then(|| clauses.join("; ") + ".");
+        Some(Self { sentence, brief, diverges, unavoidable })
     }
 }
 
@@ -147,7 +157,7 @@ fn steps_show_everything(environment: &Environment) -> bool {
 }
 
 /// Whether a delivery is disabled only if the receiver ignores the message, and not by an assumption or a delay.
-fn only_ignored_messages_wait(environment: &Environment) -> bool {
+pub(super) fn only_ignored_messages_wait(environment: &Environment) -> bool {
     !environment.consumes_no_ops()
         && environment.protocol_assumptions().is_empty()
         && environment.timing().is_none_or(|timing| timing.delay.at_least == 0)
@@ -166,7 +176,7 @@ fn difference(actual: &Step, correct: &Step, labels: &Labels) -> String {
     }
 }
 
-fn faults(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<String> {
+pub(super) fn faults(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option<String> {
     let entry = find_entry(catalogue, &trace.instance.protocol);
     let is_own_fault = |step: &Step| entry.is_some_and(|entry| entry.is_fault(&step.action));
     let kinds = trace.steps.iter().enumerate().map(|(ix, step)| (labels.kind(ix, &step.action), step, ix + 1));
@@ -198,13 +208,13 @@ fn fault(kind: StepKind, action: &Action) -> String {
     }
 }
 
-fn quote(text: &dyn std::fmt::Display) -> String {
+pub(super) fn quote(text: &dyn std::fmt::Display) -> String {
     format!("`{}`", cut(&visible(&text.to_string()).replace('`', "'"), QUOTE_WIDTH_MAX))
 }
 
 /// An effect with its object in quotes: ``sends `Vote` to server1``. If it is long, most of the start that it shares
 /// with `other` is left out, so that the difference is not cut off.
-fn effect(effect: &str, other: &str) -> String {
+pub(super) fn effect(effect: &str, other: &str) -> String {
     let long = ["sets the timer", "clears the timer", "may choose", "gives up the choice", "starts as", "panics with"];
     let long = long.into_iter().find_map(|verb| Some((verb, effect.strip_prefix(verb)?.trim_start())));
     let (verb, object) = long.or(effect.split_once(' ')).unwrap_or((effect, ""));

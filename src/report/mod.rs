@@ -9,6 +9,7 @@
 //! | `formats/`, `run` | the report formats and their registry; their input |
 //! | `verdicts`, `grid` | the verdicts of a check in a few words; the table of a sweep |
 //! | `problem`, `cause` | why a check did not pass; the cause of a violation |
+//! | `followup/` | changes against a base, and further counterexamples |
 //! | `warnings` | what the checks have not tested |
 //! | `assurance`, `statistics` | the assumptions and the numbers of a search |
 //! | `traces/`, `comparison` | export formats of a trace; the difference of two traces |
@@ -23,6 +24,7 @@ pub mod audit;
 mod catalogue;
 pub(crate) mod cause;
 mod comparison;
+pub(crate) mod followup;
 mod formats;
 mod grid;
 #[cfg(feature = "histories")]
@@ -50,7 +52,7 @@ pub use catalogue::starter::starter;
 pub(crate) use catalogue::starter::starter_from;
 pub use catalogue::{pages, protocols};
 pub use comparison::comparison;
-pub(crate) use formats::format::{REPORT_FORMATS, ReportFormat, find_format};
+pub(crate) use formats::format::{ReportFormat, find_format};
 pub use formats::json;
 pub use formats::markdown::page;
 pub(crate) use grid::sweeps_within;
@@ -65,10 +67,14 @@ pub(crate) use terminal::table::{status_word, total_line};
 pub(crate) use warnings::warning_lines;
 #[cfg(feature = "commands")]
 pub(crate) use {
+    catalogue::outline,
+    formats::format::REPORT_FORMATS,
     formats::html::trace_page,
     formats::markdown::{Artifact, labelled_page, report_with_artifacts},
     problem::failing_traces,
+    terminal::start::{families, invitation},
     terminal::summary::summary,
+    warnings::known_lines,
 };
 
 pub use crate::compat::report::root::*;

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 
+use super::followup::FollowupArgs;
 use super::model::InstanceArgs;
 use super::share::CheckShareArgs;
 use super::values::{FormatArg, expected};
@@ -30,6 +31,8 @@ pub(crate) struct CheckArgs {
     #[command(flatten)]
     pub(crate) report: ReportArgs,
     #[command(flatten)]
+    pub(crate) followup: FollowupArgs,
+    #[command(flatten)]
     pub(crate) share: CheckShareArgs,
     /// Write the number of states and the depth of each check into its spec, as `lock`
     #[arg(long, help_heading = "Selecting checks", conflicts_with_all = ["max_depth", "method"])]
@@ -46,7 +49,7 @@ pub(crate) struct CheckArgs {
         conflicts_with = "update_lock"
     )]
     pub(crate) properties: Vec<String>,
-    /// List every check, and show counterexamples with every change of state
+    /// List every check, property and note, and show counterexamples with every change of state
     #[arg(long, help_heading = "Report")]
     pub(crate) verbose: bool,
 }
@@ -184,7 +187,7 @@ pub(crate) struct SearchArgs {
     #[arg(long, value_name = "N")]
     pub(crate) max_depth: Option<u32>,
     /// Time limit for each check: `60s`, `5m`, `1h30m`
-    #[arg(long, value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "max-time", alias = "time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
     /// Time limit for the whole run; the remaining checks are undecided
     #[arg(long = "total-time", alias = "time-in-all", value_name = "DURATION", value_parser = expected(spec::duration))]
@@ -198,7 +201,7 @@ pub(crate) struct SearchArgs {
     pub(crate) memory: Option<u64>,
     /// After the search, run the protocol's code again, and report handlers that are not deterministic and types whose
     /// `Eq`, `Hash` and `Debug` disagree
-    #[arg(long)]
+    #[arg(long = "rerun-handlers", alias = "audit")]
     pub(crate) audit: bool,
     /// Write checkpoints to this folder: regularly, and when a limit, Ctrl-C or SIGTERM ends the search
     #[arg(long, value_name = "FOLDER")]
@@ -258,7 +261,7 @@ pub(crate) struct VariantsArgs {
     #[arg(long, value_name = "N")]
     pub(crate) max_depth: Option<u32>,
     /// Time limit for each run: `60s`, `5m`
-    #[arg(long, value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "max-time", alias = "time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
     /// Time limit for all runs together; the remaining deviations are undecided
     #[arg(long = "total-time", alias = "time-in-all", value_name = "DURATION", value_parser = expected(spec::duration))]
@@ -279,7 +282,7 @@ pub(crate) struct VariantsArgs {
 
 #[derive(Args, Debug)]
 pub(crate) struct AuditArgs {
-    /// Specs, folders of specs, or protocols [default: all specs of the project]
+    /// Specs, folders of specs, protocols, or models in Python [default: all specs of the project]
     pub(crate) targets: Vec<String>,
     /// Audit checks of these sizes: small, standard or stress [default: small]
     #[arg(long = "size", value_delimiter = ',', value_name = "SIZE", value_parser = size)]
@@ -288,7 +291,7 @@ pub(crate) struct AuditArgs {
     #[arg(long, value_name = "N", default_value_t = 300_000)]
     pub(crate) max_states: u64,
     /// Time limit for each run: `10s`, `5m`
-    #[arg(long, value_name = "DURATION", value_parser = expected(spec::duration))]
+    #[arg(long = "max-time", alias = "time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
     /// Memory limit for all runs together: `512M`, `2G` [default: three quarters of the free memory]
     #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]
@@ -310,6 +313,8 @@ pub(crate) struct AuditArgs {
     /// Output format
     #[arg(long, value_name = "FORMAT", default_value = "text")]
     pub(crate) output: FormatArg,
+    #[command(flatten)]
+    pub(crate) instance: InstanceArgs,
 }
 
 fn size(word: &str) -> Result<Size, String> {

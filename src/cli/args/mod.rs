@@ -3,7 +3,9 @@
 mod check;
 #[cfg(feature = "cli")]
 pub(crate) mod extras;
+mod followup;
 mod groups;
+mod help;
 pub(crate) mod logs;
 mod model;
 mod share;
@@ -13,6 +15,7 @@ mod values;
 
 pub(crate) use self::check::{AuditArgs, CheckArgs, HardwareArgs, UndecidedArg, VariantsArgs};
 pub(crate) use self::groups::with_groups;
+pub(crate) use self::help::with_short_help;
 pub(crate) use self::model::{InstanceArgs, WithInstance};
 pub(crate) use self::share::{MergeArgs, ReportCommand};
 pub(crate) use self::simulate::SimulateArgs;
@@ -40,13 +43,14 @@ Exit codes:
 /// Model checker for distributed protocols. Explores every reachable state under the faults that you allow.
 ///
 /// Without a command, it checks all specs of the project: the nearest `specs` folder, here or in a parent folder.
+/// Outside a project, a terminal gets a short introduction instead.
 #[derive(Debug, Parser)]
 #[command(name = "quorate", version, after_help = EXIT_CODES, max_term_width = 100)]
 pub(crate) struct Cli {
     #[command(subcommand)]
     pub(crate) command: Option<Command>,
     /// Run this model, a Python file or an executable, so that traces and workers can use it [repeatable]
-    #[arg(long, global = true, value_name = "FILE", help_heading = "Models in files")]
+    #[arg(long, global = true, value_name = "FILE", help_heading = "Models in files", hide_short_help = true)]
     pub(crate) load: Vec<String>,
 }
 
@@ -78,7 +82,7 @@ pub(crate) enum Command {
     /// Merge the reports of several runners
     #[command(subcommand)]
     Report(ReportCommand),
-    /// List the protocols
+    /// List the protocols, by family
     List(ListArgs),
     /// List the real bugs that specs reproduce, with links to their reports
     ///
@@ -94,11 +98,14 @@ pub(crate) enum Command {
     /// A deviation is "caught" only if the correct protocol holds in a complete search. If a limit ends that search,
     /// the report gives the depth that it reached.
     Variants(Box<VariantsArgs>),
-    /// Find properties that no deviation violates
+    /// Find properties that cannot fail, and safeguards that nothing tests
     ///
     /// Runs each check of a correct protocol again with every deviation, in the same instance, and shows for each property that
     /// holds which deviation breaks it. The exit code is 1 if nothing breaks a property: it may hold vacuously.
-    Audit(AuditArgs),
+    ///
+    /// `audit model.py` needs neither deviations nor a spec. It removes one condition, save or send at a time, and shows by
+    /// line which properties catch that. `--max-time` is then the limit for the whole model [default: 30s].
+    Audit(Box<AuditArgs>),
     /// Write a commented spec for a protocol
     Init(InitArgs),
     /// Print the JSON Schema of specs, reports or traces
@@ -151,6 +158,9 @@ pub(crate) struct ListArgs {
 pub(crate) struct ShowArgs {
     /// Name of the protocol; `quorate list` shows all
     pub(crate) protocol: String,
+    /// Describe every parameter, deviation, property and check, also if the lists are long
+    #[arg(long)]
+    pub(crate) verbose: bool,
     /// Output format
     #[arg(long, value_name = "FORMAT", default_value = "text")]
     pub(crate) output: FormatArg,

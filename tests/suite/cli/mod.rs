@@ -3,11 +3,13 @@
 mod ad_hoc;
 mod aliases;
 mod audit;
+mod brevity;
 mod catalogue;
 mod causes;
 mod checkpoints;
 mod explore;
 mod failures;
+mod flags;
 mod formats;
 mod incidents;
 mod labels;

@@ -1,0 +1,201 @@
+//! Which properties notice when one safeguard is removed from the source of a model.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `trial` | one search of one variant in one setting |
+//! | `rounds` | which searches get the time |
+//! | `result` | what they add up to |
+
+mod result;
+mod rounds;
+mod trial;
+
+use std::time::{Duration, Instant};
+
+use self::result::Setting;
+pub(crate) use self::result::{Fallible, Safeguards, SettingRow, Tested, Variant};
+use self::rounds::{Rounds, share};
+pub(crate) use self::trial::Catch;
+use self::trial::{Trial, first_search, search};
+use crate::cluster::{Entry, HANDLERS_BEHAVE};
+use crate::engine::Verdict;
+use crate::memory::Ceiling;
+use crate::parallel;
+use crate::project::{Error, ModelOptions, Workspace, find};
+use crate::run::checked::CheckConclusion;
+use crate::run::runner::Runner;
+use crate::run::source::{ModelSource, Safeguard};
+use crate::spec::{CheckRequest, Size};
+use crate::text::visible::visible;
+
+/// The time for one model, unless it is given.
+const TIME: Duration = Duration::from_secs(30);
+/// The faults of a model without a spec, one in each setting.
+const FAULTS: [&str; 3] = ["faults.crashes", "faults.loss", "faults.duplicates"];
+
+/// The audit of a model in a file.
+pub(crate) struct SafeguardAudit<'a> {
+    pub(crate) entry: &'a dyn Entry,
+    pub(crate) source: &'a dyn ModelSource,
+    /// The setting, if one is given.
+    pub(crate) model: &'a ModelOptions,
+    /// These select among the checks of specs.
+    pub(crate) sizes: &'a [Size],
+    pub(crate) names: &'a [String],
+    pub(crate) max_states: u64,
+    /// For all searches together.
+    pub(crate) time: Option<Duration>,
+    pub(crate) memory_bytes: Option<u64>,
+}
+
+impl SafeguardAudit<'_> {
+    /// `None` if the run is interrupted.
+    ///
+    /// # Errors
+    /// If a spec or an option is invalid, or the model cannot be checked in any setting.
+    pub(crate) fn run(&self, workspace: Workspace<'_>, runner: Runner<'_>) -> Result<Option<Safeguards>, Error> {
+        let (started, time, name) = (Instant::now(), self.time.unwrap_or(TIME), self.entry.card().name);
+        let invalid = |reason: &str| Error::Usage(format!("{name} cannot be audited: {}", visible(reason)));
+        let checks = self.checks(workspace)?;
+        let _ceiling = Ceiling::new(self.memory_bytes);
+        let runner = runner.memory(self.memory_bytes).total_time(Some(time)).divided(parallel::thread_count());
+        let (rows, settings) = self.settings(&checks, time / 3, runner);
+        if runner.interrupt().is_set() {
+            return Ok(None);
+        }
+        if settings.is_empty() {
+            let reason = rows.iter().find_map(|row| row.error.as_deref());
+            return Err(
+                reason.map_or_else(|| Error::Undecided("the time ran out; raise --max-time".to_owned()), invalid)
+            );
+        }
+        let safeguards = self.safeguards(&settings).map_err(|reason| invalid(&reason))?;
+        let deviations = self.entry.deviations().iter().map(|card| Variant::Deviation(card.name));
+        let pending: Vec<Trial> = settings.iter().map(|setting| Trial::pending(&setting.plain)).collect();
+        let variants = deviations.chain(safeguards.into_iter().map(Variant::Without));
+        let mut variants: Vec<(Variant, Vec<Trial>)> = variants.map(|variant| (variant, pending.clone())).collect();
+        let left = || time.saturating_sub(started.elapsed());
+        let has_time = || !left().is_zero() && !runner.interrupt().is_set();
+        let mut rounds = Rounds::new(&settings);
+        while let Some((due, slice)) = has_time().then(|| rounds.next(&variants, left())).flatten() {
+            parallel::map(variants.iter_mut().zip(due), |((variant, trials), due)| {
+                if !due.is_empty() && has_time() {
+                    self.try_variant(variant, &settings, (trials, &due), slice, runner);
+                }
+            });
+        }
+        Ok((!runner.interrupt().is_set()).then(|| Safeguards::of(rows, &settings, &variants)))
+    }
+
+    /// The given setting, or the instances in the project's specs without their deviations, or else the usual faults.
+    fn checks(&self, workspace: Workspace<'_>) -> Result<Vec<CheckRequest>, Error> {
+        let name = self.entry.card().name;
+        if !self.model.deviations().is_empty() {
+            return Err(Error::Usage("`audit` runs each deviation in turn; remove --deviation".to_owned()));
+        }
+        let mut checks = if self.model.is_any_given() { Vec::new() } else { find::checks(workspace)? };
+        checks.retain(|check| check.instance.protocol == name);
+        if checks.is_empty() {
+            let with = |fault| self.model.clone().set(fault, Some("1".to_owned())).check(workspace, name).ok();
+            checks.push(self.model.check(workspace, name)?);
+            checks.extend(FAULTS.into_iter().filter(|_| !self.model.is_any_given()).filter_map(with));
+        }
+        let sizes = if self.sizes.is_empty() { &[Size::Small] } else { self.sizes };
+        let is_named = |check: &CheckRequest| self.names.is_empty() || self.names.iter().any(|it| check.is_named(it));
+        checks.retain(|check| sizes.contains(&check.size) && is_named(check));
+        checks.sort_by_key(|check| !check.instance.deviations.is_empty());
+        let mut distinct: Vec<CheckRequest> = Vec::new();
+        for mut check in checks {
+            check.instance.deviations.clear();
+            check.limits.states = Some(self.max_states);
+            if distinct.iter().all(|other| (&other.instance, other.fairness) != (&check.instance, check.fairness)) {
+                distinct.push(check);
+            }
+        }
+        if distinct.is_empty() {
+            return Err(Error::NothingSelected(format!("no check of {name} is selected")));
+        }
+        Ok(distinct)
+    }
+
+    /// Searches the model as it is. Returns a row for each check, and those in which it has verdicts.
+    fn settings(&self, checks: &[CheckRequest], time: Duration, runner: Runner<'_>) -> (Vec<SettingRow>, Vec<Setting>) {
+        let slice = share(time, checks.len(), checks.len());
+        let (mut rows, mut settings) = (Vec::new(), Vec::new());
+        for (check, checked) in
+            checks.iter().zip(parallel::map(checks.iter(), |it| first_search(it, self.entry, slice, runner)))
+        {
+            let error = match (checked.conclusion.error(), checked.conclusion) {
+                (_, CheckConclusion::Searched(plain)) => {
+                    let fails = |ix: &usize| {
+                        plain.properties[*ix].name == HANDLERS_BEHAVE && plain.verdict(*ix) == Verdict::Violated
+                    };
+                    let failure = (0..plain.properties.len()).find(fails).and_then(|ix| plain.traces[ix].as_ref());
+                    match failure.map(|trace| trace.evidence.clone()).or(plain.decisions.first().unsound.clone()) {
+                        Some(error) => Some(error),
+                        None => {
+                            let check = CheckRequest { method: Some(plain.decisions.first().method), ..check.clone() };
+                            settings.push(Setting { check, plain: *plain });
+                            rows.extend(settings.last().map(SettingRow::of));
+                            continue;
+                        }
+                    }
+                }
+                (error, _) => error.map(|(_, sentence)| sentence),
+            };
+            rows.push(SettingRow { name: check.name.clone(), violated: Vec::new(), undecided: Vec::new(), error });
+        }
+        (rows, settings)
+    }
+
+    /// Parameters may decide which roles a model has.
+    fn safeguards(&self, settings: &[Setting]) -> Result<Vec<Safeguard>, String> {
+        let mut all: Vec<Safeguard> = Vec::new();
+        for (ix, Setting { check, .. }) in settings.iter().enumerate() {
+            if settings[..ix].iter().all(|earlier| earlier.check.instance.params != check.instance.params) {
+                let mut found = self.source.safeguards(&check.instance)?;
+                found.retain(|safeguard| !all.contains(safeguard));
+                all.extend(found);
+            }
+        }
+        all.sort_by(|one, other| (&one.file, one.line).cmp(&(&other.file, other.line)));
+        Ok(all)
+    }
+
+    /// Repeats the trials with the indices in `due`.
+    fn try_variant(
+        &self,
+        variant: &Variant,
+        settings: &[Setting],
+        (trials, due): (&mut [Trial], &[usize]),
+        slice: Duration,
+        runner: Runner<'_>,
+    ) {
+        let edited = match variant {
+            Variant::Deviation(_) => Ok(None),
+            Variant::Without(safeguard) => safeguard
+                .removed_from(&self.source.texts())
+                .ok_or_else(|| "its file has changed".to_owned())
+                .and_then(|texts| self.source.entry_with(&texts).map(Some)),
+        };
+        for &ix in due {
+            let Setting { check, plain } = &settings[ix];
+            let mut check = check.clone();
+            if let Variant::Deviation(name) = variant {
+                check.instance.deviations = vec![(*name).to_owned()];
+            }
+            let trial = match &edited {
+                Ok(edited) => {
+                    let entry = edited.as_deref().unwrap_or(self.entry);
+                    Trial::of(plain, &search(&check, entry, slice, runner), entry)
+                }
+                Err(error) => Trial::failed(plain, error.clone()),
+            };
+            // The end of all time may cut a repetition shorter than the search before it.
+            if trial.catches.len() >= trials[ix].catches.len() && trial.open.len() <= trials[ix].open.len() {
+                trials[ix] = trial;
+            }
+            trials[ix].time = slice;
+        }
+    }
+}
