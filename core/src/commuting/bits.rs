@@ -14,6 +14,7 @@ impl Clone for Bits {
 }
 
 impl Bits {
+    #[inline]
     pub(super) fn insert(&mut self, number: u32) {
         let limb = (number / u64::BITS) as usize;
         if limb >= self.0.len() {
@@ -75,11 +76,16 @@ impl Bits {
     }
 
     /// The numbers, ascending.
+    #[inline]
     pub(super) fn iter(&self) -> impl Iterator<Item = u32> {
-        (0..).zip(self.0.iter()).flat_map(|(index, limb): (u32, &u64)| {
-            let lower = |rest: &u64| Some(rest & (rest - 1)).filter(|rest| *rest != 0);
-            let rests = std::iter::successors(Some(*limb).filter(|limb| *limb != 0), lower);
-            rests.map(move |rest| index * u64::BITS + rest.trailing_zeros())
+        let (limbs, mut read_count, mut rest) = (&self.0[..], 0, 0_u64);
+        std::iter::from_fn(move || {
+            while rest == 0 {
+                (rest, read_count) = (*limbs.get(read_count)?, read_count + 1);
+            }
+            let number = (read_count as u32 - 1) * u64::BITS + rest.trailing_zeros();
+            rest &= rest - 1;
+            Some(number)
         })
     }
 

@@ -42,6 +42,8 @@ pub(super) struct Diamonds {
     /// The liveness properties that are not watched.
     goals: PropertySet,
     corners: IndexMap<StepId, Corner, FxBuildHasher>,
+    /// The steps that conflict with some event that needs no message.
+    hopeless: Bits,
     /// The steps that were said to commute, each with the messages.
     given: Vec<(StepId, Bits)>,
     /// Whether calls are paid from the credit.
@@ -50,13 +52,19 @@ pub(super) struct Diamonds {
 
 impl Diamonds {
     pub(super) fn new(goals: PropertySet) -> Self {
-        Self { goals, corners: IndexMap::default(), given: Vec::new(), is_speculating: true }
+        Self { goals, corners: IndexMap::default(), hopeless: Bits::default(), given: Vec::new(), is_speculating: true }
     }
 
     /// Whether a step conflicts with some event that needs no message.
     #[inline]
     pub(super) fn is_hopeless(&self, step: StepId) -> bool {
-        self.corners.get(&step).is_some_and(|corner| corner.conflicting.iter().any(Bits::is_empty))
+        self.hopeless.contains(step)
+    }
+
+    /// Notes that a step does not commute with these messages.
+    fn add_conflict(&mut self, step: StepId, messages: Bits) {
+        self.hopeless.extend(messages.is_empty().then_some(step));
+        self.corners[&step].conflicting.push(messages);
     }
 
     /// Whether the event of a step commutes with each sequence of these messages and of events that need none.
@@ -76,7 +84,7 @@ impl Diamonds {
         match self.close_all(graphs, is_key, step, messages) {
             Ok(()) => self.given.push((step, messages.clone())),
             Err(reason) => {
-                self.corners[&step].conflicting.push(reason);
+                self.add_conflict(step, reason);
                 return false;
             }
         }
@@ -184,7 +192,7 @@ impl Diamonds {
             graphs.pay(if self.is_speculating { graphs.step_count() - step_count } else { 0 });
             match diamond {
                 Diamond::Open => {
-                    corner.conflicting.push(graphs.event(other).sender.map(|_| other).into_iter().collect());
+                    self.add_conflict(step, graphs.event(other).sender.map(|_| other).into_iter().collect());
                     return Err(Some(other));
                 }
                 Diamond::Absent => {}

@@ -1,13 +1,12 @@
 //! What a node can still send, and whether a message can still change it.
 
-use indexmap::IndexMap;
-use rustc_hash::{FxBuildHasher, FxHashMap};
+use rustc_hash::FxHashMap;
 
 use super::bits::Bits;
 use super::graphs::{EventId, Graphs, SlotId, Step};
 use super::guards::Guard;
 use crate::engine::StopReason;
-use crate::reduced::Numbered;
+use crate::reduced::{Numbered, grown};
 use crate::system::Cause;
 
 /// The number of a set of messages.
@@ -41,26 +40,40 @@ struct Visit {
     slot: SlotId,
     next_edge: usize,
     /// Its place on the stack of open slots, and the lowest place that it reaches.
-    place: usize,
-    low: usize,
+    place: u32,
+    low: u32,
     sum: Bits,
 }
 
-/// An answer is a set of messages, or `None` if the message of the question may change the node.
+/// A set of messages, or `None` if the message of the question may change the node.
+type Answer = Option<SetId>;
+
+/// What is known about a question in one slot.
+#[derive(Clone, Copy)]
+enum Entry {
+    /// The current search has the slot at this place of its stack.
+    Open(u32),
+    Computed(Answer),
+    /// The round depends on the answer.
+    Given(SetId),
+}
+
+type Table = FxHashMap<SlotId, Entry>;
+
 pub(super) struct Futures {
     sets: Numbered<Bits>,
-    /// The answers that were given.
-    given: IndexMap<(SlotId, Question), Option<SetId>, FxBuildHasher>,
-    /// These and the answers for the slots that follow.
-    memo: FxHashMap<(SlotId, Question), Option<SetId>>,
-    /// By slot: its place on the stack of the current search.
-    places: FxHashMap<SlotId, usize>,
+    /// The sets that were given as answers. An answer that keeps a message is safe, and stays true as the graphs grow.
+    given: Vec<(SlotId, Question, SetId)>,
+    /// By message, and by whether the node may crash. Most questions are of this kind.
+    answers: Vec<[Table; 2]>,
+    sends: FxHashMap<Question, Table>,
+    entry_count: usize,
 }
 
 impl Futures {
     pub(super) fn new() -> Self {
-        let (given, memo, places) = Default::default();
-        Self { sets: Numbered::from_iter([Bits::default()]), given, memo, places }
+        let (given, answers, sends) = Default::default();
+        Self { sets: Numbered::from_iter([Bits::default()]), given, answers, sends, entry_count: 0 }
     }
 
     pub(super) fn set(&self, set: SetId) -> &Bits {
@@ -93,34 +106,60 @@ impl Futures {
         graphs: &mut Graphs<'_>,
         (slot, may_crash): (SlotId, bool),
         message: EventId,
-    ) -> Option<SetId> {
+    ) -> Answer {
         let may_crash = may_crash && !graphs.lacks(Guard::Revival);
         self.ask(graphs, slot, Question { about: About::Answers(message), may_crash })
     }
 
     #[inline]
-    fn ask(&mut self, graphs: &mut Graphs<'_>, slot: SlotId, question: Question) -> Option<SetId> {
-        graphs.add_work(1);
-        if let Some(answer) = self.given.get(&(slot, question)) {
-            return *answer;
+    fn table(&mut self, question: Question) -> &mut Table {
+        match question.about {
+            About::Answers(message) => {
+                &mut grown(&mut self.answers, message as usize, Default::default)[usize::from(question.may_crash)]
+            }
+            About::Sends | About::SendsTo(..) => self.sends.entry(question).or_default(),
         }
-        let answer = self.gather(graphs, slot, question);
-        self.given.insert((slot, question), answer);
+    }
+
+    #[inline]
+    fn ask(&mut self, graphs: &mut Graphs<'_>, slot: SlotId, question: Question) -> Answer {
+        graphs.add_work(1);
+        match self.table(question).get(&slot) {
+            Some(Entry::Given(set)) => Some(*set),
+            Some(Entry::Computed(None)) => None,
+            _ => {
+                let set = self.give(graphs, slot, question)?;
+                self.given.push((slot, question, set));
+                Some(set)
+            }
+        }
+    }
+
+    /// Computes an answer, and marks it as given.
+    fn give(&mut self, graphs: &mut Graphs<'_>, slot: SlotId, question: Question) -> Answer {
+        let mut table = std::mem::take(self.table(question));
+        let count = table.len();
+        let answer = self.gather(graphs, slot, question, &mut table);
+        table.extend(answer.map(|set| (slot, Entry::Given(set))));
+        self.entry_count += table.len() - count;
+        *self.table(question) = table;
         answer
     }
 
-    /// Whether the graphs still give each answer. One that keeps a message is safe, and stays true as they grow.
+    /// Whether the graphs still give each answer. If not, the round must end.
     ///
     /// # Errors
     /// If the search must end.
     pub(super) fn confirm(&mut self, graphs: &mut Graphs<'_>, poll: Poll<'_>) -> Result<bool, StopReason> {
-        self.memo.retain(|_, answer| answer.is_none());
+        self.forget_sets();
         let mut are_right = true;
-        // A wrong answer does not end this, because the others may learn steps that the next round needs.
+        // After a wrong answer, the questions about messages may still learn steps that the next round needs.
         for index in 0..self.given.len() {
-            let (&(slot, question), &answer) = self.given.get_index(index).expect("the index is below the length");
-            are_right &= answer.is_none() || self.gather(graphs, slot, question) == answer;
-            poll(graphs)?;
+            let (slot, question, set) = self.given[index];
+            if are_right || matches!(question.about, About::Answers(_)) {
+                are_right &= self.give(graphs, slot, question) == Some(set);
+                poll(graphs)?;
+            }
         }
         Ok(are_right)
     }
@@ -128,42 +167,45 @@ impl Futures {
     /// Forgets the answers that may have changed.
     pub(super) fn reset(&mut self) {
         self.given.clear();
-        self.memo.retain(|_, answer| answer.is_none());
+        self.forget_sets();
+    }
+
+    fn forget_sets(&mut self) {
+        self.sends.clear();
+        let tables = self.answers.iter_mut().flatten();
+        let kept_counts = tables.map(|table| {
+            table.retain(|_, entry| matches!(entry, Entry::Computed(None)));
+            table.len()
+        });
+        self.entry_count = kept_counts.sum();
     }
 
     /// The union over all slots that follow, by Tarjan's algorithm.
-    fn gather(&mut self, graphs: &mut Graphs<'_>, root: SlotId, question: Question) -> Option<SetId> {
+    fn gather(&mut self, graphs: &mut Graphs<'_>, root: SlotId, question: Question, table: &mut Table) -> Answer {
         let (mut path, mut open) = (Vec::<Visit>::new(), Vec::new());
         let mut next = Some(root);
-        self.places.clear();
         loop {
             if let Some(slot) = next.take() {
                 graphs.add_work(2);
-                match (self.memo.get(&(slot, question)), self.places.get(&slot), path.last_mut()) {
-                    (Some(answer), _, None) => return *answer,
-                    (Some(Some(set)), _, Some(visit)) => visit.sum.unite(&self.sets[*set as usize]),
-                    (Some(None), ..) => break,
-                    (None, Some(place), Some(visit)) => visit.low = visit.low.min(*place),
-                    (None, ..) => {
-                        let place = open.len();
+                match (table.get(&slot).copied(), path.last_mut()) {
+                    (Some(Entry::Computed(None)), _) => break,
+                    (Some(Entry::Computed(Some(set)) | Entry::Given(set)), None) => return Some(set),
+                    (Some(Entry::Computed(Some(set)) | Entry::Given(set)), Some(visit)) => {
+                        visit.sum.unite(&self.sets[set as usize]);
+                    }
+                    (Some(Entry::Open(place)), Some(visit)) => visit.low = visit.low.min(place),
+                    (None | Some(Entry::Open(_)), _) => {
+                        let place = open.len() as u32;
                         open.push(slot);
-                        self.places.insert(slot, place);
+                        table.insert(slot, Entry::Open(place));
                         let Some(sum) = own_answers(graphs, slot, question.about) else { break };
                         path.push(Visit { slot, next_edge: 0, place, low: place, sum });
                     }
                 }
             }
             let visit = path.last_mut().expect("the root is on the path until it has its answer");
-            if let Some(step) = graphs.slot(visit.slot).edges.get(visit.next_edge).map(|step| graphs.step(*step)) {
-                visit.next_edge += 1;
-                if self.allows(graphs, question, step) {
-                    visit.sum.extend(step.sends.iter().copied().filter(|message| match question.about {
-                        About::Sends => true,
-                        About::SendsTo(peer, _) => graphs.event(*message).node == peer as usize,
-                        About::Answers(_) => false,
-                    }));
-                    next = Some(step.to).filter(|to| *to != visit.slot);
-                }
+            next = self.next_slot(graphs, question, visit);
+            if next.is_some() {
                 continue;
             }
             let Visit { place, low, sum, .. } = path.pop().expect("it was just read");
@@ -173,17 +215,39 @@ impl Futures {
             }
             if low == place {
                 let set = Some(self.sets.insert_full(sum).0 as SetId);
-                self.memo.extend(open.drain(place..).map(|slot| ((slot, question), set)));
+                table.extend(open.drain(place as usize..).map(|slot| (slot, Entry::Computed(set))));
                 if path.is_empty() {
                     return set;
                 }
             }
         }
         // Each open slot leads to the one that the message changes.
-        self.memo.extend(open.into_iter().map(|slot| ((slot, question), None)));
+        table.extend(open.into_iter().map(|slot| (slot, Entry::Computed(None))));
         None
     }
 
+    /// Takes the edges of a visit up to the next one that leaves its slot, and adds what they send.
+    #[inline]
+    fn next_slot(&self, graphs: &Graphs<'_>, question: Question, visit: &mut Visit) -> Option<SlotId> {
+        for step in graphs.slot(visit.slot).edges[visit.next_edge..].iter().map(|step| graphs.step(*step)) {
+            visit.next_edge += 1;
+            if !self.allows(graphs, question, step) {
+                continue;
+            }
+            let sends = step.sends.iter().copied();
+            match question.about {
+                About::Sends => visit.sum.extend(sends),
+                About::SendsTo(peer, _) => visit.sum.extend(sends.filter(|it| graphs.event(*it).node == peer as usize)),
+                About::Answers(_) => {}
+            }
+            if step.to != visit.slot {
+                return Some(step.to);
+            }
+        }
+        None
+    }
+
+    #[inline]
     fn allows(&self, graphs: &Graphs<'_>, question: Question, step: &Step) -> bool {
         let event = graphs.event(step.event);
         match question.about {
@@ -195,7 +259,7 @@ impl Futures {
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
-        self.sets.len() * 96 + self.given.len() * 56 + self.memo.capacity() * 32
+        self.sets.len() * 96 + self.given.len() * 24 + self.entry_count * 32 + self.sends.len() * 64
     }
 }
 
