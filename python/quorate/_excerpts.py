@@ -84,7 +84,7 @@ class Recording:
 def _header_end(statement: Any, inner: list[tuple[Any, list[Any]]]) -> int:
     if not inner:
         return int(statement.end_lineno)
-    parts = [it for it in ast.iter_child_nodes(statement) if isinstance(it, ast.expr | ast.withitem)]
+    parts: list[Any] = [it for it in ast.iter_child_nodes(statement) if isinstance(it, ast.expr | ast.withitem)]
     return int(max([statement.lineno, *(getattr(it, "context_expr", it).end_lineno for it in parts)]))
 
 

@@ -40,11 +40,11 @@ export default {
     await s.expect("[data-waits=client1]", "api.book()");
   },
 
-  async "a flag of a task is its phase, and a key of Redis has its value"(s) {
+  async "a flag of a task is its phase, and the lane of Redis names the holder of its lock"(s) {
     s.example("lease.py");
     await s.serve("explore lease.py --deviation no-deadline");
     await s.expect(".top .verdict.bad");
-    assert.deepEqual((await s.texts(".lane-phase")).filter(Boolean), ["working", "working"]);
+    assert.deepEqual(await s.texts(".lane-phase"), ["worker1", "working", "working"]);
     await s.expect(".nodes [data-field^=redis]", "worker1");
   },
 };

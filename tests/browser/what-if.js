@@ -82,6 +82,7 @@ export default {
     const [, first, last] = /(\d+) to (\d+)/.exec((await s.texts(".loop-label"))[0]);
     await s.expect(`#step-${last}.looped`, `back to step ${first}`);
     await s.expect(".why .evidence", "forever");
+    await s.expect(".step", "client1 wants the lock");
     assert.ok(await (await s.page.$(".loop-label")).isIntersectingViewport());
     await s.page.keyboard.press("l");
     await s.expect(`#step-${first}.looped`, "loop starts");

@@ -56,6 +56,8 @@ pub use read::TraceError;
 pub use record::steps;
 pub use replay::{Replay, replay, retake};
 pub use text::brief::{brief, brief_labelled, outline_labelled};
+#[doc(hidden)]
+pub use text::kinds::is_local;
 pub use text::setting::{setting, time};
 pub use text::story::{outcome, outline, story, story_labelled};
 pub use whole::{in_whole, until_stuck};

@@ -46,7 +46,7 @@ pub(super) fn show_as_history(calls: &[Call], events: &mut [Event], sentences: V
         (is_invoked != returns).then_some(if returns { "return" } else { "invoke" })
     };
     let client = |row| calls.iter().find(|call| call.invoked == row || call.returned == Some(row));
-    if events.iter().zip(1..).any(|(event, row)| event.kind != "timeout" || !event.is_local || kind(row).is_none()) {
+    if events.iter().zip(1..).any(|(event, row)| event.kind == "choose" || !event.is_local || kind(row).is_none()) {
         return;
     }
     for ((event, sentence), row) in events.iter_mut().zip(sentences).zip(1..) {

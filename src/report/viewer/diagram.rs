@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::words::cut;
 use crate::sort::Arrange;
 use crate::system::{Action, ActionKind, Cut, InFlight, Snapshot, StepKind, Value};
-use crate::trace::{Labels, Part, Step};
+use crate::trace::{Labels, Part, Step, is_local};
 
 /// The most characters of a label.
 const LABEL_CHARS: usize = 72;
@@ -166,14 +166,15 @@ impl Drawing<'_> {
         after.dedup();
         let is_own = matches!(step.action.kind(), ActionKind::Timeout | ActionKind::Choose);
         let owner = step.action.place();
+        let (kind, text) = match self.labels.action(&step.action) {
+            Action::Timeout { timer, .. } if is_local(&step.action, self.labels) => ("local", timer.to_string()),
+            action if StepKind::of(&step.action) == StepKind::FailSave => ("failed-save", label(&action)),
+            action => (action.kind().word(), label(&action)),
+        };
         self.diagram.events.push(Event {
-            kind: if StepKind::of(&step.action) == StepKind::FailSave {
-                "failed-save"
-            } else {
-                step.action.kind().word()
-            },
+            kind,
             lane,
-            label: cut(&label(&self.labels.action(&step.action)), LABEL_CHARS),
+            label: cut(&text, LABEL_CHARS),
             note: cut(self.labels.note(row - 1), LABEL_CHARS),
             saves: step.changes.iter().any(|change| change.part == Part::Storage && change.node.as_deref() == owner),
             is_local: is_own && step.sent.is_empty(),

@@ -243,6 +243,7 @@ fn mark(kind: &str, x: usize, y: usize) -> String {
     let at = format!("transform=\"translate({x} {y})\"");
     match kind {
         "timeout" => format!("<g {at}><circle class=\"node\" r=\"7\"/><path class=\"node\" d=\"M0 -4V0L3 2\"/></g>"),
+        "local" => format!("<circle {at} class=\"node\" r=\"5\"/>"),
         "choose" => format!("<path {at} class=\"node\" d=\"M0 -7L7 0L0 7L-7 0z\"/>"),
         "crash" | "lose-save" | "tear-save" => {
             format!(

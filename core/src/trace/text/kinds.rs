@@ -11,7 +11,8 @@ const OF_TIME: [&str; 12] =
     ["time", "expir", "deadline", "due", "overdue", "late", "wake", "retr", "resend", "give", "tick", "silen"];
 
 /// Whether this is a timer with a label of the protocol, and neither the label nor the timer's name speaks of time.
-pub(super) fn is_local(action: &Action, labels: &Labels) -> bool {
+#[doc(hidden)]
+pub fn is_local(action: &Action, labels: &Labels) -> bool {
     let (Action::Timeout { timer, .. }, Action::Timeout { timer: label, .. }) = (action, labels.action(action)) else {
         return false;
     };

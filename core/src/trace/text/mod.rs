@@ -1,7 +1,7 @@
 //! A trace as text.
 
 pub(super) mod brief;
-mod kinds;
+pub(super) mod kinds;
 mod lines;
 pub(super) mod setting;
 pub(super) mod story;

@@ -90,7 +90,7 @@ fn every_control_has_a_name_and_is_reachable_with_tab() {
     let nameless = browser.text("[...document.querySelectorAll('button, input, select')].filter((one) => !(one.textContent.trim() || one.getAttribute('aria-label') || one.labels?.length || one.title)).length");
     assert_eq!(nameless, "0");
     let mut places = std::collections::BTreeSet::new();
-    for _ in 0..80 {
+    for _ in 0..100 {
         browser.press(&[key::TAB]);
         places.insert(
             browser.text("document.activeElement.closest('section, header.top')?.getAttribute('aria-label') ?? 'top'"),

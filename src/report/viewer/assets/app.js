@@ -187,18 +187,20 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
     close();
     navigation.visit(source.run(code), at);
   };
+  // The fork is noted before it is shown, so that the original stays on the page.
+  const visitFork = (request, from, title, at) => navigation.visit(request.then((fork) => {
+    setForks((old) => withFork(old, run, from, fork.code, title));
+    return fork;
+  }), at);
   const take = async (option) => {
     if (equal(option.action, run.steps[row]?.action)) return select(row + 1);
     if (busy || !source.isLive) return undefined;
     setBusy(true);
-    const { code } = await navigation.visit(source.fork(run.code, row, option.index), row + 1) ?? {};
-    if (code) setForks(withFork(forks, run, row, code, `${option.kind} ${option.text}`));
+    await visitFork(source.fork(run.code, row, option.index), row, `${option.kind} ${option.text}`, row + 1);
     return setBusy(false);
   };
-  const openFuture = async (code, from) => {
-    const shown = code === run.code ? select(Infinity) : await navigation.visit(source.run(code));
-    if (shown) setForks((old) => withFork(old, run, from, shown.code, `search from step ${from}`));
-  };
+  const openFuture = (code, from) =>
+    (code === run.code ? select(Infinity) : visitFork(source.run(code), from, `search from step ${from}`));
   const searchFromHere = async () => {
     const until = run.properties.find(({ name, witness }) => name === chosen && !witness && name === run.wanted)?.name;
     const { verdicts = [] } = await searches.start(run, { ...OPENING_SEARCH, code: run.code, from: row, until });

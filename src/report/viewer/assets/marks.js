@@ -9,6 +9,7 @@ const play = () => html`<path d="M-5 -7.5L8 0L-5 7.5z" />`;
 const MARKS = {
   deliver: ["dot", "delivery", () => html`<circle r="5.2" />`],
   timeout: ["timer", "timeout", () => html`<circle r="7.5" /><path d="M0 -4.5V0L3.2 2.2" />`],
+  local: ["choice", "local step", () => html`<circle r="5.2" />`],
   invoke: ["choice", "call", () => html`<circle r="5.2" />`],
   return: ["dot", "return", () => html`<circle r="5.2" />`],
   choose: ["choice", "choice", () => html`<path d="M0 -7.5L7.5 0L0 7.5L-7.5 0z" />`],

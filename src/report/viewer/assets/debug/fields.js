@@ -117,13 +117,13 @@ function phaseRule(names, valuesOf, nodes) {
   const symbolic = names.find((name) => PHASE_NAMES.test(name) && hasWords(name, /./, 2))
     ?? names.find((name) => !name.endsWith("]") && hasWords(name, /^\p{Lu}/u, 2))
     ?? names.find((name) => PHASE_NAMES.test(name) && hasWords(name, /./, 1));
-  if (symbolic) return { fields: [symbolic], wordOf: nameOf };
+  const holder = (/** @type {Value | undefined} */ value) => notation(value).split(/\W+/).find((word) => nodes.includes(word)) ?? "";
+  if (symbolic) return { fields: [symbolic], wordOf: (value) => (HOLDER_NAMES.test(symbolic) && holder(value)) || nameOf(value) };
   /** @type {(name: string, wordOf: (value: Value) => unknown) => boolean} */
   const varies = (name, wordOf) => new Set(valuesOf(name).map(wordOf)).size > 1;
   const flags = names.filter((name) =>
     valuesOf(name).every((value) => typeof value === "boolean" || value === null) && varies(name, Boolean));
   if (flags.length) return { fields: flags, wordOf: (value, name) => (value ? name : "") };
-  const holder = (/** @type {Value | undefined} */ value) => notation(value).split(/\W+/).find((word) => nodes.includes(word)) ?? "";
   return { fields: names.filter((name) => HOLDER_NAMES.test(name) && varies(name, holder)).slice(0, 1), wordOf: holder };
 }
 

@@ -14,7 +14,7 @@ import { groupWith, isFailure, nodeAt } from "quorate/debug/fields";
 const WIDTH = 760;
 const HEIGHT = 380;
 const BOX = [54, 14];
-const BEND = 34;
+const BEND = 48;
 /** A larger machine is only listed. */
 const DRAWN_MAX = 14;
 const LISTED_MAX = 200;
@@ -49,11 +49,13 @@ function rim([x, y], toward) {
   return [x + dx * share, y + dy * share];
 }
 
-/** @param {{ edge: Edge, from: Point, to: Point }} props */
-function Arc({ edge, from, to }) {
+/** @param {{ edge: Edge, from: Point, to: Point, hasReverse: boolean }} props */
+function Arc({ edge, from, to, hasReverse }) {
   const [dx, dy] = [to[0] - from[0], to[1] - from[1]];
-  const bend = BEND / Math.hypot(dx, dy);
-  /** Two edges between the same states bend to different sides. @type {Point} */
+  // An edge bends towards the centre, away from the states on the rim. Its reverse bends the other way.
+  const isInward = dy * (WIDTH / 2 - from[0]) - dx * (HEIGHT / 2 - from[1]) >= 0;
+  const bend = (isInward || hasReverse ? BEND : -BEND) / Math.hypot(dx, dy);
+  /** @type {Point} */
   const control = [from[0] + dx / 2 + dy * bend, from[1] + dy / 2 - dx * bend];
   const [start, end] = [rim(from, control), rim(to, control)];
   const angle = Math.atan2(end[1] - control[1], end[0] - control[0]) * 180 / Math.PI;
@@ -75,7 +77,8 @@ function Drawing({ values, edges, current }) {
   };
   const box = values.length <= 2 ? `0 ${HEIGHT / 2 - 50} ${WIDTH} 100` : `0 0 ${WIDTH} ${HEIGHT}`;
   return html`<svg class="machine" viewBox=${box} aria-hidden="true">
-    ${edges.map((edge) => html`<${Arc} edge=${edge} from=${place(edge.from)} to=${place(edge.to)} />`)}
+    ${edges.map((edge) => html`<${Arc} edge=${edge} from=${place(edge.from)} to=${place(edge.to)}
+      hasReverse=${edges.some(({ from, to }) => from === edge.to && to === edge.from)} />`)}
     ${values.map((value) => html`
       <g class=${value === current ? "value current" : "value"} transform=${`translate(${place(value)})`}>
         <rect x=${-BOX[0]} y=${-BOX[1]} width=${2 * BOX[0]} height=${2 * BOX[1]} rx="12" />
