@@ -107,10 +107,13 @@ impl<'a> Network<'a> {
         }
     }
 
-    /// Forgets all words and answers, and drops dead messages from now on.
+    /// Forgets all answers, and drops dead messages from now on.
     pub(super) fn begin_round(&mut self) {
-        (self.words, self.rows, self.pruned, self.added, self.removed) = Default::default();
-        (self.is_pruning, self.heap_bytes) = (true, 0);
+        // Rounds have most words in common. Those of walks are full of dead messages.
+        if !std::mem::replace(&mut self.is_pruning, true) {
+            (self.words, self.rows, self.added, self.heap_bytes) = Default::default();
+        }
+        self.pruned.clear();
         self.futures.reset();
     }
 

@@ -23,7 +23,7 @@ const NEWS_DIVISOR: usize = 100;
 const BATCHES_MAX: usize = 100;
 /// A round confirms its answers at this many states, and whenever they have grown by the factor.
 const FIRST_CONFIRMED_STATES: usize = 500;
-const CONFIRMED_FACTOR: usize = 2;
+const CONFIRMED_FACTOR: usize = 3;
 /// A round replays at most this many findings of one property.
 const REPLAYS_MAX: u32 = 8;
 /// The work between two reports, in steps of the full search.
