@@ -112,7 +112,10 @@ impl Place {
         let session = Session { folder, ..Session::new(catalogue) };
         session.run(args.iter().copied(), &mut printed.clone(), &mut printed.clone());
         let text = String::from_utf8(printed.0.take()).unwrap();
-        text.lines().filter(|line| !line.starts_with('[')).map(|line| format!("{line}\n")).collect()
+        // The progress of a single check begins with its protocol.
+        let single = format!("{}: ", args.get(1).copied().unwrap_or_default());
+        let is_progress = |line: &str| line.starts_with('[') || args[0] == "check" && line.starts_with(&single);
+        text.lines().filter(|line| !is_progress(line)).map(|line| format!("{line}\n")).collect()
     }
 }
 
