@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::remote::{StopReasonDef, VerdictDef};
 use crate::engine::{Decisions, Ended, Method, StopReason, Verdict};
 use crate::exit::Exit;
-use crate::spec::{Expected, Lock, is_like};
+use crate::spec::{CheckRequest, Expected, Lock, is_like};
 use crate::system::PropertyCard;
 use crate::trace::Trace;
 
@@ -240,6 +240,14 @@ fn difference(
         (Verdict::Unreachable, Expected::Reachable) => Some(Failure::WitnessMissing { property_ix }),
         (Verdict::Holds | Verdict::Reachable | Verdict::Unreachable, _) => None,
     }
+}
+
+/// Whether a property holds that a check leaves undecided because of its reductions. That is no failure: a later
+/// version of a protocol may read less in its conditions, and the reductions then preserve more.
+pub(super) fn is_proof_despite_reductions(check: &CheckRequest, failure: &Failure) -> bool {
+    let is_limited = check.limits.states.is_some() || check.limits.depth.is_some();
+    let is_proof = matches!(failure, Failure::Decided { verdict: Verdict::Holds, .. });
+    is_proof && check.reductions.stale_messages && !is_limited
 }
 
 /// Returns a failure unless the counterexample contains the steps of `shape` in order.

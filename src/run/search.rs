@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 
 use super::census::CensusOf;
 use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
-use super::judge::{Failure, another_shape, failures_of};
+use super::judge::{Failure, another_shape, failures_of, is_proof_despite_reductions};
 use super::unsupported::Unsupported;
 use super::warning::{Warning, warnings_of};
 use super::worker;
@@ -169,6 +169,7 @@ pub(crate) fn search_with(
     };
     let mut traces: Vec<Option<Trace>> = paths.iter().enumerate().map(trace_of).collect();
     let mut failures = failures_of(&properties, &expected, check.lock, &decisions);
+    failures.retain(|failure| !is_proof_despite_reductions(&check, failure));
     for (property_ix, trace) in traces.iter().enumerate() {
         let shape = check.shapes.get(&properties[property_ix].name);
         failures.extend(trace.iter().zip(shape).filter_map(|(trace, shape)| another_shape(property_ix, shape, trace)));

@@ -103,6 +103,17 @@ fn stale_messages_do_not_shorten_a_deadlock() {
 }
 
 #[test]
+fn a_proof_passes_where_stale_messages_left_it_undecided() {
+    let empty = Empty::new("proof-despite-reduction");
+    for (setting, expected) in [("reduce = ['stale-messages']", 0), ("", 1)] {
+        let check = "name = 'a'\nparams = { terms = 1 }\nexpect = { elects = 'undecided' }";
+        std::fs::write(empty.0.join("a.toml"), format!("protocol = 'raft'\n[[check]]\n{check}\n{setting}")).unwrap();
+        let (code, out, err) = empty.run(&["check", "a.toml", "--property", "elects"]);
+        assert_eq!(code, Some(expected), "{out}{err}");
+    }
+}
+
+#[test]
 fn a_new_project_is_green_for_every_protocol() {
     for entry in quorate_models::CATALOGUE {
         let empty = Empty::new("init");
