@@ -3,15 +3,8 @@
 use quorate::model::{Role, WriteAhead};
 use quorate::{Id, Out};
 
-use super::{Commands, Msg, Storage, Timer};
-use crate::stores::Numbering;
-use crate::stores::etcd::{EtcdServer, Keys};
-
-/// The role of the cluster.
-pub(super) struct Cluster {
-    pub(super) server: EtcdServer,
-    pub(super) numbering: Numbering,
-}
+use super::{Cluster, Commands, Msg, Storage, Timer};
+use crate::stores::etcd::Keys;
 
 impl Role for Cluster {
     type Commands = Commands;

@@ -44,7 +44,6 @@ use serde::Serialize;
 pub use client::{Client, ClientState, Phase};
 pub use ledger::{Fact, Ledger};
 
-use self::cluster::Cluster;
 use super::answers::Answers;
 use super::fencing::{Fence, Fenced, Resource, ResourceOf, Write, Written};
 use crate::stores::Numbering;
@@ -279,6 +278,12 @@ impl Fenced for Commands {
     fn fence(saved: &Storage) -> Option<Fence> {
         if let Storage::Resource(fence) = saved { Some(*fence) } else { None }
     }
+}
+
+/// The role of the cluster.
+struct Cluster {
+    server: EtcdServer,
+    numbering: Numbering,
 }
 
 quorate::roles! {

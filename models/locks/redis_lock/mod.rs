@@ -90,7 +90,6 @@ pub use client::{Client, ClientState, Outcome, Phase};
 pub use ledger::{Breach, Engagement, Fact, Ledger, Stance};
 pub use resource::{Resource, ResourceState};
 
-use self::store::Store;
 use super::answers::Answers;
 use super::exclusion::two_believers;
 use crate::stores::redis::{Answer, Call, Expire, Key, RedisServer, RedisStore, Request};
@@ -382,6 +381,12 @@ impl From<RedisStore> for Storage {
 
 /// What the roles have in common.
 type Commands = quorate::model::Commands<Msg, Timer, (), Storage>;
+
+/// The role of the server.
+struct Store {
+    server: RedisServer,
+    durability: Durability,
+}
 
 quorate::roles! {
     /// A member of the cluster.

@@ -4,14 +4,8 @@ use quorate::model::Role;
 use quorate::{Id, Out};
 use stateright::actor::model_timeout;
 
-use super::{Commands, Durability, Msg, Storage, Timer};
-use crate::stores::redis::{RedisServer, RedisStore};
-
-/// The role of the server.
-pub(super) struct Store {
-    pub(super) server: RedisServer,
-    pub(super) durability: Durability,
-}
+use super::{Commands, Durability, Msg, Storage, Store, Timer};
+use crate::stores::redis::RedisStore;
 
 impl Role for Store {
     type Commands = Commands;

@@ -205,7 +205,10 @@ fn reads_well(trace: &Trace, name: &str) {
         assert!(steps.lines().any(|line| line.contains(&label)), "{name}: `{label}` is not on one line\n{text}");
     }
     assert!(steps.lines().all(|line| line.chars().count() <= 100) && !steps.contains('…'), "{name}\n{text}");
-    let cause = text.split_once("cause:").unwrap().1.split_whitespace().collect::<Vec<_>>().join(" ");
+    let Some((_, cause)) = text.split_once("cause:") else {
+        return assert!(trace.instance.deviations.is_empty(), "{name}: there is no cause\n{text}");
+    };
+    let cause = cause.split_whitespace().collect::<Vec<_>>().join(" ");
     for empty in ["has the deviation", "` differently", "changes the initial state;", "changes the initial state.", "…"]
     {
         assert!(!cause.contains(empty), "{name}: the cause says nothing\n{text}");

@@ -43,7 +43,7 @@ fn a_red_row_opens_its_counterexample_with_one_click() {
     browser.expect(".checks li:last-child", "Open with");
     browser.click(".checks li");
     browser.expect("[aria-selected=true] .tag.bad", "one-at-a-time");
-    browser.expect(".why:has(+ .diagram) .cause", "let-all-in first acts at step");
+    browser.expect(".middle > .why .cause", "let-all-in first acts at step");
     browser.run("history.back()");
     browser.expect(".start", "46 checks: 1 did not pass");
     browser.assert_quiet();
