@@ -264,7 +264,7 @@ trait Instantiated: Protocol {
 
 impl<P: Protocol> Instantiated for P {}
 
-/// `locks` for `quorate_models::locks::aba::Aba`, and `None` for a type at the root of its crate.
+/// `locks` for `my_crate::locks::aba::Aba`, and `None` for a type at the root of its crate.
 fn module_of(type_name: &'static str) -> Option<&'static str> {
     let (_, below_crate) = type_name.split('<').next()?.split_once("::")?;
     Some(below_crate.split_once("::")?.0)
