@@ -209,17 +209,17 @@ fn what_a_spec_knowingly_does_not_test_is_named_without_a_warning() {
 
 #[test]
 fn a_spec_is_told_if_it_tests_what_it_says_it_does_not() {
-    let told = |keys: &str, name: &str, options: &str| {
+    let warns = |keys: &str, name: &str, options: &str| {
         let project = Project::diary("warnings-tested", &format!("{keys}\nnot_tested = {{ {name} = 'so' }}"));
         let line = format!("warning: {name} is tested, although `not_tested` names it");
         project.check(&format!("a.toml{options}")).out.contains(&line)
     };
-    assert!(told("", "linearizable", "") && !told("params = { calls = false }", "linearizable", ""));
-    assert!(told("deviations = ['echo']", "echo", "") && !told("deviations = ['double']", "double", ""));
-    assert!(told("params = { entries = 2 }\nassume = ['one-entry']", "one-entry", ""));
+    assert!(warns("", "linearizable", "") && !warns("params = { calls = false }", "linearizable", ""));
+    assert!(warns("deviations = ['echo']", "echo", "") && !warns("deviations = ['double']", "double", ""));
+    assert!(warns("params = { entries = 2 }\nassume = ['one-entry']", "one-entry", ""));
     // Nothing is known after a limit, or of a property that was not selected.
-    assert!(!told("", "linearizable", " --max-depth 1") && !told("", "linearizable", " --property kept"));
-    assert!(!told("deviations = ['double']", "double", " --max-depth 1"));
+    assert!(!warns("", "linearizable", " --max-depth 1") && !warns("", "linearizable", " --property kept"));
+    assert!(!warns("deviations = ['double']", "double", " --max-depth 1"));
 }
 
 #[test]
