@@ -1,16 +1,17 @@
 //! Adds the models in files to the catalogue of a command.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use super::models::Wanted;
 use super::{Error, Session, Streams};
-use crate::cluster::{DynamicEntry, Entry};
+use crate::cluster::Entry;
 use crate::exit::Exit;
-use crate::external::{Loader, Model};
+use crate::external::{Loader, Model, ProgramsEntry};
+use crate::project::models::{is_spec, protocol_name};
 use crate::project::profile::{MODEL_TIMEOUT, PYTHON};
 use crate::report::numbers::count;
-use crate::spec;
+use crate::spec::{self, Programs, Source};
 
 /// With fewer calls, a run is short even if they take all of its time.
 const MANY_CALLS: u64 = 20_000;
@@ -27,19 +28,28 @@ pub(super) fn with_models(
         return command(session, streams);
     }
     let (loader, started) = (loader(session)?, Instant::now());
-    let mut loaded: Vec<(Model, DynamicEntry)> = Vec::new();
+    let mut loaded: Vec<(Model, Box<dyn Entry>)> = Vec::new();
     for Wanted { path, spellings, is_needed, limits } in models {
         let file = path.display().to_string();
+        let programs = is_spec(path).then(|| programs_in(session, path));
+        let programs = match programs.transpose() {
+            Err(_) if !is_needed => continue,
+            programs => programs?,
+        };
         let mut is_cut = false;
-        let mut load = || {
+        let mut load = || -> Result<(Model, Box<dyn Entry>), String> {
             // Traces have only the name of the file.
-            if let Some((_, other)) = loaded.iter().find(|(_, it)| path.file_name() == Some(it.card().name.as_ref())) {
+            if let Some((_, other)) = loaded.iter().find(|(_, it)| protocol_name(path) == it.card().name) {
                 return Err(format!("{} has the same name; rename one of them", other.file().unwrap_or_default()));
             }
             let memory_bytes = session.runner().memory(limits.memory_bytes).allowance().memory_bytes;
-            let model = loader.clone().within(limits.time, memory_bytes).load(&session.folder.join(path))?;
-            let entry = model.entry().inspect_err(|_| is_cut = model.is_cut())?.in_file(&file, spellings);
-            Ok((model, entry))
+            let (loader, path) = (loader.clone().within(limits.time, memory_bytes), session.folder.join(path));
+            let model = programs.as_ref().map_or_else(|| loader.load(&path), |it| loader.load_programs(&path, it))?;
+            let entry = model.entry().inspect_err(|_| is_cut = model.is_cut())?;
+            Ok(match programs {
+                Some(_) => (model, Box::new(ProgramsEntry::new(entry, &file))),
+                None => (model, Box::new(entry.in_file(&file, spellings))),
+            })
         };
         match load() {
             Ok(model) => loaded.push(model),
@@ -53,7 +63,7 @@ pub(super) fn with_models(
         }
     }
     files(loaded.iter().flat_map(|(model, _)| model.inputs()).collect());
-    let entries = loaded.iter().map(|(_, entry)| entry as &dyn Entry);
+    let entries = loaded.iter().map(|(_, entry)| &**entry);
     let catalogue: Vec<&dyn Entry> = entries.chain(session.catalogue.iter().copied()).collect();
     let exit = command(&session.with(&catalogue, &session.interrupted), streams);
     for (model, entry) in &loaded {
@@ -61,6 +71,18 @@ pub(super) fn with_models(
             .inspect(|note| streams.note(note));
     }
     exit
+}
+
+fn programs_in(session: &Session<'_>, spec: &Path) -> Result<Vec<Programs>, Error> {
+    let source = Source::file(spec.display().to_string(), session.workspace().read(spec)?.text);
+    let programs = Programs::all_in(source)?;
+    if programs.is_empty() {
+        return Err(Error::Usage(format!(
+            "{}: expected a model, or a spec whose checks have a `store`",
+            spec.display()
+        )));
+    }
+    Ok(programs)
 }
 
 pub(super) fn loader(session: &Session<'_>) -> Result<Loader, Error> {

@@ -122,7 +122,11 @@ fn shortened(workspace: Workspace<'_>, path: &Path) -> PathBuf {
         }
     }
     // A bare name would not be taken for an executable.
-    if models::is_model(workspace, &short.to_string_lossy()) { short } else { Path::new(".").join(short) }
+    if models::is_spec(&short) || models::is_model(workspace, &short.to_string_lossy()) {
+        short
+    } else {
+        Path::new(".").join(short)
+    }
 }
 
 impl Scope<'_> {
@@ -160,7 +164,7 @@ impl Named {
         }
         let mut protocols = targets.scope.protocols(session);
         // A trace has only the name of its model's file. If the user has named such a file, that is the one.
-        let has_name = |path: &Path, name: &String| path.file_name() == Some(name.as_ref());
+        let has_name = |path: &Path, name: &String| models::protocol_name(path) == *name;
         protocols
             .retain(|name| workspace.entry(name).is_none() && !named.models.iter().any(|it| has_name(&it.path, name)));
         let of_project = match targets.scope {

@@ -161,6 +161,7 @@ impl From<&Check> for CheckRequest {
             aliases,
             method,
             not_tested,
+            programs: None,
         }
     }
 }
@@ -185,6 +186,7 @@ impl From<CheckRequest> for Check {
             aliases,
             method,
             not_tested,
+            programs: _,
         } = request;
         tags.extend(method.map(|method| SEARCH.to_owned() + method.word()));
         tags.extend(aliases.iter().map(|alias| ALIAS.to_owned() + alias));

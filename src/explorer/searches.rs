@@ -64,6 +64,7 @@ impl SearchRequest {
             aliases: Vec::new(),
             not_tested: indexmap::IndexMap::new(),
             method: None,
+            programs: known.and_then(|check| check.programs.clone()),
             instance: instance.clone(),
             limits: Limits {
                 states: Some(self.states.unwrap_or(2_000_000).min(STATES_MAX)),

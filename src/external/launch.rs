@@ -14,6 +14,9 @@ macro_rules! modules {
     ($($name:literal),*) => { [$(($name, include_str!(concat!("../../python/quorate/", $name, ".py")))),*] };
 }
 
+#[cfg(feature = "cli")]
+pub(super) use modules;
+
 /// The package `quorate`. It is sent to each interpreter, so that nothing has to be installed, and no other package of
 /// that name is used.
 const LIBRARY: &[(&str, &str)] = &modules![
@@ -76,6 +79,8 @@ pub(super) struct Launcher {
     python: Option<PathBuf>,
     /// The interpreter behind `python`, which may be a slow script of a version manager.
     interpreter: OnceLock<PathBuf>,
+    /// For the programs of a spec: what their process reads before its first request.
+    programs: Option<String>,
     limits: Limits,
     /// Whether a limit on time or memory has ended a process while it loaded.
     is_cut: AtomicBool,
@@ -95,14 +100,21 @@ fn usual_python() -> PathBuf {
     named.or_else(beside).unwrap_or_else(|| "python3".into())
 }
 
+fn absolute(path: &Path) -> Result<PathBuf, String> {
+    std::path::absolute(path).map_err(|error| error.to_string())
+}
+
+/// The child has another working directory.
+fn python_at(named: Option<&Path>) -> Result<PathBuf, String> {
+    let path = named.map_or_else(usual_python, Path::to_owned);
+    if path.components().count() > 1 { absolute(&path) } else { Ok(path) }
+}
+
 impl Launcher {
     pub(super) fn new(file: &Path, python: Option<&Path>, limits: Limits) -> Result<Self, String> {
-        let absolute = |path: &Path| std::path::absolute(path).map_err(|error| error.to_string());
         std::fs::File::open(file).map_err(|error| format!("cannot read it: {error}"))?;
         let is_python = file.extension().is_some_and(|extension| extension == "py");
-        let python = is_python.then(|| python.map_or_else(usual_python, Path::to_owned));
-        // The child has another working directory.
-        let python = python.map(|path| if path.components().count() > 1 { absolute(&path) } else { Ok(path) });
+        let python = is_python.then(|| python_at(python));
         let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
         let (interpreter, is_cut, calls, property_calls, waited_us) = Default::default();
         Ok(Self {
@@ -110,12 +122,24 @@ impl Launcher {
             name,
             python: python.transpose()?,
             interpreter,
+            programs: None,
             limits,
             is_cut,
             calls,
             property_calls,
             waited_us,
         })
+    }
+
+    /// Makes it start the process that runs the programs of its spec.
+    #[cfg(feature = "cli")]
+    pub(super) fn of_programs(self, name: String, python: Option<&Path>, preamble: String) -> Result<Self, String> {
+        Ok(Self { name, python: Some(python_at(python)?), programs: Some(preamble), ..self })
+    }
+
+    /// Whether a process keeps the states, and owns a server. An instance then has only one.
+    pub(super) fn keeps_states(&self) -> bool {
+        self.programs.is_some()
     }
 
     pub(super) fn name(&self) -> &str {
@@ -139,10 +163,10 @@ impl Launcher {
         if self.python.is_some() {
             // With one seed, code outside the model iterates over its sets in the same order in every process.
             command.args(["-B", "-c", BOOT]).arg(&self.file).env("PYTHONHASHSEED", "0");
-            preamble = format!("{}\n", json!(LIBRARY));
+            preamble = self.programs.clone().unwrap_or_else(|| format!("{}\n", json!(LIBRARY)));
             advice = "; install Python 3.10 or newer, or name it in QUORATE_PYTHON";
         }
-        let process = Process::start(command, self.limits.clone());
+        let process = Process::start(command, self.limits.clone(), self.keeps_states());
         Ok((process.map_err(|error| format!("cannot start {}: {error}{advice}", program.display()))?, preamble))
     }
 

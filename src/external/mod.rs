@@ -12,6 +12,7 @@
 //! | `launch` | the command that starts a child, and the Python library |
 //! | `pool` | the children of one instance, and what happens if one fails |
 //! | `edits` | a model with other source texts, and its safeguards |
+//! | `programs` | the checks of unmodified programs in a spec, whose one process keeps a server |
 //! | `stores` | the requests of a child to the models of servers |
 //! | `wire` | requests and answers |
 
@@ -20,6 +21,8 @@ mod edits;
 mod launch;
 mod pool;
 mod process;
+#[cfg(feature = "cli")]
+mod programs;
 mod stores;
 mod wire;
 
@@ -30,6 +33,8 @@ use std::time::Duration;
 
 use self::launch::Launcher;
 use self::process::Limits;
+#[cfg(feature = "cli")]
+pub(crate) use self::programs::ProgramsEntry;
 pub use self::stores::register_stores;
 use self::wire::Program;
 use crate::cluster::DynamicEntry;

@@ -63,6 +63,8 @@ pub(super) struct Pool {
     /// Whether the model repeats each call itself.
     repeats: bool,
     idle: Mutex<Vec<Process>>,
+    /// Held during each call if there must be only one process.
+    turn: Mutex<()>,
 }
 
 pub(super) fn excerpt(text: &str) -> String {
@@ -104,7 +106,17 @@ impl Pool {
             request["files"] = files.clone();
         }
         let (request, model, repeats) = (request.to_string(), answer["model"].clone(), answer["repeats"] == true);
-        Ok((Self { launcher: Arc::clone(launcher), request, model, repeats, idle: Mutex::new(vec![process]) }, answer))
+        Ok((
+            Self {
+                launcher: Arc::clone(launcher),
+                request,
+                model,
+                repeats,
+                idle: Mutex::new(vec![process]),
+                turn: Mutex::default(),
+            },
+            answer,
+        ))
     }
 
     /// Makes a call, and makes it again to see that the answer is the same.
@@ -148,6 +160,7 @@ impl Pool {
     }
 
     fn ask(&self, request: &str) -> Result<Term, Refusal> {
+        let _turn = self.launcher.keeps_states().then(|| self.turn.lock().unwrap_or_else(PoisonError::into_inner));
         let idle = self.idle().pop();
         let mut process = idle.map_or_else(|| self.fresh(), Ok)?;
         let answer = match process.send(request).and_then(|()| stores::receive(&mut process)) {

@@ -14,6 +14,8 @@ const LINE_BYTES_MAX: usize = 4 << 20;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// A model may load for this long whatever the limits are. The report of an interrupted search may need a new process.
 const LOAD_TIME_MIN: Duration = Duration::from_secs(2);
+/// How long a server may take to shut down.
+const CLEAN_UP_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// What ends the wait for a child.
 #[derive(Clone, Debug)]
@@ -57,6 +59,10 @@ impl Failure {
     }
 }
 
+fn is_slow(error: &io::Error) -> bool {
+    matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted)
+}
+
 trait Stream: Read + Write + Send {}
 
 impl<T: Read + Write + Send> Stream for T {}
@@ -70,6 +76,8 @@ pub(super) struct Process {
     guard: Child,
     memory: memory::Child,
     limits: Limits,
+    /// Whether it has a descendant that outlives it to end a server, and closes the stream when that is done.
+    cleans_up: bool,
     is_loading: bool,
     /// When the request was sent, and when the limits were last checked.
     sent: Instant,
@@ -80,7 +88,7 @@ impl Process {
     /// The child's input and output are one socket, because a pipe has no timeouts. It has a process group of its own,
     /// so that Ctrl-C reaches only quorate, which still needs the model for its report.
     #[cfg(unix)]
-    pub(super) fn start(mut command: Command, limits: Limits) -> io::Result<Self> {
+    pub(super) fn start(mut command: Command, limits: Limits, cleans_up: bool) -> io::Result<Self> {
         use std::os::fd::OwnedFd;
         use std::os::unix::process::CommandExt;
         use std::process::Stdio;
@@ -95,11 +103,11 @@ impl Process {
         let child = command.process_group(guard.id() as i32).spawn().inspect_err(|_| drop(guard.wait()))?;
         let (memory, now) = (memory::Child::new(child.id()), Instant::now());
         let stream = BufReader::new(Box::new(ours) as _);
-        Ok(Self { child, stream, guard, memory, limits, is_loading: true, sent: now, checked: now })
+        Ok(Self { child, stream, guard, memory, limits, cleans_up, is_loading: true, sent: now, checked: now })
     }
 
     #[cfg(not(unix))]
-    pub(super) fn start(_: Command, _: Limits) -> io::Result<Self> {
+    pub(super) fn start(_: Command, _: Limits, _: bool) -> io::Result<Self> {
         Err(io::Error::other("models in a child process need a Unix system, such as Linux or WSL"))
     }
 
@@ -142,8 +150,7 @@ impl Process {
 
     /// Succeeds if the child still has time.
     fn wait_after(&mut self, error: &io::Error) -> Result<(), Failure> {
-        let is_slow = matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted);
-        if !is_slow || !matches!(self.child.try_wait(), Ok(None)) {
+        if !is_slow(error) || !matches!(self.child.try_wait(), Ok(None)) {
             return Err(self.ended());
         }
         self.check_limits()
@@ -183,5 +190,8 @@ impl Drop for Process {
         // Waiting closes the guard's input.
         let _ = self.guard.wait();
         let _ = self.child.wait();
+        let started = Instant::now();
+        let is_open = |read: io::Result<usize>| read.map_or_else(|error| is_slow(&error), |count| count > 0);
+        while self.cleans_up && started.elapsed() < CLEAN_UP_TIME_MAX && is_open(self.stream.read(&mut [0; 512])) {}
     }
 }

@@ -8,12 +8,27 @@ use std::path::{Path, PathBuf};
 use toml_edit::{DocumentMut, Item, TableLike};
 
 use super::workspace::Workspace;
+use crate::spec::Programs;
 
 /// Files with these endings are data, even on a file system on which everything is executable.
 const DATA: [&str; 4] = ["toml", "json", "html", "q1"];
 
 fn is_python(name: &str) -> bool {
     name.ends_with(".py")
+}
+
+/// Whether a file is a spec. Its checks of programs, if it has any, are one model.
+pub(crate) fn is_spec(path: &Path) -> bool {
+    path.extension().is_some_and(|extension| extension == "toml")
+}
+
+/// The name of a model in traces.
+pub(crate) fn protocol_name(path: &Path) -> String {
+    if is_spec(path) {
+        Programs::protocol(path)
+    } else {
+        path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+    }
 }
 
 /// Whether a word of a command line is a model: a Python file, or the path of an executable.
@@ -39,19 +54,26 @@ fn is_executable(_: &Path) -> bool {
 /// none, and checking it reports why.
 pub(crate) fn in_spec(workspace: Workspace<'_>, spec: &Path) -> Vec<(String, PathBuf)> {
     // A pipe can be read only once.
-    let is_spec = spec.extension().is_some_and(|extension| extension == "toml") && workspace.path(spec).is_file();
+    let is_spec = is_spec(spec) && workspace.path(spec).is_file();
     let text = is_spec.then(|| workspace.read(spec).ok()).flatten().map(|file| file.text).unwrap_or_default();
     // Most specs name none, and parsing them twice would slow every command.
-    let may_name =
-        |line: &str| line.contains(".py") || line.contains("./") || line.contains("protocol") && line.contains('/');
+    let may_name = |line: &str| {
+        let has_key = |key: &str| line.trim_start().starts_with(key) || line.contains(key) && line.contains("name");
+        line.contains(".py")
+            || line.contains("./")
+            || line.contains("protocol") && line.contains('/')
+            || Programs::is_check(has_key)
+    };
     let document = text.lines().any(may_name).then(|| text.parse::<DocumentMut>().ok()).flatten().unwrap_or_default();
     let checks = (0..).map_while(|ix: usize| document.get("check")?.get(ix));
+    let has_programs = checks.clone().any(|check| Programs::is_check(|key| check.get(key).is_some()));
+    let programs = has_programs.then(|| (Programs::protocol(spec), spec.to_owned()));
     let tables = checks.flat_map(|check| [Some(check), check.get("sweep")]).flatten().filter_map(Item::as_table_like);
     let items =
         tables.chain([document.as_table() as &dyn TableLike]).filter_map(|table| table.get("protocol")?.as_value());
     let values = items.flat_map(|value| value.as_array().into_iter().flatten().chain([value]));
     let names = values.filter_map(|value| value.as_str()).filter(|name| is_python(name) || name.contains('/'));
-    names.map(|name| (name.to_owned(), spec.with_file_name(name))).collect()
+    names.map(|name| (name.to_owned(), spec.with_file_name(name))).chain(programs).collect()
 }
 
 /// Whether all models of a spec are in the catalogue.

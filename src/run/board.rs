@@ -148,13 +148,16 @@ impl<'s> Board<'s> {
                 let job = &self.jobs[live.check_ix];
                 let key = running::key(&job.check.instance.protocol);
                 let call = long.iter().find(|call| call.protocol == key)?;
-                let sentence = format!(
-                    "`{}` of {} has not returned for {}: it may never end",
-                    call.handler.word(),
-                    job.node_name(call.node),
-                    elapsed((now - live.heard).as_micros() as u64)
-                );
-                if !std::mem::replace(&mut live.is_noted, true) {
+                let waited = elapsed((now - live.heard).as_micros() as u64);
+                // A step of programs is slow by nature, and has limits of its own.
+                let runs_programs = job.check.programs.is_some();
+                let sentence = if runs_programs {
+                    format!("the set-up or a step of the programs has taken {waited} so far")
+                } else {
+                    let (handler, node) = (call.handler.word(), job.node_name(call.node));
+                    format!("`{handler}` of {node} has not returned for {waited}: it may never end")
+                };
+                if !std::mem::replace(&mut live.is_noted, true) && !runs_programs {
                     self.put_note(format!("{}: {sentence}", live.name));
                 }
                 let is_over = is_interrupted || live.deadline.is_some_and(|deadline| deadline <= now);

@@ -69,6 +69,12 @@ pub(crate) fn search_with(
     if progress.interrupted() {
         return CheckResult { check, conclusion: CheckConclusion::Skipped };
     }
+    if let Some(option) =
+        check.programs.as_ref().and_then(|_| impossible_for_programs(&check, options, checkpoints.is_some(), hardware))
+    {
+        let sentence = format!("a check of programs cannot use {option}: its states are in one process and its server");
+        return CheckResult { check, conclusion: CheckConclusion::Rejected(sentence) };
+    }
     let (started, resident) = (Instant::now(), Resident::now());
     let system = match entry.build_reduced(&check.instance, check.reductions) {
         Ok(system) => system,
@@ -94,7 +100,11 @@ pub(crate) fn search_with(
     let settings = Settings {
         threads: options.threads,
         limits: check.limits,
-        stop_when: options.stop_when.unwrap_or_else(|| CheckRequest::stop_when(&properties, &expected)),
+        stop_when: options.stop_when.unwrap_or_else(|| match check.programs {
+            // Each further state may start processes, also after a refusal.
+            Some(_) => StopWhen::Violated,
+            None => CheckRequest::stop_when(&properties, &expected),
+        }),
         paths: options.paths,
         fairness: check.fairness,
         remember_all: options.audit,
@@ -122,6 +132,7 @@ pub(crate) fn search_with(
     let is_violated = |ix: usize| !properties[ix].kind.is_witness() && decisions.findings()[ix].is_some();
     let is_clean = decisions.has_seen_all() && !(0..properties.len()).any(is_violated);
     let fingerprint = is_clean.then(|| system.fingerprint()).flatten();
+    not_explored.extend(check.programs.iter().flat_map(|programs| programs.not_explored()));
     not_explored.splice(..0, entry.not_explored().into_iter().map(str::to_owned));
     if !(0..properties.len()).any(is_violated) {
         warnings.extend(notes.into_iter().map(|sentence| Warning::OfCode { sentence }));
@@ -225,6 +236,22 @@ pub(crate) fn search_with(
         observation,
     };
     CheckResult { check, conclusion: CheckConclusion::Searched(Box::new(outcome)) }
+}
+
+/// The option that a check of programs has and cannot use.
+fn impossible_for_programs(
+    check: &CheckRequest,
+    options: RunOptions,
+    has_checkpoints: bool,
+    hardware: Hardware<'_>,
+) -> Option<&'static str> {
+    let used = [
+        (hardware.link.is_some(), "workers"),
+        (has_checkpoints, "checkpoints"),
+        (options.audit, "--rerun-handlers"),
+        (!matches!(check.method, None | Some(Method::Auto | Method::Full)), "another search than `full`"),
+    ];
+    used.into_iter().find_map(|(is_used, option)| is_used.then_some(option))
 }
 
 /// The result of an abandoned search: its statistics so far and, if known, why it did not finish.

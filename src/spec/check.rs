@@ -5,7 +5,7 @@ use std::path::Path;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use super::{Cell, Incident, is_like};
+use super::{Cell, Incident, Programs, is_like};
 use crate::cluster::Instance;
 use crate::engine::{Limits, Method, StopWhen};
 use crate::model::Reductions;
@@ -65,6 +65,8 @@ pub(crate) struct CheckRequest {
     pub(crate) method: Option<Method>,
     /// The instance to search.
     pub(crate) instance: Instance,
+    /// What it runs, if its protocol stands for unmodified programs.
+    pub(crate) programs: Option<Box<Programs>>,
     /// The limits of the search.
     pub(crate) limits: Limits,
     /// Overrides the fairness that the properties declare.
@@ -130,10 +132,12 @@ impl CheckRequest {
     }
 
     /// Whether it expects something that only the full search shows: counts, a shortest run, or the effect of a limit.
+    /// Programs have their own reduction.
     pub(crate) fn needs_full_search(&self) -> bool {
         let is_exact = |expected: &Expected| expected.at_most_steps().is_some() || *expected == Expected::Undecided;
         let is_limited = self.limits.states.is_some() || self.limits.depth.is_some();
-        self.lock.is_some() || !self.shapes.is_empty() || self.expect.values().any(is_exact) || is_limited
+        let is_counted = self.lock.is_some() || !self.shapes.is_empty();
+        is_counted || self.expect.values().any(is_exact) || is_limited || self.programs.is_some()
     }
 
     /// Removes the counts, lengths and shapes that it expects.

@@ -7,7 +7,8 @@ use indexmap::IndexMap;
 
 use super::incident;
 use super::names::Names;
-use super::reader::{Node, Reader, Words};
+use super::programs::{self, Programs};
+use super::reader::{Node, Reader, Section, Words};
 use super::sweep::{self, Cell};
 use super::untested::{self, Rule};
 use super::{
@@ -15,7 +16,7 @@ use super::{
 };
 use crate::cluster::{Entry, Instance, accepted_names, find_entry};
 use crate::engine::{Limits, Method};
-use crate::model::Reductions;
+use crate::model::{ParamValue, Reductions};
 
 const MANIFEST_KEYS: &[&str] = &["protocol", "incident", "not_tested", "check"];
 const CHECK_KEYS: &[&str] = &[
@@ -87,7 +88,7 @@ fn manifest(
         None => section.required(reader, "protocol", "the spec").and(None),
     };
     let rules = untested::rules(reader, section.get("not_tested"));
-    let context = SpecContext { catalogue, protocol, rules: &rules };
+    let context = SpecContext { file, catalogue, protocol, rules: &rules };
     let mut seen = Seen::new();
     let mut checks: Vec<CheckRequest> = Vec::new();
     for node in nodes {
@@ -108,7 +109,11 @@ fn manifest(
 /// Whether a check names its protocol, or sweeps over several.
 fn has_protocol(check: &Node) -> bool {
     let says = |node: &Node| node.entry("protocol").is_some();
-    says(check) || check.entry("sweep").is_some_and(says)
+    says(check) || runs_programs(check) || check.entry("sweep").is_some_and(says)
+}
+
+fn runs_programs(check: &Node) -> bool {
+    Programs::is_check(|key| check.entry(key).is_some())
 }
 
 fn protocol<'c>(reader: &mut Reader, node: &Node, catalogue: &[&'c dyn Entry]) -> Option<&'c dyn Entry> {
@@ -122,6 +127,7 @@ fn protocol<'c>(reader: &mut Reader, node: &Node, catalogue: &[&'c dyn Entry]) -
 
 /// The context for reading the checks of a spec.
 struct SpecContext<'b, 'c> {
+    file: &'b str,
     catalogue: &'b [&'c dyn Entry],
     /// The default protocol.
     protocol: Option<&'c dyn Entry>,
@@ -143,6 +149,9 @@ impl<'c> SpecContext<'_, 'c> {
         seen: &mut Seen,
         place: Option<(String, usize)>,
     ) -> Vec<CheckRequest> {
+        if runs_programs(node) {
+            return self.check_of_programs(reader, node, seen, place).into_iter().collect();
+        }
         let Some(section) = reader.section(node, CHECK_KEYS) else { return Vec::new() };
         let name = section.required(reader, "name", "this check").and_then(|node| unique(reader, node, seen));
         let aliases = section.get("aliases").map(|node| reader.list(node)).unwrap_or_default();
@@ -162,6 +171,30 @@ impl<'c> SpecContext<'_, 'c> {
         self.check(reader, node, name, None, place).map(|check| check.with_aliases(&aliases)).into_iter().collect()
     }
 
+    fn check_of_programs(
+        &self,
+        reader: &mut Reader,
+        node: &Node,
+        seen: &mut Seen,
+        place: Option<(String, usize)>,
+    ) -> Option<CheckRequest> {
+        let section = reader.section(node, programs::KEYS)?;
+        let programs = Programs::read(reader, &section)?;
+        let name = unique(reader, section.get("name")?, seen)?;
+        let protocol = Programs::protocol(self.file.as_ref());
+        let Some(entry) = find_entry(self.catalogue, &protocol) else {
+            let remedy = "a spec in a file `NAME.toml`, and the command `quorate check`";
+            reader.wrong(&section.span, "this check runs programs, which is not possible here", remedy);
+            return None;
+        };
+        let params = [(programs::PARAMETER.to_owned(), ParamValue::Choice(name.to_owned()))].into_iter().collect();
+        let instance = Instance { protocol, params, deviations: Vec::new(), environment: Default::default() };
+        let expect = expect::read(reader, section.get("expect"), Some(&Names::of(entry)), None);
+        let shapes = expect::shapes(reader, section.get("expect"), Some(&Names::of(entry)));
+        let check = common(reader, &section)(name.to_owned(), instance);
+        Some(CheckRequest { place, expect, shapes, programs: Some(Box::new(programs)), ..check })
+    }
+
     fn check(
         &self,
         reader: &mut Reader,
@@ -173,10 +206,7 @@ impl<'c> SpecContext<'_, 'c> {
         let section = reader.section(node, CHECK_KEYS)?;
         let names = self.names(reader, node);
         let names = names.as_ref();
-        let size = section.get("size").and_then(|node| reader.word(node, "size", &Size::WORDS));
-        let tags = section.get("tags").map(|node| tags(reader, node)).unwrap_or_default();
-        let limits = section.get("limits").map(|node| limits(reader, node)).unwrap_or_default();
-        let undecided = section.get("undecided").and_then(|node| reader.word(node, "value of `undecided`:", UNDECIDED));
+        let common = common(reader, &section);
         let lock = section.get("lock").and_then(|node| lock(reader, node));
         let source = section.get("source").and_then(|node| reader.text(node)).map(str::to_owned);
         let params = section.get("params").map(|node| instance::params(reader, node, names)).unwrap_or_default();
@@ -200,23 +230,16 @@ impl<'c> SpecContext<'_, 'c> {
             Some(cell) => format!("{}: {}", name?, cell.label()),
         };
         let mut check = CheckRequest {
-            name,
             place,
             cell,
-            size: size.unwrap_or_default(),
-            tags,
-            aliases: Vec::new(),
-            method: None,
-            instance,
-            limits,
             fairness,
             reductions,
-            undecided_allowed: undecided.unwrap_or_default(),
             expect,
             shapes,
             not_tested,
             lock,
             source,
+            ..common(name, instance)
         };
         if let Some((node, method)) = search {
             let mut loose = check.clone();
@@ -228,6 +251,34 @@ impl<'c> SpecContext<'_, 'c> {
             check.method = Some(method);
         }
         Some(check)
+    }
+}
+
+/// Reads the keys that every kind of check has. The result makes a check with them.
+fn common(reader: &mut Reader, section: &Section<'_>) -> impl FnOnce(String, Instance) -> CheckRequest + use<> {
+    let size = section.get("size").and_then(|node| reader.word(node, "size", &Size::WORDS));
+    let tags = section.get("tags").map(|node| tags(reader, node)).unwrap_or_default();
+    let limits = section.get("limits").map(|node| limits(reader, node)).unwrap_or_default();
+    let undecided = section.get("undecided").and_then(|node| reader.word(node, "value of `undecided`:", UNDECIDED));
+    move |name, instance| CheckRequest {
+        name,
+        place: None,
+        cell: None,
+        size: size.unwrap_or_default(),
+        tags,
+        aliases: Vec::new(),
+        method: None,
+        instance,
+        programs: None,
+        limits,
+        fairness: Default::default(),
+        reductions: Reductions::NONE,
+        undecided_allowed: undecided.unwrap_or_default(),
+        expect: IndexMap::new(),
+        shapes: IndexMap::new(),
+        not_tested: IndexMap::new(),
+        lock: None,
+        source: None,
     }
 }
 

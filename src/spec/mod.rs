@@ -8,6 +8,7 @@
 //! | `check` | checks as typed data |
 //! | `manifest` | the spec parser |
 //! | `sweep`, `condition` | sweeps, and conditions on their cells |
+//! | `programs` | checks of unmodified programs |
 //! | `incident` | the bug report that a spec reproduces |
 //! | `project` | `quorate.toml`: spec locations and profiles |
 //! | `instance`, `environment`, `fairness`, `expect`, `untested` | the parts of a check |
@@ -32,6 +33,7 @@ mod mapping;
 mod mistake;
 mod names;
 mod pattern;
+mod programs;
 mod project;
 mod quantity;
 mod reader;
@@ -51,6 +53,7 @@ pub(crate) use mistake::Lines;
 pub use mistake::{Mistake, Mistakes, Place, Source};
 pub use pattern::is_like;
 pub(crate) use pattern::suggestion;
+pub(crate) use programs::Programs;
 pub use project::{PROFILE_KEYS, Profile, Project, read_profile, read_project};
 pub use quantity::{duration, size};
 pub use quorate_core::nearest::{named, nearest};

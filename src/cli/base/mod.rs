@@ -59,7 +59,9 @@ fn named(session: &Session<'_>, word: &str, entries: &[&dyn Entry]) -> Named {
 impl Bases {
     /// `None` without words.
     pub(super) fn find(session: &Session<'_>, words: &[String], plan: &CheckPlan<'_>) -> Result<Option<Self>, Error> {
-        let protocols: BTreeMap<_, _> = plan.checks.iter().map(|it| (&it.instance.protocol, plan.entry(it))).collect();
+        // An earlier version of a program would need its own dependencies and migrations.
+        let checks = plan.checks.iter().filter(|check| check.programs.is_none());
+        let protocols: BTreeMap<_, _> = checks.map(|it| (&it.instance.protocol, plan.entry(it))).collect();
         let entries: Vec<&dyn Entry> = protocols.values().copied().collect();
         let mut all: Vec<(&str, Named)> =
             words.iter().map(|word| (word.as_str(), named(session, word, &entries))).collect();

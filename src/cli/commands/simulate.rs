@@ -17,6 +17,12 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
         return walkers::serve(session, &progress, streams);
     }
     let selected = session.load(args.selection(), streams)?;
+    if let Some(check) = selected.checks.iter().find(|check| check.programs.is_some()) {
+        return Err(Error::Usage(format!(
+            "`{}` runs programs, which only `quorate check` can do; select other checks",
+            check.name
+        )));
+    }
     let (mut settings, runner) = (args.settings(&selected.profile)?, Runner::for_plan(&selected));
     let reporting = ReportOptions { minimise: !args.walk.no_minimise, all: args.walk.all };
     let header = args.share.partition.map(|partition| {

@@ -15,7 +15,7 @@ use crate::run::judge::Failure;
 use crate::run::remote::StopReasonDef;
 use crate::run::unsupported::Unsupported;
 use crate::run::warning::Warning;
-use crate::spec::{Cell, CheckRequest, Expected, Lock, Size};
+use crate::spec::{Cell, CheckRequest, Expected, Lock, Programs, Size};
 use crate::system::{Census, Fairness, FairnessOverride, Observation, PropertyCard, PropertyKind, PropertySet};
 use crate::trace::{Trace, analysed, retake};
 
@@ -30,6 +30,9 @@ pub(crate) struct CheckDef {
     tags: Vec<String>,
     aliases: Vec<String>,
     method: Option<Method>,
+    /// What its verdicts rest on is in the outcome.
+    #[serde(skip)]
+    programs: Option<Box<Programs>>,
     instance: Instance,
     limits: Limits,
     /// A record has the resulting fairness of each property instead.

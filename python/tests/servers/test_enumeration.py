@@ -1,0 +1,27 @@
+"""The search loses no outcome. `QUORATE_TEST_PROGRAMS` sets the number of generated programs for each store."""
+
+import os
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+COUNT = int(os.environ.get("QUORATE_TEST_PROGRAMS", "8"))
+
+
+def compare(*arguments):
+    command = [sys.executable, "-B", Path(__file__).with_name("enumeration.py"), *map(str, arguments)]
+    ran = subprocess.run(command, capture_output=True, text=True)
+    return ran.stdout + ran.stderr
+
+
+class Enumeration(unittest.TestCase):
+    def test_search_has_the_outcomes_of_all_schedules(self):
+        for store in ["postgres", "redis"]:
+            with self.subTest(store):
+                self.assertIn(f"{COUNT} programs, 0 differences", compare(store, 0, COUNT))
+
+    def test_planted_flaws_are_found(self):
+        for store, flaw in [("postgres", "tail"), ("redis", "tail"), ("redis", "harmless")]:
+            with self.subTest(store=store, flaw=flaw):
+                self.assertIn("1 programs, 1 differences", compare(store, 0, 1, flaw))
