@@ -23,7 +23,6 @@ pub(crate) struct Cause {
     /// The text that follows "Cause:".
     pub(crate) sentence: String,
     /// The same without the clause that a run with no deviation and no fault has. `None` if nothing else is known.
-    #[serde(skip)]
     pub(super) brief: Option<String>,
     /// The first step at which the correct protocol behaves differently.
     diverges: Option<usize>,

@@ -40,6 +40,42 @@ export default {
     await s.expect("[data-waits=client1]", "api.book()");
   },
 
+  async "stores and tasks in Python read as rows, keys and waits"(s) {
+    s.write("stores.py", `from quorate import Node, always, sleep, stores
+
+class Worker(Node):
+    done = False
+
+    async def run(self):
+        await etcd.put("leader", self.me, await etcd.grant())
+        await redis.set("lock", self.me, px=3000)
+        await db.update("show", 1, seats=0)
+        await sleep(1)
+        self.done = True
+
+etcd, redis, db = stores.Etcd.one(), stores.Redis.one(), stores.Sql.one(rows={("show", 1): {"seats": 1}})
+worker = Worker.one()
+
+@always
+def never_done():
+    assert not worker.done
+`);
+    await s.serve("explore stores.py");
+    await s.expect(".top .verdict.bad");
+    for (const [step, change] of [
+      ["put leader worker with lease worker", "keys[leader] {value: worker, created: 2"],
+      ["SET lock", "data[lock] worker"],
+      ["UPDATE", "show[1].seats 1 → 0"],
+      ["run wakes", "sleep(1)"],
+    ]) {
+      await s.select(step);
+      await s.expect(".state .change", change);
+      assert.doesNotMatch((await s.texts(".state, .nodes")).join(), /stored|live|Execute|OnExpiry|Wake|task/);
+    }
+    await s.expect("[data-field='etcd.keys[leader]']", "version 1");
+    assert.doesNotMatch((await s.texts(".why"))[0], /itself allows/);
+  },
+
   async "a flag of a task is its phase, and the lane of Redis names the holder of its lock"(s) {
     s.example("lease.py");
     await s.serve("explore lease.py --deviation no-deadline");

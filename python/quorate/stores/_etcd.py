@@ -105,6 +105,15 @@ class Etcd(Store):
     def _configure(cls, keys: Any = None) -> dict[str, Any]:
         return {"_first_commands": [_txn([], [("put", key, value)]) for key, value in dict.items(keys or {})]}
 
+    @classmethod
+    def _named(cls, value: Any) -> Any:
+        """A lease keeps its node, since it would not be a lease with a name."""
+        if type(value) is not tuple or not value:
+            return super()._named(value)
+        has_lease = value[0] in ("Lease", "KeepAlive", "Revoke") or value[0] == "Put" and len(value) == 4
+        named = value[:-1] if has_lease else value
+        return encode((*[decode(cls._named(part)) for part in named], *value[len(named) :]))
+
     @property
     def keys(self) -> dict[Any, KeyValue]:
         """The keys that exist."""

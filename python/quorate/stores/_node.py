@@ -7,6 +7,7 @@ A method builds a command, and names the *form* that turns the reply into its re
 from __future__ import annotations
 
 import json
+import re
 
 from .._context import PROPERTY, context, emit, refuse, suggestion
 from .._nodes import Node, Ref, durable
@@ -196,12 +197,21 @@ class Store(Node):
         return request
 
     @classmethod
+    def _named(cls, value: Any) -> Any:
+        """A command or a timer, encoded, with names in the place of its nodes."""
+        return _with_names(encode(value))
+
+    @classmethod
+    def _text(cls, what: str, value: Any) -> str:
+        label = _ask(cls._kind, "label", {what: cls._named(value)})["label"]
+        return re.sub(r"(?<=lease )Id\((\d+)\)", lambda found: repr(context.nodes[int(found[1])]), label)
+
+    @classmethod
     def _label(cls, name: str, arguments: Json) -> Any:
         if name == "on_expiry":
-            return _ask(cls._kind, "label", {"timer": _with_names(encode(arguments["timer"]))})["label"]
+            return cls._text("timer", arguments["timer"])
         if name in ("execute", "execute_blocking") and arguments["request"] is not None:
-            command = _with_names(encode(cls._for_label(arguments["request"])))
-            return _ask(cls._kind, "label", {"command": command})["label"]
+            return cls._text("command", cls._for_label(arguments["request"]))
         closed = {"end_session": "closes its connection", "disconnected": "connection closed"}
         return {"execute_blocking": "next event", "fsync": "fsync", **closed}.get(name)
 

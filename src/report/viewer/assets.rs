@@ -55,6 +55,7 @@ pub static ASSETS: &[Asset] = &[
     module!("debug/original"),
     module!("debug/outcome"),
     module!("debug/phases"),
+    module!("debug/stores"),
     module!("debug/stories"),
     module!("debug/tasks"),
     module!("diagram"),

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
 use super::calls::{Call, add_calls, show_as_history};
 use super::diagram::Diagram;
@@ -14,7 +14,7 @@ use super::words::sentence;
 use crate::cluster::Instance;
 use crate::engine::Path;
 use crate::system::words::for_display;
-use crate::system::{Action, Explain, InFlight, Payload, PropertyKind, Snapshot, Value, Word};
+use crate::system::{Action, Explain, InFlight, NodeSnapshot, Payload, PropertyKind, Snapshot, Value, Word};
 use crate::trace::{
     Change, Contrast, Ending, Labels, NoReturn, Outcome, Part, Step, Trace, Written, causes_of, setting, steps,
 };
@@ -261,6 +261,26 @@ impl Pool {
         place
     }
 
+    /// A node with timers or choices also gets their labels.
+    fn node(&mut self, node: &NodeSnapshot, labels: &Labels) -> usize {
+        let place = self.put(node);
+        let label = |action: Action| match labels.action(&action) {
+            Action::Timeout { timer: label, .. } | Action::Choose { choice: label, .. } => Some(label.to_string()),
+            _ => None,
+        };
+        let timer = |timer: &Value| label(Action::Timeout { node: node.name.clone(), timer: timer.clone().written() });
+        let option = |key: &String, option: &Value| {
+            label(Action::Choose { node: node.name.clone(), key: key.clone(), choice: option.clone().written() })
+        };
+        if self.values[place].get("labels").is_none() && node.timers.len() + node.choices.len() > 0 {
+            let timers: Vec<_> = node.timers.iter().filter_map(timer).collect();
+            let options = node.choices.iter().flat_map(|(key, options)| options.iter().map(move |one| (key, one)));
+            let choices: Vec<_> = options.filter_map(|(key, one)| option(key, one)).collect();
+            self.values[place]["labels"] = json!({ "timers": timers, "choices": choices });
+        }
+        place
+    }
+
     fn message(&mut self, message: &InFlight, labels: &Labels) -> usize {
         let place = self.put(message);
         if self.values[place].get("label").is_none() {
@@ -271,7 +291,7 @@ impl Pool {
 
     fn state(&mut self, snapshot: Snapshot, labels: &Labels) -> StateView {
         StateView {
-            nodes: snapshot.nodes.iter().map(|node| self.put(node)).collect(),
+            nodes: snapshot.nodes.iter().map(|node| self.node(node, labels)).collect(),
             network: snapshot.network.iter().map(|message| self.message(message, labels)).collect(),
             ticks: snapshot.ticks,
             sides: snapshot.sides,

@@ -1,6 +1,7 @@
 // What a step changes. The state panel in both modes and the step search read this.
 
 import { equal, nameOf, notation, partsOf, variantOf } from "quorate/words";
+import { waitsOf } from "quorate/debug/tasks";
 
 /** The state after a step, with its parts read from the pool. */
 export function stateAt(run, row) {
@@ -11,7 +12,7 @@ export function stateAt(run, row) {
 
 /** Whether a value is how Python's library encodes an answer or a command of a store. Its label says it all. */
 export const isEncoding = (run, value) =>
-  Boolean(run.sources?.is_traced) && /^(Return|Execute|ExecuteBlocking|EndSession|OnExpiry)$/.test(nameOf(value));
+  Boolean(run.sources?.is_traced) && /^(Return|Execute|ExecuteBlocking|EndSession)$/.test(nameOf(value));
 
 /** Pairs the parts of two values as [name, before, after]. Lists are aligned at both ends. */
 function pairParts(before, after) {
@@ -32,7 +33,7 @@ function pairParts(before, after) {
 /** The path of a part: a field after a dot, an index or a key in brackets. */
 export function childPath(path, name) {
   if (name.startsWith("[") || path === "") return path + name;
-  return /^[a-z_]+$/.test(name) ? `${path}.${name}` : `${path}[${name}]`;
+  return /^[a-z_]+$|^\w+\[.*\]$/.test(name) ? `${path}.${name}` : `${path}[${name}]`;
 }
 
 /** Whether a value is a short list or tuple, which reads better whole than part by part. */
@@ -61,17 +62,27 @@ const statusOf = (node) => (node.state === undefined ? "down" : node.paused ? "p
 const isEmpty = (value) => value === undefined || value === null || partsOf(value)?.length === 0;
 const isShown = (tree) => !isEmpty(tree.before) || !isEmpty(tree.after);
 
+/** A node after a step. In Python its timers and choices encode tasks, so they read as their labels. */
+function shownNode(run, row, lane) {
+  const node = run.pool[run.states[row].nodes[lane]];
+  const awaits = waitsOf(run)[row]?.[lane].map(({ text }) => text);
+  return { ...node, ...(run.sources?.is_traced && node.labels), status: statusOf(node), awaits };
+}
+
 function nodeSection(run, row, lane) {
-  const at = (index) => run.pool[run.states[Math.max(0, index)].nodes[lane]];
+  const at = (index) => shownNode(run, Math.max(0, index), lane);
   const [was, is] = [at(row - 1), at(row)];
   // A restarted node is compared with its state before the crash, which shows what it has forgotten.
   const restarts = was.state === undefined && is.state !== undefined;
   let baseline = row - 1;
   while (restarts && baseline > 0 && at(baseline).state === undefined) baseline -= 1;
+  // Most stores save each change at once, which would show it twice.
+  const repeats = [was, is].every((node) => node.is_store && equal(node.state, node.storage));
+  const parts = [...(repeats ? [] : ["storage"]), "awaits", "timers", "ticks", "clock", "choices"];
   const trees = [
-    compare(statusOf(was), statusOf(is), "status"),
+    compare(was.status, is.status, "status"),
     compare(at(baseline).state, is.state, "state"),
-    ...["storage", "timers", "ticks", "clock", "choices"].map((part) => compare(was[part], is[part], part)),
+    ...parts.map((part) => compare(was[part], is[part], part)),
   ];
   const note = restarts ? `compared with its state before the crash in step ${baseline + 1}` : "";
   return { name: is.name, isNode: true, note, trees: trees.filter(isShown) };
@@ -109,8 +120,11 @@ export function sections(run, row) {
 
 /** The value at a path such as `server0.state.log[1]`, or undefined. */
 export function readPath(run, row, path) {
-  const [name, ...parts] = path.match(/[^.[\]]+|\[[^\]]*\]/g);
-  const node = run.pool[run.states[row].nodes[run.nodes.indexOf(name)]];
-  const child = (value, part) => partsOf(value)?.find(([key]) => key === part || `[${key}]` === part)?.[1];
-  return parts.reduce(child, node && { ...node, status: statusOf(node) });
+  const find = (value, at) => {
+    if (at === path) return value;
+    const parts = path.startsWith(at) ? partsOf(value) ?? [] : [];
+    return parts.map(([name, part]) => find(part, childPath(at, name))).find((found) => found !== undefined);
+  };
+  const lane = run.nodes.findIndex((name) => path.startsWith(`${name}.`));
+  return lane < 0 ? undefined : find(shownNode(run, row, lane), run.nodes[lane]);
 }

@@ -1,5 +1,7 @@
 // Where the page gets its data: from the server, or from the page itself if it is an offline file.
 
+import { machineWithStores, withStores } from "quorate/debug/stores";
+
 const embedded = document.getElementById("runs");
 
 /** The data of an offline page; null if there is a server. */
@@ -22,9 +24,9 @@ const server = {
   canExport: () => true,
   library: () => json("library"),
   revision: () => json("revision"),
-  machine: (code, node) => json("machine", { code, node }),
-  run: (code) => json("run", { code }),
-  fork: (code, at, take) => json("run", { code, at, take }),
+  machine: (code, node) => json("machine", { code, node }).then(machineWithStores),
+  run: (code) => json("run", { code }).then(withStores),
+  fork: (code, at, take) => json("run", { code, at, take }).then(withStores),
   options: (code, at) => json("options", { code, at }),
   insight: (code) => json("insight", { code }),
   compare: (code, variant) => json("compare", { code, with: variant }),
@@ -68,7 +70,7 @@ const file = {
   canExport: (code, format) => Boolean(embeddedExport(code, format === "png" ? "svg" : format)),
   async run(code) {
     const { telling, explanation, sources } = embeddedRun(code);
-    return { ...telling, explanation, sources };
+    return withStores({ ...telling, explanation, sources });
   },
   options: async (code, at) => embeddedRun(code).options[at],
   insight: async () => null,

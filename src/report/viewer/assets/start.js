@@ -97,7 +97,7 @@ function ReportRow({ check }) {
       <a class="cover" href=${`#${first.telling.code}`}>${check.title}</a>` : html`<span>${check.title}</span>`}
     ${others.map(({ telling }) => html`<a class="breaks" href=${`#${telling.code}`}>also ${telling.goal.property}</a>`)}
     <p>${check.words}</p>
-    ${cause && html`<p>${first.telling.goal.evidence}. Cause: ${prose(cause.sentence)}</p>`}
+    ${cause && html`<p>${first.telling.goal.evidence}.${cause.brief && prose(` Cause: ${cause.brief}`)}</p>`}
     ${check.commands?.map((command) => html`<${CopyField} label="Open with" text=${command} />`)}
   </li>`;
 }

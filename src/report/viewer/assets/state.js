@@ -84,7 +84,7 @@ export function StatePanel({ run, row, changedOnly, setChangedOnly, pins, toggle
   const parts = sections(run, row).map((section) => renderSection(section, options)).filter(Boolean);
   const empty = row === 0 ? "Choose “all” to see the initial state." : "This step changes nothing.";
   const { message, timer, choice } = run.steps[row - 1]?.action ?? {};
-  const input = message ?? timer ?? choice ?? null;
+  const input = message ?? (run.sources?.is_traced ? null : timer ?? choice ?? null);
   return html`<section class="panel state" aria-label=${`State ${after(row)}`}>
     <header>
       <h2>State <small>${after(row)}</small></h2>

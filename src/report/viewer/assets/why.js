@@ -31,7 +31,7 @@ function Ending({ run: { ending, steps } }) {
 function Cause({ cause, select }) {
   const link = (text, step) => step !== null && html`
     <button type="button" class="link" onClick=${() => select(step)}>${text} ${step}</button>`;
-  return html`<span class="cause">${prose(cause.sentence)} </span>
+  return html`<span class="cause">${prose(cause.brief)} </span>
     ${link("Correct protocol diverges at step", cause.diverges)}${link("Unavoidable after step", cause.unavoidable)}`;
 }
 
@@ -57,7 +57,7 @@ export function Why({ run, cause, search, incident, row, chosen, select }) {
       ${fact("Property", html`<b>${chosen}</b> (${kind})${property.about && ": "}${prose(property.about)}`)}
       ${run.explanation?.deviations.map(([name, about]) => fact("Deviation", html`<b>${name}</b>: ${prose(about)}`))}
       ${run.explanation?.start?.length > 0 && fact("Start", run.explanation.start.join("; "))}
-      ${isGoal && cause && !isHistory(run) && fact("Cause", html`<${Cause} cause=${cause} select=${select} />`)}
+      ${isGoal && cause?.brief && !isHistory(run) && fact("Cause", html`<${Cause} cause=${cause} select=${select} />`)}
       ${!isGoal && isPending && !holds && fact("Pending", prose(`${property.found.at(-1).evidence}. ${FAIRNESS_HINT}`))}
       ${isGoal && run.ending && fact("Then", html`<${Ending} run=${run} />`)}
     </dl>

@@ -81,8 +81,7 @@ function readerOf(states) {
   const variants = new Set(states.map(nameOf));
   const isRole = variants.size === 1 && states.every((state) => variantOf(state));
   const records = states.map((state) => topOf(state, isRole));
-  // `stored` has the contents of a store in Python.
-  const [split, optional] = [new Set(["stored", "stored,data", "stored,keys"]), new Set()];
+  const [split, optional] = [new Set(), new Set()];
   for (const record of records) {
     leavesOf(record, (path, value) => {
       const hasRows = isRecord(value) && Object.keys(value).some((key) => ROW_KEY.test(key));
@@ -163,9 +162,9 @@ export function groupsOf(run) {
   if (known) return known;
   /** @type {(lane: number) => string} */
   const roleOf = (lane) => {
-    const { name, state } = nodeAt(run, 0, lane);
+    const { name, state, is_store: isStore } = nodeAt(run, 0, lane);
     const keys = isRecord(state) ? Object.keys(state).join() : variantOf(state);
-    return /\d$/.test(name) || !keys || keys.includes("stored") ? name.replace(/\d+$/, "") : ` ${keys}`;
+    return /\d$/.test(name) || !keys || isStore ? name.replace(/\d+$/, "") : ` ${keys}`;
   };
   const groups = [...Map.groupBy(run.nodes.keys(), roleOf).values()].map((lanes) => groupOf(run, lanes));
   cache.set(run, groups);

@@ -6,7 +6,7 @@ type Fields = { [name: string]: Value };
 type View = import("preact").ComponentChildren;
 
 interface Instance { protocol: string; deviations: string[]; environment: Fields }
-interface NodeState { name: string; state?: Value; storage?: Value; paused?: boolean }
+interface NodeState { name: string; state?: Value; storage?: Value; paused?: boolean; is_store?: boolean }
 interface Step { kind: string; action: { message?: Value; timer?: Value; choice?: Value } }
 interface Call { client: string; turn: number; operation: Value; answer: Value; invoked: number; returned: number | null }
 interface Excerpt {
