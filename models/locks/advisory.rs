@@ -21,6 +21,8 @@ use quorate::Id;
 use quorate::system::Evidence;
 use quorate_stores::sql::{Advisory, Database, Isolation, Reply, Row, Session, Statement, insert, update};
 
+use super::exclusion::two_believers;
+
 const KEY: u8 = 1;
 const SCHEMA: &str = "schema";
 
@@ -111,9 +113,7 @@ quorate::protocol! {
 
     /// At most one client believes that it holds the lock.
     always mutual_exclusion(client) -> Option<Evidence> {
-        let mut holders = client.iter().filter(|c| c.holds);
-        let (one, other) = (holders.next()?.id(), holders.next()?.id());
-        Some(Evidence::new(format!("{one:?} and {other:?} both hold the lock")))
+        two_believers(client.iter().filter(|c| c.holds).map(|c| c.id()))
     }
     /// The server accepts a migration only while the lock is taken, and from the last client that got it.
     always no_stale_write(history) -> Option<Evidence> {

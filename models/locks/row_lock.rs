@@ -18,6 +18,8 @@ use quorate::Id;
 use quorate::system::Evidence;
 use quorate_stores::sql::{Database, Reply, Row, Statement, select, update};
 
+use super::exclusion::two_believers;
+
 const LOCK: &str = "lock";
 const DATA: &str = "data";
 
@@ -104,9 +106,7 @@ quorate::protocol! {
 
     /// At most one client believes that it holds the lock.
     always mutual_exclusion(client) -> Option<Evidence> {
-        let mut holders = client.iter().filter(|c| matches!(c.phase, Phase::Holding(_)));
-        let (one, other) = (holders.next()?.id(), holders.next()?.id());
-        Some(Evidence::new(format!("{one:?} and {other:?} both hold the lock")))
+        two_believers(client.iter().filter(|c| matches!(c.phase, Phase::Holding(_))).map(|c| c.id()))
     }
     /// No write replaces that of a later holder.
     always no_stale_write(history) -> Option<Evidence> {
