@@ -12,7 +12,7 @@
 //! | `launch` | the command that starts a child, and the Python library |
 //! | `pool` | the children of one instance, and what happens if one fails |
 //! | `edits` | a model with other source texts, and its safeguards |
-//! | `programs` | the checks of unmodified programs in a spec, whose one process keeps a server |
+//! | `programs`, `programs_entry` | the checks of unmodified programs in a spec, whose one process keeps a server |
 //! | `stores` | the requests of a child to the models of servers |
 //! | `wire` | requests and answers |
 
@@ -23,6 +23,8 @@ mod pool;
 mod process;
 #[cfg(feature = "cli")]
 mod programs;
+#[cfg(feature = "cli")]
+mod programs_entry;
 mod stores;
 mod wire;
 
@@ -34,7 +36,7 @@ use std::time::Duration;
 use self::launch::Launcher;
 use self::process::Limits;
 #[cfg(feature = "cli")]
-pub(crate) use self::programs::ProgramsEntry;
+pub(crate) use self::programs_entry::ProgramsEntry;
 pub use self::stores::register_stores;
 use self::wire::Program;
 use crate::cluster::DynamicEntry;

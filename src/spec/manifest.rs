@@ -1,7 +1,6 @@
 //! Parses a spec into checks.
 
 use std::ops::Range;
-use std::time::Duration;
 
 use indexmap::IndexMap;
 
@@ -11,9 +10,7 @@ use super::programs::{self, Programs};
 use super::reader::{Node, Reader, Section, Words};
 use super::sweep::{self, Cell};
 use super::untested::{self, Rule};
-use super::{
-    CheckRequest, Lock, Mistakes, ParsedSpec, Size, Source, environment, expect, fairness, instance, named, quantity,
-};
+use super::{CheckRequest, Lock, Mistakes, ParsedSpec, Size, Source, environment, expect, fairness, instance, named};
 use crate::cluster::{Entry, Instance, accepted_names, find_entry};
 use crate::engine::{Limits, Method};
 use crate::model::{ParamValue, Reductions};
@@ -324,30 +321,13 @@ fn limits(reader: &mut Reader, node: &Node) -> Limits {
     Limits {
         states: section.get("states").and_then(|node| reader.count(node, i64::MAX as u64)),
         depth: section.get("depth").and_then(|node| depth(reader, node)),
-        time: section.get("time").and_then(|node| duration(reader, node)),
-        memory_bytes: section.get("memory").and_then(|node| size(reader, node)),
+        time: section.get("time").and_then(|node| reader.duration(node)),
+        memory_bytes: section.get("memory").and_then(|node| reader.size(node)),
     }
 }
 
 fn depth(reader: &mut Reader, node: &Node) -> Option<u32> {
     reader.count(node, u64::from(u32::MAX)).map(|count| count as u32)
-}
-
-pub(super) fn duration(reader: &mut Reader, node: &Node) -> Option<Duration> {
-    quantity(reader, node, quantity::duration, quantity::DURATION)
-}
-
-pub(super) fn size(reader: &mut Reader, node: &Node) -> Option<u64> {
-    quantity(reader, node, quantity::size, quantity::SIZE)
-}
-
-fn quantity<T>(reader: &mut Reader, node: &Node, read: fn(&str) -> Result<T, String>, expected: &str) -> Option<T> {
-    let text = reader.text_of(node, expected)?;
-    let quantity = read(text).ok();
-    if quantity.is_none() {
-        reader.wrong(&node.span, format!("expected {expected}, found \"{text}\""), "");
-    }
-    quantity
 }
 
 fn lock(reader: &mut Reader, node: &Node) -> Option<Lock> {

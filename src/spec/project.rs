@@ -20,7 +20,7 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
-use super::manifest::{UNDECIDED, duration, size};
+use super::manifest::UNDECIDED;
 use super::reader::{Form, Node, Reader};
 use super::{Mistakes, Size, Source};
 
@@ -148,7 +148,7 @@ fn profile(reader: &mut Reader, node: &Node) -> Option<Profile> {
         if let Some((_, twice)) = section.entry(key).zip(section.entry(former)) {
             reader.wrong(&twice.key_span, format!("`{former}` is the former name of `{key}`"), "only one of them");
         }
-        section.get(key).or(section.get(former)).and_then(|node| duration(reader, node))
+        section.get(key).or(section.get(former)).and_then(|node| reader.duration(node))
     });
     Some(Profile {
         sizes: section.get("size").map(|node| sizes(reader, node)),
@@ -158,7 +158,7 @@ fn profile(reader: &mut Reader, node: &Node) -> Option<Profile> {
         max_states: section.get("max_states").and_then(|node| reader.count(node, i64::MAX as u64)),
         time,
         time_in_all,
-        memory_bytes: section.get("memory").and_then(|node| size(reader, node)),
+        memory_bytes: section.get("memory").and_then(|node| reader.size(node)),
         undecided_allowed: section
             .get("undecided")
             .and_then(|node| reader.word(node, "value of `undecided`:", UNDECIDED)),

@@ -4,10 +4,11 @@
 //! An invalid value is recorded and treated as absent, so that one run reports every error.
 
 use std::ops::Range;
+use std::time::Duration;
 
 use toml_edit::{Document, Item, Key, TableLike, Value};
 
-use super::{Lines, Mistake, Mistakes, Source, named, nearest};
+use super::{Lines, Mistake, Mistakes, Source, named, nearest, quantity};
 use crate::sort::Arrange;
 
 /// A value with its span.
@@ -156,6 +157,23 @@ impl Reader {
             self.wrong(&node.span, format!("{whole} is out of bounds"), format!("a whole number from 0 to {most}"));
         }
         count
+    }
+
+    pub(super) fn duration(&mut self, node: &Node) -> Option<Duration> {
+        self.quantity(node, quantity::duration, quantity::DURATION)
+    }
+
+    pub(super) fn size(&mut self, node: &Node) -> Option<u64> {
+        self.quantity(node, quantity::size, quantity::SIZE)
+    }
+
+    fn quantity<T>(&mut self, node: &Node, read: fn(&str) -> Result<T, String>, expected: &str) -> Option<T> {
+        let text = self.text_of(node, expected)?;
+        let quantity = read(text).ok();
+        if quantity.is_none() {
+            self.wrong(&node.span, format!("expected {expected}, found \"{text}\""), "");
+        }
+        quantity
     }
 
     pub(super) fn flag(&mut self, node: &Node) -> Option<bool> {

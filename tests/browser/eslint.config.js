@@ -8,6 +8,7 @@ const rules = { eqeqeq: "error", "no-var": "error", "prefer-const": "error" };
 export default [
   js.configs.recommended,
   { files: ["src/**/*.js"], languageOptions: { globals: globals.browser }, rules },
+  { files: ["examples/**/*.js"], languageOptions: { globals: globals.node }, rules },
   // Some functions of the tests run in the page.
   { files: ["tests/**/*.js"], languageOptions: { globals: { ...globals.node, ...globals.browser } }, rules },
 ];

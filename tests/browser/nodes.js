@@ -70,7 +70,7 @@ def never_done():
     ]) {
       await s.select(step);
       await s.expect(".state .change", change);
-      assert.doesNotMatch((await s.texts(".state, .nodes")).join(), /stored|live|Execute|OnExpiry|Wake|task/);
+      assert.doesNotMatch((await s.texts(".state, .nodes")).join(), /stored|live|Execute|Expiry|Wake|task/);
     }
     await s.expect("[data-field='etcd.keys[leader]']", "version 1");
     assert.doesNotMatch((await s.texts(".why"))[0], /itself allows/);

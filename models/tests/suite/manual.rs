@@ -233,6 +233,11 @@ fn specs_in_the_manual_are_valid() {
         let text = read(&page);
         for block in blocks(&text, "toml") {
             let source = Source::file(page.display().to_string(), text[block].to_owned());
+            // Only a command can read checks of programs. `.ci/programs` runs the examples.
+            if source.text.contains("\nstore = ") {
+                assert!(read("examples/programs/seats.toml".as_ref()).contains(&source.text), "{}", source.text);
+                continue;
+            }
             let mistakes = if source.text.contains("[[check]]") {
                 spec::read(source, &catalogue).err()
             } else if source.text.contains("[[rule]]") {

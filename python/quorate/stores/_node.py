@@ -208,7 +208,7 @@ class Store(Node):
 
     @classmethod
     def _label(cls, name: str, arguments: Json) -> Any:
-        if name == "on_expiry":
+        if name == "expiry":
             return cls._text("timer", arguments["timer"])
         if name in ("execute", "execute_blocking") and arguments["request"] is not None:
             return cls._text("command", cls._for_label(arguments["request"]))
@@ -248,7 +248,7 @@ class Store(Node):
     def disconnected(self) -> None:
         self._act("close", {"client": encode(self.sender)})
 
-    def on_expiry(self, timer: Any) -> None:
+    def expiry(self, timer: Any) -> None:
         self._act("expire", {"timer": encode(timer)})
 
     def fsync(self) -> None:
@@ -276,9 +276,9 @@ class Store(Node):
             emit("note", done["changes"])
         for timer, *ms in done["timers"]:
             if ms:
-                self.set_timer(self.on_expiry, decode(timer), ms=(ms[0], ms[1]))
+                self.set_timer(self.expiry, decode(timer), ms=(ms[0], ms[1]))
             else:
-                self.cancel_timer(self.on_expiry, decode(timer))
+                self.cancel_timer(self.expiry, decode(timer))
         replies = list(_replies(done))
         for caller, outcome in replies:
             if caller[0] != "here":

@@ -2,12 +2,14 @@
 
 import json
 import os
+import re
 import shlex
 import signal
 import subprocess
 import sys
 import tempfile
 import textwrap
+import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -212,6 +214,15 @@ class Verdicts(Programs):
             self.check(code, *texts)
 
 
+class Manual(Programs):
+    def test_first_example_prints_what_the_page_shows(self):
+        page = (PYTHON.parent / "docs/programs.md").read_text()
+        spec, output = (re.search(f"```{kind}\n(.*?)```", page, re.S)[1] for kind in ["toml", "text"])
+        self.copy("../examples/programs/seats.py")
+        self.write("seats.toml", spec)
+        self.quorate("check seats.toml", 1, " ".join(output.split()))
+
+
 class Refusals(Programs):
     def refused(self, client, *texts, lines=(), store="postgres"):
         self.spec([client], *lines, store=store)
@@ -319,6 +330,11 @@ class Processes(Programs):
             schema="copy (select 1) to program 'test $(id -u) != 0'",
         )
         self.check(1, "`finally` finds (1)")
+
+    @unittest.skipUnless(os.geteuid() == 0, "only root can run a client as another user")
+    def test_port_does_not_serve_another_user(self):
+        self.spec([f"setpriv --reuid=65534 {redis('ping')}"], store="redis")
+        self.check(2, "before any request")
 
     def test_nothing_is_left_after_a_signal(self):
         self.spec([psql("select 2") + f"; setsid sleep 100 & touch {self.folder}/ready; sleep 100"])

@@ -179,6 +179,11 @@ fn specs_match_their_schema() {
         let text = std::fs::read_to_string(&path).unwrap();
         assert_eq!(violations(&schema, &toml(&text)), NONE, "{}", path.display());
     }
+    for name in ["seats", "accounts", "rslock/rslock"] {
+        let text = std::fs::read_to_string(folder.join(format!("examples/programs/{name}.toml"))).unwrap();
+        assert_eq!(violations(&schema, &toml(&text)), NONE, "{name}");
+        assert_ne!(violations(&schema, &toml(&text.replace("clients =", "client ="))), NONE, "{name}");
+    }
     let every = format!("protocol = \"turnstile\"\n{EVERY_OUTCOME}");
     assert_eq!(violations(&schema, &toml(&every)), NONE);
     let wrong = "[[check]]\nname = \"a\"\nsise = \"small\"\nlimits = { time = \"60\" }\n[[check]]\nname = 3\n";
@@ -198,6 +203,8 @@ fn the_keys_of_the_schemas_are_those_that_are_read() {
     let check = known("protocol = \"turnstile\"\n[[check]]\nname = \"a\"\nzzz = 3\n", "specs/a.toml");
     let of_schema = keys(&schema("manifest")["definitions"]["check"]["properties"]);
     assert_eq!(sorted(of_schema), sorted(check));
+    let programs = known("[[check]]\nname = \"a\"\nstore = \"redis\"\nclients = [\"true\"]\nzzz = 3\n", "specs/a.toml");
+    assert_eq!(sorted(keys(&schema("manifest")["definitions"]["programs"]["properties"])), sorted(programs));
     let mut profile = known("[profile.default]\nzzz = 3\n", "quorate.toml");
     // Errors do not suggest former names.
     profile.extend(["time", "time_in_all"].map(str::to_owned));

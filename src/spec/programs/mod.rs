@@ -6,7 +6,6 @@ use std::path::Path;
 
 use serde::Serialize;
 
-use super::manifest::duration;
 use super::reader::{Node, Reader, Section, Words};
 use super::{Mistakes, Source};
 
@@ -170,7 +169,7 @@ fn clients(reader: &mut Reader, node: &Node) -> Vec<String> {
 }
 
 fn ticks_ms(reader: &mut Reader, node: &Node) -> Vec<u64> {
-    let ticks: Vec<u128> = reader.list(node).iter().filter_map(|it| Some(duration(reader, it)?.as_millis())).collect();
+    let ticks: Vec<u128> = reader.list(node).iter().filter_map(|it| Some(reader.duration(it)?.as_millis())).collect();
     if ticks.contains(&0) || ticks.iter().sum::<u128>() > TICKS_MS_MAX {
         reader.wrong(&node.span, "the ticks are out of bounds", "at least 1 ms each, and at most 10 days together");
     }
