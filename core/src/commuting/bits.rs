@@ -1,87 +1,111 @@
 //! Sets of events, as bits.
 
-use smallvec::SmallVec;
+use std::hash::{Hash, Hasher};
 
-/// A set of small numbers. Invariant: the last limb is not 0, so equal sets have equal limbs.
-#[derive(Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Bits(SmallVec<[u64; 6]>);
+/// The limbs that each set has. Operations on them need no branch and no allocation.
+const LOW_LIMBS: usize = 6;
 
+/// A set of small numbers.
+#[derive(Debug, Default, Eq)]
+pub(super) struct Bits {
+    low: [u64; LOW_LIMBS],
+    /// The further limbs. Invariant: the last one is not 0, so equal sets have equal limbs.
+    high: Box<[u64]>,
+}
+
+// The derived versions of these three call the C library even for an empty slice.
 impl Clone for Bits {
     #[inline]
     fn clone(&self) -> Self {
-        Self(SmallVec::from_slice(&self.0))
+        Self { low: self.low, high: if self.high.is_empty() { Box::default() } else { self.high.clone() } }
+    }
+}
+
+impl PartialEq for Bits {
+    #[inline]
+    fn eq(&self, other: &Self) -> bool {
+        is_zero(combined(self.low, other.low, |one, other| one ^ other)) && self.high.iter().eq(&other.high)
+    }
+}
+
+impl Hash for Bits {
+    #[inline]
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.low.iter().chain(&self.high).for_each(|limb| hasher.write_u64(*limb));
     }
 }
 
 impl Bits {
     #[inline]
     pub(super) fn insert(&mut self, number: u32) {
-        let limb = (number / u64::BITS) as usize;
-        if limb >= self.0.len() {
-            self.0.resize(limb + 1, 0);
+        let (index, bit) = place(number);
+        if let Some(limb) = self.low.get_mut(index) {
+            *limb |= bit;
+        } else {
+            self.grown(index + 1 - LOW_LIMBS)[index - LOW_LIMBS] |= bit;
         }
-        self.0[limb] |= 1 << (number % u64::BITS);
     }
 
+    #[inline]
     pub(super) fn remove(&mut self, number: u32) {
-        if let Some(limb) = self.0.get_mut((number / u64::BITS) as usize) {
-            *limb &= !(1 << (number % u64::BITS));
-            self.trim();
+        let (index, bit) = place(number);
+        if let Some(limb) = self.low.get_mut(index) {
+            *limb &= !bit;
+        } else if let Some(limb) = self.high.get_mut(index - LOW_LIMBS) {
+            *limb &= !bit;
+            self.high = trimmed(std::mem::take(&mut self.high).into_vec());
         }
     }
 
     #[inline]
     pub(super) fn contains(&self, number: u32) -> bool {
-        self.0.get((number / u64::BITS) as usize).is_some_and(|limb| limb >> (number % u64::BITS) & 1 == 1)
+        let (index, bit) = place(number);
+        self.limb(index).is_some_and(|limb| limb & bit != 0)
     }
 
     #[inline]
     pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        is_zero(self.low) && self.high.is_empty()
     }
 
     #[inline]
     pub(super) fn unite(&mut self, other: &Self) {
-        if other.0.len() > self.0.len() {
-            self.0.resize(other.0.len(), 0);
+        self.low = combined(self.low, other.low, |one, other| one | other);
+        if !other.high.is_empty() {
+            self.grown(other.high.len()).iter_mut().zip(&other.high).for_each(|(limb, other)| *limb |= other);
         }
-        self.0.iter_mut().zip(other.0.iter()).for_each(|(limb, other)| *limb |= other);
     }
 
     #[inline]
     pub(super) fn intersection(&self, other: &Self) -> Self {
-        let mut both = self.clone();
-        both.0.truncate(other.0.len());
-        both.0.iter_mut().zip(other.0.iter()).for_each(|(limb, other)| *limb &= other);
-        both.trim();
-        both
+        self.part(other, |one, other| one & other)
     }
 
     #[inline]
     pub(super) fn without(&self, other: &Self) -> Self {
-        let mut rest = self.clone();
-        rest.0.iter_mut().zip(other.0.iter()).for_each(|(limb, other)| *limb &= !other);
-        rest.trim();
-        rest
+        self.part(other, |one, other| one & !other)
     }
 
     #[inline]
     pub(super) fn is_subset(&self, other: &Self) -> bool {
-        self.0.len() <= other.0.len() && self.0.iter().zip(other.0.iter()).all(|(limb, other)| limb & !other == 0)
+        is_zero(combined(self.low, other.low, |one, other| one & !other))
+            && self.high.len() <= other.high.len()
+            && self.high.iter().zip(&other.high).all(|(limb, other)| limb & !other == 0)
     }
 
     #[inline]
     pub(super) fn intersects(&self, other: &Self) -> bool {
-        self.0.iter().zip(other.0.iter()).any(|(limb, other)| limb & other != 0)
+        !is_zero(combined(self.low, other.low, |one, other| one & other))
+            || self.high.iter().zip(&other.high).any(|(limb, other)| limb & other != 0)
     }
 
     /// The numbers, ascending.
     #[inline]
     pub(super) fn iter(&self) -> impl Iterator<Item = u32> {
-        let (limbs, mut read_count, mut rest) = (&self.0[..], 0, 0_u64);
+        let (mut read_count, mut rest) = (0, 0_u64);
         std::iter::from_fn(move || {
             while rest == 0 {
-                (rest, read_count) = (*limbs.get(read_count)?, read_count + 1);
+                (rest, read_count) = (self.limb(read_count)?, read_count + 1);
             }
             let number = (read_count as u32 - 1) * u64::BITS + rest.trailing_zeros();
             rest &= rest - 1;
@@ -90,14 +114,53 @@ impl Bits {
     }
 
     #[inline]
-    fn trim(&mut self) {
-        while self.0.last() == Some(&0) {
-            self.0.pop();
+    fn limb(&self, index: usize) -> Option<u64> {
+        self.low.get(index).or_else(|| self.high.get(index - LOW_LIMBS)).copied()
+    }
+
+    /// A subset, with the bits that `kept` keeps of each limb.
+    #[inline]
+    fn part(&self, other: &Self, kept: impl Fn(u64, u64) -> u64) -> Self {
+        let pairs = self.high.iter().zip(other.high.iter().chain(std::iter::repeat(&0)));
+        let high = pairs.map(|(one, other)| kept(*one, *other));
+        let high = if self.high.is_empty() { Box::default() } else { trimmed(high.collect()) };
+        Self { low: combined(self.low, other.low, kept), high }
+    }
+
+    /// The high limbs, with at least this many.
+    fn grown(&mut self, count: usize) -> &mut [u64] {
+        if count > self.high.len() {
+            self.high = (0..count).map(|index| self.high.get(index).copied().unwrap_or(0)).collect();
         }
+        &mut self.high
     }
 }
 
+/// The index of the limb of a number, and its bit.
+#[inline]
+fn place(number: u32) -> (usize, u64) {
+    ((number / u64::BITS) as usize, 1 << (number % u64::BITS))
+}
+
+#[inline]
+fn combined(one: [u64; LOW_LIMBS], other: [u64; LOW_LIMBS], combine: impl Fn(u64, u64) -> u64) -> [u64; LOW_LIMBS] {
+    std::array::from_fn(|index| combine(one[index], other[index]))
+}
+
+#[inline]
+fn is_zero(limbs: [u64; LOW_LIMBS]) -> bool {
+    limbs.iter().fold(0, |sum, limb| sum | limb) == 0
+}
+
+fn trimmed(mut limbs: Vec<u64>) -> Box<[u64]> {
+    while limbs.last() == Some(&0) {
+        limbs.pop();
+    }
+    limbs.into()
+}
+
 impl Extend<u32> for Bits {
+    #[inline]
     fn extend<T: IntoIterator<Item = u32>>(&mut self, numbers: T) {
         numbers.into_iter().for_each(|number| self.insert(number));
     }

@@ -1,6 +1,6 @@
 //! The steps by which a state is expanded.
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -9,7 +9,7 @@ use smallvec::SmallVec;
 use super::bits::Bits;
 use super::conditions::Conditions;
 use super::diamonds::Diamonds;
-use super::futures::{NOTHING, Poll};
+use super::futures::{NOTHING, Poll, SetId};
 use super::graphs::{EventId, Graphs, Step, StepId};
 use super::guards::Guard;
 use super::harmless::Harmless;
@@ -37,18 +37,42 @@ pub(super) struct Reduced {
     pub(super) count: usize,
 }
 
+impl Reduced {
+    fn new(network: &Network<'_>, state: &[Word], row: &Rc<Row>, moves: Range<usize>) -> Self {
+        Self { row: Rc::clone(row), count: allowed_count(network, state, &row.moves[moves.clone()]), moves }
+    }
+}
+
 /// What a row means to the other nodes.
 struct Outlook {
     row: Rc<Row>,
     /// All that the node may send.
-    sends: Bits,
+    sends: SetId,
     /// What it may send to each receiver while that receiver stands still.
-    threats: Bits,
+    threats: SetId,
     /// Whether its moves may stand for all if the node is isolated. `None` until that is needed.
     may_lead: Cell<Option<bool>>,
-    /// Of the messages that were examined: those whose arrival adds no move, and the others.
-    inert: RefCell<Bits>,
-    disturbing: RefCell<Bits>,
+    /// Messages whose arrival is known to add a move.
+    disturbing: RefCell<SmallVec<[EventId; 4]>>,
+    /// Empty until they are needed.
+    candidates: OnceCell<Box<[Candidate]>>,
+}
+
+/// An event of a row that may commute.
+struct Candidate {
+    event: EventId,
+    step: StepId,
+    moves: Range<u32>,
+    blocked: Cell<Blocked>,
+}
+
+/// When a candidate is known not to commute.
+#[derive(Clone, Copy)]
+enum Blocked {
+    Unknown,
+    Always,
+    /// While some node may still send this message.
+    By(EventId),
 }
 
 pub(super) struct Chooser {
@@ -57,13 +81,15 @@ pub(super) struct Chooser {
     diamonds: Diamonds,
     /// By [key](Network::key).
     outlooks: Vec<Option<Rc<Outlook>>>,
-    outlook_count: usize,
+    /// By slot, and by whether the node may crash: messages that are known to be dropped at once.
+    dropped: Vec<[Bits; 2]>,
+    heap_bytes: usize,
 }
 
 impl Chooser {
     pub(super) fn new(scope: Scope) -> Self {
         let (harmless, diamonds) = (Harmless::new(scope.in_states), Diamonds::new(scope.goals));
-        Self { scope, harmless, diamonds, outlooks: Vec::new(), outlook_count: 0 }
+        Self { scope, harmless, diamonds, outlooks: Vec::new(), dropped: Vec::new(), heap_bytes: 0 }
     }
 
     /// The fewest moves that stand for all. `None` if the state must be fully expanded.
@@ -77,41 +103,41 @@ impl Chooser {
         network.graphs.add_work(node_count as u64);
         let outlooks: SmallVec<[_; 16]> = (0..node_count).map(|node| self.outlook(network, state, node)).collect();
         let (mut best, mut threats, mut sends) = (None::<Reduced>, Bits::default(), Bits::default());
-        outlooks.iter().for_each(|outlook| threats.unite(&outlook.threats));
+        outlooks.iter().for_each(|outlook| threats.unite(network.futures.set(outlook.threats)));
         for (node, outlook) in outlooks.iter().enumerate().filter(|(_, it)| it.may_lead.get() != Some(false)) {
+            if outlook.disturbing.borrow().iter().any(|message| threats.contains(*message)) {
+                continue;
+            }
             let row = &outlook.row;
             // The loss of a message commutes with a restart, which is the last move.
             let moves =
                 if network.graphs.is_up(row.slot) { 0 } else { row.moves.len().saturating_sub(1) }..row.moves.len();
-            let Some(reduced) = better(network, state, row, moves, best.as_ref()) else { continue };
-            if is_isolated(network, outlook, node, &threats)
+            if is_better(network, state, (row, &moves), best.as_ref())
+                && self.is_isolated(network, outlook, node, &threats)
                 && self.may_lead(network, conditions, outlook)
-                && leads_on(network, state, &reduced)
+                && leads_on(network, state, &row.moves[moves.clone()])
+                && best.insert(Reduced::new(network, state, row, moves)).count == 1
             {
-                if reduced.count == 1 {
-                    return Some(reduced);
-                }
-                best = Some(reduced);
+                return best;
             }
         }
-        outlooks.iter().for_each(|outlook| sends.unite(&outlook.sends));
-        for (node, Outlook { row, .. }) in outlooks.iter().map(|outlook| &**outlook).enumerate() {
-            if !network.graphs.is_up(row.slot) || row.may_crash && !network.graphs.lacks(Guard::Crashes) {
-                continue;
-            }
-            for (first, key) in row.moves.iter().enumerate().filter(|(_, key)| !key.is_fault()) {
-                if key.step.is_none_or(|step| self.diamonds.is_hopeless(step)) {
-                    continue;
-                }
-                let count = row.moves[first..].iter().take_while(|other| other.event == key.event).count();
-                let Some(reduced) = better(network, state, row, first..first + count, best.as_ref()) else { continue };
-                if self.commutes(&mut network.graphs, conditions, (node, row), key, &sends)
-                    && leads_on(network, state, &reduced)
+        outlooks.iter().for_each(|outlook| sends.unite(network.futures.set(outlook.sends)));
+        for (node, outlook) in outlooks.iter().enumerate() {
+            let row = &outlook.row;
+            for candidate in outlook.candidates.get_or_init(|| self.candidates(&network.graphs, row)) {
+                let is_blocked = match candidate.blocked.get() {
+                    Blocked::Unknown => false,
+                    Blocked::Always => true,
+                    Blocked::By(message) => sends.contains(message),
+                };
+                let moves = candidate.moves.start as usize..candidate.moves.end as usize;
+                if !is_blocked
+                    && is_better(network, state, (row, &moves), best.as_ref())
+                    && self.commutes(&mut network.graphs, conditions, (node, row), candidate, &sends)
+                    && leads_on(network, state, &row.moves[moves.clone()])
+                    && best.insert(Reduced::new(network, state, row, moves)).count == 1
                 {
-                    if reduced.count == 1 {
-                        return Some(reduced);
-                    }
-                    best = Some(reduced);
+                    return best;
                 }
             }
         }
@@ -126,18 +152,37 @@ impl Chooser {
         }
         let (row, mut threats) = (network.row(state, node), Bits::default());
         let Network { graphs, futures, .. } = network;
-        let sends = futures.sends(graphs, row.slot, row.may_crash).clone();
+        let sends = futures.sends(graphs, row.slot, row.may_crash);
         for peer in (0..graphs.node_count()).filter(|peer| *peer != node) {
-            if sends.intersects(graphs.messages_to(peer)) {
+            if futures.set(sends).intersects(graphs.messages_to(peer)) {
                 let inbox = row.inbox.intersection(graphs.messages_from(peer));
                 threats.unite(futures.sends_to(graphs, (row.slot, row.may_crash), peer, inbox));
             }
         }
-        self.outlook_count += 1;
+        self.heap_bytes += size_of::<Outlook>() + 32;
         let may_lead = Cell::new(row.moves.iter().all(Move::is_fault).then_some(false));
-        let (inert, disturbing) = Default::default();
-        let outlook = Rc::new(Outlook { row, sends, threats, may_lead, inert, disturbing });
+        let (threats, (disturbing, candidates)) = (futures.set_id(threats), Default::default());
+        let outlook = Rc::new(Outlook { row, sends, threats, may_lead, disturbing, candidates });
         Rc::clone(grown(&mut self.outlooks, key, || None).insert(outlook))
+    }
+
+    /// Whether none of the `threats` would add a move to a node.
+    fn is_isolated(&mut self, network: &mut Network<'_>, outlook: &Outlook, node: usize, threats: &Bits) -> bool {
+        let row = &*outlook.row;
+        if !network.graphs.is_up(row.slot) {
+            return true;
+        }
+        let dropped = &mut grown(&mut self.dropped, row.slot as usize, Default::default)[usize::from(row.may_crash)];
+        for message in threats.intersection(network.graphs.messages_to(node)).without(dropped).iter() {
+            if waits(&network.graphs, row, message) {
+                continue;
+            } else if !is_dropped(network, row, message) {
+                outlook.disturbing.borrow_mut().push(message);
+                return false;
+            }
+            dropped.insert(message);
+        }
+        true
     }
 
     /// Whether no property sees the order of the moves of a row, and one of them is a key.
@@ -152,16 +197,30 @@ impl Chooser {
         may_lead
     }
 
-    /// Whether the event of a move commutes with all that can come before it. The nodes may still send `sends`.
+    fn candidates(&mut self, graphs: &Graphs<'_>, row: &Row) -> Box<[Candidate]> {
+        if !graphs.is_up(row.slot) || row.may_crash && !graphs.lacks(Guard::Crashes) {
+            return Box::default();
+        }
+        let keys = row.moves.iter().enumerate().filter(|(_, key)| !key.is_fault());
+        let candidates = keys.filter_map(|(first, &Move { event, step, .. })| {
+            let step = step.filter(|step| !self.diamonds.is_hopeless(*step) && is_unseen(graphs, self.scope, *step))?;
+            let end = first + row.moves[first..].iter().take_while(|other| other.event == event).count();
+            Some(Candidate { event, step, moves: first as u32..end as u32, blocked: Cell::new(Blocked::Unknown) })
+        });
+        let candidates: Box<[_]> = candidates.collect();
+        self.heap_bytes += size_of_val(&*candidates);
+        candidates
+    }
+
+    /// Whether an event commutes with all that can come before it. The nodes may still send `sends`.
     fn commutes(
         &mut self,
         graphs: &mut Graphs<'_>,
         conditions: &mut Conditions<'_>,
         (node, row): (usize, &Row),
-        key: &Move,
+        key: &Candidate,
         sends: &Bits,
     ) -> bool {
-        let Some(step) = key.step.filter(|step| is_unseen(graphs, self.scope, *step)) else { return false };
         graphs.add_work(1);
         let mut messages = sends.intersection(graphs.messages_to(node));
         // The message would be owed again if the delivery came first.
@@ -177,7 +236,15 @@ impl Chooser {
         let mut is_key = |graphs: &mut Graphs<'_>, step| {
             is_unseen(graphs, *scope, step) && harmless.is_harmless(graphs, conditions, step)
         };
-        diamonds.commutes(graphs, &mut is_key, step, &messages)
+        let Err(reason) = diamonds.commutes(graphs, &mut is_key, key.step, &messages) else { return true };
+        let awaited = reason.without(&row.inbox);
+        let mut awaited = awaited.iter();
+        match (awaited.next(), awaited.next()) {
+            (None, _) => key.blocked.set(Blocked::Always),
+            (Some(message), None) => key.blocked.set(Blocked::By(message)),
+            (Some(_), Some(_)) => {}
+        }
+        false
     }
 
     /// Whether the graphs still give each answer about diamonds and harmless steps.
@@ -199,29 +266,32 @@ impl Chooser {
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
-        self.outlooks.len() * 8 + self.outlook_count * (size_of::<Outlook>() + 32) + self.diamonds.bytes()
+        self.outlooks.len() * 8 + size_of_val(&self.dropped[..]) + self.heap_bytes + self.diamonds.bytes()
     }
 }
 
-/// These moves, if they are fewer than the best so far.
 #[inline]
-fn better(
+fn allowed_count(network: &Network<'_>, state: &[Word], moves: &[Move]) -> usize {
+    moves.iter().filter(|step| network.allows(state, step)).count()
+}
+
+/// Whether these moves are fewer than the best so far.
+#[inline]
+fn is_better(
     network: &Network<'_>,
     state: &[Word],
-    row: &Rc<Row>,
-    moves: Range<usize>,
+    (row, moves): (&Row, &Range<usize>),
     best: Option<&Reduced>,
-) -> Option<Reduced> {
-    let count = row.moves[moves.clone()].iter().filter(|step| network.allows(state, step)).count();
-    best.is_none_or(|best| count < best.count).then(|| Reduced { row: Rc::clone(row), moves, count })
+) -> bool {
+    best.is_none_or(|best| allowed_count(network, state, &row.moves[moves.clone()]) < best.count)
 }
 
 /// Whether the moves lead to another state. A timer that only repeats what is in flight would hide better moves.
-fn leads_on(network: &mut Network<'_>, state: &[Word], reduced: &Reduced) -> bool {
+fn leads_on(network: &mut Network<'_>, state: &[Word], moves: &[Move]) -> bool {
     let may_loop = |step: &Move, graphs: &Graphs<'_>| {
         graphs.event(step.event).sender.is_none() && step.step.is_some_and(|step| graphs.step(step).is_answer())
     };
-    let mut keys = reduced.row.moves[reduced.moves.clone()].iter().filter(|step| !step.is_fault());
+    let mut keys = moves.iter().filter(|step| !step.is_fault());
     keys.any(|key| !may_loop(key, &network.graphs) || network.apply(state, key)[..] != *state)
 }
 
@@ -232,31 +302,20 @@ fn is_unseen(graphs: &Graphs<'_>, scope: Scope, step: StepId) -> bool {
         && (changes.intersection(scope.watched).is_empty() || graphs.lacks(Guard::Watched))
 }
 
-/// Whether none of the `threats` would add a move to a node.
-fn is_isolated(network: &mut Network<'_>, outlook: &Outlook, node: usize, threats: &Bits) -> bool {
-    let (mut inert, mut disturbing) = (outlook.inert.borrow_mut(), outlook.disturbing.borrow_mut());
-    if !network.graphs.is_up(outlook.row.slot) {
-        return true;
-    }
-    !threats.intersects(&disturbing)
-        && threats.intersection(network.graphs.messages_to(node)).without(&inert).iter().all(|message| {
-            let is_inert = is_inert(network, &outlook.row, message);
-            if is_inert { &mut inert } else { &mut disturbing }.insert(message);
-            is_inert
-        })
-}
-
-/// Whether a message would wait behind another one, or be dropped at once.
-fn is_inert(Network { graphs, futures, .. }: &mut Network<'_>, row: &Row, message: EventId) -> bool {
-    let waits = match graphs.delivery() {
+/// Whether a message would wait behind another one.
+fn waits(graphs: &Graphs<'_>, row: &Row, message: EventId) -> bool {
+    match graphs.delivery() {
         Delivery::Once => row.inbox.contains(message),
         Delivery::InOrder => {
             graphs.event(message).sender.is_some_and(|it| row.inbox.intersects(graphs.messages_from(it)))
         }
         Delivery::Repeated => false,
-    };
-    waits
-        || futures.answers(graphs, (row.slot, row.may_crash), message) == Some(NOTHING)
+    }
+}
+
+/// Whether a message would be dropped at once.
+fn is_dropped(Network { graphs, futures, .. }: &mut Network<'_>, row: &Row, message: EventId) -> bool {
+    futures.answers(graphs, (row.slot, row.may_crash), message) == Some(NOTHING)
         || graphs.lacks(Guard::IgnoredThreats)
             && graphs.compute(row.slot, message).is_some_and(|it| graphs.step(it).is_ignored())
 }

@@ -1,7 +1,6 @@
 //! Whether an event commutes with each sequence of other events that can come before it at its node.
 
-use indexmap::IndexMap;
-use rustc_hash::{FxBuildHasher, FxHashSet};
+use rustc_hash::FxHashSet;
 use smallvec::SmallVec;
 
 use super::bits::Bits;
@@ -9,6 +8,7 @@ use super::futures::Poll;
 use super::graphs::{EventId, Graphs, SlotId, Step, StepId};
 use super::guards::Guard;
 use crate::engine::StopReason;
+use crate::reduced::grown;
 use crate::system::{Cause, PropertySet};
 
 /// A message that is added to a list each time it comes has no last diamond.
@@ -23,25 +23,32 @@ pub(super) type IsKey<'k, 'a> = &'k mut dyn FnMut(&mut Graphs<'a>, StepId) -> bo
 struct Corner {
     /// The other events whose diamonds close.
     closed: Bits,
-    /// Those of them that some run may take first, each with its step.
-    sides: Vec<StepId>,
+    /// Those of them that some run may take first.
+    sides: Vec<Side>,
     /// Sets of messages with which it commutes, and sets with which it does not.
-    commuting: Vec<Bits>,
-    conflicting: Vec<Bits>,
+    commuting: SmallVec<[Bits; 1]>,
+    conflicting: SmallVec<[Bits; 1]>,
+}
+
+/// The order in which the other event comes first.
+struct Side {
+    other: EventId,
+    steps: [StepId; 2],
 }
 
 enum Diamond {
     Open,
     /// No run takes the other event first.
     Absent,
-    /// With the step of the other event.
-    Closed(StepId),
+    Closed(Side),
 }
 
 pub(super) struct Diamonds {
     /// The liveness properties that are not watched.
     goals: PropertySet,
-    corners: IndexMap<StepId, Corner, FxBuildHasher>,
+    /// By step.
+    corners: Vec<Option<Box<Corner>>>,
+    corner_count: usize,
     /// The steps that conflict with some event that needs no message.
     hopeless: Bits,
     /// The steps that were said to commute, each with the messages.
@@ -52,7 +59,14 @@ pub(super) struct Diamonds {
 
 impl Diamonds {
     pub(super) fn new(goals: PropertySet) -> Self {
-        Self { goals, corners: IndexMap::default(), hopeless: Bits::default(), given: Vec::new(), is_speculating: true }
+        Self {
+            goals,
+            corners: Vec::new(),
+            corner_count: 0,
+            hopeless: Bits::default(),
+            given: Vec::new(),
+            is_speculating: true,
+        }
     }
 
     /// Whether a step conflicts with some event that needs no message.
@@ -61,34 +75,40 @@ impl Diamonds {
         self.hopeless.contains(step)
     }
 
+    #[inline]
+    fn corner(&mut self, step: StepId) -> &mut Corner {
+        grown(&mut self.corners, step as usize, || None).get_or_insert_with(|| {
+            self.corner_count += 1;
+            Box::default()
+        })
+    }
+
     /// Notes that a step does not commute with these messages.
     fn add_conflict(&mut self, step: StepId, messages: Bits) {
         self.hopeless.extend(messages.is_empty().then_some(step));
-        self.corners[&step].conflicting.push(messages);
+        self.corner(step).conflicting.push(messages);
     }
 
     /// Whether the event of a step commutes with each sequence of these messages and of events that need none.
+    ///
+    /// # Errors
+    /// Some of the messages. From now on, the step commutes with no set that has all of them.
     pub(super) fn commutes<'a>(
         &mut self,
         graphs: &mut Graphs<'a>,
         is_key: IsKey<'_, 'a>,
         step: StepId,
         messages: &Bits,
-    ) -> bool {
-        let corner = self.corners.entry(step).or_default();
-        if corner.conflicting.iter().any(|set| set.is_subset(messages)) {
-            return false;
+    ) -> Result<(), Bits> {
+        let corner = self.corner(step);
+        if let Some(reason) = corner.conflicting.iter().find(|set| set.is_subset(messages)) {
+            return Err(reason.clone());
         } else if corner.commuting.iter().any(|set| messages.is_subset(set)) {
-            return true;
+            return Ok(());
         }
-        match self.close_all(graphs, is_key, step, messages) {
-            Ok(()) => self.given.push((step, messages.clone())),
-            Err(reason) => {
-                self.add_conflict(step, reason);
-                return false;
-            }
-        }
-        true
+        self.close_all(graphs, is_key, step, messages).inspect_err(|reason| self.add_conflict(step, reason.clone()))?;
+        self.given.push((step, messages.clone()));
+        Ok(())
     }
 
     /// Whether each step that was said to commute still does, with the steps that are known now.
@@ -103,7 +123,7 @@ impl Diamonds {
     ) -> Result<bool, StopReason> {
         let mut fresh = Self { is_speculating: false, ..Self::new(self.goals) };
         for (step, messages) in &self.given {
-            if !fresh.commutes(graphs, is_key, *step, messages) {
+            if fresh.commutes(graphs, is_key, *step, messages).is_err() {
                 return Ok(false);
             }
             poll(graphs)?;
@@ -127,7 +147,7 @@ impl Diamonds {
         let mut closed = Vec::new();
         while let Some((step, mut path, depth)) = ahead.pop() {
             graphs.add_work(10);
-            let corner = self.corners.entry(step).or_default();
+            let corner = self.corner(step);
             if corner.commuting.iter().any(|set| messages.is_subset(set)) {
                 continue;
             } else if let Some(reason) = corner.conflicting.iter().find(|set| set.is_subset(messages)) {
@@ -145,11 +165,10 @@ impl Diamonds {
                 path.extend(other);
                 other.map_or_else(|| messages.clone(), |_| path.intersection(messages))
             })?;
-            for side in self.corners[&step].sides.iter().map(|side| graphs.step(*side)) {
-                let last = graphs.computed(side.to, event).expect("the diamond is closed");
-                if others.contains(side.event) && seen.insert(last) {
+            for &Side { other, steps: [_, last] } in &self.corner(step).sides {
+                if others.contains(other) && seen.insert(last) {
                     let mut path = path.clone();
-                    path.extend(messages.contains(side.event).then_some(side.event));
+                    path.extend(messages.contains(other).then_some(other));
                     ahead.push((last, path, depth + 1));
                 }
             }
@@ -159,14 +178,15 @@ impl Diamonds {
             return Err(path.clone());
         }
         for (step, others, _) in closed {
-            let corner = &mut self.corners[&step];
+            let corner = self.corner(step);
             corner.commuting.retain(|set| !set.is_subset(messages));
             corner.commuting.push(messages.clone());
             // The search does not take these steps, and the graph must have them all the same.
-            for &side in &corner.sides {
-                if others.contains(graphs.step(side).event) && !graphs.lacks(Guard::LearnedSides) {
-                    graphs.learn(side);
-                    graphs.learn(graphs.computed(graphs.step(side).to, event).expect("the diamond is closed"));
+            for side in &corner.sides {
+                if others.contains(side.other) && !graphs.lacks(Guard::LearnedSides) {
+                    for step in side.steps {
+                        graphs.learn(step);
+                    }
                 }
             }
         }
@@ -178,11 +198,10 @@ impl Diamonds {
     /// # Errors
     /// The event whose diamond is open. `None` if the credit is used up.
     fn close(&mut self, graphs: &mut Graphs<'_>, step: StepId, others: &Bits) -> Result<(), Option<EventId>> {
-        let (corner, slot) = (&mut self.corners[&step], graphs.step(step).from);
-        let (known, new): (Vec<_>, Vec<_>) =
-            others.without(&corner.closed).iter().partition(|other| graphs.is_known(slot, *other));
+        let (unclosed, slot) = (others.without(&self.corner(step).closed), graphs.step(step).from);
+        let known: Bits = unclosed.iter().filter(|other| graphs.is_known(slot, *other)).collect();
         // Known steps need few calls, and usually have the open diamond.
-        for other in known.into_iter().chain(new) {
+        for other in known.iter().chain(unclosed.without(&known).iter()) {
             if self.is_speculating && !graphs.can_afford(1) {
                 return Err(None);
             }
@@ -196,16 +215,16 @@ impl Diamonds {
                     return Err(Some(other));
                 }
                 Diamond::Absent => {}
-                Diamond::Closed(side) => corner.sides.push(side),
+                Diamond::Closed(side) => self.corner(step).sides.push(side),
             }
-            corner.closed.insert(other);
+            self.corner(step).closed.insert(other);
         }
         Ok(())
     }
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
-        self.corners.len() * 320 + self.given.len() * 64
+        self.corners.len() * 8 + self.corner_count * 400 + self.given.len() * 64
     }
 }
 
@@ -223,8 +242,10 @@ fn diamond(graphs: &mut Graphs<'_>, goals: PropertySet, first: StepId, other: Ev
     let middle = graphs.step(before).to;
     let Some(last) = graphs.compute(middle, event) else { return Diamond::Open };
     let sends = |steps: [StepId; 2]| {
-        let mut sends: SmallVec<[EventId; 16]> =
-            steps.iter().flat_map(|step| &graphs.step(*step).sends).copied().collect();
+        let mut sends = SmallVec::<[EventId; 16]>::new();
+        for step in steps {
+            graphs.step(step).sends.iter().for_each(|message| sends.push(*message));
+        }
         graphs.arrange(&mut sends);
         sends
     };
@@ -237,7 +258,7 @@ fn diamond(graphs: &mut Graphs<'_>, goals: PropertySet, first: StepId, other: Ev
         && (sends([before, last]) == sends([first, second]) || graphs.lacks(Guard::SameSends))
         && (!goals.iter().any(is_only_change) || graphs.lacks(Guard::SkippedChange))
         && (!is_only_release(graphs, middle, [start, after, end]) || graphs.lacks(Guard::SkippedRelease));
-    if closes { Diamond::Closed(before) } else { Diamond::Open }
+    if closes { Diamond::Closed(Side { other, steps: [before, last] }) } else { Diamond::Open }
 }
 
 /// Whether some timer or choice is enabled in all the `kept` slots, and not in the skipped one.

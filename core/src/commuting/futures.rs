@@ -3,11 +3,10 @@
 use rustc_hash::FxHashMap;
 
 use super::bits::Bits;
-use super::graphs::{EventId, Graphs, SlotId, Step};
+use super::graphs::{EventId, Graphs, SlotId};
 use super::guards::Guard;
 use crate::engine::StopReason;
 use crate::reduced::{Numbered, grown};
-use crate::system::Cause;
 
 /// The number of a set of messages.
 pub(super) type SetId = u32;
@@ -67,23 +66,29 @@ pub(super) struct Futures {
     /// By message, and by whether the node may crash. Most questions are of this kind.
     answers: Vec<[Table; 2]>,
     sends: FxHashMap<Question, Table>,
+    /// The stacks of [`gather`](Self::gather), which keep their memory between calls.
+    stacks: (Vec<Visit>, Vec<SlotId>),
     entry_count: usize,
 }
 
 impl Futures {
     pub(super) fn new() -> Self {
-        let (given, answers, sends) = Default::default();
-        Self { sets: Numbered::from_iter([Bits::default()]), given, answers, sends, entry_count: 0 }
+        let (given, answers, sends, stacks) = Default::default();
+        Self { sets: Numbered::from_iter([Bits::default()]), given, answers, sends, stacks, entry_count: 0 }
     }
 
     pub(super) fn set(&self, set: SetId) -> &Bits {
         &self.sets[set as usize]
     }
 
+    pub(super) fn set_id(&mut self, set: Bits) -> SetId {
+        self.sets.insert_full(set).0 as SetId
+    }
+
     /// The messages that a node may send from this slot on.
-    pub(super) fn sends(&mut self, graphs: &mut Graphs<'_>, slot: SlotId, may_crash: bool) -> &Bits {
+    pub(super) fn sends(&mut self, graphs: &mut Graphs<'_>, slot: SlotId, may_crash: bool) -> SetId {
         let set = self.ask(graphs, slot, Question { about: About::Sends, may_crash });
-        self.set(set.expect("only a question about a message has no set"))
+        set.expect("only a question about a message has no set")
     }
 
     /// The messages that a node may send to a peer which stands still. `inbox` has the messages from that peer.
@@ -94,7 +99,7 @@ impl Futures {
         peer: usize,
         inbox: Bits,
     ) -> &Bits {
-        let about = About::SendsTo(peer as u32, self.sets.insert_full(inbox).0 as SetId);
+        let about = About::SendsTo(peer as u32, self.set_id(inbox));
         let set = self.ask(graphs, slot, Question { about, may_crash });
         self.set(set.expect("only a question about a message has no set"))
     }
@@ -139,7 +144,9 @@ impl Futures {
     fn give(&mut self, graphs: &mut Graphs<'_>, slot: SlotId, question: Question) -> Answer {
         let mut table = std::mem::take(self.table(question));
         let count = table.len();
-        let answer = self.gather(graphs, slot, question, &mut table);
+        let (mut path, mut open) = std::mem::take(&mut self.stacks);
+        let answer = self.gather(graphs, slot, question, &mut table, (&mut path, &mut open));
+        self.stacks = (path, open);
         table.extend(answer.map(|set| (slot, Entry::Given(set))));
         self.entry_count += table.len() - count;
         *self.table(question) = table;
@@ -181,8 +188,20 @@ impl Futures {
     }
 
     /// The union over all slots that follow, by Tarjan's algorithm.
-    fn gather(&mut self, graphs: &mut Graphs<'_>, root: SlotId, question: Question, table: &mut Table) -> Answer {
-        let (mut path, mut open) = (Vec::<Visit>::new(), Vec::new());
+    fn gather(
+        &mut self,
+        graphs: &mut Graphs<'_>,
+        root: SlotId,
+        question: Question,
+        table: &mut Table,
+        (path, open): (&mut Vec<Visit>, &mut Vec<SlotId>),
+    ) -> Answer {
+        let (barred, peer) = match question.about {
+            About::SendsTo(peer, inbox) => {
+                (graphs.messages_from(peer as usize).without(self.set(inbox)), Some(peer as usize))
+            }
+            About::Sends | About::Answers(_) => (Bits::default(), None),
+        };
         let mut next = Some(root);
         loop {
             if let Some(slot) = next.take() {
@@ -204,7 +223,7 @@ impl Futures {
                 }
             }
             let visit = path.last_mut().expect("the root is on the path until it has its answer");
-            next = self.next_slot(graphs, question, visit);
+            next = next_slot(graphs, question, &barred, visit);
             if next.is_some() {
                 continue;
             }
@@ -214,7 +233,8 @@ impl Futures {
                 parent.sum.unite(&sum);
             }
             if low == place {
-                let set = Some(self.sets.insert_full(sum).0 as SetId);
+                let sum = peer.map_or_else(|| sum.clone(), |peer| sum.intersection(graphs.messages_to(peer)));
+                let set = Some(if sum.is_empty() { NOTHING } else { self.set_id(sum) });
                 table.extend(open.drain(place as usize..).map(|slot| (slot, Entry::Computed(set))));
                 if path.is_empty() {
                     return set;
@@ -222,45 +242,34 @@ impl Futures {
             }
         }
         // Each open slot leads to the one that the message changes.
-        table.extend(open.into_iter().map(|slot| (slot, Entry::Computed(None))));
+        path.clear();
+        table.extend(open.drain(..).map(|slot| (slot, Entry::Computed(None))));
         None
-    }
-
-    /// Takes the edges of a visit up to the next one that leaves its slot, and adds what they send.
-    #[inline]
-    fn next_slot(&self, graphs: &Graphs<'_>, question: Question, visit: &mut Visit) -> Option<SlotId> {
-        for step in graphs.slot(visit.slot).edges[visit.next_edge..].iter().map(|step| graphs.step(*step)) {
-            visit.next_edge += 1;
-            if !self.allows(graphs, question, step) {
-                continue;
-            }
-            let sends = step.sends.iter().copied();
-            match question.about {
-                About::Sends => visit.sum.extend(sends),
-                About::SendsTo(peer, _) => visit.sum.extend(sends.filter(|it| graphs.event(*it).node == peer as usize)),
-                About::Answers(_) => {}
-            }
-            if step.to != visit.slot {
-                return Some(step.to);
-            }
-        }
-        None
-    }
-
-    #[inline]
-    fn allows(&self, graphs: &Graphs<'_>, question: Question, step: &Step) -> bool {
-        let event = graphs.event(step.event);
-        match question.about {
-            _ if event.cause == Cause::Crash => question.may_crash,
-            About::SendsTo(peer, inbox) if event.sender == Some(peer as usize) => self.set(inbox).contains(step.event),
-            About::Sends | About::SendsTo(..) | About::Answers(_) => true,
-        }
     }
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
         self.sets.len() * 96 + self.given.len() * 24 + self.entry_count * 32 + self.sends.len() * 64
     }
+}
+
+/// Takes the edges of a visit up to the next one that leaves its slot, and adds what they send. The `barred` messages do
+/// not arrive.
+#[inline]
+fn next_slot(graphs: &Graphs<'_>, question: Question, barred: &Bits, visit: &mut Visit) -> Option<SlotId> {
+    for edge in &graphs.slot(visit.slot).edges[visit.next_edge..] {
+        visit.next_edge += 1;
+        if edge.is_crash && !question.may_crash || barred.contains(edge.event) {
+            continue;
+        }
+        if !matches!(question.about, About::Answers(_)) {
+            visit.sum.extend(edge.sends.iter().copied());
+        }
+        if edge.to != visit.slot {
+            return Some(edge.to);
+        }
+    }
+    None
 }
 
 /// What the message of a question is answered with in this slot. `None` if it does more.

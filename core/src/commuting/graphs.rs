@@ -6,6 +6,7 @@
 use std::rc::Rc;
 
 use rustc_hash::FxHashMap;
+use smallvec::SmallVec;
 
 use super::bits::Bits;
 use super::guards::{Guard, Tuning};
@@ -15,6 +16,9 @@ use crate::system::{Cause, Delivery, EventSystem, Faults, NodeLife, NodeStep, Pr
 pub(super) type SlotId = u32;
 pub(super) type EventId = u32;
 pub(super) type StepId = u32;
+
+/// What one step sends, [in order](Graphs::arrange).
+pub(super) type Sends = SmallVec<[EventId; 4]>;
 
 /// Speculation is paid from a credit, in hundredths of a call. The search earns it with its own steps.
 const CALL_CREDIT: i64 = 100;
@@ -40,18 +44,25 @@ pub(super) struct Slot {
     /// By property: what its condition and its trigger read.
     pub(super) readings: Box<[[u32; 2]]>,
     /// The known steps that are not ignored.
-    pub(super) edges: Vec<StepId>,
+    pub(super) edges: Vec<Edge>,
     /// The events that need no message, ascending. `None` until they are needed.
     own: Option<Rc<[EventId]>>,
     is_reached: bool,
+}
+
+/// A known step, with all that a search of the graph reads of it.
+pub(super) struct Edge {
+    pub(super) event: EventId,
+    pub(super) is_crash: bool,
+    pub(super) to: SlotId,
+    pub(super) sends: Sends,
 }
 
 pub(super) struct Step {
     pub(super) from: SlotId,
     pub(super) event: EventId,
     pub(super) to: SlotId,
-    /// [In order](Graphs::arrange).
-    pub(super) sends: Box<[EventId]>,
+    pub(super) sends: Sends,
     /// The facts that a property reads.
     pub(super) facts: Option<u32>,
     /// The properties that read something else of the node after it.
@@ -81,7 +92,8 @@ pub(super) struct Graphs<'a> {
     slots: Vec<Slot>,
     event_ids: Numbered<(usize, Cause)>,
     events: Vec<Event>,
-    step_ids: FxHashMap<(SlotId, EventId), StepId>,
+    /// By slot, because questions read many steps of one slot in a row.
+    step_ids: Vec<FxHashMap<EventId, StepId>>,
     steps: Vec<Step>,
     known: Vec<StepId>,
     reached: Vec<SlotId>,
@@ -107,7 +119,7 @@ impl<'a> Graphs<'a> {
             slots: Vec::new(),
             event_ids: Numbered::default(),
             events: Vec::new(),
-            step_ids: FxHashMap::default(),
+            step_ids: Vec::new(),
             steps: Vec::new(),
             known: Vec::new(),
             reached: Vec::new(),
@@ -200,6 +212,7 @@ impl<'a> Graphs<'a> {
             let read = |ix| if kept.contains(ix) { self.nodes.readings(ix, node, word) } else { [0; 2] };
             let (life, readings) = (self.nodes.life(node, word), (0..count).map(read).collect());
             self.slots.push(Slot { node, word, life, readings, edges: Vec::new(), own: None, is_reached: false });
+            self.step_ids.push(FxHashMap::default());
             self.slots.len() as SlotId - 1
         })
     }
@@ -226,9 +239,9 @@ impl<'a> Graphs<'a> {
     }
 
     /// The events of these messages, [in order](Self::arrange).
-    pub(super) fn messages(&mut self, receipts: &[Receipt]) -> Box<[EventId]> {
+    pub(super) fn messages(&mut self, receipts: &[Receipt]) -> Sends {
         let event = |(node, message): &Receipt| self.event_id(*node as usize, Cause::Message(*message));
-        let mut messages: Box<[EventId]> = receipts.iter().map(event).collect();
+        let mut messages: Sends = receipts.iter().map(event).collect();
         self.arrange(&mut messages);
         messages
     }
@@ -271,8 +284,9 @@ impl<'a> Graphs<'a> {
     }
 
     /// The step for an event, if it was computed.
+    #[inline]
     pub(super) fn computed(&self, slot: SlotId, event: EventId) -> Option<StepId> {
-        self.step_ids.get(&(slot, event)).copied()
+        self.step_ids[slot as usize].get(&event).copied()
     }
 
     pub(super) fn is_known(&self, slot: SlotId, event: EventId) -> bool {
@@ -280,19 +294,23 @@ impl<'a> Graphs<'a> {
     }
 
     /// The step for an event. `None` if the event is not enabled.
+    #[inline]
     pub(super) fn compute(&mut self, slot: SlotId, event: EventId) -> Option<StepId> {
-        self.computed(slot, event).or_else(|| {
-            let Cause::Message(message) = self.event(event).cause else {
-                self.own(slot);
-                return self.computed(slot, event);
-            };
-            let Slot { node, word, .. } = *self.slot(slot);
-            let steps = self.is_up(slot).then(|| self.nodes.steps(node, word, Some(message)))?;
-            if steps.len() > 1 || steps.iter().any(|step| step.is_fault) {
-                self.obstacle = Some("it does not know a fault of deliveries".to_owned());
-            }
-            Some(self.add_step(slot, event, steps.first()))
-        })
+        self.computed(slot, event).or_else(|| self.new_step(slot, event))
+    }
+
+    #[cold]
+    fn new_step(&mut self, slot: SlotId, event: EventId) -> Option<StepId> {
+        let Cause::Message(message) = self.event(event).cause else {
+            self.own(slot);
+            return self.computed(slot, event);
+        };
+        let Slot { node, word, .. } = *self.slot(slot);
+        let steps = self.is_up(slot).then(|| self.nodes.steps(node, word, Some(message)))?;
+        if steps.len() > 1 || steps.iter().any(|step| step.is_fault) {
+            self.obstacle = Some("it does not know a fault of deliveries".to_owned());
+        }
+        Some(self.add_step(slot, event, steps.first()))
     }
 
     fn add_step(&mut self, from: SlotId, event: EventId, step: Option<&NodeStep>) -> StepId {
@@ -302,7 +320,7 @@ impl<'a> Graphs<'a> {
         let changes = self.properties.0.filter(|ix| self.slot(from).readings[ix] != self.slot(to).readings[ix]);
         let (facts, number) = (step.and_then(|step| step.facts), self.steps.len() as StepId);
         self.steps.push(Step { from, event, to, sends, facts, changes, is_known: false });
-        self.step_ids.insert((from, event), number);
+        self.step_ids[from as usize].insert(event, number);
         number
     }
 
@@ -310,11 +328,12 @@ impl<'a> Graphs<'a> {
     pub(super) fn learn(&mut self, step: StepId) -> bool {
         let is_new = !std::mem::replace(&mut self.steps[step as usize].is_known, true);
         if is_new {
-            let Step { from, to, .. } = *self.step(step);
+            let Step { from, event, to, .. } = *self.step(step);
             self.known.push(step);
             self.reach(to);
             if !self.step(step).is_ignored() {
-                self.slots[from as usize].edges.push(step);
+                let (is_crash, sends) = (self.event(event).cause == Cause::Crash, self.step(step).sends.clone());
+                self.slots[from as usize].edges.push(Edge { event, is_crash, to, sends });
             }
         }
         is_new
@@ -362,6 +381,6 @@ impl<'a> Graphs<'a> {
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
-        self.slots.len() * (200 + 8 * self.properties.1) + self.steps.len() * 100 + self.events.len() * 80
+        self.slots.len() * (240 + 8 * self.properties.1) + self.steps.len() * 140 + self.events.len() * 80
     }
 }

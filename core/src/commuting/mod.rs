@@ -67,7 +67,7 @@
 //! | `conditions` | the results of properties, by what they read |
 //! | `futures`, `harmless`, `diamonds` | questions to the graphs, and their confirmation |
 //! | `images` | exchanges of members, and their verification |
-//! | `network` | slots with inboxes, their steps, and dead messages |
+//! | `words`, `network` | slots with inboxes; their steps, and dead messages |
 //! | `orbits` | the image that stands for a state |
 //! | `choice` | the steps by which a state is expanded |
 //! | `stored`, `round` | the graph of one round, and its search |
@@ -92,6 +92,7 @@ mod rounds;
 mod run;
 mod stored;
 mod walks;
+mod words;
 
 pub use guards::{Guard, Tuning};
 pub use rounds::{Inspection, inspect};

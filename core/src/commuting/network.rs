@@ -1,6 +1,7 @@
 //! Slots with inboxes, their steps, and dead messages. A *word* is the number of a slot with an inbox.
 
 use std::cell::Cell;
+use std::ops::Range;
 use std::rc::Rc;
 
 use rustc_hash::FxHashMap;
@@ -11,7 +12,8 @@ use super::conditions::Scene;
 use super::futures::{Futures, NOTHING, SetId};
 use super::graphs::{EventId, Graphs, SlotId, StepId};
 use super::guards::Guard;
-use crate::reduced::{Numbered, grown};
+use super::words::{Flight, Words};
+use crate::reduced::grown;
 use crate::system::{Cause, Delivery, Handling, Word};
 
 /// A word for each node, the history, and what is left of the crashes, the losses and the duplicates.
@@ -28,14 +30,6 @@ const ANSWERS_MAX: u32 = 2;
 /// Work is counted in steps of the full search.
 const STEP_WORK: u64 = 4;
 const WORD_WORK: u64 = 6;
-
-/// A message in an inbox.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) struct Flight {
-    pub(super) message: EventId,
-    /// On a duplicating network: whether it has arrived since it was last sent.
-    pub(super) has_arrived: bool,
-}
 
 pub(super) type Inbox = SmallVec<[Flight; 8]>;
 
@@ -70,8 +64,8 @@ pub(super) struct Row {
 #[derive(Clone)]
 struct Pruned {
     word: Word,
-    /// Its messages that are only answered, each with the answers.
-    answered: Option<Rc<[(EventId, SetId)]>>,
+    /// Its part of [`Network::answered`].
+    answered: Range<u32>,
 }
 
 pub(super) struct Network<'a> {
@@ -79,10 +73,12 @@ pub(super) struct Network<'a> {
     pub(super) futures: Futures,
     /// Whether dead messages are dropped.
     is_pruning: bool,
-    words: Numbered<(SlotId, Inbox)>,
+    words: Words,
     /// By [key](Self::key).
     rows: Vec<Option<Rc<Row>>>,
     pruned: Vec<Option<Pruned>>,
+    /// For each pruned word: its messages that are only answered, each with the answers.
+    answered: Vec<(EventId, SetId)>,
     /// (word, message) -> word.
     added: FxHashMap<(Word, EventId), Word>,
     removed: FxHashMap<(Word, EventId), Word>,
@@ -92,7 +88,7 @@ pub(super) struct Network<'a> {
 
 impl<'a> Network<'a> {
     pub(super) fn new(graphs: Graphs<'a>) -> Self {
-        let (words, rows, pruned, added, removed) = Default::default();
+        let (words, rows, pruned, answered, added, removed) = Default::default();
         Self {
             graphs,
             futures: Futures::new(),
@@ -100,6 +96,7 @@ impl<'a> Network<'a> {
             words,
             rows,
             pruned,
+            answered,
             added,
             removed,
             heap_bytes: 0,
@@ -114,6 +111,7 @@ impl<'a> Network<'a> {
             (self.words, self.rows, self.added, self.heap_bytes) = Default::default();
         }
         self.pruned.clear();
+        self.answered.clear();
         self.futures.reset();
     }
 
@@ -146,19 +144,16 @@ impl<'a> Network<'a> {
                 inbox.dedup_by_key(|flight| flight.message);
             }
         }
-        let bytes = if inbox.spilled() { size_of_val(&inbox[..]) } else { 0 };
-        let (word, is_new) = self.words.insert_full((slot, inbox));
-        self.heap_bytes += if is_new { bytes } else { 0 };
-        word as Word
+        self.words.insert(slot, &inbox)
     }
 
     #[inline]
     pub(super) fn slot(&self, word: Word) -> SlotId {
-        self.words[word as usize].0
+        self.words.slot(word)
     }
 
     pub(super) fn inbox(&self, word: Word) -> &[Flight] {
-        &self.words[word as usize].1
+        self.words.inbox(word)
     }
 
     /// What properties see of a state.
@@ -190,7 +185,8 @@ impl<'a> Network<'a> {
 
     #[cold]
     fn new_row(&mut self, word: Word, node: usize, may_crash: bool) -> Row {
-        let ((slot, inbox), graphs, mut moves) = (&self.words[word as usize], &mut self.graphs, Vec::new());
+        let (slot, inbox, graphs) = (self.words.slot(word), self.words.inbox(word), &mut self.graphs);
+        let mut moves = SmallVec::<[Move; 16]>::new();
         let mut add = |event, handling, step| moves.push(Move { event, handling, step, word: Cell::new(None) });
         for (place, &Flight { message, has_arrived }) in inbox.iter().enumerate() {
             let is_behind = |ahead: &Flight| match graphs.delivery() {
@@ -200,7 +196,7 @@ impl<'a> Network<'a> {
             if inbox[..place].last().is_some_and(is_behind) {
                 continue;
             }
-            let step = graphs.take(*slot, message);
+            let step = graphs.take(slot, message);
             if step.is_some() && !has_arrived {
                 add(message, Handling::Take, step);
             }
@@ -214,16 +210,21 @@ impl<'a> Network<'a> {
                 add(message, Handling::Drop, None);
             }
         }
-        for &event in &*graphs.own(*slot) {
+        for &event in &*graphs.own(slot) {
             match graphs.event(event).cause {
                 Cause::Crash if !may_crash => {}
-                Cause::Crash => add(event, Handling::Crash, graphs.take(*slot, event)),
-                _ => add(event, Handling::Take, graphs.take(*slot, event)),
+                Cause::Crash => add(event, Handling::Crash, graphs.take(slot, event)),
+                _ => add(event, Handling::Take, graphs.take(slot, event)),
             }
         }
         graphs.add_work(WORD_WORK + (inbox.len() + moves.len()) as u64);
         self.heap_bytes += 128 + size_of_val(&moves[..]);
-        Row { slot: *slot, may_crash, moves: moves.into(), inbox: inbox.iter().map(|flight| flight.message).collect() }
+        Row {
+            slot,
+            may_crash,
+            moves: moves.into_boxed_slice(),
+            inbox: inbox.iter().map(|flight| flight.message).collect(),
+        }
     }
 
     /// The position of the budget that a move needs.
@@ -307,7 +308,8 @@ impl<'a> Network<'a> {
                 grown(&mut self.pruned, key, || None).insert(pruned).clone()
             });
             state[node] = word;
-            for &(message, answers) in answered.as_deref().unwrap_or_default() {
+            for index in answered {
+                let (message, answers) = self.answered[index as usize];
                 if self.are_dead(state, answers, ANSWERS_MAX) || self.graphs.lacks(Guard::LiveAnswers) {
                     state[node] = self.without(state[node], message);
                 }
@@ -317,7 +319,8 @@ impl<'a> Network<'a> {
 
     #[cold]
     fn new_pruned(&mut self, word: Word, may_crash: bool) -> Pruned {
-        let (slot, mut inbox, mut answered) = (self.slot(word), Inbox::from_slice(self.inbox(word)), Vec::new());
+        let (slot, mut inbox, mut answered) =
+            (self.slot(word), Inbox::from_slice(self.inbox(word)), SmallVec::<[_; 8]>::new());
         inbox.retain(|flight| {
             let answers = self.futures.answers(&mut self.graphs, (slot, may_crash), flight.message);
             answered.extend(answers.filter(|set| *set != NOTHING).map(|set| (flight.message, set)));
@@ -329,7 +332,9 @@ impl<'a> Network<'a> {
         });
         answered.dedup();
         let word = if inbox[..] == *self.inbox(word) { word } else { self.word(slot, inbox) };
-        Pruned { word, answered: (!answered.is_empty()).then(|| answered.into()) }
+        let start = self.answered.len() as u32;
+        self.answered.extend_from_slice(&answered);
+        Pruned { word, answered: start..u32::try_from(self.answered.len()).expect("fewer than 2^32 answered messages") }
     }
 
     /// Whether each of these messages would be dead in this state.
@@ -361,8 +366,8 @@ impl<'a> Network<'a> {
 
     /// An estimate of the bytes in use, with those of the graphs and the answers.
     pub(super) fn bytes(&self) -> usize {
-        let memos =
-            (self.added.capacity() + self.removed.capacity()) * 16 + self.rows.len() * 8 + self.pruned.len() * 32;
-        self.words.capacity() * 104 + self.heap_bytes + memos + self.graphs.bytes() + self.futures.bytes()
+        let memos = (self.added.capacity() + self.removed.capacity()) * 16 + self.rows.len() * 8;
+        let pruned = size_of_val(&self.pruned[..]) + size_of_val(&self.answered[..]);
+        self.words.bytes() + self.heap_bytes + memos + pruned + self.graphs.bytes() + self.futures.bytes()
     }
 }

@@ -4,14 +4,14 @@
 //! whose exchange changes nothing, and otherwise only cost states.
 
 use std::hash::BuildHasher;
-use std::rc::Rc;
 
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use smallvec::SmallVec;
 
 use super::graphs::{EventId, Graphs, SlotId};
 use super::images::{Exchange, Images};
-use super::network::{Flight, Inbox, Network, State};
+use super::network::{Inbox, Network, State};
+use super::words::Flight;
 use crate::reduced::{Numbered, grown};
 use crate::system::{Delivery, Word};
 
@@ -23,7 +23,7 @@ const IDENTITY: Renaming = 0;
 /// The search for the images of a value ends here. More images only make signatures less useful.
 const ORBIT_MAX: usize = 1 << 16;
 
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy)]
 enum Value {
     Slot(SlotId),
     Message(EventId),
@@ -31,17 +31,30 @@ enum Value {
 
 pub(super) struct Orbits {
     renamings: Numbered<Box<[Exchange]>>,
-    /// A number that a value and a member have in common with all their images.
-    classes: FxHashMap<(Value, usize), u64>,
-    /// By word and member: what the word adds to the signature of the member.
-    signatures: Vec<Option<Rc<[u64]>>>,
+    /// By slot and member, and by message and member: a number that the pair has in common with all its images.
+    slot_classes: Vec<Option<u32>>,
+    message_classes: Vec<Option<u32>>,
+    /// The pairs that have a class.
+    classed_count: usize,
+    /// By word: the number of its row in `signatures`.
+    rows: Vec<Option<u32>>,
+    /// By row and member: what the word adds to the signature of the member.
+    signatures: Vec<u64>,
     words: FxHashMap<(Word, Renaming), Word>,
 }
 
 impl Orbits {
     pub(super) fn new() -> Self {
-        let (classes, signatures, words) = Default::default();
-        Self { renamings: Numbered::from_iter([Box::default()]), classes, signatures, words }
+        let (slot_classes, message_classes, rows, signatures, words) = Default::default();
+        Self {
+            renamings: Numbered::from_iter([Box::default()]),
+            slot_classes,
+            message_classes,
+            classed_count: 0,
+            rows,
+            signatures,
+            words,
+        }
     }
 
     pub(super) fn exchanges(&self, renaming: Renaming) -> &[Exchange] {
@@ -57,8 +70,10 @@ impl Orbits {
         network.graphs.add_work(node_count as u64);
         let mut sums = SmallVec::<[u64; 16]>::from_elem(0, node_count);
         for &word in &state[..node_count] {
-            let signatures = self.signatures(network, images, word);
-            sums.iter_mut().zip(&*signatures).for_each(|(sum, more)| *sum = sum.wrapping_add(*more));
+            let row =
+                self.rows.get(word as usize).copied().flatten().unwrap_or_else(|| self.new_row(network, images, word));
+            let signatures = &self.signatures[row as usize * node_count..];
+            sums.iter_mut().zip(signatures).for_each(|(sum, more)| *sum = sum.wrapping_add(*more));
         }
         let mut exchanges = SmallVec::<[Exchange; 32]>::new();
         while let Some(&exchange) =
@@ -77,13 +92,12 @@ impl Orbits {
         renaming
     }
 
-    fn signatures(&mut self, network: &mut Network<'_>, images: &mut Images, word: Word) -> Rc<[u64]> {
-        if let Some(Some(signatures)) = self.signatures.get(word as usize) {
-            return Rc::clone(signatures);
-        }
+    /// Adds the signatures of a word, and returns the number of their row.
+    fn new_row(&mut self, network: &mut Network<'_>, images: &mut Images, word: Word) -> u32 {
         let (slot, inbox, graphs) = (network.slot(word), Inbox::from_slice(network.inbox(word)), &mut network.graphs);
         graphs.add_work((graphs.node_count() * (1 + inbox.len())) as u64 / 2);
-        let signatures = (0..graphs.node_count()).map(|member| {
+        let row = (self.signatures.len() / graphs.node_count()) as u32;
+        for member in 0..graphs.node_count() {
             let mut sum = self.class(graphs, images, Value::Slot(slot), member);
             for (place, flight) in inbox.iter().enumerate() {
                 let is_ahead =
@@ -96,20 +110,33 @@ impl Orbits {
                 let class = self.class(graphs, images, Value::Message(flight.message), member);
                 sum = sum.wrapping_add(mixed((class, ahead, flight.has_arrived)));
             }
-            mixed(sum)
-        });
-        let signatures = signatures.collect();
-        Rc::clone(grown(&mut self.signatures, word as usize, || None).insert(signatures))
+            self.signatures.push(mixed(sum));
+        }
+        *grown(&mut self.rows, word as usize, || None).insert(row)
     }
 
+    #[inline]
     fn class(&mut self, graphs: &mut Graphs<'_>, images: &mut Images, value: Value, member: usize) -> u64 {
-        if let Some(class) = self.classes.get(&(value, member)) {
-            return *class;
-        }
-        let (count, valid) = (self.classes.len(), images.valid().to_vec());
-        let (class, mut ahead) = (mixed(count + 1), vec![(value, member)]);
-        while let Some((value, member)) = ahead.pop().filter(|_| self.classes.len() < count + ORBIT_MAX) {
-            if self.classes.insert((value, member), class).is_none() {
+        let known = *self.class_of(graphs, value, member);
+        mixed(known.unwrap_or_else(|| self.new_class(graphs, images, value, member)) as usize)
+    }
+
+    #[inline]
+    fn class_of(&mut self, graphs: &Graphs<'_>, value: Value, member: usize) -> &mut Option<u32> {
+        let (classes, number) = match value {
+            Value::Slot(slot) => (&mut self.slot_classes, slot),
+            Value::Message(message) => (&mut self.message_classes, message),
+        };
+        grown(classes, number as usize * graphs.node_count() + member, || None)
+    }
+
+    #[cold]
+    fn new_class(&mut self, graphs: &mut Graphs<'_>, images: &mut Images, value: Value, member: usize) -> u32 {
+        let (count, valid) = (self.classed_count, images.valid().to_vec());
+        let (class, mut ahead) = (count as u32 + 1, vec![(value, member)]);
+        while let Some((value, member)) = ahead.pop().filter(|_| self.classed_count < count + ORBIT_MAX) {
+            if self.class_of(graphs, value, member).replace(class).is_none() {
+                self.classed_count += 1;
                 graphs.add_work(valid.len() as u64);
                 ahead.extend(valid.iter().map(|&exchange| {
                     let image = match value {
@@ -125,7 +152,8 @@ impl Orbits {
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
-        self.classes.capacity() * 32 + self.signatures.len() * 96 + self.words.capacity() * 16
+        (self.slot_classes.len() + self.message_classes.len() + self.rows.len() + self.signatures.len()) * 8
+            + self.words.capacity() * 16
     }
 }
 

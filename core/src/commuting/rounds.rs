@@ -112,7 +112,7 @@ pub fn inspect(
                 let [from, to] = step
                     .each_ref()
                     .map(|state| graphs.slot_id(node, graphs.nodes().without_messages(node, state[node])));
-                from != to && graphs.slot(from).edges.iter().all(|edge| graphs.step(*edge).to != to)
+                from != to && graphs.slot(from).edges.iter().all(|edge| edge.to != to)
             })
         };
         unknown_steps.extend(steps.iter().filter(is_unknown).cloned());

@@ -5,9 +5,10 @@
 
 use super::graphs::Event;
 use super::images::Exchange;
-use super::network::{Flight, Label, Network, State};
+use super::network::{Label, Network, State};
 use super::round::{Model, Round};
 use super::stored::EdgeIx;
+use super::words::Flight;
 use crate::engine::{Ending, Path};
 use crate::system::{Cause, Handling, PropertySet, Successors, TransitionSystem};
 
