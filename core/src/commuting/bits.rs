@@ -13,7 +13,7 @@ pub(super) struct Bits {
     high: Box<[u64]>,
 }
 
-// The derived versions of these three call the C library even for an empty slice.
+// The derived `Clone` and `PartialEq` call the C library even for an empty slice.
 impl Clone for Bits {
     #[inline]
     fn clone(&self) -> Self {

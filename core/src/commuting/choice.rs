@@ -1,6 +1,5 @@
 //! The steps by which a state is expanded.
 
-use std::cell::{Cell, OnceCell, RefCell};
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -38,8 +37,8 @@ pub(super) struct Reduced {
 }
 
 impl Reduced {
-    fn new(network: &Network<'_>, state: &[Word], row: &Rc<Row>, moves: Range<usize>) -> Self {
-        Self { row: Rc::clone(row), count: allowed_count(network, state, &row.moves[moves.clone()]), moves }
+    fn new(network: &Network<'_>, state: &[Word], row: Rc<Row>, moves: Range<usize>) -> Self {
+        Self { count: allowed_count(network, state, &row.moves[moves.clone()]), row, moves }
     }
 }
 
@@ -51,11 +50,11 @@ struct Outlook {
     /// What it may send to each receiver while that receiver stands still.
     threats: SetId,
     /// Whether its moves may stand for all if the node is isolated. `None` until that is needed.
-    may_lead: Cell<Option<bool>>,
+    may_lead: Option<bool>,
     /// Messages whose arrival is known to add a move.
-    disturbing: RefCell<SmallVec<[EventId; 4]>>,
-    /// Empty until they are needed.
-    candidates: OnceCell<Box<[Candidate]>>,
+    disturbing: SmallVec<[EventId; 4]>,
+    /// Its part of [`Chooser::candidates`]. `None` until that is needed.
+    candidates: Option<Range<usize>>,
 }
 
 /// An event of a row that may commute.
@@ -63,7 +62,7 @@ struct Candidate {
     event: EventId,
     step: StepId,
     moves: Range<u32>,
-    blocked: Cell<Blocked>,
+    blocked: Blocked,
 }
 
 /// When a candidate is known not to commute.
@@ -79,17 +78,16 @@ pub(super) struct Chooser {
     scope: Scope,
     harmless: Harmless,
     diamonds: Diamonds,
-    /// By [key](Network::key).
-    outlooks: Vec<Option<Rc<Outlook>>>,
-    /// By slot, and by whether the node may crash: messages that are known to be dropped at once.
-    dropped: Vec<[Bits; 2]>,
-    heap_bytes: usize,
+    /// By [key](Network::key): the index of its outlook.
+    places: Vec<Option<u32>>,
+    outlooks: Vec<Outlook>,
+    candidates: Vec<Candidate>,
 }
 
 impl Chooser {
     pub(super) fn new(scope: Scope) -> Self {
         let (harmless, diamonds) = (Harmless::new(scope.in_states), Diamonds::new(scope.goals));
-        Self { scope, harmless, diamonds, outlooks: Vec::new(), dropped: Vec::new(), heap_bytes: 0 }
+        Self { scope, harmless, diamonds, places: Vec::new(), outlooks: Vec::new(), candidates: Vec::new() }
     }
 
     /// The fewest moves that stand for all. `None` if the state must be fully expanded.
@@ -101,39 +99,43 @@ impl Chooser {
     ) -> Option<Reduced> {
         let node_count = network.graphs.node_count();
         network.graphs.add_work(node_count as u64);
-        let outlooks: SmallVec<[_; 16]> = (0..node_count).map(|node| self.outlook(network, state, node)).collect();
+        let mut places = SmallVec::<[usize; 16]>::new();
+        for node in 0..node_count {
+            let known = self.places.get(network.key(state, node)).copied().flatten();
+            places.push(known.unwrap_or_else(|| self.new_outlook(network, state, node)) as usize);
+        }
         let (mut best, mut threats, mut sends) = (None::<Reduced>, Bits::default(), Bits::default());
-        outlooks.iter().for_each(|outlook| threats.unite(network.futures.set(outlook.threats)));
-        for (node, outlook) in outlooks.iter().enumerate().filter(|(_, it)| it.may_lead.get() != Some(false)) {
-            if outlook.disturbing.borrow().iter().any(|message| threats.contains(*message)) {
+        places.iter().for_each(|place| threats.unite(network.futures.set(self.outlooks[*place].threats)));
+        for (node, &place) in places.iter().enumerate() {
+            let Outlook { row, may_lead, disturbing, .. } = &self.outlooks[place];
+            if *may_lead == Some(false) || disturbing.iter().any(|message| threats.contains(*message)) {
                 continue;
             }
-            let row = &outlook.row;
+            let row = Rc::clone(row);
             // The loss of a message commutes with a restart, which is the last move.
             let moves =
                 if network.graphs.is_up(row.slot) { 0 } else { row.moves.len().saturating_sub(1) }..row.moves.len();
-            if is_better(network, state, (row, &moves), best.as_ref())
-                && self.is_isolated(network, outlook, node, &threats)
-                && self.may_lead(network, conditions, outlook)
+            if is_better(network, state, (&row, &moves), best.as_ref())
+                && is_isolated(network, &mut self.outlooks[place], node, &threats)
+                && self.may_lead(network, conditions, place)
                 && leads_on(network, state, &row.moves[moves.clone()])
                 && best.insert(Reduced::new(network, state, row, moves)).count == 1
             {
                 return best;
             }
         }
-        outlooks.iter().for_each(|outlook| sends.unite(network.futures.set(outlook.sends)));
-        for (node, outlook) in outlooks.iter().enumerate() {
-            let row = &outlook.row;
-            for candidate in outlook.candidates.get_or_init(|| self.candidates(&network.graphs, row)) {
-                let is_blocked = match candidate.blocked.get() {
-                    Blocked::Unknown => false,
-                    Blocked::Always => true,
-                    Blocked::By(message) => sends.contains(message),
+        places.iter().for_each(|place| sends.unite(network.futures.set(self.outlooks[*place].sends)));
+        for (node, &place) in places.iter().enumerate() {
+            let known = self.outlooks[place].candidates.clone();
+            for index in known.unwrap_or_else(|| self.new_candidates(&network.graphs, place)) {
+                let moves = match &self.candidates[index] {
+                    Candidate { blocked: Blocked::Always, .. } => continue,
+                    Candidate { blocked: Blocked::By(message), .. } if sends.contains(*message) => continue,
+                    Candidate { moves, .. } => moves.start as usize..moves.end as usize,
                 };
-                let moves = candidate.moves.start as usize..candidate.moves.end as usize;
-                if !is_blocked
-                    && is_better(network, state, (row, &moves), best.as_ref())
-                    && self.commutes(&mut network.graphs, conditions, (node, row), candidate, &sends)
+                let row = Rc::clone(&self.outlooks[place].row);
+                if is_better(network, state, (&row, &moves), best.as_ref())
+                    && self.commutes(&mut network.graphs, conditions, (node, &row), index, &sends)
                     && leads_on(network, state, &row.moves[moves.clone()])
                     && best.insert(Reduced::new(network, state, row, moves)).count == 1
                 {
@@ -144,12 +146,10 @@ impl Chooser {
         best
     }
 
-    #[inline]
-    fn outlook(&mut self, network: &mut Network<'_>, state: &[Word], node: usize) -> Rc<Outlook> {
-        let key = network.key(state, node);
-        if let Some(Some(outlook)) = self.outlooks.get(key) {
-            return Rc::clone(outlook);
-        }
+    /// Adds the outlook of a node, and returns its index.
+    fn new_outlook(&mut self, network: &mut Network<'_>, state: &[Word], node: usize) -> u32 {
+        let (key, place) =
+            (network.key(state, node), u32::try_from(self.outlooks.len()).expect("fewer than 2^32 rows"));
         let (row, mut threats) = (network.row(state, node), Bits::default());
         let Network { graphs, futures, .. } = network;
         let sends = futures.sends(graphs, row.slot, row.may_crash);
@@ -159,68 +159,47 @@ impl Chooser {
                 threats.unite(futures.sends_to(graphs, (row.slot, row.may_crash), peer, inbox));
             }
         }
-        self.heap_bytes += size_of::<Outlook>() + 32;
-        let may_lead = Cell::new(row.moves.iter().all(Move::is_fault).then_some(false));
-        let (threats, (disturbing, candidates)) = (futures.set_id(threats), Default::default());
-        let outlook = Rc::new(Outlook { row, sends, threats, may_lead, disturbing, candidates });
-        Rc::clone(grown(&mut self.outlooks, key, || None).insert(outlook))
-    }
-
-    /// Whether none of the `threats` would add a move to a node.
-    fn is_isolated(&mut self, network: &mut Network<'_>, outlook: &Outlook, node: usize, threats: &Bits) -> bool {
-        let row = &*outlook.row;
-        if !network.graphs.is_up(row.slot) {
-            return true;
-        }
-        let dropped = &mut grown(&mut self.dropped, row.slot as usize, Default::default)[usize::from(row.may_crash)];
-        for message in threats.intersection(network.graphs.messages_to(node)).without(dropped).iter() {
-            if waits(&network.graphs, row, message) {
-                continue;
-            } else if !is_dropped(network, row, message) {
-                outlook.disturbing.borrow_mut().push(message);
-                return false;
-            }
-            dropped.insert(message);
-        }
-        true
+        let (threats, may_lead) = (futures.set_id(threats), row.moves.iter().all(Move::is_fault).then_some(false));
+        self.outlooks.push(Outlook { row, sends, threats, may_lead, disturbing: SmallVec::new(), candidates: None });
+        *grown(&mut self.places, key, || None).insert(place)
     }
 
     /// Whether no property sees the order of the moves of a row, and one of them is a key.
-    fn may_lead(&mut self, network: &mut Network<'_>, conditions: &mut Conditions<'_>, outlook: &Outlook) -> bool {
+    fn may_lead(&mut self, network: &mut Network<'_>, conditions: &mut Conditions<'_>, place: usize) -> bool {
+        let outlook = &mut self.outlooks[place];
         let (graphs, moves) = (&mut network.graphs, &outlook.row.moves);
-        let may_lead = outlook.may_lead.get().unwrap_or_else(|| {
+        let may_lead = outlook.may_lead.unwrap_or_else(|| {
             let mut keys = moves.iter().filter(|key| !key.is_fault()).filter_map(|key| key.step);
             moves.iter().filter_map(|step| step.step).all(|step| is_unseen(graphs, self.scope, step))
                 && keys.any(|step| self.harmless.is_harmless(graphs, conditions, step))
         });
-        outlook.may_lead.set(Some(may_lead));
-        may_lead
+        *outlook.may_lead.insert(may_lead)
     }
 
-    fn candidates(&mut self, graphs: &Graphs<'_>, row: &Row) -> Box<[Candidate]> {
-        if !graphs.is_up(row.slot) || row.may_crash && !graphs.lacks(Guard::Crashes) {
-            return Box::default();
-        }
-        let keys = row.moves.iter().enumerate().filter(|(_, key)| !key.is_fault());
+    /// Adds the candidates of an outlook, and returns their indices.
+    fn new_candidates(&mut self, graphs: &Graphs<'_>, place: usize) -> Range<usize> {
+        let (row, start) = (&self.outlooks[place].row, self.candidates.len());
+        let may_commute = graphs.is_up(row.slot) && (!row.may_crash || graphs.lacks(Guard::Crashes));
+        let keys = row.moves.iter().enumerate().filter(|(_, key)| may_commute && !key.is_fault());
         let candidates = keys.filter_map(|(first, &Move { event, step, .. })| {
             let step = step.filter(|step| !self.diamonds.is_hopeless(*step) && is_unseen(graphs, self.scope, *step))?;
             let end = first + row.moves[first..].iter().take_while(|other| other.event == event).count();
-            Some(Candidate { event, step, moves: first as u32..end as u32, blocked: Cell::new(Blocked::Unknown) })
+            Some(Candidate { event, step, moves: first as u32..end as u32, blocked: Blocked::Unknown })
         });
-        let candidates: Box<[_]> = candidates.collect();
-        self.heap_bytes += size_of_val(&*candidates);
-        candidates
+        self.candidates.extend(candidates);
+        self.outlooks[place].candidates.insert(start..self.candidates.len()).clone()
     }
 
-    /// Whether an event commutes with all that can come before it. The nodes may still send `sends`.
+    /// Whether a candidate commutes with all that can come before it. The nodes may still send `sends`.
     fn commutes(
         &mut self,
         graphs: &mut Graphs<'_>,
         conditions: &mut Conditions<'_>,
         (node, row): (usize, &Row),
-        key: &Candidate,
+        index: usize,
         sends: &Bits,
     ) -> bool {
+        let key = &mut self.candidates[index];
         graphs.add_work(1);
         let mut messages = sends.intersection(graphs.messages_to(node));
         // The message would be owed again if the delivery came first.
@@ -240,8 +219,8 @@ impl Chooser {
         let awaited = reason.without(&row.inbox);
         let mut awaited = awaited.iter();
         match (awaited.next(), awaited.next()) {
-            (None, _) => key.blocked.set(Blocked::Always),
-            (Some(message), None) => key.blocked.set(Blocked::By(message)),
+            (None, _) => key.blocked = Blocked::Always,
+            (Some(message), None) => key.blocked = Blocked::By(message),
             (Some(_), Some(_)) => {}
         }
         false
@@ -266,7 +245,8 @@ impl Chooser {
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
-        self.outlooks.len() * 8 + size_of_val(&self.dropped[..]) + self.heap_bytes + self.diamonds.bytes()
+        let lists = size_of_val(&self.places[..]) + size_of_val(&self.outlooks[..]) + size_of_val(&self.candidates[..]);
+        lists + self.diamonds.bytes()
     }
 }
 
@@ -300,6 +280,19 @@ fn is_unseen(graphs: &Graphs<'_>, scope: Scope, step: StepId) -> bool {
     let Step { facts, changes, .. } = graphs.step(step);
     (facts.is_none() || graphs.lacks(Guard::Facts))
         && (changes.intersection(scope.watched).is_empty() || graphs.lacks(Guard::Watched))
+}
+
+/// Whether none of the `threats` would add a move to a node.
+fn is_isolated(network: &mut Network<'_>, outlook: &mut Outlook, node: usize, threats: &Bits) -> bool {
+    let row = &*outlook.row;
+    if !network.graphs.is_up(row.slot) {
+        return true;
+    }
+    let dropped = network.futures.dropped(&network.graphs, (row.slot, row.may_crash));
+    let threats = threats.intersection(network.graphs.messages_to(node)).without(dropped);
+    let disturbing = threats.iter().find(|it| !waits(&network.graphs, row, *it) && !is_dropped(network, row, *it));
+    outlook.disturbing.extend(disturbing);
+    disturbing.is_none()
 }
 
 /// Whether a message would wait behind another one.

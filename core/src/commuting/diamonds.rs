@@ -34,6 +34,7 @@ struct Corner {
 struct Side {
     other: EventId,
     steps: [StepId; 2],
+    is_learned: bool,
 }
 
 enum Diamond {
@@ -165,7 +166,7 @@ impl Diamonds {
                 path.extend(other);
                 other.map_or_else(|| messages.clone(), |_| path.intersection(messages))
             })?;
-            for &Side { other, steps: [_, last] } in &self.corner(step).sides {
+            for &Side { other, steps: [_, last], .. } in &self.corner(step).sides {
                 if others.contains(other) && seen.insert(last) {
                     let mut path = path.clone();
                     path.extend(messages.contains(other).then_some(other));
@@ -182,8 +183,9 @@ impl Diamonds {
             corner.commuting.retain(|set| !set.is_subset(messages));
             corner.commuting.push(messages.clone());
             // The search does not take these steps, and the graph must have them all the same.
-            for side in &corner.sides {
+            for side in corner.sides.iter_mut().filter(|side| !side.is_learned) {
                 if others.contains(side.other) && !graphs.lacks(Guard::LearnedSides) {
+                    side.is_learned = true;
                     for step in side.steps {
                         graphs.learn(step);
                     }
@@ -258,7 +260,7 @@ fn diamond(graphs: &mut Graphs<'_>, goals: PropertySet, first: StepId, other: Ev
         && (sends([before, last]) == sends([first, second]) || graphs.lacks(Guard::SameSends))
         && (!goals.iter().any(is_only_change) || graphs.lacks(Guard::SkippedChange))
         && (!is_only_release(graphs, middle, [start, after, end]) || graphs.lacks(Guard::SkippedRelease));
-    if closes { Diamond::Closed(Side { other, steps: [before, last] }) } else { Diamond::Open }
+    if closes { Diamond::Closed(Side { other, steps: [before, last], is_learned: false }) } else { Diamond::Open }
 }
 
 /// Whether some timer or choice is enabled in all the `kept` slots, and not in the skipped one.

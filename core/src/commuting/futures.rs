@@ -52,18 +52,29 @@ type Answer = Option<SetId>;
 enum Entry {
     /// The current search has the slot at this place of its stack.
     Open(u32),
-    Computed(Answer),
+    Computed(SetId),
     /// The round depends on the answer.
     Given(SetId),
 }
 
 type Table = FxHashMap<SlotId, Entry>;
 
+/// The two most frequent answers about the messages to a slot.
+#[derive(Default)]
+struct Fates {
+    /// The messages that may change the node. That stays true as the graphs grow. They have no [`Entry`].
+    live: Bits,
+    /// Messages whose answer was given, and is [`NOTHING`].
+    dropped: Bits,
+}
+
 pub(super) struct Futures {
     sets: Numbered<Bits>,
     /// The sets that were given as answers. An answer that keeps a message is safe, and stays true as the graphs grow.
     given: Vec<(SlotId, Question, SetId)>,
-    /// By message, and by whether the node may crash. Most questions are of this kind.
+    /// By whether the node may crash, and by slot.
+    fates: [Vec<Fates>; 2],
+    /// By message, and by whether the node may crash.
     answers: Vec<[Table; 2]>,
     sends: FxHashMap<Question, Table>,
     /// The stacks of [`gather`](Self::gather), which keep their memory between calls.
@@ -73,8 +84,8 @@ pub(super) struct Futures {
 
 impl Futures {
     pub(super) fn new() -> Self {
-        let (given, answers, sends, stacks) = Default::default();
-        Self { sets: Numbered::from_iter([Bits::default()]), given, answers, sends, stacks, entry_count: 0 }
+        let (given, fates, answers, sends, stacks) = Default::default();
+        Self { sets: Numbered::from_iter([Bits::default()]), given, fates, answers, sends, stacks, entry_count: 0 }
     }
 
     pub(super) fn set(&self, set: SetId) -> &Bits {
@@ -113,7 +124,27 @@ impl Futures {
         message: EventId,
     ) -> Answer {
         let may_crash = may_crash && !graphs.lacks(Guard::Revival);
-        self.ask(graphs, slot, Question { about: About::Answers(message), may_crash })
+        graphs.add_work(1);
+        let fates = self.fates(slot, may_crash);
+        if fates.live.contains(message) {
+            return None;
+        } else if fates.dropped.contains(message) {
+            return Some(NOTHING);
+        }
+        let answer = self.ask(graphs, slot, Question { about: About::Answers(message), may_crash });
+        self.fates(slot, may_crash).dropped.extend((answer == Some(NOTHING)).then_some(message));
+        answer
+    }
+
+    /// Some messages whose [answer](Self::answers) is [`NOTHING`]. The round already depends on that.
+    #[inline]
+    pub(super) fn dropped(&mut self, graphs: &Graphs<'_>, (slot, may_crash): (SlotId, bool)) -> &Bits {
+        &self.fates(slot, may_crash && !graphs.lacks(Guard::Revival)).dropped
+    }
+
+    #[inline]
+    fn fates(&mut self, slot: SlotId, may_crash: bool) -> &mut Fates {
+        grown(&mut self.fates[usize::from(may_crash)], slot as usize, Fates::default)
     }
 
     #[inline]
@@ -126,18 +157,14 @@ impl Futures {
         }
     }
 
-    #[inline]
     fn ask(&mut self, graphs: &mut Graphs<'_>, slot: SlotId, question: Question) -> Answer {
         graphs.add_work(1);
-        match self.table(question).get(&slot) {
-            Some(Entry::Given(set)) => Some(*set),
-            Some(Entry::Computed(None)) => None,
-            _ => {
-                let set = self.give(graphs, slot, question)?;
-                self.given.push((slot, question, set));
-                Some(set)
-            }
+        if let Some(Entry::Given(set)) = self.table(question).get(&slot) {
+            return Some(*set);
         }
+        let set = self.give(graphs, slot, question)?;
+        self.given.push((slot, question, set));
+        Some(set)
     }
 
     /// Computes an answer, and marks it as given.
@@ -179,12 +206,9 @@ impl Futures {
 
     fn forget_sets(&mut self) {
         self.sends.clear();
-        let tables = self.answers.iter_mut().flatten();
-        let kept_counts = tables.map(|table| {
-            table.retain(|_, entry| matches!(entry, Entry::Computed(None)));
-            table.len()
-        });
-        self.entry_count = kept_counts.sum();
+        self.answers.iter_mut().flatten().for_each(Table::clear);
+        self.fates.iter_mut().flatten().for_each(|fates| fates.dropped = Bits::default());
+        self.entry_count = 0;
     }
 
     /// The union over all slots that follow, by Tarjan's algorithm.
@@ -202,14 +226,17 @@ impl Futures {
             }
             About::Sends | About::Answers(_) => (Bits::default(), None),
         };
+        let message = if let About::Answers(message) = question.about { Some(message) } else { None };
         let mut next = Some(root);
         loop {
             if let Some(slot) = next.take() {
                 graphs.add_work(2);
+                if message.is_some_and(|message| self.fates(slot, question.may_crash).live.contains(message)) {
+                    break;
+                }
                 match (table.get(&slot).copied(), path.last_mut()) {
-                    (Some(Entry::Computed(None)), _) => break,
-                    (Some(Entry::Computed(Some(set)) | Entry::Given(set)), None) => return Some(set),
-                    (Some(Entry::Computed(Some(set)) | Entry::Given(set)), Some(visit)) => {
+                    (Some(Entry::Computed(set) | Entry::Given(set)), None) => return Some(set),
+                    (Some(Entry::Computed(set) | Entry::Given(set)), Some(visit)) => {
                         visit.sum.unite(&self.sets[set as usize]);
                     }
                     (Some(Entry::Open(place)), Some(visit)) => visit.low = visit.low.min(place),
@@ -234,22 +261,27 @@ impl Futures {
             }
             if low == place {
                 let sum = peer.map_or_else(|| sum.clone(), |peer| sum.intersection(graphs.messages_to(peer)));
-                let set = Some(if sum.is_empty() { NOTHING } else { self.set_id(sum) });
+                let set = if sum.is_empty() { NOTHING } else { self.set_id(sum) };
                 table.extend(open.drain(place as usize..).map(|slot| (slot, Entry::Computed(set))));
                 if path.is_empty() {
-                    return set;
+                    return Some(set);
                 }
             }
         }
         // Each open slot leads to the one that the message changes.
         path.clear();
-        table.extend(open.drain(..).map(|slot| (slot, Entry::Computed(None))));
+        for slot in open.drain(..) {
+            table.remove(&slot);
+            self.fates(slot, question.may_crash).live.extend(message);
+        }
         None
     }
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
-        self.sets.len() * 96 + self.given.len() * 24 + self.entry_count * 32 + self.sends.len() * 64
+        // Each of the two sets may have a bit for each message.
+        let fates = self.fates.iter().map(Vec::len).sum::<usize>() * (size_of::<Fates>() + self.answers.len() / 4);
+        fates + self.sets.len() * 96 + self.given.len() * 24 + self.entry_count * 32 + self.sends.len() * 64
     }
 }
 
