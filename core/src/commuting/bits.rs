@@ -72,8 +72,13 @@ impl Bits {
     pub(super) fn unite(&mut self, other: &Self) {
         self.low = combined(self.low, other.low, |one, other| one | other);
         if !other.high.is_empty() {
-            self.grown(other.high.len()).iter_mut().zip(&other.high).for_each(|(limb, other)| *limb |= other);
+            self.unite_high(&other.high);
         }
+    }
+
+    #[inline(never)]
+    fn unite_high(&mut self, high: &[u64]) {
+        self.grown(high.len()).iter_mut().zip(high).for_each(|(limb, other)| *limb |= other);
     }
 
     #[inline]
@@ -128,6 +133,7 @@ impl Bits {
     }
 
     /// The high limbs, with at least this many.
+    #[inline(never)]
     fn grown(&mut self, count: usize) -> &mut [u64] {
         if count > self.high.len() {
             self.high = (0..count).map(|index| self.high.get(index).copied().unwrap_or(0)).collect();

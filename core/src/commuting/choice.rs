@@ -48,7 +48,7 @@ struct Outlook {
     /// All that the node may send.
     sends: SetId,
     /// What it may send to each receiver while that receiver stands still.
-    threats: SetId,
+    threats: Bits,
     /// Whether its moves may stand for all if the node is isolated. `None` until that is needed.
     may_lead: Option<bool>,
     /// Messages whose arrival is known to add a move.
@@ -105,7 +105,7 @@ impl Chooser {
             places.push(known.unwrap_or_else(|| self.new_outlook(network, state, node)) as usize);
         }
         let (mut best, mut threats, mut sends) = (None::<Reduced>, Bits::default(), Bits::default());
-        places.iter().for_each(|place| threats.unite(network.futures.set(self.outlooks[*place].threats)));
+        places.iter().for_each(|place| threats.unite(&self.outlooks[*place].threats));
         for (node, &place) in places.iter().enumerate() {
             let Outlook { row, may_lead, disturbing, .. } = &self.outlooks[place];
             if *may_lead == Some(false) || disturbing.iter().any(|message| threats.contains(*message)) {
@@ -159,7 +159,7 @@ impl Chooser {
                 threats.unite(futures.sends_to(graphs, (row.slot, row.may_crash), peer, inbox));
             }
         }
-        let (threats, may_lead) = (futures.set_id(threats), row.moves.iter().all(Move::is_fault).then_some(false));
+        let may_lead = row.moves.iter().all(Move::is_fault).then_some(false);
         self.outlooks.push(Outlook { row, sends, threats, may_lead, disturbing: SmallVec::new(), candidates: None });
         *grown(&mut self.places, key, || None).insert(place)
     }

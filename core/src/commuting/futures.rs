@@ -70,6 +70,8 @@ struct Fates {
 
 pub(super) struct Futures {
     sets: Numbered<Bits>,
+    /// By set: its messages. `None` until they are needed.
+    lists: Vec<Option<Box<[EventId]>>>,
     /// The sets that were given as answers. An answer that keeps a message is safe, and stays true as the graphs grow.
     given: Vec<(SlotId, Question, SetId)>,
     /// By whether the node may crash, and by slot.
@@ -84,15 +86,31 @@ pub(super) struct Futures {
 
 impl Futures {
     pub(super) fn new() -> Self {
-        let (given, fates, answers, sends, stacks) = Default::default();
-        Self { sets: Numbered::from_iter([Bits::default()]), given, fates, answers, sends, stacks, entry_count: 0 }
+        let (lists, given, fates, answers, sends, stacks) = Default::default();
+        Self {
+            sets: Numbered::from_iter([Bits::default()]),
+            lists,
+            given,
+            fates,
+            answers,
+            sends,
+            stacks,
+            entry_count: 0,
+        }
     }
 
     pub(super) fn set(&self, set: SetId) -> &Bits {
         &self.sets[set as usize]
     }
 
-    pub(super) fn set_id(&mut self, set: Bits) -> SetId {
+    /// The message of a set at this index, in ascending order.
+    #[inline]
+    pub(super) fn member(&mut self, set: SetId, index: usize) -> Option<EventId> {
+        let list = grown(&mut self.lists, set as usize, || None);
+        list.get_or_insert_with(|| self.sets[set as usize].iter().collect()).get(index).copied()
+    }
+
+    fn set_id(&mut self, set: Bits) -> SetId {
         self.sets.insert_full(set).0 as SetId
     }
 
@@ -281,7 +299,7 @@ impl Futures {
     pub(super) fn bytes(&self) -> usize {
         // Each of the two sets may have a bit for each message.
         let fates = self.fates.iter().map(Vec::len).sum::<usize>() * (size_of::<Fates>() + self.answers.len() / 4);
-        fates + self.sets.len() * 96 + self.given.len() * 24 + self.entry_count * 32 + self.sends.len() * 64
+        fates + self.sets.len() * 112 + self.given.len() * 24 + self.entry_count * 32 + self.sends.len() * 64
     }
 }
 

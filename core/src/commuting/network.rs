@@ -339,15 +339,20 @@ impl<'a> Network<'a> {
 
     /// Whether each of these messages would be dead in this state.
     fn are_dead(&mut self, state: &[Word], messages: SetId, answers_left: u32) -> bool {
-        self.futures.set(messages).clone().iter().all(|message| {
+        let mut index = 0;
+        while let Some(message) = self.futures.member(messages, index) {
             let node = self.graphs.event(message).node;
             let receiver = (self.slot(state[node]), self.may_crash(state, node));
             match self.futures.answers(&mut self.graphs, receiver, message) {
-                Some(NOTHING) => true,
-                Some(answers) => answers_left > 1 && self.are_dead(state, answers, answers_left - 1),
-                None => false,
+                Some(answers)
+                    if answers == NOTHING || answers_left > 1 && self.are_dead(state, answers, answers_left - 1) =>
+                {
+                    index += 1;
+                }
+                Some(_) | None => return false,
             }
-        })
+        }
+        true
     }
 
     fn without(&mut self, word: Word, message: EventId) -> Word {

@@ -138,7 +138,7 @@ impl<'r, 'a> Round<'r, 'a> {
         let mut labels = SmallVec::<[Label; 16]>::from_slice(&[first.label()]);
         // The states so far, one after the other. The edge ends where it would begin to repeat itself.
         let mut passed = SmallVec::<[Word; 128]>::new();
-        while labels.len() < MOVES_MAX && !passed.chunks(next.len()).any(|earlier| *earlier == next[..]) {
+        while labels.len() < MOVES_MAX && !passed.chunks(next.len()).any(|earlier| earlier.iter().eq(&next)) {
             let Some(Reduced { row, moves, count: 1 }) = self.chooser.choose(network, conditions, &next) else { break };
             let key = &row.moves[moves].iter().find(|step| !step.is_fault()).expect("the moves have a key");
             passed.extend_from_slice(&next);

@@ -54,7 +54,7 @@ impl Stored {
     pub(super) fn insert(&mut self, state: &[Word]) -> (StateIx, bool) {
         let (hash, Self { word_count, words, table, .. }) = (FxBuildHasher.hash_one(state), &mut *self);
         let stored = |number: &StateIx| &words[*number as usize * *word_count..][..*word_count];
-        if let Some(number) = table.find(hash, |number| stored(number) == state) {
+        if let Some(number) = table.find(hash, |number| stored(number).iter().eq(state)) {
             return (*number, false);
         }
         let number = StateIx::try_from(table.len()).expect("fewer than 2^32 states");
