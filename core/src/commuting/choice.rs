@@ -1,6 +1,5 @@
 //! The steps by which a state is expanded.
 
-use std::cell::{Cell, RefCell};
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -9,7 +8,7 @@ use smallvec::SmallVec;
 use super::bits::Bits;
 use super::conditions::Conditions;
 use super::diamonds::Diamonds;
-use super::futures::{NOTHING, Poll};
+use super::futures::{NOTHING, Poll, SetId};
 use super::graphs::{EventId, Graphs, Step, StepId};
 use super::guards::Guard;
 use super::harmless::Harmless;
@@ -37,33 +36,58 @@ pub(super) struct Reduced {
     pub(super) count: usize,
 }
 
+impl Reduced {
+    fn new(network: &Network<'_>, state: &[Word], row: Rc<Row>, moves: Range<usize>) -> Self {
+        Self { count: allowed_count(network, state, &row.moves[moves.clone()]), row, moves }
+    }
+}
+
 /// What a row means to the other nodes.
 struct Outlook {
     row: Rc<Row>,
     /// All that the node may send.
-    sends: Bits,
+    sends: SetId,
     /// What it may send to each receiver while that receiver stands still.
     threats: Bits,
     /// Whether its moves may stand for all if the node is isolated. `None` until that is needed.
-    may_lead: Cell<Option<bool>>,
-    /// Of the messages that were examined: those whose arrival adds no move, and the others.
-    inert: RefCell<Bits>,
-    disturbing: RefCell<Bits>,
+    may_lead: Option<bool>,
+    /// Messages whose arrival is known to add a move.
+    disturbing: SmallVec<[EventId; 4]>,
+    /// Its part of [`Chooser::candidates`]. `None` until that is needed.
+    candidates: Option<Range<usize>>,
+}
+
+/// An event of a row that may commute.
+struct Candidate {
+    event: EventId,
+    step: StepId,
+    moves: Range<u32>,
+    blocked: Blocked,
+}
+
+/// When a candidate is known not to commute.
+#[derive(Clone, Copy)]
+enum Blocked {
+    Unknown,
+    Always,
+    /// While some node may still send this message.
+    By(EventId),
 }
 
 pub(super) struct Chooser {
     scope: Scope,
     harmless: Harmless,
     diamonds: Diamonds,
-    /// By [key](Network::key).
-    outlooks: Vec<Option<Rc<Outlook>>>,
-    outlook_count: usize,
+    /// By [key](Network::key): the index of its outlook.
+    places: Vec<Option<u32>>,
+    outlooks: Vec<Outlook>,
+    candidates: Vec<Candidate>,
 }
 
 impl Chooser {
     pub(super) fn new(scope: Scope) -> Self {
         let (harmless, diamonds) = (Harmless::new(scope.in_states), Diamonds::new(scope.goals));
-        Self { scope, harmless, diamonds, outlooks: Vec::new(), outlook_count: 0 }
+        Self { scope, harmless, diamonds, places: Vec::new(), outlooks: Vec::new(), candidates: Vec::new() }
     }
 
     /// The fewest moves that stand for all. `None` if the state must be fully expanded.
@@ -75,93 +99,107 @@ impl Chooser {
     ) -> Option<Reduced> {
         let node_count = network.graphs.node_count();
         network.graphs.add_work(node_count as u64);
-        let outlooks: SmallVec<[_; 16]> = (0..node_count).map(|node| self.outlook(network, state, node)).collect();
+        let mut places = SmallVec::<[usize; 16]>::new();
+        for node in 0..node_count {
+            let known = self.places.get(network.key(state, node)).copied().flatten();
+            places.push(known.unwrap_or_else(|| self.new_outlook(network, state, node)) as usize);
+        }
         let (mut best, mut threats, mut sends) = (None::<Reduced>, Bits::default(), Bits::default());
-        outlooks.iter().for_each(|outlook| threats.unite(&outlook.threats));
-        for (node, outlook) in outlooks.iter().enumerate().filter(|(_, it)| it.may_lead.get() != Some(false)) {
-            let row = &outlook.row;
+        places.iter().for_each(|place| threats.unite(&self.outlooks[*place].threats));
+        for (node, &place) in places.iter().enumerate() {
+            let Outlook { row, may_lead, disturbing, .. } = &self.outlooks[place];
+            if *may_lead == Some(false) || disturbing.iter().any(|message| threats.contains(*message)) {
+                continue;
+            }
+            let row = Rc::clone(row);
             // The loss of a message commutes with a restart, which is the last move.
             let moves =
                 if network.graphs.is_up(row.slot) { 0 } else { row.moves.len().saturating_sub(1) }..row.moves.len();
-            let Some(reduced) = better(network, state, row, moves, best.as_ref()) else { continue };
-            if is_isolated(network, outlook, node, &threats)
-                && self.may_lead(network, conditions, outlook)
-                && leads_on(network, state, &reduced)
+            if is_better(network, state, (&row, &moves), best.as_ref())
+                && is_isolated(network, &mut self.outlooks[place], node, &threats)
+                && self.may_lead(network, conditions, place)
+                && leads_on(network, state, &row.moves[moves.clone()])
+                && best.insert(Reduced::new(network, state, row, moves)).count == 1
             {
-                if reduced.count == 1 {
-                    return Some(reduced);
-                }
-                best = Some(reduced);
+                return best;
             }
         }
-        outlooks.iter().for_each(|outlook| sends.unite(&outlook.sends));
-        for (node, Outlook { row, .. }) in outlooks.iter().map(|outlook| &**outlook).enumerate() {
-            if !network.graphs.is_up(row.slot) || row.may_crash && !network.graphs.lacks(Guard::Crashes) {
-                continue;
-            }
-            for (first, key) in row.moves.iter().enumerate().filter(|(_, key)| !key.is_fault()) {
-                if key.step.is_none_or(|step| self.diamonds.is_hopeless(step)) {
-                    continue;
-                }
-                let count = row.moves[first..].iter().take_while(|other| other.event == key.event).count();
-                let Some(reduced) = better(network, state, row, first..first + count, best.as_ref()) else { continue };
-                if self.commutes(&mut network.graphs, conditions, (node, row), key, &sends)
-                    && leads_on(network, state, &reduced)
+        places.iter().for_each(|place| sends.unite(network.futures.set(self.outlooks[*place].sends)));
+        for (node, &place) in places.iter().enumerate() {
+            let known = self.outlooks[place].candidates.clone();
+            for index in known.unwrap_or_else(|| self.new_candidates(&network.graphs, place)) {
+                let moves = match &self.candidates[index] {
+                    Candidate { blocked: Blocked::Always, .. } => continue,
+                    Candidate { blocked: Blocked::By(message), .. } if sends.contains(*message) => continue,
+                    Candidate { moves, .. } => moves.start as usize..moves.end as usize,
+                };
+                let row = Rc::clone(&self.outlooks[place].row);
+                if is_better(network, state, (&row, &moves), best.as_ref())
+                    && self.commutes(&mut network.graphs, conditions, (node, &row), index, &sends)
+                    && leads_on(network, state, &row.moves[moves.clone()])
+                    && best.insert(Reduced::new(network, state, row, moves)).count == 1
                 {
-                    if reduced.count == 1 {
-                        return Some(reduced);
-                    }
-                    best = Some(reduced);
+                    return best;
                 }
             }
         }
         best
     }
 
-    #[inline]
-    fn outlook(&mut self, network: &mut Network<'_>, state: &[Word], node: usize) -> Rc<Outlook> {
-        let key = network.key(state, node);
-        if let Some(Some(outlook)) = self.outlooks.get(key) {
-            return Rc::clone(outlook);
-        }
+    /// Adds the outlook of a node, and returns its index.
+    fn new_outlook(&mut self, network: &mut Network<'_>, state: &[Word], node: usize) -> u32 {
+        let (key, place) =
+            (network.key(state, node), u32::try_from(self.outlooks.len()).expect("fewer than 2^32 rows"));
         let (row, mut threats) = (network.row(state, node), Bits::default());
         let Network { graphs, futures, .. } = network;
-        let sends = futures.sends(graphs, row.slot, row.may_crash).clone();
+        let sends = futures.sends(graphs, row.slot, row.may_crash);
         for peer in (0..graphs.node_count()).filter(|peer| *peer != node) {
-            if sends.intersects(graphs.messages_to(peer)) {
+            if futures.set(sends).intersects(graphs.messages_to(peer)) {
                 let inbox = row.inbox.intersection(graphs.messages_from(peer));
                 threats.unite(futures.sends_to(graphs, (row.slot, row.may_crash), peer, inbox));
             }
         }
-        self.outlook_count += 1;
-        let may_lead = Cell::new(row.moves.iter().all(Move::is_fault).then_some(false));
-        let (inert, disturbing) = Default::default();
-        let outlook = Rc::new(Outlook { row, sends, threats, may_lead, inert, disturbing });
-        Rc::clone(grown(&mut self.outlooks, key, || None).insert(outlook))
+        let may_lead = row.moves.iter().all(Move::is_fault).then_some(false);
+        self.outlooks.push(Outlook { row, sends, threats, may_lead, disturbing: SmallVec::new(), candidates: None });
+        *grown(&mut self.places, key, || None).insert(place)
     }
 
     /// Whether no property sees the order of the moves of a row, and one of them is a key.
-    fn may_lead(&mut self, network: &mut Network<'_>, conditions: &mut Conditions<'_>, outlook: &Outlook) -> bool {
+    fn may_lead(&mut self, network: &mut Network<'_>, conditions: &mut Conditions<'_>, place: usize) -> bool {
+        let outlook = &mut self.outlooks[place];
         let (graphs, moves) = (&mut network.graphs, &outlook.row.moves);
-        let may_lead = outlook.may_lead.get().unwrap_or_else(|| {
+        let may_lead = outlook.may_lead.unwrap_or_else(|| {
             let mut keys = moves.iter().filter(|key| !key.is_fault()).filter_map(|key| key.step);
             moves.iter().filter_map(|step| step.step).all(|step| is_unseen(graphs, self.scope, step))
                 && keys.any(|step| self.harmless.is_harmless(graphs, conditions, step))
         });
-        outlook.may_lead.set(Some(may_lead));
-        may_lead
+        *outlook.may_lead.insert(may_lead)
     }
 
-    /// Whether the event of a move commutes with all that can come before it. The nodes may still send `sends`.
+    /// Adds the candidates of an outlook, and returns their indices.
+    fn new_candidates(&mut self, graphs: &Graphs<'_>, place: usize) -> Range<usize> {
+        let (row, start) = (&self.outlooks[place].row, self.candidates.len());
+        let may_commute = graphs.is_up(row.slot) && (!row.may_crash || graphs.lacks(Guard::Crashes));
+        let keys = row.moves.iter().enumerate().filter(|(_, key)| may_commute && !key.is_fault());
+        let candidates = keys.filter_map(|(first, &Move { event, step, .. })| {
+            let step = step.filter(|step| !self.diamonds.is_hopeless(*step) && is_unseen(graphs, self.scope, *step))?;
+            let end = first + row.moves[first..].iter().take_while(|other| other.event == event).count();
+            Some(Candidate { event, step, moves: first as u32..end as u32, blocked: Blocked::Unknown })
+        });
+        self.candidates.extend(candidates);
+        self.outlooks[place].candidates.insert(start..self.candidates.len()).clone()
+    }
+
+    /// Whether a candidate commutes with all that can come before it. The nodes may still send `sends`.
     fn commutes(
         &mut self,
         graphs: &mut Graphs<'_>,
         conditions: &mut Conditions<'_>,
         (node, row): (usize, &Row),
-        key: &Move,
+        index: usize,
         sends: &Bits,
     ) -> bool {
-        let Some(step) = key.step.filter(|step| is_unseen(graphs, self.scope, *step)) else { return false };
+        let key = &mut self.candidates[index];
         graphs.add_work(1);
         let mut messages = sends.intersection(graphs.messages_to(node));
         // The message would be owed again if the delivery came first.
@@ -177,7 +215,15 @@ impl Chooser {
         let mut is_key = |graphs: &mut Graphs<'_>, step| {
             is_unseen(graphs, *scope, step) && harmless.is_harmless(graphs, conditions, step)
         };
-        diamonds.commutes(graphs, &mut is_key, step, &messages)
+        let Err(reason) = diamonds.commutes(graphs, &mut is_key, key.step, &messages) else { return true };
+        let awaited = reason.without(&row.inbox);
+        let mut awaited = awaited.iter();
+        match (awaited.next(), awaited.next()) {
+            (None, _) => key.blocked = Blocked::Always,
+            (Some(message), None) => key.blocked = Blocked::By(message),
+            (Some(_), Some(_)) => {}
+        }
+        false
     }
 
     /// Whether the graphs still give each answer about diamonds and harmless steps.
@@ -199,29 +245,33 @@ impl Chooser {
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
-        self.outlooks.len() * 8 + self.outlook_count * (size_of::<Outlook>() + 32) + self.diamonds.bytes()
+        let lists = size_of_val(&self.places[..]) + size_of_val(&self.outlooks[..]) + size_of_val(&self.candidates[..]);
+        lists + self.diamonds.bytes()
     }
 }
 
-/// These moves, if they are fewer than the best so far.
 #[inline]
-fn better(
+fn allowed_count(network: &Network<'_>, state: &[Word], moves: &[Move]) -> usize {
+    moves.iter().filter(|step| network.allows(state, step)).count()
+}
+
+/// Whether these moves are fewer than the best so far.
+#[inline]
+fn is_better(
     network: &Network<'_>,
     state: &[Word],
-    row: &Rc<Row>,
-    moves: Range<usize>,
+    (row, moves): (&Row, &Range<usize>),
     best: Option<&Reduced>,
-) -> Option<Reduced> {
-    let count = row.moves[moves.clone()].iter().filter(|step| network.allows(state, step)).count();
-    best.is_none_or(|best| count < best.count).then(|| Reduced { row: Rc::clone(row), moves, count })
+) -> bool {
+    best.is_none_or(|best| allowed_count(network, state, &row.moves[moves.clone()]) < best.count)
 }
 
 /// Whether the moves lead to another state. A timer that only repeats what is in flight would hide better moves.
-fn leads_on(network: &mut Network<'_>, state: &[Word], reduced: &Reduced) -> bool {
+fn leads_on(network: &mut Network<'_>, state: &[Word], moves: &[Move]) -> bool {
     let may_loop = |step: &Move, graphs: &Graphs<'_>| {
         graphs.event(step.event).sender.is_none() && step.step.is_some_and(|step| graphs.step(step).is_answer())
     };
-    let mut keys = reduced.row.moves[reduced.moves.clone()].iter().filter(|step| !step.is_fault());
+    let mut keys = moves.iter().filter(|step| !step.is_fault());
     keys.any(|key| !may_loop(key, &network.graphs) || network.apply(state, key)[..] != *state)
 }
 
@@ -233,30 +283,32 @@ fn is_unseen(graphs: &Graphs<'_>, scope: Scope, step: StepId) -> bool {
 }
 
 /// Whether none of the `threats` would add a move to a node.
-fn is_isolated(network: &mut Network<'_>, outlook: &Outlook, node: usize, threats: &Bits) -> bool {
-    let (mut inert, mut disturbing) = (outlook.inert.borrow_mut(), outlook.disturbing.borrow_mut());
-    if !network.graphs.is_up(outlook.row.slot) {
+fn is_isolated(network: &mut Network<'_>, outlook: &mut Outlook, node: usize, threats: &Bits) -> bool {
+    let row = &*outlook.row;
+    if !network.graphs.is_up(row.slot) {
         return true;
     }
-    !threats.intersects(&disturbing)
-        && threats.intersection(network.graphs.messages_to(node)).without(&inert).iter().all(|message| {
-            let is_inert = is_inert(network, &outlook.row, message);
-            if is_inert { &mut inert } else { &mut disturbing }.insert(message);
-            is_inert
-        })
+    let dropped = network.futures.dropped(&network.graphs, (row.slot, row.may_crash));
+    let threats = threats.intersection(network.graphs.messages_to(node)).without(dropped);
+    let disturbing = threats.iter().find(|it| !waits(&network.graphs, row, *it) && !is_dropped(network, row, *it));
+    outlook.disturbing.extend(disturbing);
+    disturbing.is_none()
 }
 
-/// Whether a message would wait behind another one, or be dropped at once.
-fn is_inert(Network { graphs, futures, .. }: &mut Network<'_>, row: &Row, message: EventId) -> bool {
-    let waits = match graphs.delivery() {
+/// Whether a message would wait behind another one.
+fn waits(graphs: &Graphs<'_>, row: &Row, message: EventId) -> bool {
+    match graphs.delivery() {
         Delivery::Once => row.inbox.contains(message),
         Delivery::InOrder => {
             graphs.event(message).sender.is_some_and(|it| row.inbox.intersects(graphs.messages_from(it)))
         }
         Delivery::Repeated => false,
-    };
-    waits
-        || futures.answers(graphs, (row.slot, row.may_crash), message) == Some(NOTHING)
+    }
+}
+
+/// Whether a message would be dropped at once.
+fn is_dropped(Network { graphs, futures, .. }: &mut Network<'_>, row: &Row, message: EventId) -> bool {
+    futures.answers(graphs, (row.slot, row.may_crash), message) == Some(NOTHING)
         || graphs.lacks(Guard::IgnoredThreats)
             && graphs.compute(row.slot, message).is_some_and(|it| graphs.step(it).is_ignored())
 }

@@ -3,11 +3,10 @@
 use rustc_hash::FxHashMap;
 
 use super::bits::Bits;
-use super::graphs::{EventId, Graphs, SlotId, Step};
+use super::graphs::{EventId, Graphs, SlotId};
 use super::guards::Guard;
 use crate::engine::StopReason;
 use crate::reduced::{Numbered, grown};
-use crate::system::Cause;
 
 /// The number of a set of messages.
 pub(super) type SetId = u32;
@@ -53,37 +52,72 @@ type Answer = Option<SetId>;
 enum Entry {
     /// The current search has the slot at this place of its stack.
     Open(u32),
-    Computed(Answer),
+    Computed(SetId),
     /// The round depends on the answer.
     Given(SetId),
 }
 
 type Table = FxHashMap<SlotId, Entry>;
 
+/// The two most frequent answers about the messages to a slot.
+#[derive(Default)]
+struct Fates {
+    /// The messages that may change the node. That stays true as the graphs grow. They have no [`Entry`].
+    live: Bits,
+    /// Messages whose answer was given, and is [`NOTHING`].
+    dropped: Bits,
+}
+
 pub(super) struct Futures {
     sets: Numbered<Bits>,
+    /// By set: its messages. `None` until they are needed.
+    lists: Vec<Option<Box<[EventId]>>>,
     /// The sets that were given as answers. An answer that keeps a message is safe, and stays true as the graphs grow.
     given: Vec<(SlotId, Question, SetId)>,
-    /// By message, and by whether the node may crash. Most questions are of this kind.
+    /// By whether the node may crash, and by slot.
+    fates: [Vec<Fates>; 2],
+    /// By message, and by whether the node may crash.
     answers: Vec<[Table; 2]>,
     sends: FxHashMap<Question, Table>,
+    /// The stacks of [`gather`](Self::gather), which keep their memory between calls.
+    stacks: (Vec<Visit>, Vec<SlotId>),
     entry_count: usize,
 }
 
 impl Futures {
     pub(super) fn new() -> Self {
-        let (given, answers, sends) = Default::default();
-        Self { sets: Numbered::from_iter([Bits::default()]), given, answers, sends, entry_count: 0 }
+        let (lists, given, fates, answers, sends, stacks) = Default::default();
+        Self {
+            sets: Numbered::from_iter([Bits::default()]),
+            lists,
+            given,
+            fates,
+            answers,
+            sends,
+            stacks,
+            entry_count: 0,
+        }
     }
 
     pub(super) fn set(&self, set: SetId) -> &Bits {
         &self.sets[set as usize]
     }
 
+    /// The message of a set at this index, in ascending order.
+    #[inline]
+    pub(super) fn member(&mut self, set: SetId, index: usize) -> Option<EventId> {
+        let list = grown(&mut self.lists, set as usize, || None);
+        list.get_or_insert_with(|| self.sets[set as usize].iter().collect()).get(index).copied()
+    }
+
+    fn set_id(&mut self, set: Bits) -> SetId {
+        self.sets.insert_full(set).0 as SetId
+    }
+
     /// The messages that a node may send from this slot on.
-    pub(super) fn sends(&mut self, graphs: &mut Graphs<'_>, slot: SlotId, may_crash: bool) -> &Bits {
+    pub(super) fn sends(&mut self, graphs: &mut Graphs<'_>, slot: SlotId, may_crash: bool) -> SetId {
         let set = self.ask(graphs, slot, Question { about: About::Sends, may_crash });
-        self.set(set.expect("only a question about a message has no set"))
+        set.expect("only a question about a message has no set")
     }
 
     /// The messages that a node may send to a peer which stands still. `inbox` has the messages from that peer.
@@ -94,7 +128,7 @@ impl Futures {
         peer: usize,
         inbox: Bits,
     ) -> &Bits {
-        let about = About::SendsTo(peer as u32, self.sets.insert_full(inbox).0 as SetId);
+        let about = About::SendsTo(peer as u32, self.set_id(inbox));
         let set = self.ask(graphs, slot, Question { about, may_crash });
         self.set(set.expect("only a question about a message has no set"))
     }
@@ -108,7 +142,27 @@ impl Futures {
         message: EventId,
     ) -> Answer {
         let may_crash = may_crash && !graphs.lacks(Guard::Revival);
-        self.ask(graphs, slot, Question { about: About::Answers(message), may_crash })
+        graphs.add_work(1);
+        let fates = self.fates(slot, may_crash);
+        if fates.live.contains(message) {
+            return None;
+        } else if fates.dropped.contains(message) {
+            return Some(NOTHING);
+        }
+        let answer = self.ask(graphs, slot, Question { about: About::Answers(message), may_crash });
+        self.fates(slot, may_crash).dropped.extend((answer == Some(NOTHING)).then_some(message));
+        answer
+    }
+
+    /// Some messages whose [answer](Self::answers) is [`NOTHING`]. The round already depends on that.
+    #[inline]
+    pub(super) fn dropped(&mut self, graphs: &Graphs<'_>, (slot, may_crash): (SlotId, bool)) -> &Bits {
+        &self.fates(slot, may_crash && !graphs.lacks(Guard::Revival)).dropped
+    }
+
+    #[inline]
+    fn fates(&mut self, slot: SlotId, may_crash: bool) -> &mut Fates {
+        grown(&mut self.fates[usize::from(may_crash)], slot as usize, Fates::default)
     }
 
     #[inline]
@@ -121,25 +175,23 @@ impl Futures {
         }
     }
 
-    #[inline]
     fn ask(&mut self, graphs: &mut Graphs<'_>, slot: SlotId, question: Question) -> Answer {
         graphs.add_work(1);
-        match self.table(question).get(&slot) {
-            Some(Entry::Given(set)) => Some(*set),
-            Some(Entry::Computed(None)) => None,
-            _ => {
-                let set = self.give(graphs, slot, question)?;
-                self.given.push((slot, question, set));
-                Some(set)
-            }
+        if let Some(Entry::Given(set)) = self.table(question).get(&slot) {
+            return Some(*set);
         }
+        let set = self.give(graphs, slot, question)?;
+        self.given.push((slot, question, set));
+        Some(set)
     }
 
     /// Computes an answer, and marks it as given.
     fn give(&mut self, graphs: &mut Graphs<'_>, slot: SlotId, question: Question) -> Answer {
         let mut table = std::mem::take(self.table(question));
         let count = table.len();
-        let answer = self.gather(graphs, slot, question, &mut table);
+        let (mut path, mut open) = std::mem::take(&mut self.stacks);
+        let answer = self.gather(graphs, slot, question, &mut table, (&mut path, &mut open));
+        self.stacks = (path, open);
         table.extend(answer.map(|set| (slot, Entry::Given(set))));
         self.entry_count += table.len() - count;
         *self.table(question) = table;
@@ -172,25 +224,37 @@ impl Futures {
 
     fn forget_sets(&mut self) {
         self.sends.clear();
-        let tables = self.answers.iter_mut().flatten();
-        let kept_counts = tables.map(|table| {
-            table.retain(|_, entry| matches!(entry, Entry::Computed(None)));
-            table.len()
-        });
-        self.entry_count = kept_counts.sum();
+        self.answers.iter_mut().flatten().for_each(Table::clear);
+        self.fates.iter_mut().flatten().for_each(|fates| fates.dropped = Bits::default());
+        self.entry_count = 0;
     }
 
     /// The union over all slots that follow, by Tarjan's algorithm.
-    fn gather(&mut self, graphs: &mut Graphs<'_>, root: SlotId, question: Question, table: &mut Table) -> Answer {
-        let (mut path, mut open) = (Vec::<Visit>::new(), Vec::new());
+    fn gather(
+        &mut self,
+        graphs: &mut Graphs<'_>,
+        root: SlotId,
+        question: Question,
+        table: &mut Table,
+        (path, open): (&mut Vec<Visit>, &mut Vec<SlotId>),
+    ) -> Answer {
+        let (barred, peer) = match question.about {
+            About::SendsTo(peer, inbox) => {
+                (graphs.messages_from(peer as usize).without(self.set(inbox)), Some(peer as usize))
+            }
+            About::Sends | About::Answers(_) => (Bits::default(), None),
+        };
+        let message = if let About::Answers(message) = question.about { Some(message) } else { None };
         let mut next = Some(root);
         loop {
             if let Some(slot) = next.take() {
                 graphs.add_work(2);
+                if message.is_some_and(|message| self.fates(slot, question.may_crash).live.contains(message)) {
+                    break;
+                }
                 match (table.get(&slot).copied(), path.last_mut()) {
-                    (Some(Entry::Computed(None)), _) => break,
-                    (Some(Entry::Computed(Some(set)) | Entry::Given(set)), None) => return Some(set),
-                    (Some(Entry::Computed(Some(set)) | Entry::Given(set)), Some(visit)) => {
+                    (Some(Entry::Computed(set) | Entry::Given(set)), None) => return Some(set),
+                    (Some(Entry::Computed(set) | Entry::Given(set)), Some(visit)) => {
                         visit.sum.unite(&self.sets[set as usize]);
                     }
                     (Some(Entry::Open(place)), Some(visit)) => visit.low = visit.low.min(place),
@@ -204,7 +268,7 @@ impl Futures {
                 }
             }
             let visit = path.last_mut().expect("the root is on the path until it has its answer");
-            next = self.next_slot(graphs, question, visit);
+            next = next_slot(graphs, question, &barred, visit);
             if next.is_some() {
                 continue;
             }
@@ -214,53 +278,48 @@ impl Futures {
                 parent.sum.unite(&sum);
             }
             if low == place {
-                let set = Some(self.sets.insert_full(sum).0 as SetId);
+                let sum = peer.map_or_else(|| sum.clone(), |peer| sum.intersection(graphs.messages_to(peer)));
+                let set = if sum.is_empty() { NOTHING } else { self.set_id(sum) };
                 table.extend(open.drain(place as usize..).map(|slot| (slot, Entry::Computed(set))));
                 if path.is_empty() {
-                    return set;
+                    return Some(set);
                 }
             }
         }
         // Each open slot leads to the one that the message changes.
-        table.extend(open.into_iter().map(|slot| (slot, Entry::Computed(None))));
-        None
-    }
-
-    /// Takes the edges of a visit up to the next one that leaves its slot, and adds what they send.
-    #[inline]
-    fn next_slot(&self, graphs: &Graphs<'_>, question: Question, visit: &mut Visit) -> Option<SlotId> {
-        for step in graphs.slot(visit.slot).edges[visit.next_edge..].iter().map(|step| graphs.step(*step)) {
-            visit.next_edge += 1;
-            if !self.allows(graphs, question, step) {
-                continue;
-            }
-            let sends = step.sends.iter().copied();
-            match question.about {
-                About::Sends => visit.sum.extend(sends),
-                About::SendsTo(peer, _) => visit.sum.extend(sends.filter(|it| graphs.event(*it).node == peer as usize)),
-                About::Answers(_) => {}
-            }
-            if step.to != visit.slot {
-                return Some(step.to);
-            }
+        path.clear();
+        for slot in open.drain(..) {
+            table.remove(&slot);
+            self.fates(slot, question.may_crash).live.extend(message);
         }
         None
-    }
-
-    #[inline]
-    fn allows(&self, graphs: &Graphs<'_>, question: Question, step: &Step) -> bool {
-        let event = graphs.event(step.event);
-        match question.about {
-            _ if event.cause == Cause::Crash => question.may_crash,
-            About::SendsTo(peer, inbox) if event.sender == Some(peer as usize) => self.set(inbox).contains(step.event),
-            About::Sends | About::SendsTo(..) | About::Answers(_) => true,
-        }
     }
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
-        self.sets.len() * 96 + self.given.len() * 24 + self.entry_count * 32 + self.sends.len() * 64
+        // Each of the two sets may have a bit for each message.
+        let fates = self.fates.iter().map(Vec::len).sum::<usize>() * (size_of::<Fates>() + self.answers.len() / 4);
+        fates + self.sets.len() * 112 + self.given.len() * 24 + self.entry_count * 32 + self.sends.len() * 64
     }
+}
+
+/// Takes the edges of a visit up to the next one that leaves its slot, and adds what they send. The `barred` messages do
+/// not arrive.
+#[inline]
+fn next_slot(graphs: &Graphs<'_>, question: Question, barred: &Bits, visit: &mut Visit) -> Option<SlotId> {
+    for edge in &graphs.slot(visit.slot).edges[visit.next_edge..] {
+        visit.next_edge += 1;
+        if edge.is_crash && !question.may_crash || barred.contains(edge.event) {
+            continue;
+        }
+        if !matches!(question.about, About::Answers(_)) {
+            visit.sum.extend(edge.sends.iter().copied());
+        }
+        if edge.to != visit.slot {
+            return Some(edge.to);
+        }
+    }
+    None
 }
 
 /// What the message of a question is answered with in this slot. `None` if it does more.
