@@ -150,7 +150,10 @@ impl Scope<'_> {
 /// The models that the specs of the project name, and that are not loaded.
 pub(super) fn not_loaded(workspace: Workspace<'_>) -> BTreeSet<PathBuf> {
     let named = find::project_specs(workspace).into_iter().flat_map(|spec| models::in_spec(workspace, &spec));
-    named.filter(|(name, _)| workspace.entry(name).is_none()).map(|(_, path)| shortened(workspace, &path)).collect()
+    named
+        .filter(|(name, path)| workspace.entry(name).is_none() && !models::is_spec(path))
+        .map(|(_, path)| shortened(workspace, &path))
+        .collect()
 }
 
 impl Named {

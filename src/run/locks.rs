@@ -12,9 +12,11 @@ use crate::text::visible::visible;
 /// Writes the counts of the checks that are as expected into their specs.
 pub(crate) fn write(workspace: Workspace<'_>, checked: &[CheckResult], log: &mut dyn Write) -> Result<(), Error> {
     let file_of = |checked: &CheckResult| checked.check.place.as_ref().map(|(file, _)| file.clone());
-    let files: BTreeSet<String> = checked.iter().filter_map(file_of).collect();
+    // The states of programs depend on the versions of their server and their driver.
+    let checked: Vec<&CheckResult> = checked.iter().filter(|checked| checked.check.programs.is_none()).collect();
+    let files: BTreeSet<String> = checked.iter().copied().filter_map(file_of).collect();
     for file in files {
-        let of_file = || checked.iter().filter(|checked| file_of(checked).as_ref() == Some(&file));
+        let of_file = || checked.iter().copied().filter(|checked| file_of(checked).as_ref() == Some(&file));
         let locks: Vec<Counted> = of_file().filter_map(counts).collect();
         for checked in of_file().filter(|checked| counts(checked).is_none()) {
             let name = visible(&checked.check.name);

@@ -308,6 +308,15 @@ class Refusals(Programs):
         self.quorate("simulate app.toml --workers 2", 2, "only `quorate check`")
         self.quorate("check app-clients --load app.toml --crashes 1", 2, "only the faults and the ticks")
 
+    def test_commands_for_models_leave_it_out(self):
+        self.spec([redis("ping")], store="redis")
+        before = (self.folder / "app.toml").read_text()
+        for command in ["init", "add .", "-c user.name=a -c user.email=a@example.org commit -m a"]:
+            subprocess.run(["git", *command.split()], cwd=self.folder, check=True, capture_output=True)
+        self.quorate("check app.toml --against HEAD", 0, "earlier versions of programs are not run")
+        self.quorate("check app.toml --update-lock", 0)
+        self.assertEqual((self.folder / "app.toml").read_text(), before)
+
     def test_mistakes_in_the_spec(self):
         lines = ["faults = { crash = 1 }", 'finally = { sql = "x" }', 'ticks = ["soon"]', 'network = "fifo"']
         self.spec([], *lines, store="redis")

@@ -121,6 +121,10 @@ impl Bases {
             };
             bases.by_protocol.insert(protocol.clone(), base);
         }
+        for check in plan.checks.iter().filter(|check| check.programs.is_some()) {
+            let reason = "earlier versions of programs are not run".to_owned();
+            bases.by_protocol.insert(check.instance.protocol.clone(), Err(reason));
+        }
         Ok(Some(bases))
     }
 }
