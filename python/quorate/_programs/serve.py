@@ -15,8 +15,9 @@ from .postgres import Postgres
 from .process import Command
 from .program import Program
 from .redis import Redis
+from .server import Tick
 from .store import Store, digest, shortened
-from .world import Client, State, World, name
+from .world import Client, Move, State, World, name
 
 Json = dict[str, Any]
 #: After this time without a request, the search has ended, and the clients that wait are ended too.
@@ -47,6 +48,10 @@ def set_up(check: Check, folder: Path, clock_source: str) -> tuple[Store, Path]:
     return store, library
 
 
+def _label(option: str | Json) -> str:
+    return option if isinstance(option, str) else str(option["Fault"]["step"])
+
+
 class Model:
     """One check, with its server."""
 
@@ -67,7 +72,7 @@ class Model:
         move = next(it for it in self.world.moves(old) if self.world.label(old, it) == label)
         new, result = self.world.step(old, move)
         # The tag of a command such as `COMMIT` only repeats it.
-        notes = [result] if result and not label.upper().endswith(f": {result}") else []
+        notes = [result] if result and result not in label.upper().split()[1:2] else []
         notes += self._changes(old, new)
         for ix, (before, after) in enumerate(zip(old.clients, new.clients, strict=True)):
             notes += [f"{name(ix)} {after.status()}"] if after.end() and before != after else []
@@ -91,6 +96,11 @@ class Model:
             raise Refused("the process that runs the server has ended; check again")
         return self._states[key]
 
+    def _option(self, state: State, move: Move | Tick) -> str | Json:
+        """A fault is a variant, so that reports can name it as a cause."""
+        label = self.world.label(state, move)
+        return {"Fault": {"step": label}} if isinstance(move, Move) and move.is_fault() else label
+
     def _answer(self, state: State, notes: list[str]) -> Json:
         def client_key(client: Client) -> tuple[str | None, int]:
             return client.history.key if client.history else None, client.life
@@ -100,10 +110,10 @@ class Model:
         rows = self.world.store.named_rows(state.server.view)
         changed = [(label, row_text(row)) for label, row in rows.items() if self._first_rows.get(label) != row]
         changed += [(label, "removed") for label in self._first_rows if label not in rows]
-        labels = [self.world.label(state, move) for move in self.world.necessary_moves(state)]
+        options = [self._option(state, move) for move in self.world.necessary_moves(state)]
         return {
             "state": {"~key": key, "changed": {"#map": changed[:ROWS_SHOWN]}},
-            "effects": [*(["note", note] for note in notes), ["choose", "next", labels]],
+            "effects": [*(["note", note] for note in notes), ["choose", "next", options]],
         }
 
     def judge(self, condition: str, key: str) -> str | None:
@@ -128,7 +138,7 @@ class Service:
         if request["op"] == "describe":
             return self._describe(request["params"])
         if request["op"] == "label":
-            return {"label": request["value"]}
+            return {"label": _label(request["value"])}
         try:
             if request["op"] == "judge":
                 # After a refusal the node has no fields.
@@ -136,7 +146,7 @@ class Service:
                 return {"found": key and self._started().judge(request["condition"], key)}
             model = self._started()
             if request["op"] == "choice":
-                return model.choose(request["state"]["~key"], request["value"])
+                return model.choose(request["state"]["~key"], _label(request["value"]))
             return model.start()
         except Refused as refusal:
             return {"error": str(refusal), "refused": True}

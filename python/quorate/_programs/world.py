@@ -31,6 +31,9 @@ class Move(NamedTuple):
     client: int
     kind: Kind
 
+    def is_fault(self) -> bool:
+        return self.kind in (Kind.LOSE_REQUEST, Kind.LOSE_REPLY, Kind.CRASH, Kind.RERUN)
+
 
 class Client(NamedTuple):
     #: `None` after a crash.

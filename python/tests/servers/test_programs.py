@@ -142,7 +142,7 @@ class Verdicts(Programs):
     def test_crash_ends_a_transaction_but_not_two(self):
         updates = ["update item set a = a - 1 where id = 1", "update item set a = a + 1 where id = 2"]
         self.spec([psql(*updates)], "faults = { crashes = 1 }")
-        self.check(1, "client0 is killed")
+        self.assertRegex(self.check(1), "cause: .*client0 is killed.*step 2")
         self.spec([psql("begin", *updates, "commit")], "faults = { crashes = 1 }")
         self.check(0)
         self.spec([psql("begin", *updates, "commit")], "faults = { reruns = 1 }")
