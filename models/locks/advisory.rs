@@ -18,6 +18,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::Id;
+use quorate::short::Seen;
 use quorate::system::Evidence;
 use quorate_stores::sql::{Advisory, Database, Isolation, Reply, Row, Session, Statement, insert, update};
 
@@ -113,7 +114,7 @@ quorate::protocol! {
 
     /// At most one client believes that it holds the lock.
     always mutual_exclusion(client) -> Option<Evidence> {
-        two_believers(client.iter().filter(|c| c.holds).map(|c| c.id()))
+        two_believers(client.iter().filter(|c| c.holds).map(Seen::id))
     }
     /// The server accepts a migration only while the lock is taken, and from the last client that got it.
     always no_stale_write(history) -> Option<Evidence> {

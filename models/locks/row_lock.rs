@@ -15,6 +15,7 @@
 use std::collections::BTreeSet;
 
 use quorate::Id;
+use quorate::short::Seen;
 use quorate::system::Evidence;
 use quorate_stores::sql::{Database, Reply, Row, Statement, select, update};
 
@@ -106,7 +107,7 @@ quorate::protocol! {
 
     /// At most one client believes that it holds the lock.
     always mutual_exclusion(client) -> Option<Evidence> {
-        two_believers(client.iter().filter(|c| matches!(c.phase, Phase::Holding(_))).map(|c| c.id()))
+        two_believers(client.iter().filter(|c| matches!(c.phase, Phase::Holding(_))).map(Seen::id))
     }
     /// No write replaces that of a later holder.
     always no_stale_write(history) -> Option<Evidence> {

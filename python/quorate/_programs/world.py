@@ -121,7 +121,7 @@ class World:
     def moves(self, state: State) -> list[Move | Tick]:
         """Every step that is possible."""
         moves: list[Move | Tick] = [it for ix in range(len(state.clients)) for it in self._moves_of(state, ix)]
-        return moves + [Tick(ms) for ms in state.ticks_ms[:1] if not state.is_final()]
+        return moves + [Tick(ms) for ms in state.ticks_ms[:1]]
 
     def _moves_of(self, state: State, ix: int) -> list[Move]:
         call, history, waits = self.call(state, ix), state.clients[ix].history, state.server.view.waits

@@ -48,7 +48,8 @@ SQL = [
     "select pg_try_advisory_lock({value})",
 ]
 COMMANDS = ["GET k{id}", "SET k{id} {value}", "SET k{id} {value} NX PX 1000", "INCR k{id}", "DEL k{id}", "PTTL k{id}"]
-#: The first seeds: a value that is changed and changed back, which only the order of the steps shows; and a deadlock.
+#: The first seeds: a value that is changed and changed back, which only the order of the steps shows; a deadlock; a
+#: watched key; and a key that expires after the last request.
 KNOWN = {
     "postgres": [
         [
@@ -57,7 +58,7 @@ KNOWN = {
         ],
         [[f"begin; update item set a = 1 where id = {id}", f"update item set b = {id}; commit"] for id in (1, 2)],
     ],
-    "redis": [[["WATCH k1", "GET k2", "MULTI", "SET k3 1", "EXEC"], ["SET k1 1", "SET k2 1"]]],
+    "redis": [[["WATCH k1", "GET k2", "MULTI", "SET k3 1", "EXEC"], ["SET k1 1", "SET k2 1"]], [["SET k1 1 PX 1000"]]],
 }
 
 
@@ -75,7 +76,7 @@ def generated(store, draw, size, is_short):
 def case(store, seed):
     """The requests of each client, and the faults."""
     if seed < len(KNOWN[store]):
-        return KNOWN[store][seed], {}
+        return KNOWN[store][seed], {"ticks_ms": [2000]} if store == "redis" else {}
     draw = random.Random(seed)
     fault = draw.choice([None] * 6 + ["crashes", "lost_replies"])
     sizes = (1, 1) if fault else draw.choice([(2, 2), (1, 2), (1, 2), (1, 2), (1, 1, 1)])
@@ -120,7 +121,7 @@ def outcomes(world, is_plain):
         seen.add(key)
         count += 1
         moves = world.moves(state) if is_plain else world.necessary_moves(state)
-        if not moves:
+        if not moves or state.is_final():
             view = state.server.view
             found.add(repr((view.tables, view.rest, [client.end() for client in state.clients], state.is_final())))
         for move in moves:
