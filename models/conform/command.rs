@@ -14,7 +14,7 @@ use quorate::report::visible;
 
 use super::random::Random;
 use super::scenario::{Difference, Outcome, Scenario};
-use super::{etcd, postgres, redis, trace, zookeeper};
+use super::{bucket, etcd, postgres, queue, redis, trace, zookeeper};
 
 /// The subcommand `conform`.
 pub const COMMAND: Subcommand = Subcommand::new(Args::command, run);
@@ -22,7 +22,7 @@ pub const COMMAND: Subcommand = Subcommand::new(Args::command, run);
 /// The largest batch. A run has two connections, so two such batches fit the usual limit of 1,024 open files.
 const BATCH_RUNS_MAX: usize = 200;
 
-/// Compare the model of Redis, ZooKeeper, etcd or PostgreSQL with a real server
+/// Compare the model of a store with a real server
 ///
 /// Starts the installed server on the loopback interface, in a temporary folder, and sends the same random commands to
 /// it and to the model. Between the commands time passes, servers restart and leaders change.
@@ -63,6 +63,8 @@ enum StoreName {
     Zookeeper,
     Etcd,
     Postgres,
+    Queue,
+    Bucket,
 }
 
 impl StoreName {
@@ -72,6 +74,8 @@ impl StoreName {
             Self::Zookeeper => "zookeeper",
             Self::Etcd => "etcd",
             Self::Postgres => "postgres",
+            Self::Queue => "queue",
+            Self::Bucket => "bucket",
         }
     }
 
@@ -81,6 +85,8 @@ impl StoreName {
             Self::Zookeeper => zookeeper::SCENARIOS,
             Self::Etcd => etcd::SCENARIOS,
             Self::Postgres => postgres::SCENARIOS,
+            Self::Queue => queue::SCENARIOS,
+            Self::Bucket => bucket::SCENARIOS,
         }
     }
 

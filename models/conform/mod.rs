@@ -1,4 +1,4 @@
-//! `quorate conform`: do the models of Redis, ZooKeeper, etcd and PostgreSQL reply as the real servers do?
+//! `quorate conform`: do the models of the stores reply as the real servers do?
 //!
 //! A *run* is a list of commands and events. Each command goes to a real server and to the actor that the lock
 //! protocols use as their store, and the two replies must be equal. Events are slow: time passes, a server restarts, a
@@ -16,15 +16,17 @@
 //! | `served` | runs one of the general models, which async code and Python use |
 //! | `clock` | maps the model's ticks to real time |
 //! | `process`, `quorum` | server processes, and clusters of three |
-//! | `redis`, `zookeeper`, `etcd`, `postgres` | a client for each store, and the translation of its commands and replies |
+//! | `redis`, `zookeeper`, `etcd`, `postgres`, `queue`, `bucket` | a client for each store, and the translation of its commands and replies |
 
 mod batch;
+mod bucket;
 mod clock;
 mod command;
 mod etcd;
 mod node;
 mod postgres;
 mod process;
+mod queue;
 mod quorum;
 mod random;
 mod redis;

@@ -50,16 +50,19 @@ impl fmt::Display for Port {
 
 /// The error for a server that is not installed. Its kind ends the command, since another attempt cannot help.
 pub(super) fn not_installed(file: &str, package: &str) -> io::Error {
-    io::Error::new(
-        io::ErrorKind::Unsupported,
-        format!("cannot find `{file}`; on Debian, install the package {package}"),
-    )
+    missing(file, "on Debian", package)
+}
+
+fn missing(file: &str, origin: &str, package: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::Unsupported, format!("cannot find `{file}`; {origin}, install the package {package}"))
 }
 
 /// A server. Dropping it kills the process and removes the folder.
 pub(super) struct Process {
     program: PathBuf,
     package: &'static str,
+    /// Where the package is, as words of an error.
+    origin: &'static str,
     pub(super) args: Vec<String>,
     /// The port for clients.
     pub(super) port: Port,
@@ -74,7 +77,13 @@ impl Process {
     pub(super) fn new(program: impl Into<PathBuf>, package: &'static str) -> io::Result<Self> {
         let folder = TempDir::with_prefix("quorate-conform-")?;
         let (program, port) = (program.into(), Port::reserve()?);
-        Ok(Self { program, package, args: Vec::new(), port, folder, child: None, user: None })
+        Ok(Self { program, package, origin: "on Debian", args: Vec::new(), port, folder, child: None, user: None })
+    }
+
+    /// For a server that Debian lacks.
+    pub(super) fn in_conda_forge(mut self) -> Self {
+        self.origin = "Debian lacks it, so from conda-forge";
+        self
     }
 
     /// Makes the folder private. If we are root, the server gets an unprivileged user.
@@ -127,7 +136,7 @@ impl Process {
         let mut command = self.command(&self.program);
         command.args(&self.args).stdout(log.try_clone()?).stderr(log);
         self.child = Some(command.spawn().map_err(|error| match error.kind() {
-            io::ErrorKind::NotFound => not_installed(&self.program.to_string_lossy(), self.package),
+            io::ErrorKind::NotFound => missing(&self.program.to_string_lossy(), self.origin, self.package),
             _ => error,
         })?);
         Ok(())

@@ -37,7 +37,7 @@
 //! The model allows a 409 on any conditional write, because a request is one step and overlaps nothing.
 //!
 //! Not modelled: versioned buckets, multipart uploads, copies, ranges, conditional reads, times of modification, and
-//! lists of several pages. The model has not been compared with a running S3.
+//! lists of several pages. `quorate conform bucket` compares the model with the S3 gateway of `SeaweedFS`.
 
 mod content;
 mod request;

@@ -5,7 +5,7 @@
 //! which makes all of them visible.
 //!
 //! The oldest visible message is delivered first, which is kinder than a standard queue of SQS. Not modelled: delays,
-//! groups of messages, and dead letters. The model has not been compared with a server.
+//! groups of messages, and dead letters. `quorate conform queue` compares the model with beanstalkd.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 

@@ -32,7 +32,10 @@ fn added_subcommand_is_in_help_completions_and_man_page() {
 
 #[test]
 fn missing_server_names_its_package() {
-    for (store, package) in [("redis", "redis-server"), ("zookeeper", "zookeeper"), ("etcd", "etcd-server")] {
+    assert_rejected("conform bucket", b"", "from conda-forge, install the package seaweedfs");
+    for (store, package) in
+        [("redis", "redis-server"), ("zookeeper", "zookeeper"), ("etcd", "etcd-server"), ("queue", "beanstalkd")]
+    {
         assert_rejected(&format!("conform {store}"), b"", &format!("install the package {package}"));
     }
 }
