@@ -1,7 +1,6 @@
 //! Models of the servers that protocols use. Each is a pure state and the handlers that make it an actor.
 //!
-//! A store is independent of its clients. `quorate conform` compares Redis, ZooKeeper, etcd and PostgreSQL with the real
-//! servers.
+//! A store is independent of its clients. `quorate conform` compares the models with real servers.
 //!
 //! | module | contains |
 //! |---|---|

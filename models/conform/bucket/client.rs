@@ -1,6 +1,6 @@
-//! Unsigned requests to S3. With HTTP/1.0 a reply has no chunks, and ends with its connection.
+//! Unsigned requests to S3. With HTTP/1.0 a reply has no chunks.
 
-use std::io::{self, Write};
+use std::io::{self, BufRead, BufReader, Read, Write};
 
 use crate::conform::process::Port;
 
@@ -24,11 +24,21 @@ pub(super) fn call(port: &Port, request: &str, header: Option<(&str, &str)>, bod
     let head = format!("{request} HTTP/1.0\r\nHost: 127.0.0.1:{port}\r\n{header}Content-Length: {}", body.len());
     let mut stream = port.connect()?;
     stream.write_all(format!("{head}\r\n\r\n{body}").as_bytes())?;
-    let text = io::read_to_string(stream)?;
-    let parsed = text.split_once("\r\n\r\n").and_then(|(head, body)| {
-        Some(Response { status: head.split(' ').nth(1)?.parse().ok()?, head: head.to_owned(), body: body.to_owned() })
-    });
-    parsed.ok_or_else(|| io::Error::other(format!("invalid or incomplete reply to `{request}`: {text:?}")))
+    let invalid = |head: &str| io::Error::other(format!("invalid or incomplete reply to `{request}`: {head:?}"));
+    let (mut reader, mut head) = (BufReader::new(stream), String::new());
+    while !head.ends_with("\r\n\r\n") {
+        if reader.read_line(&mut head)? == 0 {
+            return Err(invalid(&head));
+        }
+    }
+    let status = head.split(' ').nth(1).and_then(|status| status.parse().ok()).ok_or_else(|| invalid(&head))?;
+    let mut response = Response { status, head, body: String::new() };
+    if status != 204 && !request.starts_with("HEAD ") {
+        // SeaweedFS sometimes keeps the connection open after a reply, until its idle timeout.
+        let length = response.header("Content-Length").parse().unwrap_or(u64::MAX);
+        reader.take(length).read_to_string(&mut response.body)?;
+    }
+    Ok(response)
 }
 
 /// The contents of the XML elements with this name, which have no attributes and are not nested.

@@ -45,9 +45,11 @@ impl Server {
         let master = "master -ip=127.0.0.1 -mdir=. -peers=none -telemetry=false -volumeSizeLimitMB=64";
         let master = Part::new(master, "GET /cluster/healthz")?;
         let joins = format!("-ip=127.0.0.1 -master={}", master.address());
-        let volume = Part::new(&format!("volume {joins} -dir=. -max=4 -minFreeSpace=0"), "GET /status")?;
+        // With an idle timeout, a connection sometimes stalls after a reply until that time is over.
+        let volume = Part::new(&format!("volume {joins} -dir=. -max=4 -minFreeSpace=0 -idleTimeout=0"), "GET /status")?;
         let filer = Part::new(&format!("filer {joins} -localSocket=socket"), "GET /healthz")?;
-        let gateway = format!("s3 -filer={} -localSocket=socket -port.iceberg=0 -iam=false", filer.address());
+        let gateway =
+            format!("s3 -filer={} -localSocket=socket -port.iceberg=0 -iam=false -idleTimeout=0", filer.address());
         let mut server = Self([master, volume, filer, Part::new(&gateway, "GET /")?]);
         server.restart(clock)?;
         Ok(server)

@@ -46,6 +46,12 @@ impl Connection {
         Ok(Answer { line, data })
     }
 
+    /// beanstalkd 1.12 sometimes loses the timer of a connection, whose jobs then stay reserved after their time to run.
+    /// Any command sets the timer again. This one changes no job and no deadline.
+    pub(super) fn rearm_timer(&mut self) -> io::Result<()> {
+        self.call("list-tube-used").map(drop)
+    }
+
     /// A field of the reply to `stats` or `stats-tube`, or an empty string if the server does not report it.
     pub(super) fn statistic(&mut self, command: &str, field: &str) -> io::Result<String> {
         let Answer { data, .. } = self.call(command)?;

@@ -23,8 +23,8 @@ pub(super) static SCENARIOS: &[&dyn Scenario] = &[&Plan::<Broker<Queue>> { name:
 const VISIBILITY: u32 = TTL_TICKS as u32;
 /// How long a consumer may take to begin waiting, and how long it waits.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// How long beanstalkd may take to notice that a time to run is over.
-const EXPIRY_DELAY: Duration = Duration::from_millis(200);
+/// A consumer cannot wait in the last second of one of its jobs, so a time to run is this much longer than the clock's.
+const SAFETY_MARGIN: Duration = Duration::from_secs(1);
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -56,6 +56,7 @@ enum Command {
 /// `M` is the model, which tests replace.
 struct Broker<M> {
     process: Process,
+    /// The time to run of every job.
     ttl: Duration,
     /// When the last tick began.
     ticked: Option<Instant>,
@@ -93,7 +94,7 @@ impl<M: server::Store<Request = Request, Reply = Reply>> Run<M> {
                 self.jobs[at].1 = client;
                 Reply::Message(at as u32 + 1, data.into())
             }
-            ["TIMED_OUT" | "DEADLINE_SOON"] => Reply::Empty,
+            ["TIMED_OUT"] => Reply::Empty,
             ["DELETED" | "RELEASED" | "TOUCHED"] => Reply::Done(true),
             ["NOT_FOUND"] => Reply::Done(false),
             _ => return Err(line),
@@ -157,7 +158,7 @@ impl<M: server::Store<Request = Request, Reply = Reply> + Default + Send> Store 
         (0..3 + random.below(8)).map(|_| command(random)).collect()
     }
 
-    /// beanstalkd counts whole seconds, and does not let a consumer wait in the last second of one of its jobs.
+    /// beanstalkd counts whole seconds.
     fn ttl(runs: u32) -> Duration {
         Duration::from_secs(5 + u64::from(runs / 50))
     }
@@ -167,7 +168,7 @@ impl<M: server::Store<Request = Request, Reply = Reply> + Default + Send> Store 
         // The page cache survives a killed process, so `fsync` would only cost time.
         process.args = format!("-l 127.0.0.1 -p {} -b . -F", process.port).split(' ').map(str::to_owned).collect();
         boot(&mut process, clock)?;
-        Ok(Self { process, ttl: clock.ttl, ticked: None, model: PhantomData })
+        Ok(Self { process, ttl: clock.ttl + SAFETY_MARGIN, ticked: None, model: PhantomData })
     }
 
     fn version(&mut self) -> io::Result<String> {
@@ -182,9 +183,12 @@ impl<M: server::Store<Request = Request, Reply = Reply> + Default + Send> Store 
     fn apply(&mut self, event: Event, runs: &mut [Run<M>], clock: &mut Clock<'_>) -> io::Result<()> {
         match event {
             Event::Tick => {
-                let (last, ttl) = (self.ticked.replace(Instant::now()), self.ttl + EXPIRY_DELAY);
-                clock.tick(|| Ok(last.is_none_or(|last| last.elapsed() > ttl)))?;
-                runs.iter_mut().for_each(|run| run.model.tick());
+                let last = self.ticked.replace(Instant::now());
+                clock.tick(|| Ok(last.is_none_or(|last| last.elapsed() > self.ttl)))?;
+                for run in runs {
+                    run.model.tick();
+                    run.connections.iter_mut().try_for_each(Connection::rearm_timer)?;
+                }
             }
             Event::Restart => {
                 self.process.kill();
