@@ -37,11 +37,9 @@
 //! Each step of a caller, each command and each reply, on a network that loses nothing. Each client wants the lock
 //! once. What is done under the lock is left out, and so is the length of sleeps: timers fire at any moment.
 
-use std::borrow::Cow;
-
-use quorate::model::{Node, Property, PropertyBuilder};
+use quorate::model::{Node, Property, PropertyBuilder, Role};
 use quorate::system::Evidence;
-use quorate::{Actor, Id, Out};
+use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -160,24 +158,6 @@ pub struct ClientState {
     pub attempt: u8,
 }
 
-/// The state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum State {
-    /// The state of a client.
-    Client(ClientState),
-    /// The state of the store.
-    Store(RedisStore),
-}
-
-/// A member of the cluster.
-#[derive(Clone, Debug)]
-pub enum Member {
-    /// A caller.
-    Client(Client),
-    /// The server.
-    Store(RedisServer),
-}
-
 /// A caller.
 #[derive(Clone, Debug)]
 pub struct Client {
@@ -187,27 +167,27 @@ pub struct Client {
 
 impl Client {
     /// Reads the version.
-    fn get_lock(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
+    fn get_lock(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         let me = ClientState { phase: Phase::Reading, attempt: me.attempt + 1 };
         self.ask(me, Command::Get { key: VERSION }, out)
     }
 
     /// Sets the next version, even if another client has written since.
-    fn version_read(&self, me: ClientState, version: Option<u32>, out: &mut Out<Member>) -> ClientState {
+    fn version_read(&self, me: ClientState, version: Option<u32>, out: &mut Out<Commands>) -> ClientState {
         let version = version.unwrap_or(0);
         let set = Command::Set { key: VERSION, value: Value::Number(version + 1) };
         self.ask(ClientState { phase: Phase::Setting(version), ..me }, set, out)
     }
 
     /// Returns the version if `SET` has succeeded.
-    fn version_set(&self, me: ClientState, version: u32, out: &mut Out<Member>) -> ClientState {
+    fn version_set(&self, me: ClientState, version: u32, out: &mut Out<Commands>) -> ClientState {
         out.set_timer(Timer::Leave, model_timeout());
         ClientState { phase: Phase::Critical(version), ..me }
     }
 
     /// Sleeps before the next try, and returns None after the last one. Never reached: a `SET` without a condition does
     /// not answer nil.
-    fn version_not_set(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
+    fn version_not_set(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         if usize::from(me.attempt) == self.tries {
             return ClientState { phase: Phase::Skipped, ..me };
         }
@@ -216,7 +196,7 @@ impl Client {
     }
 
     /// Reads the version again.
-    fn release_lock(&self, me: ClientState, version: u32, out: &mut Out<Member>) -> ClientState {
+    fn release_lock(&self, me: ClientState, version: u32, out: &mut Out<Commands>) -> ClientState {
         self.ask(ClientState { phase: Phase::Checking(version), ..me }, Command::Get { key: VERSION }, out)
     }
 
@@ -226,7 +206,7 @@ impl Client {
         me: ClientState,
         version: u32,
         current: Option<u32>,
-        out: &mut Out<Member>,
+        out: &mut Out<Commands>,
     ) -> ClientState {
         if current != Some(version) {
             return ClientState { phase: Phase::Raised(version), ..me };
@@ -234,7 +214,7 @@ impl Client {
         self.ask(ClientState { phase: Phase::Deleting, ..me }, Command::Del { key: VERSION }, out)
     }
 
-    fn ask(&self, me: ClientState, command: Command, out: &mut Out<Member>) -> ClientState {
+    fn ask(&self, me: ClientState, command: Command, out: &mut Out<Commands>) -> ClientState {
         out.send(self.store, Msg::Request(Request { call: Self::call(&me), command }));
         me
     }
@@ -246,7 +226,7 @@ impl Client {
         Call { round: 1, attempt: if trying { me.attempt } else { 0 }, connection: 0, step }
     }
 
-    fn on_answer(&self, me: ClientState, answer: Answer, out: &mut Out<Member>) -> Option<ClientState> {
+    fn on_answer(&self, me: ClientState, answer: Answer, out: &mut Out<Commands>) -> Option<ClientState> {
         if answer.call != Self::call(&me) {
             return None;
         }
@@ -259,12 +239,28 @@ impl Client {
             _ => None,
         }
     }
+}
 
-    fn on_timeout(&self, me: ClientState, timer: Timer, out: &mut Out<Member>) -> Option<ClientState> {
+impl Role for Client {
+    type Commands = Commands;
+    type State = ClientState;
+
+    fn on_start(&self, _: Id, _: Option<&RedisStore>, out: &mut Out<Commands>) -> ClientState {
+        out.set_timer(Timer::Start, model_timeout());
+        ClientState { phase: Phase::Idle, attempt: 0 }
+    }
+
+    fn on_msg(&self, _: Id, me: &mut ClientState, _: Id, msg: Msg, out: &mut Out<Commands>) {
+        if let Msg::Answer(answer) = msg {
+            *me = self.on_answer(*me, answer, out).unwrap_or(*me);
+        }
+    }
+
+    fn on_timeout(&self, _: Id, me: &mut ClientState, timer: &Timer, out: &mut Out<Commands>) {
         match (timer, me.phase) {
-            (Timer::Start, Phase::Idle) | (Timer::Wake, Phase::Sleeping) => Some(self.get_lock(me, out)),
-            (Timer::Leave, Phase::Critical(version)) => Some(self.release_lock(me, version, out)),
-            _ => None,
+            (Timer::Start, Phase::Idle) | (Timer::Wake, Phase::Sleeping) => *me = self.get_lock(*me, out),
+            (Timer::Leave, Phase::Critical(version)) => *me = self.release_lock(*me, version, out),
+            _ => {}
         }
     }
 }
@@ -279,44 +275,46 @@ fn version(reply: Reply) -> Option<Option<u32>> {
     }
 }
 
-impl Actor for Member {
-    type Msg = Msg;
-    type Timer = Timer;
-    type State = State;
-    type Storage = RedisStore;
-    type Random = ();
+/// What the roles have in common.
+type Commands = quorate::model::Commands<Msg, Timer, (), RedisStore>;
 
-    fn on_start(&self, _: Id, storage: &Option<RedisStore>, out: &mut Out<Self>) -> State {
-        match self {
-            Self::Client(_) => {
-                out.set_timer(Timer::Start, model_timeout());
-                State::Client(ClientState { phase: Phase::Idle, attempt: 0 })
-            }
-            Self::Store(server) => State::Store(server.on_start(storage.as_ref(), out)),
-        }
+/// The role of the server.
+struct Store(RedisServer);
+
+impl Role for Store {
+    type Commands = Commands;
+    type State = RedisStore;
+
+    fn on_start(&self, _: Id, saved: Option<&RedisStore>, out: &mut Out<Commands>) -> RedisStore {
+        self.0.on_start(saved, out)
     }
 
-    fn on_msg(&self, _: Id, state: &mut Cow<State>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref(), msg) {
-            (Self::Client(client), State::Client(me), Msg::Answer(answer)) => {
-                client.on_answer(*me, answer, out).map(State::Client)
-            }
-            (Self::Store(server), State::Store(store), Msg::Request(request)) => {
-                server.on_request(store, src, request, out).map(State::Store)
-            }
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<State>, timer: &Timer, out: &mut Out<Self>) {
-        if let (Self::Client(client), State::Client(me)) = (self, state.as_ref())
-            && let Some(next) = client.on_timeout(*me, *timer, out)
+    fn on_msg(&self, _: Id, keys: &mut RedisStore, src: Id, msg: Msg, out: &mut Out<Commands>) {
+        if let Msg::Request(request) = msg
+            && let Some(after) = self.0.on_request(keys, src, request, out)
         {
-            *state = Cow::Owned(State::Client(next));
+            *keys = after;
         }
+    }
+}
+
+quorate::roles! {
+    /// A member of the cluster.
+    #[derive(Clone, Debug)]
+    pub enum Member {
+        /// A caller.
+        Client(Client),
+        /// The server.
+        Store(RedisServer) => |server| Store(*server),
+    }
+
+    /// The state of a member.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum State {
+        /// The state of a client.
+        Client(ClientState),
+        /// The state of the store.
+        Store(RedisStore),
     }
 }
 

@@ -1,9 +1,10 @@
 //! `Acceptor`, and `Learner`, whose `learn` it calls.
 
+use quorate::model::Role;
 use quorate::{Id, Out};
 use serde::Serialize;
 
-use super::{Content, Exception, Sizes, Value, ZookeeperNode, ask, exception_of, id_of, sorted};
+use super::{Commands, Exception, Msg, Sizes, Value, ask, exception_of, id_of, reply_in, sorted};
 use crate::stores::zookeeper::{Command, NewPath, Path, Reply};
 
 /// `Acceptor` and `Learner` of one node.
@@ -58,7 +59,7 @@ impl AcceptorState {
     }
 }
 
-type Output = Out<ZookeeperNode>;
+type Output = Out<Commands>;
 
 /// The path of a node's acceptance.
 fn acceptance_path(me: Id) -> NewPath {
@@ -72,30 +73,28 @@ fn decision_path(me: Id) -> &'static str {
     PATHS[usize::from(me)]
 }
 
-impl Acceptor {
+impl Role for Acceptor {
+    type Commands = Commands;
+    type State = AcceptorState;
+
     /// It will be handed one of the proposals.
-    pub(super) fn start(&self, out: &mut Output) -> AcceptorState {
+    fn on_start(&self, _: Id, _: Option<&()>, out: &mut Output) -> AcceptorState {
         out.choose_random("accept", (0..self.sizes.nodes).map(|proposer| Value::of(proposer.into())).collect());
         AcceptorState::Idle
     }
 
     /// `accept`.
-    pub(super) fn accept(&self, me: Id, value: Value, out: &mut Output) -> AcceptorState {
+    fn on_random(&self, me: Id, state: &mut AcceptorState, &value: &Value, out: &mut Output) {
         ask(me, self.ensemble, Command::Create { path: acceptance_path(me), data: Some(value), ephemeral: true }, out);
-        AcceptorState::Accepting(value)
+        *state = AcceptorState::Accepting(value);
     }
 
-    pub(super) fn on_reply(
-        &self,
-        me: Id,
-        state: &AcceptorState,
-        reply: Reply<Content>,
-        out: &mut Output,
-    ) -> AcceptorState {
+    fn on_msg(&self, me: Id, state: &mut AcceptorState, _: Id, msg: Msg, out: &mut Output) {
+        let Some(reply) = reply_in(msg) else { return };
         if let Some(exception) = exception_of(&reply) {
-            return state.raise(exception);
+            return *state = state.raise(exception);
         }
-        match (state, reply) {
+        *state = match (&*state, reply) {
             (AcceptorState::Accepting(value), _) => {
                 ask(me, self.ensemble, Command::Children, out);
                 AcceptorState::Listing(*value)
@@ -105,10 +104,12 @@ impl Acceptor {
             }
             (AcceptorState::Creating(value), _) => self.decide(me, *value, out),
             (AcceptorState::Setting(value), _) => AcceptorState::Decided(*value),
-            _ => state.clone(),
-        }
+            _ => return,
+        };
     }
+}
 
+impl Acceptor {
     /// Checks whether it is the last learner. Taken literally, the list is empty, and then a number is compared with a
     /// string.
     fn learn(&self, me: Id, value: Value, last: Option<&Path>, out: &mut Output) -> AcceptorState {

@@ -69,11 +69,11 @@
 mod acceptor;
 mod proposer;
 
-use std::borrow::Cow;
-
-use quorate::model::{Deviations, Facts, History, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster, Step};
+use quorate::model::{
+    Deviations, Facts, History, NoDeviation, Node, Property, Protocol, ProtocolInfo, Role, Roster, Step,
+};
 use quorate::system::Evidence;
-use quorate::{Actor, Id, Out};
+use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
@@ -124,6 +124,9 @@ pub type Content = Option<Value>;
 /// A message.
 pub type Msg = Wire<Content>;
 
+/// What the roles have in common. The random choice is the value of the proposal that an acceptor is handed.
+type Commands = quorate::model::Commands<Msg, SessionTimeout, Value>;
+
 /// An exception, as Python raises it.
 pub type Exception = &'static str;
 
@@ -148,8 +151,13 @@ fn sorted(mut children: Vec<Path>) -> Vec<Path> {
 }
 
 /// Sends a command.
-fn ask(me: Id, ensemble: Id, command: Command<Content>, out: &mut Out<ZookeeperNode>) {
+fn ask(me: Id, ensemble: Id, command: Command<Content>, out: &mut Out<Commands>) {
     out.send(ensemble, Msg::Request(Request { call: Call::plain(me), command }));
+}
+
+/// The reply in a message. A client ignores events, and learns of an expired session at its next command.
+fn reply_in(msg: Msg) -> Option<Reply<Content>> {
+    if let Msg::FromEnsemble(FromEnsemble::Reply { reply, .. }) = msg { Some(reply) } else { None }
 }
 
 /// The exception that a client library raises for a reply, if any.
@@ -175,8 +183,11 @@ pub struct Server {
     learners: Vec<Id>,
 }
 
-impl Server {
-    fn start(&self, out: &mut Out<ZookeeperNode>) -> Tree<Content> {
+impl Role for Server {
+    type Commands = Commands;
+    type State = Tree<Content>;
+
+    fn on_start(&self, _: Id, _: Option<&()>, out: &mut Out<Commands>) -> Tree<Content> {
         let mut tree = Tree::default();
         for learner in &self.learners {
             let Call { session, connection, .. } = Call::plain(*learner);
@@ -188,29 +199,41 @@ impl Server {
         }
         tree
     }
+
+    fn on_msg(&self, _: Id, tree: &mut Tree<Content>, _: Id, msg: Msg, out: &mut Out<Commands>) {
+        if let Msg::Request(request) = msg {
+            *tree = self.ensemble.on_request(tree, request, out);
+        }
+    }
+
+    fn on_timeout(&self, _: Id, tree: &mut Tree<Content>, timeout: &SessionTimeout, out: &mut Out<Commands>) {
+        *tree = self.ensemble.on_session_timeout(tree, *timeout, out);
+    }
 }
 
-/// A member of the cluster.
-#[derive(Clone, Debug)]
-pub enum ZookeeperNode {
-    /// `Proposer`.
-    Proposer(Proposer),
-    /// `Acceptor` and `Learner`.
-    Acceptor(Acceptor),
-    /// ZooKeeper.
-    Server(Server),
-}
+quorate::roles! {
+    /// A member of the cluster.
+    #[derive(Clone, Debug)]
+    pub enum ZookeeperNode {
+        /// `Proposer`.
+        Proposer(Proposer),
+        /// `Acceptor` and `Learner`.
+        Acceptor(Acceptor),
+        /// ZooKeeper.
+        Server(Server),
+    }
 
-/// The state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-#[serde(untagged)]
-pub enum State {
-    /// The state of a proposer.
-    Proposer(ProposerState),
-    /// The state of an acceptor.
-    Acceptor(AcceptorState),
-    /// Of ZooKeeper.
-    Server(Tree<Content>),
+    /// The state of a member.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    #[serde(untagged)]
+    pub enum State {
+        /// The state of a proposer.
+        Proposer(ProposerState),
+        /// The state of an acceptor.
+        Acceptor(AcceptorState),
+        /// Of ZooKeeper.
+        Server(Tree<Content>),
+    }
 }
 
 impl State {
@@ -228,51 +251,6 @@ impl State {
             Self::Proposer(ProposerState::Raised(exception)) => Some(exception),
             Self::Acceptor(AcceptorState::Raised { exception, .. }) => Some(exception),
             Self::Proposer(_) | Self::Acceptor(_) | Self::Server(_) => None,
-        }
-    }
-}
-
-impl Actor for ZookeeperNode {
-    type Msg = Msg;
-    type Timer = SessionTimeout;
-    type State = State;
-    type Storage = ();
-    /// The value of the proposal that an acceptor is handed.
-    type Random = Value;
-
-    fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) -> State {
-        match self {
-            Self::Proposer(me) => State::Proposer(me.propose(id, out)),
-            Self::Acceptor(me) => State::Acceptor(me.start(out)),
-            Self::Server(server) => State::Server(server.start(out)),
-        }
-    }
-
-    fn on_msg(&self, id: Id, state: &mut Cow<'_, State>, _: Id, msg: Msg, out: &mut Out<Self>) {
-        match (self, state.to_mut(), msg) {
-            (Self::Server(server), State::Server(tree), Msg::Request(request)) => {
-                *tree = server.ensemble.on_request(tree, request, out);
-            }
-            (Self::Proposer(me), State::Proposer(state), Msg::FromEnsemble(FromEnsemble::Reply { reply, .. })) => {
-                *state = me.on_reply(id, state, reply, out);
-            }
-            (Self::Acceptor(me), State::Acceptor(state), Msg::FromEnsemble(FromEnsemble::Reply { reply, .. })) => {
-                *state = me.on_reply(id, state, reply, out);
-            }
-            // A client learns of an expired session at its next command.
-            _ => {}
-        }
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<'_, State>, timeout: &SessionTimeout, out: &mut Out<Self>) {
-        if let (Self::Server(server), State::Server(tree)) = (self, state.to_mut()) {
-            *tree = server.ensemble.on_session_timeout(tree, *timeout, out);
-        }
-    }
-
-    fn on_random(&self, id: Id, state: &mut Cow<'_, State>, value: &Value, out: &mut Out<Self>) {
-        if let (Self::Acceptor(me), State::Acceptor(state)) = (self, state.to_mut()) {
-            *state = me.accept(id, *value, out);
         }
     }
 }

@@ -1,9 +1,10 @@
 //! `Proposer`.
 
+use quorate::model::Role;
 use quorate::{Id, Out};
 use serde::Serialize;
 
-use super::{Content, Exception, Sizes, Value, ZookeeperNode, ask, child, exception_of, id_of, sorted};
+use super::{Commands, Exception, Msg, Sizes, Value, ask, child, exception_of, id_of, reply_in, sorted};
 use crate::stores::zookeeper::{Command, Path, Reply};
 
 /// `Proposer`.
@@ -28,37 +29,37 @@ pub enum ProposerState {
     Raised(Exception),
 }
 
-type Output = Out<ZookeeperNode>;
+type Output = Out<Commands>;
 
-impl Proposer {
+impl Role for Proposer {
+    type Commands = Commands;
+    type State = ProposerState;
+
     /// The first lines of `propose`.
-    pub(super) fn propose(&self, me: Id, out: &mut Output) -> ProposerState {
+    fn on_start(&self, me: Id, _: Option<&()>, out: &mut Output) -> ProposerState {
         let data = Some(Value::of(me));
         ask(me, self.ensemble, Command::Create { path: child(me), data, ephemeral: true }, out);
         ProposerState::Creating
     }
 
-    pub(super) fn on_reply(
-        &self,
-        me: Id,
-        state: &ProposerState,
-        reply: Reply<Content>,
-        out: &mut Output,
-    ) -> ProposerState {
+    fn on_msg(&self, me: Id, state: &mut ProposerState, _: Id, msg: Msg, out: &mut Output) {
+        let Some(reply) = reply_in(msg) else { return };
         if let Some(exception) = exception_of(&reply) {
-            return ProposerState::Raised(exception);
+            return *state = ProposerState::Raised(exception);
         }
-        match (state, reply) {
+        *state = match (&*state, reply) {
             (ProposerState::Creating, _) => self.list(me, out),
             (ProposerState::Listing, Reply::Children(proposals)) => self.look(me, &sorted(proposals), out),
             (ProposerState::Reading, Reply::Data(node)) => match node.data {
                 Some(value) => ProposerState::Returned(Some(value)),
                 None => self.list(me, out),
             },
-            _ => state.clone(),
-        }
+            _ => return,
+        };
     }
+}
 
+impl Proposer {
     /// Begins the loop: lists the proposals.
     fn list(&self, me: Id, out: &mut Output) -> ProposerState {
         ask(me, self.ensemble, Command::Children, out);

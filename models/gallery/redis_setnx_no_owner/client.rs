@@ -1,11 +1,12 @@
 //! A caller with its client library.
 
+use quorate::model::Role;
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
 
-use super::{LOCK, Member, Msg, Sizes, Storage, Timer};
-use crate::stores::redis::{Answer, Call, Command, Reply, Request, Value};
+use super::{Commands, LOCK, Msg, Sizes, Storage, Timer};
+use crate::stores::redis::{Call, Command, Reply, Request, Value};
 
 /// The phase of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -51,32 +52,25 @@ pub struct Client {
 }
 
 impl Client {
-    /// A process starts. One that crashed has lost its phase.
-    pub(super) fn on_start(&self, rounds_begun: u8, out: &mut Out<Member>) -> ClientState {
-        let resends_left = self.sizes.resends as u8;
-        let me = ClientState { phase: Phase::Skipped, round: rounds_begun, attempt: 0, resends_left };
-        self.round_over(me, out)
-    }
-
     /// `get_lock(resource)`: the first try.
-    fn get_lock(&self, me: ClientState, out: &mut Out<Member>) -> Option<ClientState> {
+    fn get_lock(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         let round = if self.sizes.rounds == 0 { 1 } else { me.round + 1 };
         out.save(Storage::Client(round));
-        Some(self.ask(ClientState { phase: Phase::Acquiring, round, attempt: 1, ..me }, out))
+        self.ask(ClientState { phase: Phase::Acquiring, round, attempt: 1, ..me }, out)
     }
 
     /// Returns True if `SETNX` has set the key.
-    fn setnx_answered(&self, me: ClientState, set: bool, out: &mut Out<Member>) -> Option<ClientState> {
+    fn setnx_answered(&self, me: ClientState, set: bool, out: &mut Out<Commands>) -> ClientState {
         let me = self.answered(me, out);
         if set {
             out.set_timer(Timer::Leave, model_timeout());
-            return Some(ClientState { phase: Phase::Critical, ..me });
+            return ClientState { phase: Phase::Critical, ..me };
         }
-        Some(self.taken(me, out))
+        self.taken(me, out)
     }
 
     /// Sleeps before the next try, and returns False after the last one.
-    fn taken(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
+    fn taken(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         let tries_left = self.sizes.tries == 0 || usize::from(me.attempt) < self.sizes.tries;
         match (tries_left, self.sizes.verbatim, self.sizes.disciplined) {
             (true, true, _) => ClientState { phase: Phase::Raised, attempt: 0, ..me },
@@ -90,29 +84,29 @@ impl Client {
     }
 
     /// The next try.
-    fn wake(&self, me: ClientState, out: &mut Out<Member>) -> Option<ClientState> {
+    fn wake(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         let attempt = if self.sizes.tries == 0 { 1 } else { me.attempt + 1 };
-        Some(self.ask(ClientState { phase: Phase::Acquiring, attempt, ..me }, out))
+        self.ask(ClientState { phase: Phase::Acquiring, attempt, ..me }, out)
     }
 
     /// `release_lock(resource)`: deletes the key, whichever client has set it.
-    fn release_lock(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
+    fn release_lock(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         self.ask(ClientState { phase: Phase::Releasing, ..me }, out)
     }
 
     /// `DEL` is answered; the number of keys that it removed is ignored.
-    fn del_answered(&self, me: ClientState, out: &mut Out<Member>) -> Option<ClientState> {
+    fn del_answered(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         let me = self.answered(me, out);
-        Some(self.round_over(ClientState { phase: Phase::Done, ..me }, out))
+        self.round_over(ClientState { phase: Phase::Done, ..me }, out)
     }
 
     /// The reply does not come: the library reconnects and sends the same command again.
-    fn ask_again(&self, me: ClientState, out: &mut Out<Member>) -> Option<ClientState> {
-        Some(self.ask(ClientState { resends_left: me.resends_left - 1, ..me }, out))
+    fn ask_again(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
+        self.ask(ClientState { resends_left: me.resends_left - 1, ..me }, out)
     }
 
     /// Ends a round in the phase that `me` has, if it was the last.
-    fn round_over(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
+    fn round_over(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         if self.sizes.rounds > 0 && usize::from(me.round) == self.sizes.rounds {
             return me;
         }
@@ -121,7 +115,7 @@ impl Client {
     }
 
     /// Sends the command of the phase that `me` has.
-    fn ask(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
+    fn ask(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         let command = match me.phase {
             Phase::Acquiring => Command::SetNx { key: LOCK, value: Value::Number(1) },
             Phase::Releasing => Command::Del { key: LOCK },
@@ -135,7 +129,7 @@ impl Client {
     }
 
     /// The reply has arrived.
-    fn answered(&self, me: ClientState, out: &mut Out<Member>) -> ClientState {
+    fn answered(&self, me: ClientState, out: &mut Out<Commands>) -> ClientState {
         out.cancel_timer(Timer::NoReply);
         me
     }
@@ -145,25 +139,38 @@ impl Client {
         let connection = self.sizes.resends as u8 - me.resends_left;
         Call { round: me.round, attempt, connection, step: 0 }
     }
+}
 
-    pub(super) fn on_answer(&self, me: ClientState, answer: Answer, out: &mut Out<Member>) -> Option<ClientState> {
-        if answer.call != self.call(&me) {
-            return None;
-        }
-        match (me.phase, answer.reply) {
-            (Phase::Acquiring, Reply::Number(set)) => self.setnx_answered(me, set == 1, out),
-            (Phase::Releasing, Reply::Number(_)) => self.del_answered(me, out),
-            _ => None,
+impl Role for Client {
+    type Commands = Commands;
+    type State = ClientState;
+
+    /// A process that crashed has lost its phase.
+    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Out<Commands>) -> ClientState {
+        let round = if let Some(Storage::Client(begun)) = saved { *begun } else { 0 };
+        let resends_left = self.sizes.resends as u8;
+        self.round_over(ClientState { phase: Phase::Skipped, round, attempt: 0, resends_left }, out)
+    }
+
+    fn on_msg(&self, _: Id, me: &mut ClientState, _: Id, msg: Msg, out: &mut Out<Commands>) {
+        if let Msg::Answer(answer) = msg
+            && answer.call == self.call(me)
+        {
+            match (me.phase, answer.reply) {
+                (Phase::Acquiring, Reply::Number(set)) => *me = self.setnx_answered(*me, set == 1, out),
+                (Phase::Releasing, Reply::Number(_)) => *me = self.del_answered(*me, out),
+                _ => {}
+            }
         }
     }
 
-    pub(super) fn on_timeout(&self, me: ClientState, timer: Timer, out: &mut Out<Member>) -> Option<ClientState> {
-        match timer {
-            Timer::Start => self.get_lock(me, out),
-            Timer::Wake => self.wake(me, out),
-            Timer::Leave => Some(self.release_lock(me, out)),
-            Timer::NoReply => self.ask_again(me, out),
-            Timer::Expire(_) => None,
-        }
+    fn on_timeout(&self, _: Id, me: &mut ClientState, timer: &Timer, out: &mut Out<Commands>) {
+        *me = match timer {
+            Timer::Start => self.get_lock(*me, out),
+            Timer::Wake => self.wake(*me, out),
+            Timer::Leave => self.release_lock(*me, out),
+            Timer::NoReply => self.ask_again(*me, out),
+            Timer::Expire(_) => *me,
+        };
     }
 }

@@ -58,10 +58,8 @@
 mod client;
 mod properties;
 
-use std::borrow::Cow;
-
-use quorate::model::{Cause, Facts, History, Step};
-use quorate::{Actor, Id, Out};
+use quorate::model::{Cause, Facts, History, Role, Step};
+use quorate::{Id, Out};
 use serde::Serialize;
 
 pub use client::{Client, ClientState, Phase};
@@ -169,15 +167,6 @@ impl From<Expire> for Timer {
     }
 }
 
-/// The state of a member.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
-pub enum State {
-    /// The state of a client.
-    Client(ClientState),
-    /// The state of the store.
-    Store(RedisStore),
-}
-
 /// What survives a crash.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum Storage {
@@ -193,57 +182,46 @@ impl From<RedisStore> for Storage {
     }
 }
 
-/// A member of the cluster.
-#[derive(Clone, Debug)]
-pub enum Member {
-    /// A caller with its client library.
-    Client(Client),
-    /// The server.
-    Store(RedisServer),
+/// What the roles have in common.
+type Commands = quorate::model::Commands<Msg, Timer, (), Storage>;
+
+/// The role of the server.
+struct Store(RedisServer);
+
+impl Role for Store {
+    type Commands = Commands;
+    type State = RedisStore;
+
+    fn on_start(&self, _: Id, saved: Option<&Storage>, out: &mut Out<Commands>) -> RedisStore {
+        self.0.on_start(if let Some(Storage::Store(keys)) = saved { Some(keys) } else { None }, out)
+    }
+
+    fn on_msg(&self, _: Id, keys: &mut RedisStore, src: Id, msg: Msg, out: &mut Out<Commands>) {
+        if let Msg::Request(request) = msg
+            && let Some(after) = self.0.on_request(keys, src, request, out)
+        {
+            *keys = after;
+        }
+    }
 }
 
-impl Actor for Member {
-    type Msg = Msg;
-    type Timer = Timer;
-    type State = State;
-    type Storage = Storage;
-    type Random = ();
-
-    fn on_start(&self, _: Id, storage: &Option<Storage>, out: &mut Out<Self>) -> State {
-        match (self, storage) {
-            (Self::Client(client), Some(Storage::Client(rounds))) => State::Client(client.on_start(*rounds, out)),
-            (Self::Client(client), _) => State::Client(client.on_start(0, out)),
-            (Self::Store(server), Some(Storage::Store(saved))) => State::Store(server.on_start(Some(saved), out)),
-            (Self::Store(server), _) => State::Store(server.on_start(None, out)),
-        }
+quorate::roles! {
+    /// A member of the cluster.
+    #[derive(Clone, Debug)]
+    pub enum Member {
+        /// A caller with its client library.
+        Client(Client),
+        /// The server.
+        Store(RedisServer) => |server| Store(*server),
     }
 
-    fn on_msg(&self, _: Id, state: &mut Cow<State>, src: Id, msg: Msg, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref(), msg) {
-            (Self::Client(client), State::Client(me), Msg::Answer(answer)) => {
-                client.on_answer(*me, answer, out).map(State::Client)
-            }
-            (Self::Store(server), State::Store(store), Msg::Request(request)) => {
-                server.on_request(store, src, request, out).map(State::Store)
-            }
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
-    }
-
-    fn on_timeout(&self, _: Id, state: &mut Cow<State>, timer: &Timer, out: &mut Out<Self>) {
-        let next = match (self, state.as_ref(), *timer) {
-            (Self::Client(client), State::Client(me), timer) => client.on_timeout(*me, timer, out).map(State::Client),
-            (Self::Store(server), State::Store(store), Timer::Expire(expire)) => {
-                server.on_expire(store, expire, out).map(State::Store)
-            }
-            _ => None,
-        };
-        if let Some(next) = next {
-            *state = Cow::Owned(next);
-        }
+    /// The state of a member.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+    pub enum State {
+        /// The state of a client.
+        Client(ClientState),
+        /// The state of the store.
+        Store(RedisStore),
     }
 }
 
