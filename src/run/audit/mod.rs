@@ -104,7 +104,7 @@ impl Audit {
             check.instance.deviations.is_empty() && check.programs.is_none() && sizes.contains(&check.size) && is_named
         };
         if !checks.iter().any(|check| is_selected(&check)) {
-            return Err(Error::NothingSelected("no check of a protocol without deviations is selected".to_owned()));
+            return Err(Error::NothingSelected("no check of a protocol without deviations is selected\n  name a spec; only a model in Python needs none, and only without --beyond".to_owned()));
         }
         let _ceiling = Ceiling::new(self.memory_bytes);
         // Each thread of the pool runs a search.
