@@ -142,7 +142,7 @@ class Await(unittest.TestCase):
 
 class Package(unittest.TestCase):
     def test_the_binary_embeds_every_module(self):
-        listed = (PYTHON.parent / "src/external/launch.rs").read_text()
+        listed = "".join((PYTHON.parent / f"src/external/{name}.rs").read_text() for name in ["launch", "programs"])
         for path in (PYTHON / "quorate").rglob("*.py"):
             name = path.relative_to(PYTHON / "quorate").with_suffix("").as_posix()
             self.assertTrue(f'"{name}"' in listed or name == "_boot", name)

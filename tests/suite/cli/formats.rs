@@ -200,11 +200,11 @@ fn the_keys_of_the_schemas_are_those_that_are_read() {
         let known = message.lines().find_map(|line| line.split_once("known: ")).unwrap().1;
         known.split(", ").map(|key| key.trim_matches('`').to_owned()).collect::<Vec<String>>()
     };
+    let programs = known("[[check]]\nname = \"a\"\nstore = \"redis\"\nclients = [\"true\"]\nzzz = 3\n", "specs/a.toml");
+    assert_eq!(sorted(keys(&schema("manifest")["definitions"]["programs"]["properties"])), sorted(programs));
     let check = known("protocol = \"turnstile\"\n[[check]]\nname = \"a\"\nzzz = 3\n", "specs/a.toml");
     let of_schema = keys(&schema("manifest")["definitions"]["check"]["properties"]);
     assert_eq!(sorted(of_schema), sorted(check));
-    let programs = known("[[check]]\nname = \"a\"\nstore = \"redis\"\nclients = [\"true\"]\nzzz = 3\n", "specs/a.toml");
-    assert_eq!(sorted(keys(&schema("manifest")["definitions"]["programs"]["properties"])), sorted(programs));
     let mut profile = known("[profile.default]\nzzz = 3\n", "quorate.toml");
     // Errors do not suggest former names.
     profile.extend(["time", "time_in_all"].map(str::to_owned));
