@@ -59,7 +59,7 @@ impl Entry for ProgramsEntry {
     }
 
     fn build_reduced(&self, instance: &Instance, reductions: Reductions) -> Result<Box<dyn Explain>, String> {
-        // The search has one node, which stands for everything.
+        // The server and all clients are one node of the search.
         if instance.environment != Environment::default() || !reductions.is_none() {
             return Err(format!("programs have only the faults and the ticks of their check in {}", self.spec));
         }

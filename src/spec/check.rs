@@ -65,7 +65,7 @@ pub(crate) struct CheckRequest {
     pub(crate) method: Option<Method>,
     /// The instance to search.
     pub(crate) instance: Instance,
-    /// What it runs, if its protocol stands for unmodified programs.
+    /// The programs that it runs, if it is a check of unmodified programs.
     pub(crate) programs: Option<Box<Programs>>,
     /// The limits of the search.
     pub(crate) limits: Limits,

@@ -74,7 +74,7 @@ pub(crate) struct Programs {
 }
 
 impl Programs {
-    /// The name of the protocol that stands for the programs of a spec.
+    /// The protocol name of the programs in a spec.
     pub(crate) fn protocol(spec: &Path) -> String {
         format!("{}-clients", spec.file_stem().unwrap_or_default().to_string_lossy())
     }
