@@ -140,6 +140,16 @@ class Features(Case):
         verdicts = self.verdicts("check model.py --failed-saves 1", 1)
         self.assertEqual((verdicts["honest"], verdicts["never-in-doubt"]), ("holds", "violated"))
 
+    def test_a_model_without_saves_is_told_which_faults_do_nothing(self):
+        self.model("""
+            class Server(Node): pass
+            server = Server.one()
+            @always
+            def anything(): pass
+        """)
+        self.quorate("check model.py --failed-saves 1 --undecided allowed", 0, "never happened: fail-save")
+        self.quorate("check model.py --power-failures 1", 2, "only a protocol in Rust")
+
     def test_timed_mode_orders_timers_and_ticks_clocks(self):
         self.model("""
             class Server(Node):

@@ -87,6 +87,10 @@ class Audit(Case):
         self.quorate("audit model.py --crashes 1", 0, "model.py:20 without `self.save( )` caught: counted in 5 steps")
         self.assertEqual({it.name: it.read_text() for it in self.folder.iterdir()}, {"model.py": source})
 
+    def test_a_model_that_is_violated_is_to_be_mended_first(self):
+        self.model(PING.replace("peer.count >= 0", "peer.count < 2"))
+        self.quorate("audit model.py --loss 0", 1, "mend the model, and audit it again")
+
     def test_a_spec_gives_the_settings(self):
         self.model(COUNTER)
         self.write("specs/a.toml", 'protocol = "../model.py"\n[[check]]\nname = "no faults"\n')

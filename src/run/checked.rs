@@ -9,7 +9,7 @@ use crate::engine::{Decisions, Verdict};
 use crate::exit::Exit;
 use crate::model::{Clocks, FAULTS};
 use crate::spec::{CheckRequest, Expected};
-use crate::system::{ActionKind, Breakdown, Census, Fairness, Observation, PropertyCard};
+use crate::system::{ActionKind, Breakdown, Census, Fairness, Observation, PropertyCard, StepKind};
 use crate::trace::Trace;
 
 /// A check and its result.
@@ -136,21 +136,23 @@ impl CheckResult {
         card.kind.assumes_fairness().then(|| self.check.fairness.over(card.fairness))
     }
 
-    /// The faults that the check allows but that never occurred in a complete search. The verdicts do not cover them.
+    /// The kinds of action of the [unused steps](Self::unused_steps).
     pub(crate) fn unused_faults(&self) -> Vec<ActionKind> {
+        let kinds: BTreeSet<ActionKind> = self.unused_steps().into_iter().map(StepKind::action_kind).collect();
+        kinds.into_iter().collect()
+    }
+
+    /// The faults that the check allows but that never occurred in a complete search. The verdicts do not cover them.
+    pub(crate) fn unused_steps(&self) -> Vec<StepKind> {
         let environment = &self.check.instance.environment;
         let Some(outcome) = self.outcome().filter(|outcome| outcome.decisions.has_seen_all()) else {
             return Vec::new();
         };
-        let happened = |kind: ActionKind| outcome.decisions.statistics().actions[kind as usize] > 0;
+        let happened = |kind: StepKind| outcome.decisions.statistics().actions[kind.action_kind() as usize] > 0;
         let clocks = environment.timing().map_or(Clocks::Perfect, |timing| timing.clocks);
-        let allowed = FAULTS
-            .iter()
-            .filter(|fault| fault.total(environment).allows_any())
-            .filter_map(|fault| Some(fault.step?.action_kind()));
-        let allowed: BTreeSet<ActionKind> =
-            allowed.chain((clocks != Clocks::Perfect).then_some(ActionKind::Drift)).collect();
-        allowed.into_iter().filter(|kind| !happened(*kind)).collect()
+        let allowed = FAULTS.iter().filter(|fault| fault.total(environment).allows_any());
+        let drift = (clocks != Clocks::Perfect).then_some(StepKind::Drift);
+        allowed.filter_map(|fault| fault.step).chain(drift).filter(|kind| !happened(*kind)).collect()
     }
 }
 

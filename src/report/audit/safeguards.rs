@@ -34,6 +34,10 @@ pub(crate) fn text(audit: &Safeguards, file: &str) -> String {
     let counts: Vec<String> =
         counts.iter().filter(|(count, _)| *count > 0).map(|(count, word)| format!("{count} {word}")).collect();
     let _ = writeln!(text, "\n{removed}{}{}", if counts.is_empty() { "" } else { ": " }, counts.join(", "));
+    if audit.properties.iter().any(|(_, it)| matches!(it, Fallible::Violated)) {
+        let advice = "a property that is violated already catches nothing: mend the model, and audit it again";
+        let _ = writeln!(text, "{}", paint(FAINT, advice));
+    }
     if undecided > 0 {
         let _ = writeln!(
             text,

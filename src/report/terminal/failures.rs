@@ -114,7 +114,7 @@ pub(crate) fn notes(checks: &[CheckResult]) -> String {
 pub(crate) fn unused_fault_notes(checks: &[CheckResult]) -> String {
     let mut lines: Vec<(String, Vec<String>)> = Vec::new();
     for checked in checks {
-        for kind in checked.unused_faults() {
+        for kind in checked.unused_steps() {
             let check = format!("{}: {}", checked.check.instance.protocol, visible(&checked.check.name));
             match lines.iter_mut().find(|(word, _)| word == kind.word()) {
                 Some((_, names)) => names.push(check),

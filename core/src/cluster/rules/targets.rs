@@ -95,7 +95,8 @@ fn check_partitions(environment: &Environment, options: &FaultOptions) -> Result
 
 fn check_power_failures(outline: &Outline, crashes: Budget) -> Result<(), String> {
     let mistake = if outline.storage_parts.is_empty() {
-        "this protocol has no `storage_parts`, so a power failure loses nothing: use `lost_saves`"
+        "a power failure loses nothing here, because only a protocol in Rust with `storage_parts` says what needs a sync: \
+         use `lost_saves`"
     } else if !crashes.allows_any() {
         "power failures need crashes: set a crash budget"
     } else {
