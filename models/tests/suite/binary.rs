@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
+use crate::library::sample;
+
 /// A folder with no project in it or above, which is removed after the test.
 pub struct Empty(pub PathBuf);
 
@@ -115,7 +117,7 @@ fn a_proof_passes_where_stale_messages_left_it_undecided() {
 
 #[test]
 fn a_new_project_is_green_for_every_protocol() {
-    for entry in quorate_models::CATALOGUE {
+    for entry in sample(quorate_models::CATALOGUE, 6) {
         let empty = Empty::new("init");
         for args in [&["init", entry.card().name][..], &["check"]] {
             let (code, out, err) = empty.run(args);

@@ -3,19 +3,14 @@
 use std::collections::BTreeSet;
 
 use quorate::cluster::Entry;
-use quorate::engine::{Paths, Silent, Statistics};
 use quorate::model::{Deviations, NetworkKind, Params, Protocol};
-use quorate::report::{Detail, counterexample};
-use quorate::spec::{self, Check, Checked, Expected, Manifest, RunOptions, Size};
-use quorate::system::{Action, PropertyKind, PropertySet};
-use quorate::trace::{Code, Labels, Outcome, Replay, Trace, confirm, outline_labelled, replay};
+use quorate::spec::{Check, Expected, Manifest, Size};
+use quorate::system::{PropertyKind, PropertySet};
 use quorate_models::CATALOGUE;
 use quorate_models::services::Checksum;
 use quorate_test_support::root;
 
-pub fn manifest(entry: &dyn Entry) -> Manifest {
-    quorate_test_support::manifest(entry, CATALOGUE)
-}
+use crate::library::manifest;
 
 /// Whether a protocol belongs to the gallery of mistakes.
 pub fn is_flawed(entry: &dyn Entry) -> bool {
@@ -26,16 +21,6 @@ fn each_protocol(look: impl Fn(&dyn Entry, &Manifest)) {
     for entry in CATALOGUE {
         look(*entry, &manifest(*entry));
     }
-}
-
-fn each_small_check(look: impl Fn(&dyn Entry, &Check)) {
-    each_protocol(|entry, manifest| {
-        manifest.checks.iter().filter(|check| check.size == Size::Small).for_each(|check| look(entry, check));
-    });
-}
-
-fn run(entry: &dyn Entry, check: &Check, threads: usize, paths: Paths) -> Checked {
-    spec::run(check.clone(), entry, RunOptions { threads, paths, stop_when: None, audit: false }, &Silent)
 }
 
 fn is_violated(expected: Option<&Expected>) -> bool {
@@ -130,89 +115,6 @@ fn every_count_is_locked() {
             .collect();
         assert!(unlocked.is_empty(), "{}: {unlocked:?}", entry.card().name);
     });
-}
-
-/// The results that must not depend on the number of threads: verdicts, traces and counts.
-fn outcome(checked: &Checked) -> (Vec<String>, Vec<Option<String>>, Statistics) {
-    let outcome = checked.outcome().expect("the check was run");
-    let mut statistics = outcome.exploration.statistics.clone();
-    (statistics.elapsed_us, statistics.graph_us, statistics.peak_bytes) = (0, 0, 0);
-    let verdicts = (0..outcome.properties.len()).map(|ix| format!("{:?}", outcome.verdict(ix))).collect();
-    let violated = |trace: &&Trace| trace.kind != PropertyKind::Sometimes;
-    let traces = outcome.traces.iter().map(|trace| trace.as_ref().filter(violated).map(Trace::to_json)).collect();
-    (verdicts, traces, statistics)
-}
-
-/// Every small check has its expected result with 1, 2 and 8 threads, and each trace replays after a round trip through
-/// JSON.
-#[test]
-fn small_checks() {
-    each_small_check(|entry, check| {
-        // Larger checks run once, with two threads. `quorate check` compares them with the same locks on one thread.
-        let is_wide = check.lock.is_some_and(|lock| lock.states > 20_000);
-        let alone = if is_wide { run(entry, check, 2, Paths::Violations) } else { run(entry, check, 1, Paths::All) };
-        let name = format!("{} {}", check.instance.protocol, check.name);
-        let failures = &alone.outcome().expect("the check was run").failures;
-        assert!(failures.is_empty(), "{name}: {failures:?}");
-        for threads in if is_wide { &[][..] } else { &[2, 8] } {
-            let together = run(entry, check, *threads, Paths::Violations);
-            assert!(outcome(&together) == outcome(&alone), "{name}: {threads} threads");
-        }
-        take_again(entry, &alone, &name);
-    });
-}
-
-fn take_again(entry: &dyn Entry, checked: &Checked, name: &str) {
-    let outcome = checked.outcome().expect("the check was run");
-    for (property_ix, trace) in outcome.traces.iter().enumerate() {
-        let Some(trace) = trace else { continue };
-        let read = Trace::parse(&trace.to_json(), "trace.json").expect("what was written can be read");
-        // Use a fresh system: interned numbers are valid only within one.
-        let system = entry.build(&read.instance).expect("what was built can be built again");
-        if trace.ending.is_none() {
-            let code = Code::of_trace(&read, CATALOGUE).unwrap();
-            assert_eq!(confirm(CATALOGUE, &code).as_ref(), Ok(&trace.evidence), "{name} {}", trace.property);
-        }
-        if trace.verdict == Outcome::Violated {
-            reads_well(&read, name);
-        }
-        let replayed = replay(&*system, &read, property_ix);
-        assert!(
-            matches!(&replayed, Replay::Confirmed { steps, .. } if *steps == trace.steps.len()),
-            "{name} {}: {replayed}",
-            trace.property
-        );
-    }
-}
-
-/// At 100 columns each step has its whole label on one line, and the cause says more than the name of a deviation.
-fn reads_well(trace: &Trace, name: &str) {
-    let labels = Labels::of(trace, CATALOGUE);
-    let steps = outline_labelled(trace, &labels, 100);
-    let text = counterexample(trace, Detail::Brief, 100, CATALOGUE);
-    // A crash within a step lists all that the step has done, and may take more lines.
-    for step in
-        trace.steps.iter().filter(|step| !matches!(step.action, Action::CrashWithin { .. } | Action::TearSave { .. }))
-    {
-        let subject = labels.action(&step.action).subject();
-        let label = match &step.action {
-            Action::Deliver { message, .. } | Action::Drop { message, .. } | Action::Duplicate { message, .. } => {
-                labels.message(message)
-            }
-            Action::Timeout { .. } | Action::Choose { .. } if !step.action.is_failed_save() => subject,
-            _ => continue,
-        };
-        assert!(steps.lines().any(|line| line.contains(&label)), "{name}: `{label}` is not on one line\n{text}");
-    }
-    assert!(steps.lines().all(|line| line.chars().count() <= 100) && !steps.contains('…'), "{name}\n{text}");
-    let Some((_, cause)) = text.split_once("cause:") else {
-        return assert!(trace.instance.deviations.is_empty(), "{name}: there is no cause\n{text}");
-    };
-    let cause = cause.split_whitespace().collect::<Vec<_>>().join(" ");
-    for empty in ["has the deviation", "` differently", "changes the initial state;", "changes the initial state.", "…"]
-    {
-        assert!(!cause.contains(empty), "{name}: the cause says nothing\n{text}");
-    }
 }
 
 #[test]

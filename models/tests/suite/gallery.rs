@@ -14,7 +14,8 @@ use quorate_models::{CATALOGUE, commit, consensus, gallery, gossip, locks, repli
 use quorate_test_support::root;
 
 use crate::binary::Empty;
-use crate::catalogue::{is_flawed, manifest};
+use crate::catalogue::is_flawed;
+use crate::library::manifest;
 
 fn released(file: &str) -> PathBuf {
     root().join("models/tests/released").join(file)

@@ -12,7 +12,7 @@ use quorate::system::{PropertyCard, ShowsIn};
 use quorate_models::CATALOGUE;
 use quorate_test_support::{hold, root};
 
-use crate::catalogue::manifest;
+use crate::library::manifest;
 
 const FAMILY: &str = "grid/locks";
 

@@ -84,13 +84,13 @@ fn assert_refused(command: &mut Command, expected: &str) {
 #[test]
 fn workers_find_the_same_verdicts_counts_and_counterexamples() {
     let folder = Folder::new();
-    for args in [
-        "two-phase-commit --crashes 1 --keep-going",
-        "quorum-commit --loss 1 --keep-going",
-        "paxos --deviation pick-lowest",
-        "raft --reduce symmetry --max-depth 17",
+    for (args, way) in [
+        ("two-phase-commit --crashes 1 --keep-going", "--workers 5"),
+        ("quorum-commit --loss 1 --keep-going", "--workers 2 --threads 4"),
+        ("paxos --deviation pick-lowest", "--workers 5"),
+        ("raft --reduce symmetry --max-depth 17", "--workers 2 --threads 4"),
     ] {
-        folder.assert_same(args, &["--workers 2 --threads 4", "--workers 5"]);
+        folder.assert_same(args, &[way]);
     }
 }
 

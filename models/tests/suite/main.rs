@@ -9,6 +9,7 @@
 //! | `gallery` | the flawed protocols: their documented runs and their former names |
 //! | `incident_runs` | the run of an incident has the steps that its text speaks of |
 //! | `incidents` | every incident has a violated bug and a fix that holds |
+//! | `library` | the shipped specs and the results of their checks, shared by the tests |
 //! | `locks` | the table of locks: its conditions, and its text |
 //! | `logs` | `trace check`, `trace template` and `trace compare` |
 //! | `machines` | searches on disk and on several processes |
@@ -20,8 +21,11 @@
 //! | `progress` | no protocol can retry forever while all its properties hold |
 //! | `raft` | Raft's starting situations are reachable |
 //! | `runners` | runs in several processes, and the scripts for CI systems |
+//! | `searches` | the choice of a search |
+//! | `small_checks` | every small check has its expected result, and its traces replay |
 //! | `tendermint` | the smaller model for safety loses no lock or decision |
 //! | `vacuity` | no property of linearizability holds without an answer |
+//! | `walks` | what random walks find |
 //! | `write_ahead` | protocols save before they send |
 
 #![allow(clippy::unwrap_used, reason = "in a test a panic is the message")]
@@ -34,6 +38,7 @@ mod explorer;
 mod gallery;
 mod incident_runs;
 mod incidents;
+mod library;
 mod locks;
 mod logs;
 mod machines;
@@ -46,6 +51,8 @@ mod progress;
 mod raft;
 mod runners;
 mod searches;
+mod small_checks;
 mod tendermint;
 mod vacuity;
+mod walks;
 mod write_ahead;

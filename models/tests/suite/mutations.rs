@@ -9,7 +9,7 @@ use quorate::spec::{self, Check, Expected, Failure, RunOptions, Size};
 use quorate::system::{Explain, ObservableCard, PropertyCard, PropertySet};
 use quorate_models::CATALOGUE;
 
-use crate::catalogue::manifest;
+use crate::library::manifest;
 
 /// A protocol with a hidden deviation.
 struct Mutant<'e> {

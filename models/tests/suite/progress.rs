@@ -12,7 +12,7 @@ use quorate::spec::Check;
 use quorate::system::{ShowsIn, Successors, TransitionSystem, Word};
 use quorate_models::CATALOGUE;
 
-use crate::catalogue::manifest;
+use crate::library::manifest;
 
 /// Larger checks are left out.
 const STATES_MAX: u64 = 20_000;

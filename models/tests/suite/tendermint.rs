@@ -9,7 +9,7 @@ use quorate::model::{Deviations, Node, ParamValue, Property, Protocol, ProtocolI
 use quorate::spec::{self, Check, RunOptions};
 use quorate_models::byzantine::tendermint::{Block, Deviation, Member, Msg, Params, Tendermint};
 
-use crate::catalogue::manifest;
+use crate::library::manifest;
 
 /// The precommits for blocks and the decision of a correct validator.
 type Outcome = Option<(Vec<Msg>, Option<Block>)>;

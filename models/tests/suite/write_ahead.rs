@@ -6,7 +6,7 @@ use quorate::model::{Budget, InFlightAtCrash, WithinSteps};
 use quorate::spec::{self, RunOptions};
 use quorate_models::CATALOGUE;
 
-use crate::catalogue::manifest;
+use crate::library::manifest;
 
 const PROTOCOLS: &[&str] = &[
     "abd",

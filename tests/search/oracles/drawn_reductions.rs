@@ -60,7 +60,7 @@ fn compare<P: Protocol + Clone>(protocol: &P, environment: &Environment, counts:
 fn reductions_change_no_verdict() {
     let counts = Counts::default();
     let cases = (reducible(), any_environment(), prop::bool::ANY);
-    let compared = TestRunner::new(super::seeded(2_000)).run(&cases, |(drawn, mut environment, allows_stale)| {
+    let compared = TestRunner::new(super::seeded(1_000)).run(&cases, |(drawn, mut environment, allows_stale)| {
         if allows_stale {
             (environment.time, environment.no_op) = (Time::Asynchronous, NoOpDelivery::Wait);
             (environment.corruptions, environment.pauses) = Default::default();

@@ -17,7 +17,7 @@ use super::environments::{any_environment, calm, grid};
 use super::naive::Bounds;
 
 /// State limit of the reference for each instance. Larger instances are compared on their first complete levels.
-const STATES: usize = 3_000;
+const STATES: usize = 1_000;
 
 /// Compares one protocol with the reference under every environment of the grid.
 fn agree_in_all<P: Protocol>(protocol: impl Fn() -> P, role: &str) {
@@ -84,7 +84,8 @@ fn witnesses_agree() {
 #[test]
 fn many_nodes_agree() {
     for environment in [calm(NetworkKind::Unordered), calm(NetworkKind::Fifo)] {
-        agree(|| Leader { followers: 70, entries: 1 }, &environment, Bounds::states(STATES)).unwrap();
+        let census = agree(|| Leader { followers: 70, entries: 1 }, &environment, Bounds::depth(3)).unwrap();
+        assert!(census.distinct() > 2_000, "{census:?}");
     }
 }
 

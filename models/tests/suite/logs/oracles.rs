@@ -13,7 +13,7 @@ use quorate_models::CATALOGUE;
 use serde_json::{Value as Json, json};
 
 use super::Random;
-use crate::catalogue::manifest;
+use crate::library::manifest;
 
 fn successors(system: &dyn Explain, state: &[Word]) -> Vec<Vec<Word>> {
     let mut out = Successors::default();

@@ -10,7 +10,8 @@ use quorate::spec::{Check, Expected};
 use quorate::system::ShowsIn;
 use quorate_models::CATALOGUE;
 
-use super::{in_parallel, shipped_checks};
+use super::shipped_checks;
+use crate::library::in_parallel;
 
 /// The properties whose verdicts are not the expected ones. `None` if none is decided.
 fn differences(mut check: Check, states_max: u64) -> Option<Vec<String>> {

@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `consumed` | deadlocks and liveness, against the search that consumes ignored messages |
 //! | `estimates` | random walks, and tables in papers |
+//! | `reduced` | the reduced search, against the expected verdicts |
 //! | `reductions` | what is left out makes no difference, and where it would, that is found |
 
 mod consumed;
@@ -11,7 +12,7 @@ mod estimates;
 mod reduced;
 mod reductions;
 
-use std::sync::Mutex;
+use std::collections::BTreeSet;
 
 use quorate::spec::{self, Check, Source};
 use quorate_models::CATALOGUE;
@@ -20,16 +21,8 @@ use quorate_test_support::root;
 fn shipped_checks() -> Vec<Check> {
     let files = ["specs", "specs/gallery", "specs/incidents"].map(|folder| root().join(folder).read_dir().unwrap());
     let files = files.into_iter().flatten().map(|file| file.unwrap().path()).filter(|path| path.is_file());
+    let files: BTreeSet<_> = files.collect();
     let source =
         |file: std::path::PathBuf| Source::file(file.display().to_string(), std::fs::read_to_string(file).unwrap());
-    files.flat_map(|file| spec::read(source(file), CATALOGUE).unwrap().checks).collect()
-}
-
-/// The result for each check, in any order.
-fn in_parallel<T: Send>(checks: Vec<Check>, run: impl Fn(Check) -> T + Sync) -> Vec<T> {
-    let checks = Mutex::new(checks);
-    let work = || std::iter::from_fn(|| checks.lock().unwrap().pop()).map(&run).collect::<Vec<T>>();
-    std::thread::scope(|scope| {
-        [scope.spawn(work), scope.spawn(work)].into_iter().flat_map(|it| it.join().unwrap()).collect()
-    })
+    files.into_iter().flat_map(|file| spec::read(source(file), CATALOGUE).unwrap().checks).collect()
 }

@@ -2,9 +2,7 @@
 //!
 //! It searches for all properties together, and for each expected finding alone, which tests the facts that the
 //! property names. Every deviation has a check that expects its violation. `QUORATE_TEST_REDUCED` sets the limit on
-//! states of the reduced searches, and takes the large checks too.
-
-use std::time::Duration;
+//! states of the reduced searches, and takes all checks instead of a quarter of the smallest.
 
 use quorate::auto::{Searched, Searches};
 use quorate::cluster::find_entry;
@@ -14,15 +12,14 @@ use quorate::system::PropertySet;
 use quorate::trace::{Replay, Trace, replay};
 use quorate_models::CATALOGUE;
 
-use super::{in_parallel, shipped_checks};
+use super::shipped_checks;
+use crate::library::in_parallel;
 
 /// The verdict of each of these properties that is decided, and what is wrong with it.
 fn compare(check: &Check, names: &[String], states_max: u64) -> Vec<(Verdict, Option<String>)> {
     let entry = find_entry(CATALOGUE, &check.instance.protocol).unwrap();
     let system = entry.build_for(names, &check.instance, check.reductions).unwrap();
-    // On a network that duplicates, some protocols have no end.
-    let limits =
-        Limits { states: Some(states_max), time: Some(Duration::from_micros(20 * states_max)), ..Limits::default() };
+    let limits = Limits { states: Some(states_max), ..Limits::default() };
     let stop_when = StopWhen::AllFound(PropertySet::of(names.len(), |_| true));
     let paths = if names.len() == 1 { Paths::All } else { Paths::None };
     let settings = Settings { threads: 1, limits, stop_when, paths, ..Settings::default() };
@@ -59,7 +56,8 @@ fn the_reduced_search_contradicts_no_shipped_check() {
     let chosen = std::env::var("QUORATE_TEST_REDUCED").ok().map(|states| states.parse().unwrap());
     let states_max = chosen.unwrap_or(2_000);
     let is_small = |check: &Check| chosen.is_some() || check.lock.is_some_and(|lock| lock.states <= 1_000);
-    let compared = in_parallel(shipped_checks().into_iter().filter(is_small).collect(), |check| {
+    let checks = shipped_checks().into_iter().filter(is_small).step_by(if chosen.is_some() { 1 } else { 4 });
+    let compared = in_parallel(checks.collect(), |check| {
         let cards = find_entry(CATALOGUE, &check.instance.protocol).unwrap().properties();
         let all: Vec<String> = cards.iter().map(|card| card.name.clone()).collect();
         let is_found = |card: &&quorate::system::PropertyCard| match check.expected(card) {

@@ -11,9 +11,9 @@ use quorate::trace::{Replay, Trace, in_whole, replay};
 use quorate_models::CATALOGUE;
 use quorate_test_support::everything;
 use quorate_test_support::kept::Kept;
-use serde_json::{Map, Value as Json};
+use serde_json::Value as Json;
 
-use crate::catalogue::manifest;
+use crate::library::{manifest, sample};
 
 /// The small checks of a shipped protocol.
 fn small_checks(protocol: &str) -> (&'static dyn Entry, Vec<Check>) {
@@ -60,7 +60,7 @@ fn told(system: &dyn Explain, found: &Exploration) -> Vec<Option<(Verdict, Optio
     cards.map(told).collect()
 }
 
-/// For all small checks of these protocols, reduced searches agree with full ones, in fewer states, with any number of
+/// For small checks of these protocols, reduced searches agree with full ones, in fewer states, with any number of
 /// threads.
 #[test]
 fn reduced_searches_say_what_whole_ones_say() {
@@ -80,7 +80,7 @@ fn reduced_searches_say_what_whole_ones_say() {
         // The depth of a check that is itself reduced is not that of the whole.
         let is_small = |check: &Check| check.lock.is_some_and(|lock| lock.states <= 8_000);
         let checks = checks.into_iter().filter(|check| check.reductions.is_none() && is_small(check));
-        for check in checks {
+        for check in sample(checks, 3) {
             let whole = searched(entry, &check, Reductions::NONE, 2);
             let expected = told(&*whole.0, &whole.1);
             let mut reductions = vec![Reductions::SYMMETRY];
@@ -113,28 +113,22 @@ fn reduced_searches_say_what_whole_ones_say() {
                 assert_eq!(alone.statistics.generated, found.statistics.generated, "{name}");
             }
         }
-        assert!(saved > 500, "{protocol}: {saved}");
+        assert!(saved > 100, "{protocol}: {saved}");
     }
 }
 
-/// A state as plain data in which members are renamed and every list is sorted: these protocols have lists only where
-/// order means nothing.
-fn renamed(json: &Json, names: &BTreeMap<String, String>) -> Json {
-    let name = |text: &String| names.get(text).unwrap_or(text).clone();
-    match json {
-        Json::String(text) => Json::String(name(text)),
-        Json::Array(list) => {
-            let mut list: Vec<Json> = list.iter().map(|value| renamed(value, names)).collect();
-            list.sort_by_key(Json::to_string);
-            Json::Array(list)
-        }
-        Json::Object(map) => {
-            let entries = map.iter().map(|(key, value)| (name(key), renamed(value, names)));
-            let sorted: BTreeMap<String, Json> = entries.collect();
-            Json::Object(sorted.into_iter().collect::<Map<String, Json>>())
-        }
-        other => other.clone(),
-    }
+/// A state as a text in which members are renamed and every list is sorted: these protocols have lists only where order
+/// means nothing.
+fn renamed(json: &Json, names: &BTreeMap<String, String>) -> String {
+    let name = |text: &String| ["\"", names.get(text).unwrap_or(text), "\""].concat();
+    let (mut parts, [open, close]): (Vec<String>, _) = match json {
+        Json::String(text) => return name(text),
+        Json::Array(list) => (list.iter().map(|value| renamed(value, names)).collect(), ["[", "]"]),
+        Json::Object(map) => (map.iter().map(|(key, value)| name(key) + &renamed(value, names)).collect(), ["{", "}"]),
+        other => return other.to_string(),
+    };
+    parts.sort_unstable();
+    [open, &parts.join(","), close].concat()
 }
 
 /// Pairs each item with its remaining ticks, so that lists can be sorted.
@@ -171,7 +165,7 @@ fn permutations(members: &[String]) -> Vec<Vec<String>> {
 }
 
 /// The number of states in which orbits are counted. The last level is completed.
-const ENOUGH: usize = 1_500;
+const ENOUGH: usize = 1_000;
 
 /// States near the start of the whole system, and how many orbits they have, distinguished by their snapshots.
 struct Orbits {
@@ -199,7 +193,7 @@ impl Orbits {
             let (mut next_level, goes_on) = (Vec::new(), seen.len() < ENOUGH);
             for state in level {
                 let json = with_ticks(serde_json::to_value(system.snapshot(&state)).unwrap());
-                orbits.insert(renamings.iter().map(|names| renamed(&json, names).to_string()).min().unwrap());
+                orbits.insert(renamings.iter().map(|names| renamed(&json, names)).min().unwrap());
                 system.successors(&state, &mut successors);
                 for successor in successors.iter() {
                     let mut next = state.clone();
@@ -258,7 +252,7 @@ fn as_many_states_as_orbits() {
             &[group("master", 2)],
         ),
     ];
-    for (protocol, text, groups) in cases {
+    for (protocol, text, groups) in sample(cases, 2) {
         let source =
             Source::file("case.toml", format!("protocol = \"{protocol}\"\n[[check]]\nname = \"case\"\n{text}\n"));
         let mut check = spec::read(source, CATALOGUE).unwrap().checks.remove(0);

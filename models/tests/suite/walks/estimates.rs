@@ -3,8 +3,7 @@
 use quorate::cli::Session;
 use quorate::exit::Exit;
 use quorate_models::CATALOGUE;
-
-use crate::root;
+use quorate_test_support::root;
 
 #[test]
 fn a_property_that_was_not_evaluated_has_no_probability() {

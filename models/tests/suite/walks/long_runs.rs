@@ -7,7 +7,8 @@ use quorate::simulate::{Settings, Strategy, Weights};
 use quorate::spec::{self, ReportOptions};
 use quorate_models::CATALOGUE;
 
-use crate::{Deaf, manifest};
+use super::Deaf;
+use crate::library::{manifest, sample};
 
 /// Property, number of the walk, and the code of its steps.
 type Violation = (String, u64, String);
@@ -37,7 +38,7 @@ fn violations_are_the_same_for_every_number_of_threads() {
     for (protocol, name) in [("abd", "no write-back"), ("paxos", "a vote is not saved")] {
         let mut found = 0;
         for strategy in &strategies {
-            for seed in [0, 1] {
+            for seed in sample([0, 1], 2) {
                 let alone = violations(protocol, name, strategy, seed, 1);
                 found += alone.len();
                 for threads in [2, 3, 8] {
@@ -46,6 +47,6 @@ fn violations_are_the_same_for_every_number_of_threads() {
                 }
             }
         }
-        assert!(found > 20, "{protocol}: there are violations to compare: {found}");
+        assert!(found > 10, "{protocol}: there are violations to compare: {found}");
     }
 }

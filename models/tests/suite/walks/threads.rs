@@ -3,8 +3,9 @@
 use quorate::cli::Session;
 use quorate::exit::Exit;
 use quorate_models::CATALOGUE;
+use quorate_test_support::root;
 
-use crate::root;
+use crate::library::sample;
 
 fn report(spec: &str, strategy: &str, threads: &str) -> String {
     let session = Session { folder: root(), ..Session::new(CATALOGUE) };
@@ -19,7 +20,7 @@ fn report(spec: &str, strategy: &str, threads: &str) -> String {
 #[test]
 #[cfg_attr(debug_assertions, ignore = "for an optimised build")]
 fn reports_are_the_same() {
-    for spec in ["specs/raft.toml", "specs/two-phase-commit.toml", "specs/swim.toml"] {
+    for spec in sample(["specs/two-phase-commit.toml", "specs/raft.toml", "specs/swim.toml"], 3) {
         for strategy in ["coverage", "weighted", "pct", "uniform"] {
             let alone = report(spec, strategy, "1");
             assert!(alone.len() > 10_000, "there is something to compare: {alone}");

@@ -8,19 +8,20 @@
 use std::fmt::Write as _;
 
 use quorate::cluster::Entry;
-use quorate::engine::{Paths, Silent};
 use quorate::simulate::{Settings, Strategy, Weights};
-use quorate::spec::{self, Check, Expected, ReportOptions, RunOptions, Simulated, Size};
+use quorate::spec::{self, Check, Expected, ReportOptions, Simulated, Size};
 use quorate::system::{ActionKind, PropertyKind};
 use quorate_models::CATALOGUE;
+use quorate_test_support::{blesses, root};
 
-use crate::{Deaf, blesses, manifest, root};
+use super::Deaf;
+use crate::library::{found, manifest};
 
 /// How many steps more than the shortest a minimised counterexample may have.
 const SLACK: u32 = 2;
 
 /// The walks, a line each: protocol, deviation, strategy and number of the walk, from 1.
-const FILE: &str = "models/tests/walks/deviations.txt";
+const FILE: &str = "models/tests/suite/walks/deviations.txt";
 
 /// The deviations that only a full search finds.
 const MISSED: &[&str] = &[];
@@ -145,14 +146,6 @@ impl Known {
     }
 }
 
-fn shortest(entry: &dyn Entry, check: &Check, property: &str) -> u32 {
-    let manner = RunOptions { threads: 2, paths: Paths::None, stop_when: None, audit: false };
-    let checked = spec::run(check.clone(), entry, manner, &Silent);
-    let outcome = checked.outcome().expect("the check was run");
-    let ix = outcome.properties.iter().position(|card| card.name == property).expect("the property is there");
-    outcome.steps(ix).expect("the catalogue's test found it")
-}
-
 /// Whether a walk can evaluate the property, and its counterexample can be minimised.
 fn is_for_walks(kind: PropertyKind) -> bool {
     match kind {
@@ -182,7 +175,7 @@ fn every_deviation_is_found_and_minimised() {
                 continue;
             }
             let check = own_check(*entry, deviation.name, property);
-            let steps_max = shortest(*entry, &check, property) + SLACK;
+            let steps_max = found(&check).steps[property].expect("the check expects it") + SLACK;
             let known = Known::of(&file, protocol, deviation.name);
             let again = known.and_then(|known| known.take(*entry, &check, property, steps_max));
             let found = again.or_else(|| blesses().then(|| meet(*entry, &check, property, steps_max)).flatten());

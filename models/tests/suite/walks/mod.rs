@@ -9,24 +9,13 @@
 //! | `priority` | probabilistic concurrency testing finds deep bugs earlier |
 //! | `threads` | no report depends on the number of threads |
 
-#![allow(clippy::unwrap_used, reason = "in a test a panic is the message")]
-
 mod deviations;
 mod estimates;
 mod long_runs;
 mod priority;
 mod threads;
 
-use quorate::cluster::Entry;
 use quorate::simulate::{Covered, Progress};
-use quorate::spec::Manifest;
-use quorate_models::CATALOGUE;
-use quorate_test_support::{blesses, root};
-
-/// The checks that are shipped with a protocol.
-fn manifest(entry: &dyn Entry) -> Manifest {
-    quorate_test_support::manifest(entry, CATALOGUE)
-}
 
 /// Ignores progress, and never interrupts.
 struct Deaf;

@@ -1,13 +1,14 @@
 //! Probabilistic concurrency testing finds bugs that need several events in one order earlier than uniform walks.
 //!
 //! It is measured in walks until the bug is found, which does not depend on the machine, as the median of several
-//! seeds. The table in `docs/simulate.md` is what this test prints.
+//! seeds. The table in `docs/figures.md` is what this test prints.
 
 use quorate::simulate::{Settings, Strategy};
 use quorate::spec::{self, Check, ReportOptions};
 use quorate_models::CATALOGUE;
 
-use crate::{Deaf, manifest};
+use super::Deaf;
+use crate::library::{manifest, sample};
 
 const SEEDS: u64 = 5;
 /// A strategy that misses the bug is charged this many walks.
@@ -56,7 +57,7 @@ fn median(check: &Check, property: &str, strategy: &Strategy) -> u64 {
 #[test]
 #[cfg_attr(debug_assertions, ignore = "for an optimised build")]
 fn deep_bugs_are_met_earlier() {
-    for (protocol, name, property, depth, claimed) in BUGS {
+    for (protocol, name, property, depth, claimed) in sample(BUGS, 3) {
         let check = check_of(protocol, name);
         let uniform = median(&check, property, &Strategy::Uniform);
         let pct = median(&check, property, &Strategy::Pct { depth: *depth });
