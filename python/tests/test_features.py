@@ -142,10 +142,11 @@ class Features(Case):
 
     def test_a_model_without_saves_is_told_which_faults_do_nothing(self):
         self.model("""
-            class Server(Node): pass
+            class Server(Node):
+                value = 0
             server = Server.one()
             @always
-            def anything(): pass
+            def zero(): assert server.value == 0
         """)
         self.quorate("check model.py --failed-saves 1 --undecided allowed", 0, "never happened: fail-save")
         self.quorate("check model.py --power-failures 1", 2, "only a protocol in Rust")
