@@ -1,4 +1,4 @@
-// Makes docs/explorer.png, the picture in the README. `.ci/explorer QUORATE picture` runs it.
+// Makes the pictures of the README and the manual. `.ci/explorer QUORATE picture` runs it.
 
 import path from "node:path";
 import { ROOT, Session, launch } from "./support.js";
@@ -11,6 +11,15 @@ try {
   await session.expect(".code figure:first-of-type .deviation");
   await session.expect(".next li");
   await session.page.screenshot({ path: path.join(ROOT, "docs/explorer.png") });
+
+  session.example("seats.py");
+  const [, command] = session.run("check seats.py").stdout.match(/^open: +quorate (.*)$/m);
+  await session.page.setViewport({ width: 1360, height: 750 });
+  await session.serve(command);
+  await session.select("UPDATE");
+  await session.expect(".code figcaption", "Api.run");
+  await session.expect(".next li");
+  await session.page.screenshot({ path: path.join(ROOT, "docs/seats.png") });
 } finally {
   await session.close();
   await browser.close();
