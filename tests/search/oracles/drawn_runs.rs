@@ -53,6 +53,8 @@ struct Graph {
     reference: Reference<Lively>,
     worlds: IndexSet<WorldOf<Lively>>,
     steps: Vec<Vec<Step>>,
+    /// Whether a message can be duplicated any number of times before it arrives.
+    copies_forever: bool,
 }
 
 impl Graph {
@@ -94,7 +96,8 @@ impl Graph {
                 return None;
             }
         }
-        Some(Self { reference, worlds, steps })
+        let copies_forever = environment.duplicates.total == Budget::Unlimited && !environment.keeps_delivered();
+        Some(Self { reference, worlds, steps, copies_forever })
     }
 
     fn all(&self) -> States {
@@ -134,9 +137,10 @@ impl Graph {
             return all.iter().any(|from| self.steps[*from].iter().any(|step| finds(*from, step)));
         }
         let missing = self.satisfying(&property.condition);
-        // An ignored message need not arrive. Only a condition that reads the network can tell, so for the others this
-        // judge lets every message arrive.
-        let runs = Runs { graph: self, fairness, skips_ignored: matches!(property.condition, Condition::World(_)) };
+        // An ignored message need not arrive. Only a condition that reads the network can tell, or endless copies of it.
+        // Otherwise this judge lets every message arrive.
+        let skips_ignored = self.copies_forever || matches!(property.condition, Condition::World(_));
+        let runs = Runs { graph: self, fairness, skips_ignored };
         let ahead = |state: &usize| self.reached(&States::from([*state]), &all, &|step| runs.required(step).is_some());
         let never_met = |from: &States| {
             let bad = self.reached(&(from & &missing), &missing, &|_| true);

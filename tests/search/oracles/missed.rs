@@ -39,6 +39,19 @@ fn a_message_that_comes_too_early_is_gone() {
 }
 
 #[test]
+fn a_message_that_is_ignored_in_between_can_be_duplicated_forever() {
+    let protocol = Lively(written("0 m0 > 1 timer; 1 timer > 0", SENDS_ONCE));
+    let never_settles = |duplicates, deliveries| {
+        let mut fairness = FairnessOverride::default();
+        fairness.set(FairClass::Deliveries, deliveries);
+        is_violated(&protocol, &Environment { duplicates: losses(duplicates), ..calm(Unordered) }, fairness, "settles")
+    };
+    assert!(never_settles(Budget::Unlimited, Level::Weak));
+    assert!(!never_settles(Budget::Unlimited, Level::Strong));
+    assert!(!never_settles(Budget::AtMost(2), Level::Weak));
+}
+
+#[test]
 fn a_resend_needs_fair_timers() {
     let protocol = Lively(written("0 m1 > 1; 1 m0 > 2", "0 start > 0 m0 m1 timer; 0 timer > 0 m0 timer"));
     let mut fairness = FairnessOverride::default();
