@@ -17,17 +17,21 @@ class Inputs:
 
     def __init__(self, model_builtins: dict[str, Any]) -> None:
         self._scopes = [vars(builtins), vars(io), model_builtins]
+        # The `pathlib` of Python 3.10 keeps the `open` that it saw when it was imported.
+        if accessor := getattr(sys.modules.get("pathlib"), "_normal_accessor", None):
+            self._scopes.append(vars(accessor))
         self._open, self._known = open, set(sys.modules)
         self._paths: list[str] = []
 
-    def __enter__(self) -> Inputs:
-        def noting_open(file: Any, mode: str = "r", *args: Any, **named: Any) -> Any:
-            if isinstance(file, str | os.PathLike) and not set(mode) - set("rbt"):
-                self._paths.append(os.path.abspath(file))
-            return self._open(file, mode, *args, **named)
+    def _noting_open(self, file: Any, mode: str = "r", *args: Any, **named: Any) -> Any:
+        """As a bound method it gets no further `self` when a class keeps it, like the real `open`."""
+        if isinstance(file, str | os.PathLike) and not set(mode) - set("rbt"):
+            self._paths.append(os.path.abspath(file))
+        return self._open(file, mode, *args, **named)
 
+    def __enter__(self) -> Inputs:
         for scope in self._scopes:
-            scope["open"] = noting_open
+            scope["open"] = self._noting_open
         return self
 
     def __exit__(self, *_: object) -> None:
