@@ -94,11 +94,13 @@ impl<'c> Explorer<'c> {
     }
 
     /// Makes the page ask for changes of the code.
+    #[cfg(feature = "commands")]
     pub(crate) fn following(self, follows_files: bool) -> Self {
         Self { follows_files, ..self }
     }
 
     /// Answers every request of the API with this error.
+    #[cfg(feature = "commands")]
     pub(crate) fn failing(self, error: &'c str) -> Self {
         Self { error: Some(error), ..self }
     }
