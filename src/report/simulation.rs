@@ -30,10 +30,12 @@ pub const VERSION: u32 = 1;
 /// The walks of one check, as text.
 pub(crate) fn walks_report(simulated: &WalkResult, settings: &WalkSettings, layout: Layout<'_>) -> String {
     let title = format!("{}  {}", paint(STRONG, &simulated.check.instance.protocol), simulated.check.telling_name());
+    if let Err(NotWalked::Unsupported(unsupported)) = &simulated.walked
+        && let Some(story) = layout.story_of_limit(unsupported)
+    {
+        return format!("{title}\n\n{story}");
+    }
     match &simulated.walked {
-        Err(NotWalked::Unsupported(unsupported)) if unsupported.trace.is_some() => {
-            format!("{title}\n\n{}", layout.stories(&unsupported.trace.iter().collect::<Vec<_>>()).concat())
-        }
         Err(reason) => format!("{title}\n{}: {reason}\n", paint(BAD, "error")),
         Ok(walked) => {
             let stories: String = walked.told.iter().map(|found| finding(found, walked, layout)).collect();

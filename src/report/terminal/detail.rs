@@ -7,6 +7,7 @@ use crate::cluster::{Entry, find_entry};
 use crate::program;
 use crate::report::cause::{Cause, deviations};
 use crate::report::style::{FAINT, paint};
+use crate::run::Unsupported;
 use crate::sort::Arrange;
 use crate::text::visible::visible;
 use crate::text::wrap::{WIDTH, wrapped_within};
@@ -91,6 +92,14 @@ impl<'a> Layout<'a> {
             }
         }
         distinct.iter().map(|(trace, labels)| self.story(trace, labels)).collect()
+    }
+
+    /// The text of the run that leads to a limit of the tool. `None` without such a run: code that is not deterministic
+    /// may not reach the limit again, and the text would then call it a violation.
+    pub(in crate::report) fn story_of_limit(self, unsupported: &Unsupported) -> Option<String> {
+        let trace = unsupported.trace.as_ref()?;
+        let labels = Labels::of(trace, self.catalogue);
+        labels.refusal().map(|_| self.story(trace, &labels))
     }
 
     pub(in crate::report) fn story(self, trace: &Trace, labels: &Labels) -> String {

@@ -17,15 +17,13 @@ use crate::text::visible::visible;
 
 /// Explains why a check did not pass; empty if it passed.
 pub(crate) fn failure_report(checked: &CheckResult, layout: Layout<'_>) -> String {
+    if let Some(story) = checked.unsupported().and_then(|unsupported| layout.indented().story_of_limit(unsupported)) {
+        return format!("\n{}{}{}", heading(checked), indented(&story), again(checked));
+    }
     match &checked.conclusion {
         CheckConclusion::Skipped => String::new(),
         CheckConclusion::OutOfTime => {
             format!("\n{}  {OUT_OF_TIME}\n{}", heading(checked), again(checked))
-        }
-        CheckConclusion::Unsupported(unsupported) if unsupported.trace.is_some() => {
-            let stories: String =
-                layout.indented().stories(&failing_traces(checked)).iter().map(|it| indented(it)).collect();
-            format!("\n{}{stories}{}", heading(checked), again(checked))
         }
         CheckConclusion::Rejected(_) | CheckConclusion::Unsupported(_) | CheckConclusion::Panicked(_) => {
             format!("\n{}  {}\n", heading(checked), error_text(checked))

@@ -6,7 +6,7 @@ use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::{StopReason, Verdict};
 use crate::report::assurance::footer;
 use crate::report::numbers::counted;
-use crate::report::problem::{error_text, failing_traces};
+use crate::report::problem::error_text;
 use crate::report::searches::{numbers, origin, undecided};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::report::verdicts::{clear, kind_width};
@@ -19,10 +19,10 @@ use crate::text::visible::visible;
 pub(crate) fn single_report(checked: &CheckResult, layout: Layout<'_>) -> String {
     let title = paint(STRONG, &checked.check.instance.protocol);
     let title = format!("{title}  {}", visible(checked.check.telling_name()));
+    if let Some(story) = checked.unsupported().and_then(|unsupported| layout.story_of_limit(unsupported)) {
+        return format!("{}\n\n{story}", title.trim_end());
+    }
     match &checked.conclusion {
-        CheckConclusion::Unsupported(unsupported) if unsupported.trace.is_some() => {
-            format!("{}\n\n{}", title.trim_end(), layout.stories(&failing_traces(checked)).concat())
-        }
         CheckConclusion::Rejected(_) | CheckConclusion::Unsupported(_) | CheckConclusion::Panicked(_) => {
             format!("{}: {}\n", paint(BAD, "error"), error_text(checked))
         }
