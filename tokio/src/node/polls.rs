@@ -71,7 +71,7 @@ impl Hooks {
     }
 
     pub(super) fn before_poll(&self, task: &TaskMeta<'_>) {
-        polling(true);
+        polling(Some(task.id()));
         self.polled.notify_waiters();
         let Current { count, draws, yields, polled } = &mut *self.current();
         *count += 1;
@@ -93,7 +93,7 @@ impl Hooks {
     }
 
     pub(super) fn after_poll(&self) {
-        polling(false);
+        polling(None);
         let Current { count, draws, .. } = &mut *self.current();
         draws.iter_mut().for_each(|draws| draws.after_poll(*count));
     }

@@ -11,11 +11,14 @@ use std::pin::pin;
 use std::sync::Once;
 
 use quorate::model::Refusal;
+use tokio::task::{Id, try_id};
 
 use super::place::{Place, Site, is_own};
 
 /// A part of tokio's panic for a socket in a runtime without I/O. Nothing but this text shows that case.
 const IO_IS_DISABLED: &str = "IO is disabled";
+/// The panic of the standard library before it aborts the process.
+const ABORTS: &str = "panic in a destructor during cleanup";
 
 /// Why a step has no outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,7 +42,8 @@ impl Stop {
 #[derive(Default)]
 struct Record {
     is_trial: bool,
-    is_polling: bool,
+    /// The task that is running.
+    polled: Option<Id>,
     last_site: Option<Site>,
     refusal: Option<Refusal>,
     /// The message of the last panic in a task. Earlier ones were caught by the program.
@@ -114,8 +118,17 @@ impl Record {
                  adapter, or use `Cx::call`",
             );
         }
-        // Outside of a task, tokio panics because a task has.
-        if self.refusal.is_some() || self.panic.is_some() && !self.is_polling {
+        // After a panic tokio drops the other tasks, in an order that differs between runs. It panics if one of them then
+        // wakes another, and again outside of the tasks.
+        let is_consequence = self.panic.is_some() && (self.polled.is_none() || self.polled != try_id());
+        if message == ABORTS {
+            eprintln!(
+                "error: tokio cannot drop the other tasks of a node after this, so no run can be shown: {}",
+                self.refusal.as_ref().map(Refusal::to_string).or(self.panic.take()).unwrap_or(message)
+            );
+            return true;
+        }
+        if self.refusal.is_some() || is_consequence {
             return false;
         }
         self.panic = Some(message);
@@ -150,9 +163,9 @@ pub(crate) fn mark(site: Site) {
     }
 }
 
-/// Notes whether a task is running.
-pub(crate) fn polling(is_polling: bool) {
-    record(|record| record.is_polling = is_polling);
+/// Notes which task is running.
+pub(crate) fn polling(task: Option<Id>) {
+    record(|record| record.polled = task);
 }
 
 /// Ends the step at a limit of the tool, with the user's line on the stack. `reason` includes the remedy.

@@ -2,12 +2,14 @@
 
 use std::future::ready;
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::FutureExt;
 use quorate::model::Refusal;
 use quorate_tokio::{Cx, NoDeviation, Nodes, Program, Property, Rpc, entry};
 use tokio::select;
+use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::{Params, Report};
@@ -159,6 +161,17 @@ cases! { cx, first;
         "" => refuses("not deterministic").says("HashMap");
     a_rare_order_of_a_hash_set_is_no_silent_pass: std::collections::HashSet::from([1, 2]).into_iter().next().unwrap_or(0),
         "" => refuses("not deterministic");
+    a_difference_that_does_not_recur_is_no_violation: {
+        static IS_FIRST: AtomicBool = AtomicBool::new(true);
+        IS_FIRST.swap(false, Ordering::Relaxed).into()
+    }, "" => refuses("not deterministic");
+    a_panic_is_reported_although_other_tasks_wake_each_other_at_their_end: {
+        let ((one, from_one), (other, from_other)) = (oneshot::channel::<()>(), oneshot::channel::<()>());
+        tokio::spawn(async move { (from_other.await, one) });
+        tokio::spawn(async move { (from_one.await, other) });
+        cx.call(0, 0).await;
+        panic!("the first panic")
+    }, "" => fails("the first panic").says("handlers-behave is violated").lacks("RefCell");
     the_panic_of_a_detached_task_is_a_violation: (tokio::spawn(async { panic!("lost in a task") }), 0).1,
         "" => fails("lost in a task").says("handlers-behave is violated").points_at("panic!");
     a_caught_panic_does_not_hide_a_later_one: {
