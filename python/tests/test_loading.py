@@ -51,14 +51,17 @@ class Loading(Case):
         path.write_bytes(b"# coding: nonsense\n")
         self.quorate("check model.py", 2, "unknown encoding: nonsense", "model.py:1")
 
-    def test_a_checkpoint_notices_a_file_of_a_pathlib_that_was_imported_first(self):
+    def test_watch_notices_a_file_of_a_pathlib_that_was_imported_first(self):
         self.write("sitecustomize.py", "import pathlib")
         self.env["PYTHONPATH"] = str(self.folder)
         self.model(COUNTERS.format(top="class Config: sum = load()", forbidden="Config.sum"))
         self.write("config.json", "99")
-        self.quorate("check model.py --checkpoint saved --max-depth 8", 3)
-        self.write("config.json", "99 ")
-        self.quorate("check model.py --resume saved", 2)
+        log = self.folder / "log"
+        with log.open("w") as output:
+            self.start("check model.py --watch", stdout=output, stderr=output)
+        self.wait_until(lambda: "waiting for a change" in log.read_text())
+        self.write("config.json", "3")
+        self.wait_until(lambda: "violated after 3 steps" in log.read_text())
 
     def test_a_checkpoint_notices_data_wherever_the_top_level_keeps_it(self):
         for index, (top, forbidden) in enumerate(
