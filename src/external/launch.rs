@@ -176,6 +176,7 @@ impl Launcher {
         failure.to_string()
     }
 
+    #[cfg(feature = "commands")]
     pub(super) fn is_cut(&self) -> bool {
         self.is_cut.load(Ordering::Relaxed)
     }

@@ -30,6 +30,7 @@ mod wire;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+#[cfg(feature = "commands")]
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
@@ -78,11 +79,13 @@ impl Loader {
     }
 
     /// Limits the time that a model takes to load, and the memory of each of its processes.
+    #[cfg(feature = "commands")]
     pub(crate) fn within(self, load_time: Option<Duration>, memory_bytes: Option<u64>) -> Self {
         Self { limits: Limits { load_time, memory_bytes, ..self.limits }, ..self }
     }
 
     /// Lets this flag end a model that is slow to load.
+    #[cfg(feature = "commands")]
     pub(crate) fn interrupted_by(self, flag: &Arc<AtomicBool>) -> Self {
         Self { limits: Limits { interrupted: Arc::clone(flag), ..self.limits }, ..self }
     }
@@ -109,6 +112,7 @@ impl Model {
     }
 
     /// Whether a limit on time or memory has kept it from loading.
+    #[cfg(feature = "commands")]
     pub(crate) fn is_cut(&self) -> bool {
         self.0.launcher().is_cut()
     }
