@@ -336,7 +336,7 @@ class Processes(Programs):
         self.spec(
             [psql("select 2")],
             f'finally = {{ sql = "{query}" }}',
-            schema="copy (select 1) to program 'test $(id -u) != 0'",
+            schema="copy (select 1) to program 'cat > /dev/null && test $(id -u) != 0'",
         )
         self.check(1, "`finally` finds (1)")
 
