@@ -54,12 +54,6 @@ def main():
 
     sys.meta_path.insert(0, Library())
 
-    if "_programs/serve" in sources:
-        from quorate._programs.serve import serve as serve_programs
-
-        serve_programs(requests, answers)
-        return
-
     from quorate._serve import serve
 
     serve(sys.argv[1], requests, answers)

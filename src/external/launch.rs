@@ -14,9 +14,6 @@ macro_rules! modules {
     ($($name:literal),*) => { [$(($name, include_str!(concat!("../../python/quorate/", $name, ".py")))),*] };
 }
 
-#[cfg(feature = "cli")]
-pub(super) use modules;
-
 /// The package `quorate`. It is sent to each interpreter, so that nothing has to be installed, and no other package of
 /// that name is used.
 const LIBRARY: &[(&str, &str)] = &modules![
@@ -79,6 +76,8 @@ pub(super) struct Launcher {
     python: Option<PathBuf>,
     /// The interpreter behind `python`, which may be a slow script of a version manager.
     interpreter: OnceLock<PathBuf>,
+    /// The argument of `python -c`.
+    boot: &'static str,
     /// For the programs of a spec: what their process reads before its first request.
     programs: Option<String>,
     limits: Limits,
@@ -122,6 +121,7 @@ impl Launcher {
             name,
             python: python.transpose()?,
             interpreter,
+            boot: BOOT,
             programs: None,
             limits,
             is_cut,
@@ -133,8 +133,14 @@ impl Launcher {
 
     /// Makes it start the process that runs the programs of its spec.
     #[cfg(feature = "cli")]
-    pub(super) fn of_programs(self, name: String, python: Option<&Path>, preamble: String) -> Result<Self, String> {
-        Ok(Self { name, python: Some(python_at(python)?), programs: Some(preamble), ..self })
+    pub(super) fn of_programs(
+        self,
+        name: String,
+        python: Option<&Path>,
+        boot: &'static str,
+        preamble: String,
+    ) -> Result<Self, String> {
+        Ok(Self { name, python: Some(python_at(python)?), boot, programs: Some(preamble), ..self })
     }
 
     /// Whether a process keeps the states, and owns a server. An instance then has only one.
@@ -162,7 +168,7 @@ impl Launcher {
         let (mut preamble, mut advice) = (String::new(), "");
         if self.python.is_some() {
             // With one seed, code outside the model iterates over its sets in the same order in every process.
-            command.args(["-B", "-c", BOOT]).arg(&self.file).env("PYTHONHASHSEED", "0");
+            command.args(["-B", "-c", self.boot]).arg(&self.file).env("PYTHONHASHSEED", "0");
             preamble = self.programs.clone().unwrap_or_else(|| format!("{}\n", json!(LIBRARY)));
             advice = "; install Python 3.10 or newer, or name it in QUORATE_PYTHON";
         }

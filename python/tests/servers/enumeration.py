@@ -15,14 +15,14 @@ from pathlib import Path
 PYTHON = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(PYTHON))
 
-from quorate._programs import pgwire, resp, server  # noqa: E402
-from quorate._programs.check import Check  # noqa: E402
-from quorate._programs.keeper import kept  # noqa: E402
-from quorate._programs.process import Call, End  # noqa: E402
-from quorate._programs.program import History  # noqa: E402
-from quorate._programs.serve import set_up  # noqa: E402
-from quorate._programs.store import Request, Signal, Statement, digest  # noqa: E402
-from quorate._programs.world import World  # noqa: E402
+from quorate_proxy import pgwire, resp, server  # noqa: E402
+from quorate_proxy.check import Check  # noqa: E402
+from quorate_proxy.keeper import kept  # noqa: E402
+from quorate_proxy.process import Call, End  # noqa: E402
+from quorate_proxy.program import History  # noqa: E402
+from quorate_proxy.serve import set_up  # noqa: E402
+from quorate_proxy.store import Request, Signal, Statement, digest  # noqa: E402
+from quorate_proxy.world import World  # noqa: E402
 
 SCHEMA = """create table item (id serial primary key, name text unique, a int default 0, b int default 0);
     insert into item (name) values ('x'), ('y')"""
@@ -150,7 +150,7 @@ def compare(folder):
     name, first, count, *flaws = sys.argv[1:]
     setup = f"psql --quiet --command {shlex.quote(SCHEMA)}" if name == "postgres" else None
     check = Check("", name, [], setup, ticks_ms=[])
-    store, _ = set_up(check, folder, (PYTHON / "quorate/_programs/clock.c").read_text())
+    store, _ = set_up(check, folder, (PYTHON / "quorate_proxy/clock.c").read_text())
     for flaw in flaws:
         plant(flaw, store)
     totals, differences = [0, 0, 0], 0

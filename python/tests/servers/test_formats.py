@@ -8,10 +8,10 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from quorate._programs.check import Refused  # noqa: E402
-from quorate._programs.pgwire import Frame, PgTalk, bare, query, request_text  # noqa: E402
-from quorate._programs.resp import RedisTalk, command  # noqa: E402
-from quorate._programs.store import Request, Statement  # noqa: E402
+from quorate_proxy.check import Refused  # noqa: E402
+from quorate_proxy.pgwire import Frame, PgTalk, bare, query, request_text  # noqa: E402
+from quorate_proxy.resp import RedisTalk, command  # noqa: E402
+from quorate_proxy.store import Request, Statement  # noqa: E402
 
 GREETING = Frame(b"", b"\0\3\0\0user\0quorate\0\0").encoded()
 

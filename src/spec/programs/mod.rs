@@ -58,7 +58,7 @@ enum ClientTime {
     Ignored,
 }
 
-/// What a check runs. `python/quorate/_programs/check.py` reads it as JSON.
+/// What a check runs. `python/quorate_proxy/check.py` reads it as JSON.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Programs {
     name: String,
