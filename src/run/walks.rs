@@ -15,7 +15,7 @@ use crate::spec::{CheckRequest, Expected, nearest};
 use crate::system::{ActionKind, Explain, PropertyCard, PropertySet, ShowsIn};
 use crate::trace::{Code, Trace, analysed, canonical, minimise};
 
-/// The depth of PCT that finds most of the library's deviations: `docs/simulate.md` has the figures.
+/// The depth of PCT that finds most of the library's deviations: `docs/performance.md` has the figures.
 pub(crate) const PCT_DEPTH: u32 = 5;
 
 /// If the memory holds the tables of fewer walks, it is too small.

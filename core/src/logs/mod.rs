@@ -18,6 +18,12 @@
 //!
 //! To translate a log in Rust instead of with a [`Mapping`], pass the translated lines to [`Log::from_json`].
 //!
+//! The search fills a gap with steps that bring the nodes nearer to the next logged state, or lead to a new state of a
+//! node or a new message. A long log gets up to three attempts. The first loses a message after 512 lines, and forgets
+//! old states. The second loses it after 8,192 lines, and searches old states completely if there are few. The third
+//! loses nothing, and forgets states only after a complete search. An attempt follows if the one before it found no run
+//! and may have lost one.
+//!
 //! | file | contains |
 //! |---|---|
 //! | `search` | the search for a run that explains a log |

@@ -2,7 +2,7 @@
 //!
 //! Many crates for consensus and membership do no I/O. They take messages and ticks, and return what to send and save.
 //! Implement [`Machine`] for such a node, and use [`RealNode`] as the actor of a [`Protocol`](crate::model::Protocol).
-//! For a replicated log, [`log`] provides the protocol too. `docs/real-code.md` builds an example step by step.
+//! For a replicated log, [`log`] provides the protocol too. `docs/rust-code.md` builds an example step by step.
 //!
 //! # How it works
 //!
@@ -15,6 +15,20 @@
 //! property holds, and the report shows both runs. The test is not a proof: it can miss hidden state that has an effect
 //! only several steps later. A [fingerprint](Machine::fingerprint) closes that gap. A counterexample of a safety
 //! property does not depend on twins, because it is confirmed on nodes that run its steps.
+//!
+//! # The test of twins
+//!
+//! Live nodes run paths, on which their observations, saves and messages must match, also in their order. They run
+//! every pair of a step into a state and a step out of it. The full search tries the new pairs whenever its states have
+//! doubled; the reduced search and walks do so only at their end, or on a counterexample.
+//!
+//! After the search they run 256 random paths of up to 12 steps. To find hidden counters, they repeat each step that
+//! keeps the observation, and each cycle of up to four steps, 64 times. A timer is repeated 1,024 times, or 128 times
+//! if its cycle draws a number. After 64 repetitions each other step is tried, if one of the two is a timer. A node
+//! that is observed by a dump runs only a sample of these paths, of about 65,000 steps.
+//!
+//! If twins differ, quorate looks for runs of the whole cluster with their inputs, and says so if it finds none. With a
+//! fingerprint, the report also names the fields that differ.
 //!
 //! # Rules
 //!

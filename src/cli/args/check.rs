@@ -302,6 +302,11 @@ pub(crate) struct AuditArgs {
     /// Look for violations just beyond the bounds instead: raise each parameter, and allow each fault
     ///
     /// Starts from the first check of each protocol, or from those that `--name` selects.
+    ///
+    /// Each number is raised by one and by two, and each fault is allowed once. Lost saves, torn saves and power
+    /// failures come with a crash, and power failures are tried only if the protocol declares the parts of its storage.
+    /// Each instance is searched up to the limits, and then gets random walks. The exit code is 1 if there is a
+    /// violation that no check expects.
     #[arg(long)]
     pub(crate) beyond: bool,
     /// With `--beyond`: random walks through each instance that is too large to search

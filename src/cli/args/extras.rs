@@ -18,7 +18,7 @@ pub(crate) enum Extra {
     ///
     /// All machines need the same executable, and the same secret in QUORATE_SECRET. The worker ends with the run.
     Worker(WorkerArgs),
-    /// Write a crate with a small protocol, a spec, a test and a workflow for CI
+    /// Write a small model in Rust or Python, with a spec and a workflow for CI
     New(NewArgs),
     /// Print a completion script for a shell
     Completions {
@@ -44,6 +44,10 @@ pub(crate) enum HistoryCommand {
     /// Decide whether a history is linearizable, and name the first call that no order explains
     ///
     /// The exit code is 0 if it is linearizable, 1 if it is not, and 3 if a limit ends the search.
+    ///
+    /// The keys take turns, with four times as many states in each round, so a hard key does not hide the failure of an
+    /// easy one. The first round with a failure is the last, and its earliest failure is reported. A harder key may
+    /// fail earlier. `--max-states` applies to each key.
     Check(HistoryArgs),
 }
 

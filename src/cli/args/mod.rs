@@ -34,11 +34,13 @@ Exit codes:
        for `replay`: the trace is confirmed
   1    a verdict or a count differs; for a single protocol: a property is violated;
        for `replay`: the trace no longer applies
-  2    invalid command line, spec, trace or parameter, or a file cannot be read or written
-  3    undecided: a limit ended the search, or a `sometimes` property was not reached
+  2    invalid command line, spec, trace or parameter; a file cannot be read or written;
+       or the model cannot be checked
+  3    undecided: a limit ended the search, a `sometimes` property was not reached,
+       or what you asked for is not tested
   4    no check was selected
   101  internal error
-  130  interrupted; the results so far are reported";
+  130  interrupted, or a worker was lost; the results so far are reported";
 
 /// Model checker for distributed protocols. Explores every reachable state under the faults that you allow.
 ///
@@ -105,6 +107,22 @@ pub(crate) enum Command {
     ///
     /// `audit model.py` needs neither deviations nor a spec. It removes one condition, save or send at a time, and shows by
     /// line which properties catch that. `--max-time` is then the limit for the whole model [default: 30s].
+    ///
+    /// A condition of `if`, `while`, `until` or `action`, or one part of an `and` or `or`, is still evaluated, but
+    /// becomes always or never true. These are left out: a condition of a store (`nx`, `xx`, `for_update`,
+    /// `if_modified`, `if_match`, `if_none_match`), a save, a sync, a send, and a call whose result is not used. This
+    /// covers the roles and the code that they use, in all files of the model, but not properties, the history, or
+    /// tests of parameters and deviations.
+    ///
+    /// A removal is "caught" if a property that held is violated, a `sometimes` property is no longer reached, or the
+    /// code raises an error. If the model itself is undecided, it must have no violation within as many steps. A
+    /// removal is "untested" if every search was complete and no verdict has changed. It may also be undecided, or
+    /// impossible to check.
+    ///
+    /// The model runs with the settings of its checks in the project's specs. Without a spec it runs with its defaults,
+    /// with one crash, with one lost message and with one duplicate. Options such as `--crashes 1` give one setting
+    /// instead. A setting that is too large for the full search gets the commuting search. The exit code is 1 if no
+    /// removal, deviation or setting breaks some property, or if no property holds, and 3 if that is undecided.
     Audit(Box<AuditArgs>),
     /// Write a commented spec for a protocol
     Init(InitArgs),

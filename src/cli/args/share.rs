@@ -24,6 +24,12 @@ pub(crate) struct WalkShareArgs {
     #[arg(long = "share", alias = "partition", value_name = "K/N", conflicts_with = "estimate")]
     pub(crate) partition: Option<Partition>,
     /// Divide the walks, the threads and the memory among this many processes
+    ///
+    /// As with `--share`, each process takes a consecutive range of walks, and exchanges no states. Without `--all` the
+    /// report has the violation of the lowest-numbered walk, so a process with a lower range continues after another
+    /// has found one. The coverage is that of the process that saw the most states, `--max-states` applies to each
+    /// process, and the probability bound of `pct` is omitted. `--estimate` and `--strategy coverage` work with threads
+    /// only. If a process dies, the exit code is 2.
     #[arg(long, value_name = "N", conflicts_with = "estimate", value_parser = clap::value_parser!(u16).range(1..=256))]
     pub(crate) workers: Option<u16>,
     /// Be one of the processes of `--workers`
@@ -36,6 +42,10 @@ pub(crate) enum ReportCommand {
     /// Combine the JSON reports of all shares of `check --share` or `simulate --share`
     ///
     /// The exit code is that of the whole run. It is 2 if a share is missing, given twice, or from a different run.
+    ///
+    /// All shares need the same specs, options and version of quorate, and must together have each check once. Their
+    /// threads, time and memory may differ. Merge shares of `simulate` with the version that wrote them, and use the
+    /// exit code of the merge: a share ends with 3 if only other shares find an expected violation or witness.
     Merge(MergeArgs),
 }
 

@@ -98,6 +98,9 @@ pub(crate) struct WalkArgs {
     pub(crate) time_in_all: Option<Duration>,
     /// Memory limit for each check: `512M`, `2G`; walks that cannot continue within it are undecided [default: three
     /// quarters of the free memory]
+    ///
+    /// At the limit, the walks continue with empty tables. They cannot with `--estimate`, `--max-states` or the
+    /// strategy `coverage`, or if the memory holds fewer than 64 walks.
     #[arg(long, value_name = "SIZE", value_parser = expected(spec::size))]
     pub(crate) memory: Option<u64>,
     /// Undecided checks end the run with exit code 3 (refused), or are ignored (allowed) [default: refused]

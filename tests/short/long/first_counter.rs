@@ -93,7 +93,7 @@ impl Protocol for FirstCounter {
     const CARD: ProtocolInfo = ProtocolInfo {
         name: "first-counter",
         title: "A counter that loses updates",
-        source: "the tutorial, docs/first-protocol.md",
+        source: "the tutorial, docs/rust.md",
         modelled: "A server with a number, and clients that read it and increment it",
         left_out: "Timeouts and retries",
     };

@@ -1,4 +1,4 @@
-//! Decides whether a recorded history of calls is linearizable. `docs/histories.md` describes the formats.
+//! Decides whether a recorded history of calls is linearizable. `docs/logs.md` describes the formats.
 //!
 //! ```
 //! use quorate::logs::Verdict;

@@ -1,7 +1,7 @@
 //! Probabilistic concurrency testing finds bugs that need several events in one order earlier than uniform walks.
 //!
 //! It is measured in walks until the bug is found, which does not depend on the machine, as the median of several
-//! seeds. The table in `docs/figures.md` is what this test prints.
+//! seeds. The table in `docs/performance.md` is what this test prints.
 
 use quorate::simulate::{Settings, Strategy};
 use quorate::spec::{self, Check, ReportOptions};
