@@ -20,13 +20,13 @@ inputs:
   base-command:
     description: For protocols in Rust, the program as it was built from that revision.
     default: ""
-  time-in-all:
+  total-time:
     description: The time limit for all checks, such as 20m.
     default: ""
-  partition:
+  share:
     description: The share of the checks that this job runs, such as 2/8.
     default: ""
-  timings:
+  balance-by:
     description: The JSON report of an earlier run, to balance the shares. It is ignored if the file does not exist.
     default: ""
   merge:
@@ -35,6 +35,15 @@ inputs:
   output:
     description: The folder for the reports (JUnit, SARIF, JSON, HTML) and the artifacts.
     default: quorate-out
+  time-in-all:
+    description: The former name of `total-time`.
+    default: ""
+  partition:
+    description: The former name of `share`.
+    default: ""
+  timings:
+    description: The former name of `balance-by`.
+    default: ""
 outputs:
   exit-code:
     description: The exit code of the run.
@@ -50,9 +59,9 @@ runs:
         INPUT_OUTPUT: ${{ inputs.output }}
         INPUT_SIZE: ${{ inputs.size }}
         INPUT_PROFILE: ${{ inputs.profile }}
-        INPUT_TIME_IN_ALL: ${{ inputs.time-in-all }}
-        INPUT_PARTITION: ${{ inputs.partition }}
-        INPUT_TIMINGS: ${{ inputs.timings }}
+        INPUT_TIME_IN_ALL: ${{ inputs.total-time || inputs.time-in-all }}
+        INPUT_PARTITION: ${{ inputs.share || inputs.partition }}
+        INPUT_TIMINGS: ${{ inputs.balance-by || inputs.timings }}
         INPUT_MERGE: ${{ inputs.merge }}
         INPUT_AGAINST: ${{ inputs.against }}
         INPUT_BASE_COMMAND: ${{ inputs.base-command }}
@@ -82,6 +91,7 @@ runs:
           fi
           [ -z "$INPUT_BASE_COMMAND" ] || args+=("--against=$INPUT_BASE_COMMAND")
           [ -z "$INPUT_AGAINST" ] || args+=("--against=$INPUT_AGAINST")
+          # The program may be from an earlier release, which knows only these names.
           if [ -n "$INPUT_PARTITION" ]; then
             args+=(--partition "$INPUT_PARTITION")
             [ ! -f "$INPUT_TIMINGS" ] || args+=(--timings "$INPUT_TIMINGS")

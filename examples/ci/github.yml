@@ -36,8 +36,8 @@ jobs:
       - uses: ./.github/actions/quorate
         with:
           command: input/my-protocols
-          partition: ${{ matrix.share }}/${{ strategy.job-total }}
-          timings: input/timings.json
+          share: ${{ matrix.share }}/${{ strategy.job-total }}
+          balance-by: input/timings.json
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:

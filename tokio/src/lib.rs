@@ -1,7 +1,7 @@
 //! Checks `async` code with [quorate]. Each node is a real tokio runtime with a paused clock.
 //!
 //! Implement [`Program`], and pass [`entry`] to `quorate::cli::main`. The program reaches other nodes through its
-//! [`Cx`], or through an adapter: the modules `redis` and `objects`, each behind a feature. `docs/async.md` in the
+//! [`Cx`], or through an adapter: the modules `redis` and `objects`, each behind a feature. `tokio/README.md` in the
 //! repository is the manual. Compile with `--cfg tokio_unstable`.
 //!
 //! # How it works

@@ -74,5 +74,5 @@ fn unsaved_hard_state_differs_at_the_restart() {
 fn the_check_is_as_short_as_the_manual_says() {
     let is_code = |line: &&str| !(line.is_empty() || line.starts_with("//") || line.starts_with("use "));
     let count = include_str!("../src/check.rs").lines().map(str::trim).filter(is_code).count();
-    assert!(count <= 50 && include_str!("../../../docs/real-code.md").contains(&format!(": {count} lines")), "{count}");
+    assert!(count <= 50 && include_str!("../README.md").contains(&format!(": {count} lines")), "{count}");
 }

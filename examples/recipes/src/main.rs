@@ -1,4 +1,4 @@
-//! The protocols of `docs/recipes.md`.
+//! Small protocols that show the parts of `protocol!`. `examples/recipes/README.md` lists them.
 
 mod actors;
 mod lease;

@@ -13,11 +13,11 @@
 //! | `locks` | the table of locks: its conditions, and its text |
 //! | `logs` | `trace check`, `trace template` and `trace compare` |
 //! | `machines` | searches on disk and on several processes |
-//! | `manual` | the examples and links of the manual |
+//! | `manual` | the examples of the manual |
 //! | `mutations` | protocols with a guard taken away turn their checks red |
 //! | `oracles` | shipped protocols against truths from outside: tables in papers, and searches without reductions |
 //! | `overflow` | an overflow in a protocol is a violation in every profile |
-//! | `pages` | the manual is complete where it is about all protocols |
+//! | `pages` | links lead somewhere, also those in messages and comments |
 //! | `progress` | no protocol can retry forever while all its properties hold |
 //! | `raft` | Raft's starting situations are reachable |
 //! | `runners` | runs in several processes, and the scripts for CI systems |

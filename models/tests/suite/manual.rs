@@ -1,4 +1,4 @@
-//! The manual: its examples print what it shows, and its links lead somewhere.
+//! The manual: its examples print what it shows.
 //!
 //! A block marked `console` has commands after `$`, each with its output. A line `…` stands for lines that are left
 //! out: as many lines as are before it and after it are shown. `quorate` has the protocols of the library, and `cargo
@@ -18,6 +18,8 @@ use quorate::spec::{self, Source};
 use quorate_models::CATALOGUE;
 use quorate_test_support::{blesses, root};
 
+use crate::pages::{pages, read};
+
 #[path = "../../../examples/counter/src/lib.rs"]
 mod counter;
 #[allow(dead_code, reason = "its `main`")]
@@ -25,21 +27,6 @@ mod counter;
 mod first_counter;
 
 const ELISION: &str = "…";
-
-/// The pages, as seen from the root of the repository.
-fn pages() -> Vec<PathBuf> {
-    let manual = std::fs::read_dir(root().join("docs")).unwrap().map(|file| file.unwrap().file_name());
-    let manual = manual.filter(|name| Path::new(name).extension().is_some_and(|extension| extension == "md"));
-    let mut pages: Vec<PathBuf> = manual.map(|name| Path::new("docs").join(name)).collect();
-    pages.sort();
-    let others = ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", "examples/counter/README.md"];
-    pages.extend(others.map(PathBuf::from));
-    pages
-}
-
-fn read(page: &Path) -> String {
-    std::fs::read_to_string(root().join(page)).unwrap_or_else(|error| panic!("{}: {error}", page.display()))
-}
 
 fn python_examples() -> impl Iterator<Item = PathBuf> {
     let files = std::fs::read_dir(root().join("python/examples")).unwrap().map(|file| file.unwrap().path());
@@ -257,21 +244,15 @@ fn rust_in_the_manual_is_from_the_example() {
         "lib.rs",
         "bin/first.rs",
         "../../recipes/src/actors.rs",
-        "../../recipes/src/lease.rs",
-        "../../recipes/src/lock.rs",
         "../../recipes/src/register.rs",
         "../../recipes/src/retry.rs",
-        "../../recipes/src/store.rs",
         "../../recipes/src/vote.rs",
         "main.rs",
         "../tests/specs.rs",
         "../../noraft/src/check.rs",
-        "../../raft-rs/src/extended.rs",
         "../../../tokio/examples/object-store/src/main.rs",
         "../../../tokio/examples/redis/src/main.rs",
-        "../../../models/locks/redis_lock/mod.rs",
         "../../../models/locks/version_column.rs",
-        "../../../tests/search/oracles/timeouts.rs",
     ];
     let plain = |text: &str| text.lines().map(str::trim).collect::<Vec<_>>().join("\n");
     let sources = files.map(|file| plain(&read(&Path::new("examples/counter/src").join(file))));
@@ -300,37 +281,6 @@ fn python_in_the_manual_is_from_the_examples() {
                 "{}: in no example:\n{code}",
                 page.display()
             );
-        }
-    }
-}
-
-/// The anchors of a page: its headings in lower case, without punctuation, with `-` for spaces.
-fn anchors(text: &str) -> Vec<String> {
-    let headings = text.lines().filter(|line| line.starts_with('#')).map(|line| line.trim_start_matches('#').trim());
-    let is_kept = |letter: &char| letter.is_alphanumeric() || " -_".contains(*letter);
-    headings
-        .map(|heading| heading.to_lowercase().chars().filter(is_kept).collect::<String>().replace(' ', "-"))
-        .collect()
-}
-
-#[test]
-fn links_lead_somewhere() {
-    for page in pages() {
-        let text = read(&page);
-        for event in Parser::new_ext(&text, Options::ENABLE_TABLES) {
-            let (Event::Start(Tag::Link { dest_url: link, .. }) | Event::Start(Tag::Image { dest_url: link, .. })) =
-                event
-            else {
-                continue;
-            };
-            if link.contains("://") {
-                continue;
-            }
-            let (file, anchor) = link.split_once('#').map_or((&*link, None), |(file, anchor)| (file, Some(anchor)));
-            let file = if file.is_empty() { page.clone() } else { page.parent().unwrap().join(file) };
-            assert!(root().join(&file).exists(), "{}: no file {link}", page.display());
-            let is_there = anchor.is_none_or(|anchor| anchors(&read(&file)).iter().any(|there| there == anchor));
-            assert!(is_there, "{}: no heading {link}", page.display());
         }
     }
 }

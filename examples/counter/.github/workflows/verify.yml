@@ -20,7 +20,7 @@ jobs:
         with:
           command: target/debug/counter
           size: small
-          time-in-all: 20m
+          total-time: 20m
           output: quorate-out
       - name: Code scanning
         if: always()
