@@ -1,10 +1,13 @@
 //! What a node can still send, and whether a message can still change it.
 
+use std::ops::ControlFlow;
+
 use rustc_hash::FxHashMap;
 
 use super::bits::Bits;
 use super::graphs::{EventId, Graphs, SlotId};
 use super::guards::Guard;
+use crate::components::{Arrival, Digraph, Tarjan};
 use crate::engine::StopReason;
 use crate::reduced::{Numbered, grown};
 
@@ -24,6 +27,12 @@ struct Question {
     may_crash: bool,
 }
 
+impl Question {
+    fn message(self) -> Option<EventId> {
+        if let About::Answers(message) = self.about { Some(message) } else { None }
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum About {
     /// The messages that the node may send.
@@ -38,9 +47,6 @@ enum About {
 struct Visit {
     slot: SlotId,
     next_edge: usize,
-    /// Its place on the stack of open slots, and the lowest place that it reaches.
-    place: u32,
-    low: u32,
     sum: Bits,
 }
 
@@ -80,7 +86,7 @@ pub(super) struct Futures {
     answers: Vec<[Table; 2]>,
     sends: FxHashMap<Question, Table>,
     /// The stacks of [`gather`](Self::gather), which keep their memory between calls.
-    stacks: (Vec<Visit>, Vec<SlotId>),
+    stacks: Tarjan<Visit>,
     entry_count: usize,
 }
 
@@ -189,9 +195,7 @@ impl Futures {
     fn give(&mut self, graphs: &mut Graphs<'_>, slot: SlotId, question: Question) -> Answer {
         let mut table = std::mem::take(self.table(question));
         let count = table.len();
-        let (mut path, mut open) = std::mem::take(&mut self.stacks);
-        let answer = self.gather(graphs, slot, question, &mut table, (&mut path, &mut open));
-        self.stacks = (path, open);
+        let answer = self.gather(graphs, slot, question, &mut table);
         table.extend(answer.map(|set| (slot, Entry::Given(set))));
         self.entry_count += table.len() - count;
         *self.table(question) = table;
@@ -229,70 +233,27 @@ impl Futures {
         self.entry_count = 0;
     }
 
-    /// The union over all slots that follow, by Tarjan's algorithm.
-    fn gather(
-        &mut self,
-        graphs: &mut Graphs<'_>,
-        root: SlotId,
-        question: Question,
-        table: &mut Table,
-        (path, open): (&mut Vec<Visit>, &mut Vec<SlotId>),
-    ) -> Answer {
-        let (barred, peer) = match question.about {
-            About::SendsTo(peer, inbox) => {
-                (graphs.messages_from(peer as usize).without(self.set(inbox)), Some(peer as usize))
-            }
-            About::Sends | About::Answers(_) => (Bits::default(), None),
+    /// The union over all slots that follow.
+    fn gather(&mut self, graphs: &mut Graphs<'_>, root: SlotId, question: Question, table: &mut Table) -> Answer {
+        let barred = match question.about {
+            About::SendsTo(peer, inbox) => graphs.messages_from(peer as usize).without(self.set(inbox)),
+            About::Sends | About::Answers(_) => Bits::default(),
         };
-        let message = if let About::Answers(message) = question.about { Some(message) } else { None };
-        let mut next = Some(root);
-        loop {
-            if let Some(slot) = next.take() {
-                graphs.add_work(2);
-                if message.is_some_and(|message| self.fates(slot, question.may_crash).live.contains(message)) {
-                    break;
+        let mut stacks = std::mem::take(&mut self.stacks);
+        let mut gathering = Gathering { futures: self, graphs, question, barred, table, last_set: NOTHING };
+        let answer = match stacks.search(&mut gathering, root) {
+            ControlFlow::Continue(()) => Some(gathering.last_set),
+            ControlFlow::Break(open) => {
+                // Each open slot leads to the one that the message changes.
+                for slot in open {
+                    table.remove(slot);
+                    self.fates(*slot, question.may_crash).live.extend(question.message());
                 }
-                match (table.get(&slot).copied(), path.last_mut()) {
-                    (Some(Entry::Computed(set) | Entry::Given(set)), None) => return Some(set),
-                    (Some(Entry::Computed(set) | Entry::Given(set)), Some(visit)) => {
-                        visit.sum.unite(&self.sets[set as usize]);
-                    }
-                    (Some(Entry::Open(place)), Some(visit)) => visit.low = visit.low.min(place),
-                    (None | Some(Entry::Open(_)), _) => {
-                        let place = open.len() as u32;
-                        open.push(slot);
-                        table.insert(slot, Entry::Open(place));
-                        let Some(sum) = own_answers(graphs, slot, question.about) else { break };
-                        path.push(Visit { slot, next_edge: 0, place, low: place, sum });
-                    }
-                }
+                None
             }
-            let visit = path.last_mut().expect("the root is on the path until it has its answer");
-            next = next_slot(graphs, question, &barred, visit);
-            if next.is_some() {
-                continue;
-            }
-            let Visit { place, low, sum, .. } = path.pop().expect("it was just read");
-            if let Some(parent) = path.last_mut() {
-                parent.low = parent.low.min(low);
-                parent.sum.unite(&sum);
-            }
-            if low == place {
-                let sum = peer.map_or_else(|| sum.clone(), |peer| sum.intersection(graphs.messages_to(peer)));
-                let set = if sum.is_empty() { NOTHING } else { self.set_id(sum) };
-                table.extend(open.drain(place as usize..).map(|slot| (slot, Entry::Computed(set))));
-                if path.is_empty() {
-                    return Some(set);
-                }
-            }
-        }
-        // Each open slot leads to the one that the message changes.
-        path.clear();
-        for slot in open.drain(..) {
-            table.remove(&slot);
-            self.fates(slot, question.may_crash).live.extend(message);
-        }
-        None
+        };
+        self.stacks = stacks;
+        answer
     }
 
     /// An estimate of the bytes in use.
@@ -303,23 +264,81 @@ impl Futures {
     }
 }
 
-/// Takes the edges of a visit up to the next one that leaves its slot, and adds what they send. The `barred` messages do
-/// not arrive.
-#[inline]
-fn next_slot(graphs: &Graphs<'_>, question: Question, barred: &Bits, visit: &mut Visit) -> Option<SlotId> {
-    for edge in &graphs.slot(visit.slot).edges[visit.next_edge..] {
-        visit.next_edge += 1;
-        if edge.is_crash && !question.may_crash || barred.contains(edge.event) {
-            continue;
+/// The search for one answer. All slots of a strongly connected component have the same one.
+struct Gathering<'a, 'g> {
+    futures: &'a mut Futures,
+    graphs: &'a mut Graphs<'g>,
+    question: Question,
+    /// The messages that do not arrive.
+    barred: Bits,
+    table: &'a mut Table,
+    /// The answer of the last slot that was closed. In the end that is the root.
+    last_set: SetId,
+}
+
+impl Digraph for Gathering<'_, '_> {
+    type Visit = Visit;
+
+    #[inline]
+    fn arrive(&mut self, slot: SlotId, place: u32, parent: Option<&mut Visit>) -> Arrival<Visit> {
+        let question = self.question;
+        self.graphs.add_work(2);
+        if question.message().is_some_and(|message| self.futures.fates(slot, question.may_crash).live.contains(message))
+        {
+            return Arrival::Stop;
         }
-        if !matches!(question.about, About::Answers(_)) {
-            visit.sum.extend(edge.sends.iter().copied());
-        }
-        if edge.to != visit.slot {
-            return Some(edge.to);
+        match self.table.get(&slot).copied() {
+            Some(Entry::Computed(set) | Entry::Given(set)) => {
+                match parent {
+                    Some(parent) => parent.sum.unite(&self.futures.sets[set as usize]),
+                    None => self.last_set = set,
+                }
+                Arrival::Closed
+            }
+            Some(Entry::Open(place)) => Arrival::Open(place),
+            None => {
+                let Some(sum) = own_answers(self.graphs, slot, question.about) else {
+                    self.futures.fates(slot, question.may_crash).live.extend(question.message());
+                    return Arrival::Stop;
+                };
+                self.table.insert(slot, Entry::Open(place));
+                Arrival::New(Visit { slot, next_edge: 0, sum })
+            }
         }
     }
-    None
+
+    /// Takes the edges up to the next one that leaves the slot, and adds what they send.
+    #[inline]
+    fn next_target(&mut self, visit: &mut Visit) -> Option<SlotId> {
+        for edge in &self.graphs.slot(visit.slot).edges[visit.next_edge..] {
+            visit.next_edge += 1;
+            if edge.is_crash && !self.question.may_crash || self.barred.contains(edge.event) {
+                continue;
+            }
+            if self.question.message().is_none() {
+                visit.sum.extend(edge.sends.iter().copied());
+            }
+            if edge.to != visit.slot {
+                return Some(edge.to);
+            }
+        }
+        None
+    }
+
+    #[inline]
+    fn leave(&mut self, child: &Visit, parent: &mut Visit) {
+        parent.sum.unite(&child.sum);
+    }
+
+    #[inline]
+    fn close(&mut self, first: Visit, members: &[SlotId]) {
+        let sum = match self.question.about {
+            About::SendsTo(peer, _) => first.sum.intersection(self.graphs.messages_to(peer as usize)),
+            About::Sends | About::Answers(_) => first.sum,
+        };
+        self.last_set = if sum.is_empty() { NOTHING } else { self.futures.set_id(sum) };
+        self.table.extend(members.iter().map(|slot| (*slot, Entry::Computed(self.last_set))));
+    }
 }
 
 /// What the message of a question is answered with in this slot. `None` if it does more.

@@ -9,6 +9,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use super::network::Label;
 use super::orbits::Renaming;
+use crate::components::Components;
 use crate::system::{Handling, Word};
 
 pub(super) type StateIx = u32;
@@ -166,49 +167,19 @@ impl Stored {
         breakers
     }
 
-    /// The strongly connected components of the states that are `inside`, with the edges that are `used`, by Tarjan's
-    /// algorithm. A single state is listed only if it has a loop, or no edge but faults.
+    /// The strongly connected components of the states that are `inside`, with the edges that are `used`.
+    /// A single state is listed only if it has a loop, or no edge but faults.
     pub(super) fn components(
         &self,
         inside: &dyn Fn(StateIx) -> bool,
         used: &dyn Fn(EdgeIx) -> bool,
     ) -> Vec<Vec<StateIx>> {
-        const NEW: usize = usize::MAX - 1;
-        const DONE: usize = usize::MAX;
-        // By state: its place on the stack of open states.
-        let mut places: Vec<_> =
-            (0..self.len() as StateIx).map(|state| if inside(state) { NEW } else { DONE }).collect();
-        let (mut components, mut open, mut path) =
-            (Vec::new(), Vec::new(), Vec::<(StateIx, Range<EdgeIx>, usize)>::new());
-        for root in 0..self.len() as StateIx {
-            let mut next = Some(root);
-            loop {
-                if let Some(state) = next.filter(|state| places[*state as usize] == NEW) {
-                    places[state as usize] = open.len();
-                    path.push((state, self.edges(state), open.len()));
-                    open.push(state);
-                }
-                let Some((state, edges, low)) = path.last_mut() else { break };
-                *low = next.map_or(*low, |next| places[next as usize].min(*low));
-                next = edges.find(|edge| used(*edge)).map(|edge| self.edge(edge).to);
-                if next.is_some() {
-                    continue;
-                }
-                let (state, low) = (*state, *low);
-                path.pop();
-                if low == places[state as usize] {
-                    let has_loop = self.edges(state).any(|edge| used(edge) && self.edge(edge).to == state);
-                    let is_listed =
-                        open.len() > low + 1 || has_loop || self.edges(state).all(|edge| self.is_fault(edge));
-                    open[low..].iter().for_each(|member| places[*member as usize] = DONE);
-                    components.extend(is_listed.then(|| open[low..].to_vec()));
-                    open.truncate(low);
-                } else if let Some((.., parent_low)) = path.last_mut() {
-                    *parent_low = low.min(*parent_low);
-                }
-            }
-        }
-        components
+        let states: Vec<_> = (0..self.len() as StateIx).filter(|state| inside(*state)).collect();
+        let targets = |state| self.edges(state).filter(|edge| used(*edge)).map(|edge| self.edge(edge).to);
+        Components::new(self.len()).among(&states, targets, |members| match *members {
+            [state] => targets(state).any(|to| to == state) || self.edges(state).all(|edge| self.is_fault(edge)),
+            _ => true,
+        })
     }
 
     pub(super) fn bytes(&self) -> usize {

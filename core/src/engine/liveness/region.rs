@@ -96,8 +96,8 @@ pub(super) struct Region {
 
 const NO_NODE: u32 = u32::MAX;
 
-/// Bytes of the component search for each node: its part, two numbers, and entries in four lists.
-const COMPONENT_BYTES: usize = 40;
+/// Bytes of the component search for each node: its part, its place, and entries in four lists.
+const COMPONENT_BYTES: usize = 44;
 
 /// What one worker found in some states.
 #[derive(Debug, Default)]

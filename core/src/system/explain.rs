@@ -1,0 +1,91 @@
+//! What reports need of a model.
+
+#[cfg(doc)]
+use super::ShowsIn;
+use super::{
+    Action, Evidence, Labeller, Linearization, ObservableCard, Omissions, SecondSearch, Snapshot, TransitionSystem,
+    Word,
+};
+use crate::refusal::{Breakdown, Refusal};
+
+/// A [`TransitionSystem`] that can decode its states and steps into plain data.
+#[allow(unused_variables, reason = "the defaults ignore their arguments")]
+pub trait Explain: TransitionSystem {
+    crate::compat::former_methods!(trait Explain);
+
+    /// The transition with the given index in the order of [`TransitionSystem::successors`].
+    ///
+    /// # Panics
+    /// If `state` has no such transition.
+    fn action(&self, state: &[Word], index: usize) -> Action;
+
+    /// The whole state, as plain data.
+    fn snapshot(&self, state: &[Word]) -> Snapshot;
+
+    /// Describes the property's finding in `state`, if it has one.
+    fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence>;
+
+    /// Describes the finding of a [step property](ShowsIn::Step) in the step from `before` to `after`.
+    fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence> {
+        None
+    }
+
+    /// The failure of the model's code that is the property's finding in `state`, or in the step to it from `before`.
+    #[doc(hidden)]
+    fn breakdown(&self, before: Option<&[Word]>, state: &[Word], property: usize) -> Option<Breakdown> {
+        None
+    }
+
+    /// Whether the handler of some node has failed on the way to `state`.
+    #[doc(hidden)]
+    fn has_failed_node(&self, state: &[Word]) -> bool {
+        false
+    }
+
+    /// The least of the refusals that the model's code has raised so far.
+    #[doc(hidden)]
+    fn refusal(&self) -> Option<Refusal> {
+        None
+    }
+
+    /// How to decide deadlocks and [liveness properties](ShowsIn::Graph) if this system omits runs that could violate
+    /// them. Violations found in this system are still real, but their absence proves nothing. Called after a complete
+    /// search.
+    fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>> {
+        crate::compat::defer!(self.second_search());
+        None
+    }
+
+    /// After a search: what it has left out of the model's code. `is_complete` is whether it has taken every step.
+    #[doc(hidden)]
+    fn omissions(&self, is_complete: bool) -> Omissions {
+        Omissions::default()
+    }
+
+    /// A linearization of the client calls up to `state`. `None` if the model has no client calls.
+    fn linearization(&self, state: &[Word]) -> Option<Linearization> {
+        None
+    }
+
+    /// The model's own words for what this system has produced so far, if it has any. Not for a system that was searched:
+    /// the cost grows with the number of its values.
+    #[doc(hidden)]
+    fn labeller(&self) -> Option<Box<dyn Labeller + '_>> {
+        None
+    }
+
+    /// The quantities that can be measured on a run. [`measured`](Self::measured) takes an index into this list.
+    fn observables(&self) -> &[ObservableCard] {
+        &[]
+    }
+
+    /// The observable's increment for transition `index` of `state`. 0 if it is measured at the end of a run.
+    fn measured(&self, state: &[Word], index: usize, observable: usize) -> f64 {
+        0.0
+    }
+
+    /// The observable's value in the last state of a run. 0 if it sums over steps.
+    fn measured_at_end(&self, state: &[Word], observable: usize) -> f64 {
+        0.0
+    }
+}

@@ -1,0 +1,291 @@
+//! What searches need of a model.
+//!
+//! The groups of methods are one trait, because released programs override methods of several groups in one `impl`.
+
+use super::{
+    Batch, Census, FairInstance, FairInstances, Label, NodeSystem, Observation, Oversight, PropertyCard, PropertySet,
+    Successors, Vacuity, Word,
+};
+#[cfg(doc)]
+use super::{Explain, PropertyKind, ShowsIn, is_deadlock};
+
+/// States and transitions over vectors of [`Word`]s. Every search works through this trait.
+///
+/// Two states are the same exactly when their vectors are equal. All methods may be called from several threads at
+/// once. Equal values have equal numbers within one instance, and the numbers are meaningless outside it.
+///
+/// A system needs only the five required methods. The methods are grouped by their users:
+///
+/// | used by | from | to |
+/// |---|---|---|
+/// | every search | [`word_count`](Self::word_count) | [`end_level`](Self::end_level) |
+/// | deadlocks and liveness | [`asks`](Self::asks) | [`is_urgent`](Self::is_urgent) |
+/// | random walks and faster searches | [`labelled`](Self::labelled) |  |
+/// | searches of a system that merges states | [`is_quotient`](Self::is_quotient) | [`observation`](Self::observation) |
+/// | checkpoints and distributed searches | [`save_tables`](Self::save_tables) | [`represents_by_content`](Self::represents_by_content) |
+/// | reports and audits, after a search | [`calls`](Self::calls) | [`audit`](Self::audit) |
+#[allow(unused_variables, reason = "the defaults ignore their arguments")]
+pub trait TransitionSystem: Send + Sync {
+    // ---- Every search
+
+    /// Length of every state vector.
+    fn word_count(&self) -> usize;
+
+    /// The states in which the system may start.
+    fn initial(&self) -> Vec<Box<[Word]>>;
+
+    /// Puts every transition out of `state` into `out`, which is cleared first.
+    ///
+    /// Self-loops are omitted. The order depends on the content of the state, not on how its parts were numbered, so
+    /// the index of a transition is the same for any number of threads.
+    fn successors(&self, state: &[Word], out: &mut Successors);
+
+    /// The properties. A [`PropertySet`] holds indices into this list.
+    fn properties(&self) -> &[PropertyCard];
+
+    /// The properties in `open` that have a finding in `state`. Those of kind [`PropertyKind::NoDeadlock`] are
+    /// evaluated as if `state` were terminal.
+    ///
+    /// For a [liveness property](ShowsIn::Graph), a finding means that its goal does not hold in `state`. [Step
+    /// properties](ShowsIn::Step) have no findings in a state.
+    fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet;
+
+    /// The [step properties](ShowsIn::Step) in `open` that have a finding in the step from `before` to `after`. A
+    /// property ignores steps that change nothing it reads.
+    fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
+        PropertySet::EMPTY
+    }
+
+    /// A lower bound on the size of the interning tables, in bytes.
+    fn table_bytes(&self) -> usize {
+        0
+    }
+
+    /// Called between search levels with the number of states so far. It may affect caching, but never results.
+    fn end_level(&self, distinct: u64) {
+        crate::compat::defer!(self.end_level(distinct));
+    }
+
+    // ---- Deadlocks and liveness
+
+    /// The [`PropertyKind::LeadsTo`] properties in `open` whose trigger holds in `state`. By default the trigger holds
+    /// wherever the goal does not.
+    fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet {
+        self.findings(state, open)
+    }
+
+    /// Whether the goal of a [`PropertyKind::AlwaysPossible`] property need not be reachable from `state`.
+    fn is_exempt(&self, state: &[Word], property_ix: usize) -> bool {
+        false
+    }
+
+    /// Whether a property's code panics in `state`. [`findings`](Self::findings) reports a panic as a finding.
+    fn panics(&self, state: &[Word], property_ix: usize) -> bool {
+        false
+    }
+
+    /// Writes the fairness instances enabled in `state` to `out`. By default all steps of one kind form one instance.
+    fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
+        let mut successors = Successors::default();
+        self.successors(state, &mut successors);
+        out.ruled_out.clear();
+        out.taken_by.clear();
+        let instance = |kind| FairInstance { kind, node: 0, number: 0 };
+        out.taken_by.extend(successors.iter().map(|successor| instance(successor.kind)));
+    }
+
+    /// Whether two states have the same nodes, storage and history. A step between such states is *idle*: it only
+    /// moves messages, timers, choices or clocks. Idle steps are no way out of a [deadlock](is_deadlock).
+    fn is_idle(&self, before: &[Word], after: &[Word]) -> bool {
+        false
+    }
+
+    /// A quick test: `false` only if no step out of `state` is [idle](Self::is_idle), or some step is neither idle nor a
+    /// fault nor optional. A system with idle steps must implement it.
+    fn may_idle(&self, state: &[Word]) -> bool {
+        false
+    }
+
+    /// Whether an infinite sequence of instantaneous steps can keep time from passing.
+    fn can_stall(&self) -> bool {
+        false
+    }
+
+    /// Whether something must happen in `state` before time passes.
+    fn is_urgent(&self, state: &[Word]) -> bool {
+        false
+    }
+
+    // ---- Random walks and faster searches
+
+    /// Like [`successors`](Self::successors), with a [`Label`] for each transition.
+    ///
+    /// By default each position of the vector is a thread, and all steps are equally likely.
+    fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>) {
+        self.successors(state, out);
+        labels.clear();
+        labels.extend(out.iter().map(|successor| {
+            let &(position, word) = successor.edits.first().expect("a step edits something");
+            Label { thread: position, local: [position, state[position as usize], word], weight: 1.0 }
+        }));
+    }
+
+    /// Adds the transitions of all states of a batch, none of which leaves the explored state space. Returns `false`,
+    /// and adds nothing, if the states must be expanded one by one.
+    #[doc(hidden)]
+    fn expand_batch(&self, batch: &mut Batch) -> bool {
+        false
+    }
+
+    /// The system without its network.
+    ///
+    /// # Errors
+    /// Says why there is none.
+    #[doc(hidden)]
+    fn nodes(&self) -> Result<Box<dyn NodeSystem + '_>, String> {
+        Err("the model is not made of actors".to_owned())
+    }
+
+    // ---- Searches of a system that merges states
+
+    /// Whether states represent equivalence classes.
+    fn is_quotient(&self) -> bool {
+        false
+    }
+
+    /// Replaces `state` with the representative of its equivalence class. Equivalent states have the same transitions
+    /// up to renaming. [`successors`](Self::successors) does not apply this mapping.
+    fn represent(&self, state: &mut [Word]) {}
+
+    /// Whether this system's reductions preserve the verdict of a property.
+    fn preserves(&self, property_ix: usize) -> bool {
+        true
+    }
+
+    /// Verifies after a search that the reductions were sound. Returns `false` if `should_continue` cancelled the check. Once
+    /// `should_continue` returns `false`, it must keep doing so.
+    ///
+    /// # Errors
+    /// If a reduction was unsound. The search result is then invalid.
+    fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
+        Ok(true)
+    }
+
+    /// A part of [`confirm`](Self::confirm), between two levels of a search. If it returns `false`, `confirm` will fail.
+    #[doc(hidden)]
+    fn confirm_so_far(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool {
+        true
+    }
+
+    /// Replays a path without merging any states, before it is reported. `states` is one longer than `steps`.
+    ///
+    /// # Errors
+    /// If a step behaves differently. The search result is then invalid.
+    fn confirm_path(&self, states: &[Box<[Word]>], steps: &[usize]) -> Result<(), String> {
+        Ok(())
+    }
+
+    /// After [`confirm`](Self::confirm) has failed or was cancelled: whether the paths that
+    /// [`confirm_path`](Self::confirm_path) accepts are runs of the model nevertheless.
+    #[doc(hidden)]
+    fn has_sound_paths(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool {
+        false
+    }
+
+    /// If states are compared by an observation and not as a whole: what [`confirm`](Self::confirm) has shown about it.
+    fn observation(&self) -> Option<Observation> {
+        None
+    }
+
+    // ---- Checkpoints and distributed searches
+
+    /// Serialises the interning tables, so that a later system of the same kind, possibly in another process, can
+    /// resume. `None` if the system does not support checkpoints.
+    fn save_tables(&self) -> Option<Vec<u32>> {
+        crate::compat::defer!(self.save_tables());
+        None
+    }
+
+    /// Restores the output of [`save_tables`](Self::save_tables) into a new system, so that words keep their meaning.
+    ///
+    /// # Errors
+    /// If the data does not match this system. The system is then unusable.
+    fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
+        crate::compat::defer!(self.restore_tables(saved));
+        Err("this model does not support checkpoints".to_owned())
+    }
+
+    /// Whether tables saved by another build can be restored. If not, the search starts over.
+    fn can_restore_tables(&self, saved: &[u32]) -> bool {
+        crate::compat::defer!(self.can_restore_tables(saved));
+        true
+    }
+
+    /// Whether [`restore_tables`](Self::restore_tables) has certainly given each word the meaning that it had in the same build.
+    /// If not, the saved levels are searched again and compared.
+    #[doc(hidden)]
+    fn is_restored_exactly(&self) -> bool {
+        true
+    }
+
+    /// A number that changes whenever the system records something that [`confirm`](Self::confirm) or
+    /// [`second_search`](Explain::second_search) will read. In a distributed search the leader repeats whatever changed it.
+    fn learned(&self) -> u64 {
+        self.calls()
+    }
+
+    /// Whether [`represent`](Self::represent) chooses by content, so that all processes choose alike.
+    fn represents_by_content(&self) -> bool {
+        !self.is_quotient()
+    }
+
+    // ---- Reports and audits, after a search
+
+    /// Number of calls into the model's code so far, excluding cache hits.
+    fn calls(&self) -> u64 {
+        0
+    }
+
+    /// A hash of everything that the model's code has produced so far, if available. Two systems behaved identically if
+    /// their fingerprints and counts agree after complete searches.
+    fn fingerprint(&self) -> Option<u64> {
+        None
+    }
+
+    /// For each cached call of the model's code: a hash of its input, and one of its result. They depend only on content.
+    #[doc(hidden)]
+    fn hashed_calls(&self) -> Vec<(u64, u64)> {
+        Vec::new()
+    }
+
+    /// After a complete search in which a property holds: why it had nothing to judge, if that is certain.
+    fn vacuity(&self, property_ix: usize) -> Option<Vacuity> {
+        None
+    }
+
+    /// After a search: which values it has produced. `complete` is the number of states if it has seen all. `None` if the
+    /// system counts nothing, or [`end_level`](Self::end_level) was never called.
+    fn census(&self, complete: Option<u64>) -> Option<Census> {
+        None
+    }
+
+    /// After a search: what is probably a mistake in the model. What never happened is listed only if it is complete.
+    fn oversights(&self, is_complete: bool) -> Vec<Oversight> {
+        Vec::new()
+    }
+
+    /// After a search that has computed every step: the code that has not run, and the durations that were ignored.
+    #[doc(hidden)]
+    fn unused(&self) -> Vec<Oversight> {
+        Vec::new()
+    }
+
+    /// Audits the model's code after a search by running it again, and returns a message for each problem. A system
+    /// that caches nothing has nothing to compare.
+    fn audit(&self) -> Vec<String> {
+        crate::compat::defer!(self.audit());
+        Vec::new()
+    }
+
+    crate::compat::former_methods!(trait TransitionSystem);
+}
