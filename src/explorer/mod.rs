@@ -8,6 +8,7 @@
 //!
 //! | file | contains |
 //! |---|---|
+//! | `page/` | the scripts and styles, from `app.js` down. An offline report embeds them too |
 //! | `http`, `response`, `semaphore` | connections and their limits |
 //! | `guard` | access control |
 //! | `routes` | the API |

@@ -1,9 +1,6 @@
-//! The files of the page, embedded in the program. There is no build step.
+//! Embeds the files of `src/explorer/page` in the program. There is no build step.
 //!
-//! `assets/debug` has the views of a debugger: source, nodes, phases and so on. `.ci/explorer` lints it and checks its
-//! types.
-//!
-//! `assets/vendor` has `preact`, its hooks and `htm` as published on npm, with their licences. A test pins their
+//! Its folder `vendor` has `preact`, its hooks and `htm` as published on npm, with their licences. A test pins their
 //! hashes.
 
 use std::fmt::Write;
@@ -27,14 +24,21 @@ pub struct Asset {
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 const SHEET: &str = "text/css; charset=utf-8";
 
-/// The module `assets/NAME.js`, imported as `quorate/NAME`.
+/// The text of a file of the page.
+macro_rules! page_file {
+    ($name:expr) => {
+        include_str!(concat!("../../explorer/page/", $name))
+    };
+}
+
+/// The module `NAME.js`, imported as `quorate/NAME`.
 macro_rules! module {
     ($name:literal) => {
         Asset {
             name: concat!($name, ".js"),
             specifier: concat!("quorate/", $name),
             mime: SCRIPT,
-            text: include_str!(concat!("assets/", $name, ".js")),
+            text: page_file!(concat!($name, ".js")),
         }
     };
 }
@@ -42,46 +46,46 @@ macro_rules! module {
 /// All files of the page.
 #[rustfmt::skip]
 pub static ASSETS: &[Asset] = &[
-    Asset { name: "style.css", specifier: "", mime: SHEET, text: include_str!("style.css") },
+    Asset { name: "style.css", specifier: "", mime: SHEET, text: page_file!("style.css") },
     module!("app"),
     module!("arrows"),
+    module!("calls"),
     module!("changes"),
-    module!("debug/calls"),
-    module!("debug/code"),
-    module!("debug/fields"),
-    module!("debug/following"),
-    module!("debug/machine"),
-    module!("debug/nodes"),
-    module!("debug/original"),
-    module!("debug/outcome"),
-    module!("debug/phases"),
-    module!("debug/stores"),
-    module!("debug/stories"),
-    module!("debug/tasks"),
+    module!("code"),
     module!("diagram"),
     module!("dialogs"),
+    module!("fields"),
     module!("find"),
     module!("folding"),
+    module!("following"),
     module!("header"),
     module!("hooks"),
     module!("labels"),
+    module!("machine"),
     module!("marks"),
+    module!("nodes"),
+    module!("original"),
+    module!("outcome"),
     module!("panels"),
+    module!("phases"),
     module!("search"),
     module!("settings"),
     module!("source"),
     module!("start"),
     module!("state"),
+    module!("stores"),
+    module!("stories"),
+    module!("tasks"),
     module!("timeline"),
     module!("why"),
     module!("words"),
-    Asset { name: "vendor/preact.js", specifier: "preact", mime: SCRIPT, text: include_str!("assets/vendor/preact.js") },
-    Asset { name: "vendor/hooks.js", specifier: "preact/hooks", mime: SCRIPT, text: include_str!("assets/vendor/hooks.js") },
-    Asset { name: "vendor/htm.js", specifier: "htm", mime: SCRIPT, text: include_str!("assets/vendor/htm.js") },
+    Asset { name: "vendor/preact.js", specifier: "preact", mime: SCRIPT, text: page_file!("vendor/preact.js") },
+    Asset { name: "vendor/hooks.js", specifier: "preact/hooks", mime: SCRIPT, text: page_file!("vendor/hooks.js") },
+    Asset { name: "vendor/htm.js", specifier: "htm", mime: SCRIPT, text: page_file!("vendor/htm.js") },
 ];
 
 /// The template of the page, with `{{…}}` placeholders.
-const FRAME: &str = include_str!("index.html");
+const FRAME: &str = page_file!("index.html");
 
 /// The import map of the page, with the address of each module.
 pub fn import_map(address: impl Fn(&Asset) -> String) -> String {

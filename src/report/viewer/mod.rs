@@ -12,7 +12,7 @@
 //! | `sources` | the code of each step |
 //! | `crates`, `rust` | the files of this program's crates, and the functions in them |
 //! | `words` | descriptions of steps |
-//! | `assets` | scripts and styles |
+//! | `assets` | embeds the explorer's scripts and styles |
 //! | `html` | the offline page |
 
 mod assets;

@@ -1,4 +1,5 @@
 // What a search has decided: whether that is a proof, and the bar that reports a search in the background.
+// @ts-check
 
 import { html, plural } from "quorate/words";
 

@@ -2,7 +2,7 @@
 
 import { html, after, cut, equal, prose } from "quorate/words";
 import { source } from "quorate/source";
-import { HANDLERS_BEHAVE, isProved, verdictOf } from "quorate/debug/outcome";
+import { HANDLERS_BEHAVE, isProved, verdictOf } from "quorate/outcome";
 
 /** The status of a property after a step, as [sign, tone, text]. */
 function statusOf(property, row, run, verdict) {

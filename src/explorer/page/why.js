@@ -1,9 +1,9 @@
 // The panel above the diagram: the evidence, the property and the cause.
 
 import { html, cut, prose } from "quorate/words";
-import { isHistory } from "quorate/debug/calls";
-import { isProved, verdictOf } from "quorate/debug/outcome";
-import { Story } from "quorate/debug/stories";
+import { isHistory } from "quorate/calls";
+import { isProved, verdictOf } from "quorate/outcome";
+import { Story } from "quorate/stories";
 
 const KINDS = {
   "no-deadlock": "no deadlock",

@@ -1,6 +1,7 @@
 // The calls of clients as bars, numbered in the order of a linearization.
 //
 // Only the order of calls and returns matters, so the axis has no other steps. Each bar is as wide as its text needs.
+// @ts-check
 
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { after, cut, html, notation, plural } from "quorate/words";

@@ -1,4 +1,5 @@
 // The run that the shown one was forked from, beside it.
+// @ts-check
 
 import { equal, html } from "quorate/words";
 import { headline } from "quorate/labels";

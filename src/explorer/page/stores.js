@@ -1,4 +1,5 @@
 // A store of a model in Python, with a field for each row or key. Its state has them encoded in one field.
+// @ts-check
 
 import { equal, variantOf } from "quorate/words";
 

@@ -3,7 +3,7 @@
 import { useEffect, useState } from "preact/hooks";
 import { html, plural } from "quorate/words";
 import { source } from "quorate/source";
-import { proofOf } from "quorate/debug/outcome";
+import { proofOf } from "quorate/outcome";
 import { isRunning } from "quorate/search";
 
 /** By theme: its icon, and the theme that a click selects. */

@@ -1,4 +1,5 @@
 // The lines at which the tasks of each node wait. A state does not show them, so they are summed up from the steps.
+// @ts-check
 
 /** @typedef {{ place: string, text: string }} Wait */
 

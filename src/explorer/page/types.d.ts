@@ -1,4 +1,4 @@
-// The data that the server sends, as far as the modules of this folder read it, and what they use of the other modules.
+// The data that the server sends, as far as the modules with `@ts-check` read it, and what they use of the other modules.
 
 /** A value of a model, as serde writes it. */
 type Value = null | boolean | number | string | Value[] | { [name: string]: Value };

@@ -1,7 +1,7 @@
 // What a step changes. The state panel in both modes and the step search read this.
 
 import { equal, nameOf, notation, partsOf, variantOf } from "quorate/words";
-import { waitsOf } from "quorate/debug/tasks";
+import { waitsOf } from "quorate/tasks";
 
 /** The state after a step, with its parts read from the pool. */
 export function stateAt(run, row) {

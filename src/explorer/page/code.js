@@ -1,4 +1,5 @@
 // The source of the selected step: its handler, and for Python the lines that ran.
+// @ts-check
 
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { html } from "quorate/words";

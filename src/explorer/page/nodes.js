@@ -1,12 +1,13 @@
 // All nodes side by side after a step, with what the step has changed.
+// @ts-check
 
 import { useState } from "preact/hooks";
 import { after, cut, equal, html, nameOf, notation } from "quorate/words";
-import { brief, groupsOf, isFailure, isRecord, nodeAt } from "quorate/debug/fields";
-import { phaseAt } from "quorate/debug/phases";
-import { waitsOf } from "quorate/debug/tasks";
+import { brief, groupsOf, isFailure, isRecord, nodeAt } from "quorate/fields";
+import { phaseAt } from "quorate/phases";
+import { waitsOf } from "quorate/tasks";
 
-/** @typedef {import("quorate/debug/fields").Group} Group */
+/** @typedef {import("quorate/fields").Group} Group */
 
 const ITEMS_MAX = 12;
 const VALUE_CHARS = 36;

@@ -1,6 +1,6 @@
 // Where the page gets its data: from the server, or from the page itself if it is an offline file.
 
-import { machineWithStores, withStores } from "quorate/debug/stores";
+import { machineWithStores, withStores } from "quorate/stores";
 
 const embedded = document.getElementById("runs");
 

@@ -1,4 +1,5 @@
 // Follows the files of the model. After a save the server loads it again, and has another revision.
+// @ts-check
 
 import { useEffect, useRef, useState } from "preact/hooks";
 import { equal, html } from "quorate/words";

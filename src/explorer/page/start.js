@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { html, plural, prose } from "quorate/words";
 import { useFetched } from "quorate/hooks";
 import { offline, source } from "quorate/source";
-import { Famous, Incidents } from "quorate/debug/stories";
+import { Famous, Incidents } from "quorate/stories";
 import { CopyField } from "quorate/dialogs";
 
 /** The checks that are listed until the user asks for all. */

@@ -1,4 +1,5 @@
 // The states of a run's nodes as named fields, and the field that is each node's phase.
+// @ts-check
 
 import { equal, nameOf, notation, variantOf } from "quorate/words";
 
@@ -102,7 +103,7 @@ function readerOf(states) {
 }
 
 /**
- * The fields that make up the phase, and the word for each of their values. `docs/explorer.md` has the rules.
+ * The fields that make up the phase, and the word for each of their values. `docs/counterexamples.md` has the rules.
  * @type {(names: string[], valuesOf: (name: string) => Value[], nodes: string[])
  *   => { fields: string[], wordOf(value: Value | undefined, name: string): string }}
  */

@@ -1,4 +1,5 @@
 // Famous bugs and incidents: their cards on the start page, and the story above a run.
+// @ts-check
 
 import { useState } from "preact/hooks";
 import { html, prose } from "quorate/words";

@@ -1,7 +1,8 @@
 // The phase of each node, on its lane and on its head.
+// @ts-check
 
 import { cut, html } from "quorate/words";
-import { groupWith, nodeAt } from "quorate/debug/fields";
+import { groupWith, nodeAt } from "quorate/fields";
 
 /** @typedef {{ from: number, to: number | null, name: string, tone: number }} Stretch */
 

@@ -1,11 +1,12 @@
 // The state machine of a node. States are merged by their phase, or by any one field.
+// @ts-check
 
 import { useState } from "preact/hooks";
 import { cut, html, nameOf, notation, plural } from "quorate/words";
 import { useFetched } from "quorate/hooks";
 import { source } from "quorate/source";
 import { Dialog } from "quorate/dialogs";
-import { groupWith, isFailure, nodeAt } from "quorate/debug/fields";
+import { groupWith, isFailure, nodeAt } from "quorate/fields";
 
 /** @typedef {{ from: string, to: string, events: Set<string>, rows: number[] }} Edge */
 /** @typedef {[number, number]} Point */
