@@ -2,22 +2,28 @@
 //!
 //! A store is independent of its clients. `quorate conform` compares the models with real servers.
 //!
+//! Imports only go down in this list.
+//!
 //! | module | contains |
 //! |---|---|
-//! | [`server`] | what all stores have in common, and Redis, etcd and a queue with any keys and values |
-//! | [`sql`], [`objects`] | PostgreSQL, and an object store |
-//! | [`redis`], [`etcd`], [`zookeeper`] | the requests that the library's locks send, with small states |
 //! | `python` | the stores for models in Python; needs the feature of that name |
+//! | `reports` | how reports find the labels of a store in a protocol that has none |
+//! | [`redis`] | the requests that the library's locks send to Redis, with small states |
+//! | [`server`] | what all stores have in common, and Redis, etcd and a queue with any keys and values |
+//! | [`etcd`], [`zookeeper`] | the requests that the library's locks send to these, with small states |
+//! | [`sql`], [`objects`] | PostgreSQL, and an object store |
+//! | `text`, `plain` | parts of labels; states as terms |
 
 pub mod etcd;
-mod labels;
 pub mod objects;
 mod plain;
 #[cfg(feature = "python")]
 pub mod python;
 pub mod redis;
+mod reports;
 pub mod server;
 pub mod sql;
+mod text;
 pub mod zookeeper;
 
 use std::ops::Range;

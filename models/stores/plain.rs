@@ -46,7 +46,7 @@ macro_rules! plain {
 pub(crate) use plain;
 
 #[cfg(feature = "python")]
-pub(crate) use self::terms::{Plain, items, tagged, tuple};
+pub(crate) use self::terms::{Plain, interned, items, tagged, tuple};
 
 #[cfg(feature = "python")]
 mod terms {
@@ -56,8 +56,6 @@ mod terms {
 
     use quorate::Id;
     use quorate::dynamic::Term;
-
-    use crate::sql::Value;
 
     pub(crate) trait Plain: Sized {
         fn term(&self) -> Term;
@@ -83,7 +81,7 @@ mod terms {
     }
 
     /// Leaks each distinct value once.
-    fn interned<T>(known: &Mutex<BTreeSet<&'static T>>, value: &T) -> &'static T
+    pub(crate) fn interned<T>(known: &Mutex<BTreeSet<&'static T>>, value: &T) -> &'static T
     where
         T: Ord + ToOwned + ?Sized,
     {
@@ -160,24 +158,6 @@ mod terms {
         fn read(term: &Term) -> Option<Self> {
             static TEXTS: Mutex<BTreeSet<&str>> = Mutex::new(BTreeSet::new());
             if let Term::Text(text) = term { Some(interned(&TEXTS, &**text)) } else { None }
-        }
-    }
-
-    impl Plain for Value {
-        fn term(&self) -> Term {
-            match self {
-                Self::Null => Term::Null,
-                Self::Number(number) => number.term(),
-                Self::Text(text) => text.term(),
-                Self::Node(node) => node.term(),
-                Self::Other(term) => (*term).clone(),
-            }
-        }
-
-        fn read(term: &Term) -> Option<Self> {
-            static OTHERS: Mutex<BTreeSet<&Term>> = Mutex::new(BTreeSet::new());
-            let simple = i32::read(term).map(Self::Number).or_else(|| Plain::read(term).map(Self::Text));
-            simple.or_else(|| Id::read(term).map(Self::Node)).or_else(|| Some(Self::Other(interned(&OTHERS, term))))
         }
     }
 

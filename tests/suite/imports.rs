@@ -113,7 +113,7 @@ fn needed<'a>(graph: &'a BTreeMap<String, BTreeSet<String>>, file: &'a str) -> B
 
 #[test]
 fn files_have_no_import_cycles() {
-    for folder in ["core/src", "src", "models", "tokio/src"] {
+    for folder in ["core/src", "src", "models", "models/stores", "tokio/src"] {
         let graph = graph(folder);
         for file in graph.keys() {
             let needed_by = |other: &&str| needed(&graph, other).contains(file.as_str());
@@ -136,5 +136,20 @@ fn layers_of_the_cluster_import_only_lower_ones() {
     for (file, imported) in graph.iter().filter(|(file, _)| height(file).is_some()) {
         let higher = imported.iter().find(|from| height(from) > height(file));
         assert_eq!(higher, None, "{file} imports from a higher layer");
+    }
+}
+
+/// This reads every path, also those outside of a `use`.
+#[test]
+fn modules_of_the_stores_name_only_lower_ones() {
+    let layers = ["plain", "text", "objects", "sql", "zookeeper", "etcd", "server", "redis", "reports", "python"];
+    let height = |file: &str| layers.iter().position(|layer| file.split('/').next() == Some(layer));
+    for (file, imported) in graph("models/stores").iter().filter(|(file, _)| !file.is_empty()) {
+        let own = height(file).unwrap_or_else(|| panic!("{file} is in no layer"));
+        assert_eq!(imported.iter().find(|from| height(from) > Some(own)), None, "{file} imports from a higher layer");
+        let source = |end: &str| std::fs::read_to_string(root().join(format!("models/stores/{file}{end}")));
+        let source = source(".rs").or_else(|_| source("/mod.rs")).unwrap();
+        let higher = layers[own + 1..].iter().find(|layer| source.contains(&format!("crate::{layer}::")));
+        assert_eq!(higher, None, "{file} names a higher layer");
     }
 }

@@ -40,6 +40,7 @@
 //! lists of several pages. `quorate conform bucket` compares the model with the S3 gateway of `SeaweedFS`.
 
 mod content;
+mod labels;
 mod request;
 
 use std::collections::BTreeMap;

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::ETag;
+use super::content::ETag;
 
 /// The condition of a put.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]

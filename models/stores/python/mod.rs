@@ -16,6 +16,7 @@
 //! The answer has `stored`, `live`, `replies`, `timers` and `changes`, or else a `refusal`. A statement of SQL may have
 //! functions of rows. Then the answer may be what it `needs`, and the node asks again with one more of its `results`.
 
+mod hosted;
 mod others;
 mod redis;
 mod sql;
@@ -26,33 +27,13 @@ use quorate::Id;
 use quorate::dynamic::Term;
 use quorate::model::Refusal;
 
+use self::hosted::{Hosted, Outcome, or_default};
 use crate::objects::Bucket;
 use crate::plain::{Plain, tuple};
 use crate::server::etcd::Etcd;
 use crate::server::queue::Queue;
 use crate::server::redis::Redis;
-use crate::server::{Calls, Effects, Expiry, Session, Store, Word};
-
-/// A value, or the name of an exception and its message.
-type Outcome = Result<Term, (&'static str, String)>;
-
-/// The terms of a store. `None` stands for a term of another form.
-trait Hosted: Store {
-    /// `stored` is `null` at the first start, and `live` after each start.
-    fn load(stored: &Term, live: &Term, request: &Term) -> Option<Self>;
-
-    /// `stored` and `live`.
-    fn save(&self) -> (Term, Term);
-
-    fn request(command: &Term) -> Option<Self::Request>;
-
-    fn outcome(reply: Self::Reply) -> Outcome;
-
-    /// The first function and row whose result was missing.
-    fn needs(&self) -> Option<Term> {
-        None
-    }
-}
+use crate::server::{Calls, Effects, Expiry, Session, Word};
 
 /// Answers a request of the module `quorate.stores`.
 pub fn answer(request: &Term) -> Term {
@@ -70,22 +51,6 @@ pub fn answer(request: &Term) -> Term {
         Err(payload) => payload.downcast::<Refusal>().unwrap_or_else(|other| resume_unwind(other)).reason().to_owned(),
     };
     Term::record([("refusal", refusal.term())])
-}
-
-/// A term that is `null` at first.
-fn or_default<T: Plain + Default>(term: &Term) -> Option<T> {
-    Option::read(term).map(Option::unwrap_or_default)
-}
-
-/// A dict of Python.
-fn dict<const N: usize>(entries: [(&str, Term); N]) -> Term {
-    Term::map(entries.into_iter().map(|(key, value)| (key.into(), value)).collect())
-}
-
-/// An item of a [`dict`], or `null`.
-fn item<'a>(dict: &'a Term, key: &str) -> &'a Term {
-    let entries = if let Term::Map { entries, .. } = dict { &entries[..] } else { &[] };
-    entries.iter().find(|(other, _)| *other == key.into()).map_or(&Term::Null, |(_, value)| value)
 }
 
 fn encoded(outcome: Outcome) -> Term {

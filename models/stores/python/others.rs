@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use quorate::dynamic::Term;
 use quorate::model::Refusal;
 
-use super::{Hosted, Outcome, dict, item, or_default};
+use super::hosted::{Hosted, Outcome, dict, item, or_default};
 use crate::objects::{self, Ask, Bucket, Condition, ETag};
 use crate::plain::{Plain, plain, tagged, tuple};
 use crate::server::Word;

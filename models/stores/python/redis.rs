@@ -3,7 +3,7 @@
 use quorate::dynamic::Term;
 use quorate::model::Refusal;
 
-use super::{Hosted, Outcome, dict, item, or_default};
+use super::hosted::{Hosted, Outcome, dict, item, or_default};
 use crate::plain::{Plain, tagged};
 use crate::server::Word;
 use crate::server::redis::{Data, Redis, Reply, Request};

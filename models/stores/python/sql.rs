@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use quorate::dynamic::Term;
 use quorate::model::Refusal;
 
-use super::{Hosted, Outcome, or_default};
+use super::hosted::{Hosted, Outcome, or_default};
 use crate::plain::{Plain, tagged};
 use crate::server::{Effects, Session, Store};
 use crate::sql::{Access, Change, Comparison, Database, Error, Reply, Row, Statement, UPDATES_KEY, Value, Verb};

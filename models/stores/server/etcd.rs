@@ -342,8 +342,6 @@ impl Store for Etcd {
     }
 
     fn changes_since(&self, before: &Self) -> String {
-        crate::labels::changes(&before.keys, &self.keys, |found| {
-            format!("{} (revision {})", found.value, found.modified)
-        })
+        crate::text::changes(&before.keys, &self.keys, |found| format!("{} (revision {})", found.value, found.modified))
     }
 }

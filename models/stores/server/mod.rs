@@ -18,143 +18,14 @@
 
 mod calls;
 pub mod etcd;
+mod labels;
 pub mod queue;
 pub mod redis;
+mod store;
 mod word;
-
-use std::fmt::Display;
-use std::ops::RangeInclusive;
-
-use serde::Serialize;
 
 #[doc(hidden)]
 pub use self::calls::Calls;
+pub use self::store::{Effects, Expiry, Store};
 pub use self::word::Word;
-use crate::objects::{self, Bucket, Content};
-use crate::plain::plain;
 pub use crate::sql::Session;
-use crate::sql::{self, Database};
-
-/// A server that executes one request after another.
-#[allow(unused_variables, reason = "the defaults ignore their arguments")]
-pub trait Store: Clone {
-    /// What a client sends.
-    type Request: Display;
-    /// What the server sends. A session gets one for each request, in their order, and then its events.
-    type Reply: Display;
-
-    /// Executes a request. If it waits, a later call has its reply.
-    fn serve(&mut self, session: Session, request: &Self::Request) -> Effects<Self::Reply>;
-
-    /// Ends a session, because its client has died or has closed the connection.
-    fn disconnect(&mut self, session: Session) -> Effects<Self::Reply> {
-        Effects::default()
-    }
-
-    /// Handles a timer.
-    fn expire(&mut self, expiry: &Expiry) -> Effects<Self::Reply> {
-        Effects::default()
-    }
-
-    /// Forgets all that the server does not write to its disk, and sets its timers again.
-    fn restart(&mut self) -> Effects<Self::Reply> {
-        Effects::default()
-    }
-
-    /// Whether the server keeps anything for a session.
-    fn has_session(&self, session: Session) -> bool {
-        false
-    }
-
-    /// The rows or keys that differ from those of `before`, as the note on a step.
-    fn changes_since(&self, before: &Self) -> String;
-}
-
-/// A timer of a store.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
-#[serde(remote = "Self")]
-#[non_exhaustive]
-pub enum Expiry {
-    /// A key of Redis expires.
-    Key(Word),
-    /// A lease of etcd expires.
-    Lease(etcd::Lease),
-    /// A message of a queue, which has this number, becomes visible again.
-    Visibility(u32),
-}
-
-plain! {
-    enum Expiry { Key(key), Lease(lease), Visibility(number) }
-}
-
-/// What a store does besides changing its state.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[must_use]
-#[non_exhaustive]
-pub struct Effects<R, S = Session> {
-    /// The replies and events, in order, each with its receiver.
-    pub replies: Vec<(S, R)>,
-    /// The timers to set, each with the range of its time in milliseconds, and those to cancel.
-    pub timers: Vec<(Expiry, Option<RangeInclusive<u64>>)>,
-}
-
-impl<R, S> Default for Effects<R, S> {
-    fn default() -> Self {
-        Vec::new().into()
-    }
-}
-
-impl<R, S> From<Vec<(S, R)>> for Effects<R, S> {
-    fn from(replies: Vec<(S, R)>) -> Self {
-        Self { replies, timers: Vec::new() }
-    }
-}
-
-impl<R, S> Effects<R, S> {
-    fn set_timer(&mut self, expiry: Expiry, ms: u64) {
-        self.timers.push((expiry, Some(ms..=ms)));
-    }
-
-    fn cancel_timer(&mut self, expiry: Expiry) {
-        self.timers.push((expiry, None));
-    }
-}
-
-impl Store for Database {
-    type Request = sql::Statement;
-    type Reply = sql::Reply;
-
-    fn serve(&mut self, session: Session, statement: &sql::Statement) -> Effects<sql::Reply> {
-        self.execute(session, statement.clone()).into()
-    }
-
-    fn disconnect(&mut self, session: Session) -> Effects<sql::Reply> {
-        self.close(session).into()
-    }
-
-    fn restart(&mut self) -> Effects<sql::Reply> {
-        *self = self.durable();
-        Effects::default()
-    }
-
-    fn has_session(&self, session: Session) -> bool {
-        self.is_busy(session) || self.holders().any(|(_, holder)| holder == session)
-    }
-
-    fn changes_since(&self, before: &Self) -> String {
-        Self::changes_since(self, before)
-    }
-}
-
-impl<C: Content> Store for Bucket<C> {
-    type Request = objects::Ask<C>;
-    type Reply = objects::Reply<C>;
-
-    fn serve(&mut self, session: Session, ask: &Self::Request) -> Effects<Self::Reply> {
-        vec![(session, self.apply(ask))].into()
-    }
-
-    fn changes_since(&self, before: &Self) -> String {
-        Self::changes_since(self, before)
-    }
-}

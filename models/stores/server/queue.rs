@@ -12,8 +12,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use serde::Serialize;
 
 use super::{Effects, Expiry, Session, Store, Word};
-use crate::labels::note;
 use crate::plain::plain;
+use crate::text::note;
 
 /// What a client sends. Times are in milliseconds.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]

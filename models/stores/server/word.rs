@@ -111,7 +111,7 @@ impl Display for Word {
             Form::Node(node) => write!(f, "{node:?}"),
             Form::Token(client, round) => write!(f, "{client:?}-{round}"),
             #[cfg(feature = "python")]
-            Form::Other(term) => f.write_str(&crate::labels::shown(term)),
+            Form::Other(term) => f.write_str(&crate::text::shown(term)),
         }
     }
 }

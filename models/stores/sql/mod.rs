@@ -55,6 +55,7 @@
 mod advisory;
 mod conflicts;
 mod database;
+mod labels;
 mod query;
 mod rows;
 mod statement;

@@ -125,3 +125,33 @@ impl Row {
 plain! {
     struct Row { id, columns }
 }
+
+#[cfg(feature = "python")]
+mod terms {
+    use std::collections::BTreeSet;
+    use std::sync::Mutex;
+
+    use quorate::Id;
+    use quorate::dynamic::Term;
+
+    use super::Value;
+    use crate::plain::{Plain, interned};
+
+    impl Plain for Value {
+        fn term(&self) -> Term {
+            match self {
+                Self::Null => Term::Null,
+                Self::Number(number) => number.term(),
+                Self::Text(text) => text.term(),
+                Self::Node(node) => node.term(),
+                Self::Other(term) => (*term).clone(),
+            }
+        }
+
+        fn read(term: &Term) -> Option<Self> {
+            static OTHERS: Mutex<BTreeSet<&Term>> = Mutex::new(BTreeSet::new());
+            let simple = i32::read(term).map(Self::Number).or_else(|| Plain::read(term).map(Self::Text));
+            simple.or_else(|| Id::read(term).map(Self::Node)).or_else(|| Some(Self::Other(interned(&OTHERS, term))))
+        }
+    }
+}

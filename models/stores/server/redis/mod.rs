@@ -238,6 +238,6 @@ impl Store for Redis {
     }
 
     fn changes_since(&self, before: &Self) -> String {
-        crate::labels::changes(&before.keys.data, &self.keys.data, ToString::to_string)
+        crate::text::changes(&before.keys.data, &self.keys.data, ToString::to_string)
     }
 }

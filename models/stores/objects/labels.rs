@@ -2,8 +2,8 @@
 
 use std::fmt::{Debug, Display, Formatter, Result};
 
-use super::note;
-use crate::objects::{Answer, Ask, Bucket, Condition, Content, ETag, Fault, Reply, Request};
+use super::{Answer, Ask, Bucket, Condition, Content, ETag, Fault, Reply, Request};
+use crate::text::note;
 
 impl<C: Debug> Display for ETag<C> {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {

@@ -2,8 +2,8 @@
 
 use std::fmt::{Display, Formatter, Result};
 
-use super::note;
-use crate::redis::{Answer, Command, Expire, RedisStore, Reply, Request, Script, Value};
+use super::{Answer, Command, Expire, RedisStore, Reply, Request, Script, Value};
+use crate::text::note;
 
 impl Display for Value {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {

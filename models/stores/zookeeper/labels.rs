@@ -5,8 +5,8 @@ use std::fmt::{Display, Formatter, Result};
 use quorate::system::Value;
 use serde::Serialize;
 
-use super::note;
-use crate::zookeeper::{Command, FromEnsemble, NewPath, Path, Reply, Request, SessionTimeout, Tree, Wire, Znode};
+use super::{Command, FromEnsemble, NewPath, Path, Reply, Request, SessionTimeout, Tree, Wire, Znode};
+use crate::text::note;
 
 impl Display for Path {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {

@@ -1,22 +1,17 @@
-//! Requests, replies and changes in the words of each store, for the labels and notes of protocols.
+//! What the labels of all stores share. Each store has its own in its module `labels`.
 //!
 //! Ids are written with `{:?}`, and reports put the names of the nodes in their place.
 
-mod automatic;
-mod etcd;
-mod objects;
-mod redis;
-mod server;
-mod sql;
-mod zookeeper;
-
 use std::collections::BTreeMap;
+use std::fmt::Display;
 
-use crate::server::Word;
+pub(crate) fn joined(parts: impl IntoIterator<Item: Display>, separator: &str) -> String {
+    parts.into_iter().map(|part| part.to_string()).collect::<Vec<_>>().join(separator)
+}
 
 /// Several changes as one note; empty if there are none.
 pub(crate) fn note(changes: impl Iterator<Item = String>) -> String {
-    changes.collect::<Vec<_>>().join("; ")
+    joined(changes, "; ")
 }
 
 /// A value of a model in Python.
@@ -49,7 +44,11 @@ pub(crate) fn shown(term: &quorate::dynamic::Term) -> String {
 }
 
 /// The keys that were deleted, added or changed, as one note.
-pub(crate) fn changes<V>(before: &BTreeMap<Word, V>, after: &BTreeMap<Word, V>, text: impl Fn(&V) -> String) -> String {
+pub(crate) fn changes<K: Display + Ord, V>(
+    before: &BTreeMap<K, V>,
+    after: &BTreeMap<K, V>,
+    text: impl Fn(&V) -> String,
+) -> String {
     let deleted = before.iter().filter(|(key, _)| !after.contains_key(key));
     let written = after.iter().filter_map(|(key, value)| match (before.get(key).map(&text), text(value)) {
         (None, new) => Some(format!("{key} = {new}")),

@@ -2,13 +2,10 @@
 
 use std::fmt::{Display, Formatter, Result};
 
-use crate::server::etcd::{self, KeyValue, Operation, Range, Relation, Target};
-use crate::server::redis::{self, Data};
-use crate::server::{Expiry, queue};
-
-fn joined(parts: impl IntoIterator<Item: Display>, separator: &str) -> String {
-    parts.into_iter().map(|part| part.to_string()).collect::<Vec<_>>().join(separator)
-}
+use super::etcd::{self, KeyValue, Operation, Range, Relation, Target};
+use super::redis::{self, Data};
+use super::{Expiry, queue};
+use crate::text::joined;
 
 impl Display for Expiry {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {

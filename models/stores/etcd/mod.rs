@@ -18,13 +18,15 @@
 //!
 //! Requests of one client may overtake each other, because each is a separate call.
 
+mod labels;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::model::Gather;
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
-use super::{Numbering, ticks};
+use crate::{Numbering, ticks};
 
 /// A lease id, chosen by the cluster. The model uses the client and a counter instead of an opaque number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]

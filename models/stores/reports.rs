@@ -13,7 +13,7 @@ use serde::{Serialize, Serializer};
 
 use crate::objects::{Answer, Ask, Bucket, Condition, Content, ETag, Meta, Reply, Request};
 use crate::server::{self, Store};
-use crate::{etcd, redis, sql};
+use crate::{etcd, redis, sql, text};
 
 macro_rules! texts {
     ($($type:ty),*) => {$(
@@ -78,7 +78,7 @@ fn rows<S: Serializer>(database: &sql::Database, to: S) -> Result<S::Ok, S::Erro
 /// Traces show the keys.
 impl<C> Serialize for server::redis::Redis<C> {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        let changes = |after: &_, before: &_| super::changes(before, after, ToString::to_string);
+        let changes = |after: &_, before: &_| text::changes(before, after, ToString::to_string);
         serialize_store(to, &|| Box::new(Snapshot(self.keys.data.clone(), changes)), |to| self.keys.data.serialize(to))
     }
 }

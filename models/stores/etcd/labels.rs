@@ -2,8 +2,8 @@
 
 use std::fmt::{Display, Formatter, Result};
 
-use super::note;
-use crate::etcd::{Answer, Ask, Compare, Key, Keys, Lease, LeaseOver, Operation, Range, Reply, Request};
+use super::{Answer, Ask, Compare, Key, Keys, Lease, LeaseOver, Operation, Range, Reply, Request};
+use crate::text::note;
 
 impl Display for Lease {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {

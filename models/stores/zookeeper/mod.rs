@@ -20,13 +20,15 @@
 //! The model's network may reorder the messages of a session. Commands from before a crash may arrive late, and a watch
 //! event may overtake a reply. ZooKeeper allows fewer orders, so a lock that is correct here is also correct there.
 
+mod labels;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::model::Gather;
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
-use super::{Numbering, ticks};
+use crate::{Numbering, ticks};
 
 /// A session id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]

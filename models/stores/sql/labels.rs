@@ -2,15 +2,11 @@
 
 use std::fmt::{Display, Formatter, Result};
 
-use super::note;
-use crate::sql::{
+use super::{
     Access, Advisory, Change, Comparison, Database, Error, Isolation, Reply, Row, Session, Statement, Value, Verb,
     Waiting,
 };
-
-fn joined(parts: impl Iterator<Item = String>, separator: &str) -> String {
-    parts.collect::<Vec<_>>().join(separator)
-}
+use crate::text::{joined, note};
 
 /// In a statement for a label, a function is its source text.
 fn source(function: Value) -> String {
@@ -27,7 +23,7 @@ impl Display for Value {
             #[cfg(feature = "python")]
             Self::Other(_) if self.is_null() => f.write_str("NULL"),
             #[cfg(feature = "python")]
-            Self::Other(term) => f.write_str(&super::shown(term)),
+            Self::Other(term) => f.write_str(&crate::text::shown(term)),
         }
     }
 }

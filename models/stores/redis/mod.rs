@@ -11,6 +11,8 @@
 //! Redis saves absolute deadlines, but a node of the model cannot measure its downtime. [`RedisServer::on_start`] gives
 //! saved keys the latest possible deadline, and [`RedisServer::recover`] allows every earlier one too.
 
+mod labels;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
@@ -20,9 +22,9 @@ use quorate::model::WriteAhead;
 use serde::Serialize;
 use stateright::actor::{Actor, Id, Out, model_timeout};
 
-use super::server::Word;
-use super::server::redis::{self as general, Data, Keys};
-use super::ticks;
+use crate::server::Word;
+use crate::server::redis::{self as general, Data, Keys};
+use crate::ticks;
 
 /// The name of a key.
 pub type Key = &'static str;
