@@ -14,12 +14,14 @@ pub struct Refusal {
     reason: String,
     file: Option<String>,
     line: Option<u32>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_mistake: bool,
 }
 
 impl Refusal {
     /// `reason` says what cannot be explored, and what to do instead.
     pub fn new(reason: impl Into<String>) -> Self {
-        Self { reason: reason.into(), file: None, line: None }
+        Self { reason: reason.into(), file: None, line: None, is_mistake: false }
     }
 
     /// Sets the place in the model's code. Lines count from 1.
@@ -32,6 +34,19 @@ impl Refusal {
     #[must_use]
     pub fn at_location(self, location: &Location<'_>) -> Self {
         self.at(location.file(), location.line())
+    }
+
+    /// Declares that the check itself is wrong, as when its set-up fails, and that no limit of the tool was hit.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn by_mistake(self) -> Self {
+        Self { is_mistake: true, ..self }
+    }
+
+    /// See [`by_mistake`](Self::by_mistake).
+    #[doc(hidden)]
+    pub fn is_mistake(&self) -> bool {
+        self.is_mistake
     }
 
     /// What cannot be explored, and the remedy.

@@ -137,6 +137,7 @@ impl Protocol for GossipStar {
         timer {
             timer => "{timer}",
         }
+        action { _ }
     }
 }
 

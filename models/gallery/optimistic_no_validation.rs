@@ -80,6 +80,7 @@ quorate::protocol! {
             Timer::Wake => "tries again",
             Timer::Leave => "has done its work",
         }
+        action { Timer::Start | Timer::Leave }
         note {
             (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
         }

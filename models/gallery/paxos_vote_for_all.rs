@@ -92,6 +92,7 @@ quorate::protocol! {
         timer {
             Stand => "stands for election",
         }
+        action { Stand }
     }
 
     impl {

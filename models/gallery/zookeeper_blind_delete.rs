@@ -285,6 +285,7 @@ impl Protocol for ZookeeperBlindDelete {
         timer {
             timer => "{timer}",
         }
+        action { Timer::Start | Timer::Work }
         note {
             (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
         }

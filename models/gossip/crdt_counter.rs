@@ -78,6 +78,7 @@ quorate::protocol! {
         timer {
             timer => "{timer}",
         }
+        action { _ }
     }
 
     impl {

@@ -86,6 +86,7 @@ quorate::protocol! {
         timer {
             timer => "{timer}",
         }
+        action { _ }
     }
 
     impl {

@@ -95,6 +95,7 @@ quorate::protocol! {
         timer {
             timer => "{timer}",
         }
+        action { _ }
     }
 
     impl {

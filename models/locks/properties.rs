@@ -113,7 +113,7 @@ pub(super) fn no_late_write<P: Granting>() -> Property<P> {
 pub(super) fn no_waiter<P: Lock>() -> Property<P> {
     by_stances(Property::always_possible("no-waiter", "Every client that waits can still stop waiting"), |stances| {
         let waiter = at(stances, Stance::Waits).chain(at(stances, Stance::Pauses)).next()?;
-        Some(format!("{waiter:?} waits forever"))
+        Some(format!("{waiter:?} waits"))
     })
 }
 

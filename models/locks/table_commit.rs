@@ -157,6 +157,7 @@ quorate::protocol! {
             Timer::NoAnswer => "the commit times out",
             Timer::Collect => "collects the oldest version",
         }
+        action { Timer::Collect }
         choice {
             Choice { writer, fault: None, .. } => "executes the commit of {writer:?}",
             Choice { writer, fault: Some(fault), .. } => "commit of {writer:?} {fault}",

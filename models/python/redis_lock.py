@@ -88,7 +88,7 @@ def no_wrong_delete():
 @no_deadlock
 def no_orphan():
     """In the end, the key is gone."""
-    assert "lock" not in redis.data, "the key stays forever"
+    assert "lock" not in redis.data, "the key stays"
 
 
 @sometimes

@@ -89,6 +89,7 @@ quorate::protocol! {
             Timer::Begin => "starts to move the key",
             Timer::Announce => "announces its map",
         }
+        action { Timer::Begin | Timer::Announce }
     }
 }
 

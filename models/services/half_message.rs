@@ -78,6 +78,7 @@ quorate::protocol! {
             Timer::Check(event) => "checks transaction {event}",
             Timer::Show(event) => "delivers message {event}",
         }
+        action { Timer::Request | Timer::Tell(_) | Timer::Check(_) | Timer::Show(_) }
         choice {
             Turn(event, outcome) => "transaction {event} is {outcome:?}",
         }

@@ -136,6 +136,7 @@ quorate::protocol! {
             Timer::Prune(key) => "prunes key {key}",
             Timer::AddMoney => "the owner adds money",
         }
+        action { Timer::Prune(_) | Timer::AddMoney }
         note {
             (State::Bank(before), State::Bank(after)) if after.charges > before.charges => Some("charges the card".into()),
             _ => Some(String::new()),

@@ -100,6 +100,7 @@ quorate::protocol! {
             Timer::Publish(number) => "the relay publishes event {number}",
             Timer::Mark(number) => "the relay marks event {number} as sent",
         }
+        action { Timer::Request(_) | Timer::Commit(_) | Timer::Publish(_) | Timer::Mark(_) }
     }
 }
 

@@ -18,6 +18,17 @@ if TYPE_CHECKING:
     Json = dict[str, Any]
 
 _EVENTS = {"Resume": "continues", "Timeout": "times out", "Wake": "wakes"}
+_NAMES = {RETURN: "answer", "Resume": "turn of a task", "Timeout": "deadline", "Wake": "sleep"}
+"""What diagnoses call the messages, timers and fields of the library."""
+_STORE_NAMES = {
+    "Execute": "command",
+    "ExecuteBlocking": "blocking command",
+    "EndSession": "end of a session",
+    "Disconnected": "closed connection",
+    "Expiry": "time to live",
+    "Fsync": "fsync",
+    "live": "sessions",
+}
 
 
 def arguments_of(fields: Json) -> Json:
@@ -33,8 +44,26 @@ def label(request: Json) -> Json:
         text = _event(tag, fields)
     else:
         text = _message(tag, fields, _roles(request.get("node")))
-    # An object without a `repr` of its own would show its address.
-    return {"label": text and re.sub(r"<(?:function )?(?:[\w<>]+\.)*(<lambda>|\w+)(?: object)? at 0x\w+>", r"\1", text)}
+    caption = {"label": _without_addresses(text)}
+    if text is not None and "~action" in fields:
+        caption["kind"] = "action"
+    for role in _roles(request.get("node")):
+        if role._handlers.get(tag) in labels and "~task" not in fields:
+            caption["full"] = _without_addresses(_call(role._handlers[tag], arguments_of(fields)))
+    return caption
+
+
+def _without_addresses(text: str | None) -> str | None:
+    """An object without a `repr` of its own would show its address."""
+    return text and re.sub(r"<(?:function )?(?:[\w<>]+\.)*(<lambda>|\w+)(?: object)? at 0x\w+>", r"\1", text)
+
+
+def declarations(role: Any) -> Json:
+    """The keys of a role's description that only reports use."""
+    names = {tag: name for tag, name in _NAMES.items() if tag not in role._handlers}
+    if not role._is_store:
+        return {"fields": list(role._fields), "names": names}
+    return {"store": role._kind, "names": {**names, **_STORE_NAMES, **role._shown_as}}
 
 
 def _roles(node: int | None) -> list[Any]:
@@ -93,5 +122,9 @@ def _message(tag: str, fields: Json, roles: list[Any]) -> str | None:
         return labels[method].format(**arguments)
     if own := hasattr(role, "_label") and role._label(method.__name__, arguments):
         return str(own)
+    return _call(method, arguments)
+
+
+def _call(method: Any, arguments: Json) -> str:
     names = dict.fromkeys([*(name for name in parameters(method)[1] if name in arguments), *arguments])
     return f"{method.__name__}({', '.join(f'{name}={arguments[name]!r}' for name in names)})"

@@ -16,6 +16,7 @@ from ._declare import declared
 from ._frames import new_frame, plans, register
 from ._inputs import Inputs
 from ._mentions import mentions, mistakes
+from ._labels import declarations
 from ._nodes import Durable, prepare
 from ._properties import conditions
 from ._revision import revision
@@ -154,8 +155,8 @@ class Loader:
         described = [(it.kind, it.describe()) for it in conditions.values() if it.kind != "when"]
         members = iter(context.nodes)
         for card in declared["roles"]:
-            fields = {it for ref in islice(members, card["count"]) for it in _buffered(ref._role)}
-            card["buffered"] = sorted(fields)
+            for role in {ref._role for ref in islice(members, card["count"])}:
+                card.update(declarations(role), buffered=sorted(_buffered(role)))
         description = {
             **declared,
             **_environment.describe(_callers()),

@@ -41,6 +41,8 @@ class Condition:
         self.is_witness = kind in ("sometimes", "when")
         self.fields: set[str] = set()
         self.returns = False
+        self.failed_at: list[tuple[str, int]] = []
+        """The line at which its last call has failed, if it has."""
 
     def describe(self) -> dict[str, Any]:
         """Finds what it reads, once the model has loaded."""
@@ -80,6 +82,20 @@ class Condition:
             return None
         return found if found is None or scene.counts() else None
 
+    def explain(self, request: dict[str, Any]) -> dict[str, Any] | None:
+        """Where it fails and what it has read, or None without evidence. Only reports need it, so searches skip it."""
+        code = self.function.__code__
+        self.failed_at = [(code.co_filename, code.co_firstlineno)]
+        try:
+            if self.evaluate(request) is None:
+                return None
+        except Exception as error:
+            self.failed_at = own_places(error)[-1:]
+        values = context.scene.values()
+        finding = {"read": [[f"{subject}.{name}", value] for subject, name, value in values]}
+        places = [{"file": context.files[path], "line": line} for path, line in self.failed_at if path in context.files]
+        return {**finding, "fields": [name for _, name, _ in values], **(places[0] if places else {})}
+
     def _call(self) -> str | None:
         name = self.function.__name__
         try:
@@ -87,7 +103,7 @@ class Condition:
         except AssertionError as failed:
             if self.is_witness:
                 raise
-            places = own_places(failed)[-1:]
+            self.failed_at = places = own_places(failed)[-1:]
             if str(failed):
                 return f"{failed}{self._origin(places)}"
             line = "".join(f" ({source_line(*place)})" for place in places)
@@ -110,8 +126,9 @@ class Condition:
         return f" ({lines[0]}{self._values()})" if lines else self._values()
 
     def _values(self) -> str:
-        """A goal fails in most states, and its report is about a whole run."""
-        values = context.scene.described() if self.kind in ("always", "always-step", "no-deadlock") else []
+        """A goal fails in most states, so its values come from `explain`."""
+        found = context.scene.values() if self.kind in ("always", "always-step", "no-deadlock") else []
+        values = [f"{subject}.{name} = {value}" for subject, name, value in found]
         values[:-_SHOWN_MAX] = ["…"] * (len(values) > _SHOWN_MAX)
         return f", with {', '.join(values)}" if values else ""
 
@@ -127,7 +144,7 @@ class Scene:
         self._paths: dict[tuple[Any, ...], None] = {}
         self._is_incomplete = False
 
-    def described(self) -> list[str]:
+    def values(self) -> list[tuple[str, str, str]]:
         """The fields that this run has read, as the model would write them, with their values."""
         described = []
         for end, *path in list(self._paths):
@@ -142,7 +159,7 @@ class Scene:
                 value = repr(self._value(end, tuple(path), self._firsts[tuple(path)]))
             else:
                 value = repr(getattr(View(node, end == "before", path[2:-1] == ["disk"]), name))
-            described.append(f"{subject}.{name} = {value[:_SHOWN_CHARS]}{'…' * (len(value) > _SHOWN_CHARS)}")
+            described.append((subject, name, value[:_SHOWN_CHARS] + "…" * (len(value) > _SHOWN_CHARS)))
         return described
 
     def counts(self) -> bool:

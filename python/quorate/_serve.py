@@ -11,6 +11,7 @@ from . import _steps
 from ._context import HANDLER, LOADING, OTHER, PROPERTY, ModelError, context, own_places, refuse, source_line
 from ._declare import chosen
 from ._history import comparable, kinds
+from ._labels import declarations
 from ._load import Loader
 from ._nodes import deliver, parameters
 from ._order import orders
@@ -53,13 +54,21 @@ def _apply(request: Json) -> Json:
     return {"object": fields_of(sequential, set()), "answer": answer}
 
 
+def _show(request: Json) -> Json:
+    from ._show import show
+
+    return show(request)
+
+
 _OPS: dict[str, tuple[str, Callable[[Json], Json]]] = {
     **dict.fromkeys(("start", "message", "timer", "choice", "tick"), (HANDLER, _steps.step)),
     "judge": (PROPERTY, _judge),
+    "explain": (PROPERTY, lambda request: {"finding": conditions[request["condition"]].explain(request)}),
     "record": (OTHER, _record),
     "apply": (OTHER, _apply),
     "comparable": (OTHER, lambda request: {"value": comparable(decode(request["value"]))}),
     "corrupt": (OTHER, _steps.corrupt),
+    "show": (OTHER, _show),
     "label": (OTHER, _steps.label),
 }
 
@@ -72,13 +81,15 @@ def _essence(answer: Json) -> Any:
     for effect in answer["effects"]:
         saves += effect[0] in ("save", "sync")
         lane = repr(effect[1]) if effect[0] in ("send", "set_timer", "cancel_timer", "await", "choose") else ""
-        effects += [] if effect[0] == "note" else [(saves, lane, effect)]
+        effects += [] if effect[0] in ("note", "caveat") else [(saves, lane, effect)]
     return answer["state"], sorted(effects, key=lambda effect: effect[:2])
 
 
-def _difference(one: Json, other: Json) -> str:
+def _difference(request: Json, one: Json, other: Json) -> str:
     for name, value in one.get("state", {}).items():
         if value != other["state"].get(name) and name[0] not in "_~":
+            if internal := declarations(context.nodes[request["node"]]._role)["names"].get(name):
+                return f"the store gets other {internal}"
             return f"`{name}` becomes {decode(value)!r} or {decode(other['state'][name])!r}"
     if "found" in one:
         return "it is true or false"
@@ -163,7 +174,8 @@ class _Server:
         if context.mistake:
             raise context.mistake
         traits = {"repeats": True, "labels": True, "probes": True, "compares": True, "interpreter": sys.executable}
-        files = {"files": self.loader.texts, "inputs": self.loader.inputs, "sources": True}
+        traits |= {"sources": True, "explains": True, "shows": True}
+        files = {"files": self.loader.texts, "inputs": self.loader.inputs}
         return {"version": VERSION, "model": model, **files, **traits}
 
     def unreached(self, request: Json) -> Json:
@@ -194,7 +206,7 @@ class _Server:
         except _Endless:
             self.locate(request)
             raise
-        if request["op"] == "label":
+        if request["op"] in ("label", "show"):
             return first
         sys.stdout = self.discard
         has_orders = bool(orders.counts)
@@ -203,8 +215,8 @@ class _Server:
             if other != first and _essence(other) != _essence(first):
                 if has_orders:
                     cause = "it depends on the order of a set, or of a dict from a state or a message"
-                    refuse(f"{cause}: {_difference(first, other)}; use `sorted`, a list or a choice")
-                difference = _difference(first, other)
+                    refuse(f"{cause}: {_difference(request, first, other)}; use `sorted`, a list or a choice")
+                difference = _difference(request, first, other)
                 refuse(f"it gave two results for one call: {difference}; use only the state and the arguments")
         return first
 

@@ -11,11 +11,13 @@
 //! | `check`, `results` | released checks and their results, with conversions in both directions |
 //! | `spec`, `project`, `run`, `variants`, `report`, `pages`, `explorer` | the functions of these modules that have such types |
 //! | `shares` | the same for shares, and the layout in which releases wrote them |
+//! | `evidence` | which sentences of evidence have one cause, where a model declares no place |
 //! | `former` | former names |
 
 #![allow(deprecated)]
 
 mod check;
+pub(crate) mod evidence;
 #[cfg(feature = "explorer")]
 pub(crate) mod explorer;
 pub(crate) mod former;

@@ -3,11 +3,12 @@
 pub(crate) mod root {
     use super::super::check::Check;
     use super::super::results::{Checked, Outcome, results};
+    use crate::account::{Account, RunResult};
     use crate::cluster::Entry;
     use crate::exit::Exit;
     use crate::report::{
-        Detail, Layout, ReportFormat, RunResult, Table, failure_report, find_format, single_report, starter_from,
-        status_word, sweeps_within, total_line, unused_fault_notes, warning_lines,
+        Detail, Layout, ReportFormat, Table, failure_report, find_format, single_report, starter_from, status_word,
+        sweeps_within, total_line, unused_fault_notes, warning_lines,
     };
     use crate::spec::CheckRequest;
     use crate::system::PropertyCard;
@@ -52,14 +53,14 @@ pub(crate) mod root {
 
     fn write(name: &str, run: &Run<'_>) -> String {
         let Run { checks, exit, command, elapsed_us, catalogue } = *run;
-        (working(name).end)(&RunResult {
+        (working(name).end)(&Account::of(RunResult {
             checks: &results(checks),
             exit,
             command,
             elapsed_us,
             catalogue,
             followup: &crate::run::Followup::NONE,
-        })
+        }))
     }
 
     fn jsonl_row(checked: &Checked) -> String {

@@ -37,7 +37,7 @@ use super::runs::{Run, Runs};
 use super::searches::{Search, SearchRequest, Searches};
 use super::semaphore::Semaphore;
 use super::settings::{reconfigure, settings};
-use crate::report::cause::Cause;
+use crate::account::Cause;
 use crate::report::viewer::{ASSETS, labelled_options, outdated_source};
 
 /// Requests that run protocol code at the same time. With several, a slow one does not block the page.

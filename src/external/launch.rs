@@ -44,6 +44,7 @@ const LIBRARY: &[(&str, &str)] = &modules![
     "_rewrite",
     "_safeguards",
     "_serve",
+    "_show",
     "_steps",
     "_tasks/__init__",
     "_tasks/aio",

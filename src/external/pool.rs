@@ -37,13 +37,14 @@ impl CallError {
             Term::Text(text) => text.to_string(),
             other => excerpt(&other.to_json()),
         };
-        Some(match (&answer["refused"], &answer["file"], &answer["line"]) {
+        let refusal = match (&answer["refused"], &answer["file"], &answer["line"]) {
             (Term::Bool(true), Term::Text(file), Term::Int(line @ 1..=0xffff_ffff)) => {
-                Refusal::new(text).at(excerpt(file), *line as u32).into()
+                Refusal::new(text).at(excerpt(file), *line as u32)
             }
-            (Term::Bool(true), ..) => Refusal::new(text).into(),
-            _ => Self::Model(text),
-        })
+            (Term::Bool(true), ..) => Refusal::new(text),
+            _ => return Some(Self::Model(text)),
+        };
+        Some(Self::Refusal(if answer["mistake"] == Term::Bool(true) { refusal.by_mistake() } else { refusal }))
     }
 
     /// The error for [`Handlers`](crate::dynamic::Handlers), whose refusals are raised.

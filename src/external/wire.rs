@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json, json};
 use sha2::{Digest, Sha256};
 
@@ -12,7 +13,7 @@ use super::launch::Launcher;
 use super::pool::{CallError, Pool, VERSION, excerpt};
 use crate::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Judgement, Outcome, Term};
 use crate::model::{NetworkKind, ParamValue};
-use crate::system::{Excerpt, Lines};
+use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, ShownNode, Value};
 use crate::text::visible::visible;
 
 /// A table has a cell for each probe in a model's code.
@@ -98,9 +99,18 @@ impl Program {
         let description = Description::from_json(&model.to_string());
         let description =
             description.map_err(|error| format!("invalid model: {}", visible(without_position(&error))))?;
-        let [has_labels, has_probes, compares] = ["labels", "probes", "compares"].map(|key| answer[key] == true);
-        let has_sources = answer["sources"] == true;
-        Ok(Arc::new(Instance { pool, description, has_labels, has_probes, has_sources, compares }))
+        let offers = |key: &str| answer[key] == true;
+        Ok(Arc::new(Instance {
+            pool,
+            description,
+            has_labels: offers("labels"),
+            has_probes: offers("probes"),
+            has_sources: offers("sources"),
+            has_caveats: offers("caveats"),
+            compares: offers("compares"),
+            shows: offers("shows"),
+            explains: offers("explains"),
+        }))
     }
 }
 
@@ -115,7 +125,10 @@ struct Instance {
     has_labels: bool,
     has_probes: bool,
     has_sources: bool,
+    has_caveats: bool,
     compares: bool,
+    shows: bool,
+    explains: bool,
 }
 
 fn number(node: usize) -> Term {
@@ -147,6 +160,10 @@ fn record(term: &Term) -> Option<Term> {
     matches!(term, Term::Record { .. }).then(|| term.clone())
 }
 
+fn parsed<T: DeserializeOwned>(term: &Term) -> Option<T> {
+    serde_json::from_str(&term.to_json()).ok()
+}
+
 fn probes(list: &Term) -> Vec<u32> {
     let probe = |item: &Term| if let Term::Int(probe @ 0..PROBES_MAX) = item { Some(*probe as u32) } else { None };
     items(list).unwrap_or_default().iter().filter_map(probe).collect()
@@ -154,10 +171,12 @@ fn probes(list: &Term) -> Vec<u32> {
 
 impl Instance {
     /// A label that fails must not cost the counterexample.
-    fn ask_label(&self, node: Option<usize>, value: &Term) -> Option<String> {
+    fn ask_label(&self, node: Option<usize>, value: &Term) -> Option<Caption> {
         let fields = [("op", "label".into()), ("value", value.clone())].into_iter();
         let call = || self.pool.call(&Term::record(fields.chain(node.map(|node| ("node", number(node))))));
-        optional_text(&self.has_labels.then(call)?.ok()?["label"])?
+        let answer = self.has_labels.then(call)?.ok()?;
+        // A kind from a later version must not cost the label.
+        parsed(&answer).or_else(|| Some(optional_text(&answer["label"])?.into()))
     }
 
     /// Makes a call. `read` returns `None` if the answer does not have the `expected` form.
@@ -203,7 +222,7 @@ impl Instance {
     fn source(&self, (step, fields): Request) -> Option<Vec<Excerpt>> {
         let fields = fields.into_iter().chain([("op", "source".into()), ("step", step.into())]);
         let answer = self.has_sources.then(|| self.pool.call(&Term::record(fields)))?.ok()?;
-        serde_json::from_str(&answer["source"].to_json()).ok()
+        parsed(&answer["source"])
     }
 
     fn effect(&self, effect: &Term) -> Option<Effect> {
@@ -236,6 +255,7 @@ impl Instance {
             ("invoke", [operation]) => Effect::Invoke(operation.clone()),
             ("return", [answer]) => Effect::Return(answer.clone()),
             ("note", [Term::Text(note)]) => Effect::Note(note.to_string()),
+            ("caveat", [kind, Term::Text(text)]) => Effect::Caveat(Caveat::new(parsed(kind)?, &**text)),
             _ => return None,
         })
     }
@@ -299,11 +319,41 @@ impl Handlers for Instance {
     }
 
     fn label(&self, value: &Term) -> Option<String> {
-        self.ask_label(None, value)
+        self.ask_label(None, value)?.label
     }
 
-    fn label_at(&self, node: usize, value: &Term) -> Option<String> {
-        self.ask_label(Some(node), value)
+    fn caption(&self, node: usize, value: &Term) -> Caption {
+        self.ask_label(Some(node), value).unwrap_or_default()
+    }
+
+    fn has_internals(&self) -> bool {
+        self.shows
+    }
+
+    fn show(&self, node: usize, state: &Term) -> Option<ShownNode> {
+        let request = Term::record([("op", "show".into()), ("node", number(node)), ("state", state.clone())]);
+        let answer = self.shows.then(|| self.pool.call(&request))?.ok()?;
+        Some(ShownNode {
+            fields: Value::of(&record(&answer["fields"])?),
+            tasks: parsed(&answer["tasks"]).unwrap_or_default(),
+            tables: parsed(&answer["tables"]).unwrap_or_default(),
+        })
+    }
+
+    fn grounds(&self, condition: &str, scene: &Term, before: Option<&Term>) -> Option<Grounds> {
+        let mut fields = vec![("op", "explain".into()), ("condition", condition.into()), ("scene", scene.clone())];
+        fields.extend(before.map(|before| ("before", before.clone())));
+        parsed(&self.explains.then(|| self.pool.call(&Term::record(fields)))?.ok()?["finding"])
+    }
+
+    /// Unlike a label, a caveat must not get lost: the verdict would claim too much.
+    fn caveats(&self) -> Vec<Caveat> {
+        if !self.has_caveats {
+            return Vec::new();
+        }
+        let expected = "an array `caveats` of objects with `kind` and `text`";
+        let answer = self.call("caveats", Vec::new(), expected, |answer| parsed(&answer["caveats"]));
+        answer.unwrap_or_else(|error| self.pool.misbehaved(&format!("`caveats` fails: {}", excerpt(&error))).raise())
     }
 
     fn comparable(&self, answer: &Term) -> Result<Term, String> {
@@ -317,6 +367,6 @@ impl Handlers for Instance {
         let reached = Term::List(reached.iter().map(|probe| Term::Int((*probe).into())).collect());
         let call = || self.pool.call(&Term::record([("op", "unreached".into()), ("reached", reached)])).ok();
         let answer = self.has_probes.then(call).flatten();
-        answer.and_then(|answer| serde_json::from_str(&answer["code"].to_json()).ok()).unwrap_or_default()
+        answer.and_then(|answer| parsed(&answer["code"])).unwrap_or_default()
     }
 }

@@ -1,18 +1,13 @@
 //! The assumptions and limits behind the verdicts of a search.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use serde::Serialize;
 
-use super::numbers::counted;
+use crate::account::{STALE_MESSAGES, SYMMETRY};
 use crate::engine::{Ended, Method, StopReason, Verdict};
-use crate::model::{Environment, Reductions};
+use crate::model::Reductions;
 use crate::run::{CheckOutcome, CheckResult};
 use crate::system::{ActionKind, Observation};
 use crate::trace;
-
-const SYMMETRY: &str = "symmetric states count as one";
-const STALE_MESSAGES: &str = "stale messages are discarded";
 
 /// The record of one check.
 #[derive(Serialize)]
@@ -86,48 +81,4 @@ impl<'a> Assurance<'a> {
                 .collect(),
         }
     }
-}
-
-/// What the verdicts of this check rest on, unlike those of most checks; `None` if there is nothing.
-pub(super) fn footer(checked: &CheckResult, outcome: &CheckOutcome) -> Option<String> {
-    let environment = &checked.check.instance.environment;
-    let Reductions { symmetry, stale_messages } = checked.check.reductions;
-    let assumptions = environment.reported_assumptions();
-    let parts = [
-        outcome.observation.map(|observation| observation.clause().to_owned()),
-        environment.timing().map(|_| trace::time(environment)),
-        timeouts(environment),
-        symmetry.then(|| SYMMETRY.to_owned()),
-        stale_messages.then(|| STALE_MESSAGES.to_owned()),
-        (!assumptions.is_empty()).then(|| format!("assuming {}", assumptions.join(", "))),
-    ];
-    let line = parts.into_iter().flatten().collect::<Vec<_>>().join("; ");
-    Some((line + &omissions(&outcome.not_explored)).trim_start().to_owned()).filter(|lines| !lines.is_empty())
-}
-
-/// The bound on early timeouts. It may be a default of the model, which the name of the check does not show.
-fn timeouts(environment: &Environment) -> Option<String> {
-    let bound = environment.fault_options().timeouts.total.bound().filter(|_| environment.timing().is_none())?;
-    (bound > 0).then(|| format!("at most {}", counted(bound.into(), "early timeout")))
-}
-
-/// An indented line for each behaviour that is not explored.
-fn omissions(phrases: &[String]) -> String {
-    phrases.iter().map(|phrase| format!("\n  not explored: {phrase}")).collect()
-}
-
-/// For a report of several checks: a note for each protocol that has real nodes or behaviour that is not explored.
-pub(super) fn observation_notes(checks: &[CheckResult]) -> BTreeSet<String> {
-    let mut protocols: BTreeMap<_, Vec<String>> = BTreeMap::new();
-    for (checked, outcome) in checks.iter().filter_map(|checked| Some((checked, checked.outcome()?))) {
-        let clause = outcome.observation.map(|observation| format!(" {}", observation.clause())).unwrap_or_default();
-        let phrases = protocols.entry((&checked.check.instance.protocol, clause)).or_default();
-        for phrase in &outcome.not_explored {
-            if !phrases.contains(phrase) {
-                phrases.push(phrase.clone());
-            }
-        }
-    }
-    let noted = protocols.iter().filter(|((_, clause), phrases)| !clause.is_empty() || !phrases.is_empty());
-    noted.map(|((protocol, clause), phrases)| format!("{protocol}:{clause}{}", omissions(phrases))).collect()
 }

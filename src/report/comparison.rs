@@ -1,11 +1,17 @@
 //! What two traces have in common, step by step.
 
 use super::style::{BAD, FAINT, GOOD, paint};
+use crate::cluster::Entry;
 use crate::text::subsequence::common;
-use crate::trace::{Trace, setting};
+use crate::trace::{Labels, Trace, setting};
 
 /// The steps of both, aligned by what they have in common: `-` only in the first, `+` only in the second.
 pub fn comparison(before: &Trace, after: &Trace) -> String {
+    labelled_comparison(before, after, &[])
+}
+
+/// Like [`comparison`], with the labels of a model whose messages belong to a library.
+pub(crate) fn labelled_comparison(before: &Trace, after: &Trace, catalogue: &[&dyn Entry]) -> String {
     let mut text = String::new();
     let headings = [before, after].map(|trace| {
         let steps = trace.steps.len();
@@ -17,8 +23,10 @@ pub fn comparison(before: &Trace, after: &Trace) -> String {
     } else {
         text += &format!("{}\n{}\n", paint(BAD, format!("- {old}")), paint(GOOD, format!("+ {new}")));
     }
-    let actions =
-        [before, after].map(|trace| trace.steps.iter().map(|step| step.action.to_string()).collect::<Vec<_>>());
+    let actions = [before, after].map(|trace| {
+        let labels = Labels::of(trace, catalogue);
+        trace.steps.iter().map(|step| labels.in_full(&step.action).to_string()).collect::<Vec<_>>()
+    });
     let [old, new] = &actions;
     let (mut i, mut j) = (0, 0);
     for (next_i, next_j) in common(old, new).into_iter().chain([(old.len(), new.len())]) {

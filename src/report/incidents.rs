@@ -5,12 +5,12 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::numbers::counted;
-use super::run::RunResult;
 use super::style::{DOUBTFUL, FAINT, GOOD, NAME, STRONG, paint};
 use super::terminal::detail::Layout;
 use super::terminal::table::status_word;
 use super::text::visible::visible;
 use super::text::wrap::wrapped;
+use crate::account::RunResult;
 use crate::engine::Verdict;
 use crate::exit::Exit;
 use crate::run::{CheckOutcome, CheckResult};

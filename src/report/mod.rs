@@ -1,16 +1,14 @@
 //! Reports: results in all formats for people and machines.
 //!
-//! Each format is a function that returns text. Nothing here writes to a stream or decides a verdict. Text for
-//! terminals has colours, which the output stream strips when needed.
+//! Each format is a function that renders the account of a run as text. Nothing here writes to a stream or decides a
+//! verdict. Text for terminals has colours, which the output stream strips when needed.
 //!
 //! | file | contains |
 //! |---|---|
 //! | `terminal/` | the results of checks and their counterexamples, as text |
-//! | `formats/`, `run` | the report formats and their registry; their input |
+//! | `formats/` | the report formats and their registry |
 //! | `verdicts`, `grid` | the verdicts of a check in a few words; the table of a sweep |
-//! | `problem`, `cause` | why a check did not pass; the cause of a violation |
 //! | `followup/` | changes against a base, and further counterexamples |
-//! | `warnings` | what the checks have not tested |
 //! | `assurance`, `statistics` | the assumptions and the numbers of a search |
 //! | `traces/`, `comparison` | export formats of a trace; the difference of two traces |
 //! | `viewer/` | the page that shows a run |
@@ -22,7 +20,6 @@
 mod assurance;
 pub mod audit;
 mod catalogue;
-pub(crate) mod cause;
 mod comparison;
 pub(crate) mod followup;
 mod formats;
@@ -33,8 +30,6 @@ pub mod history;
 pub(crate) mod incidents;
 pub mod logs;
 mod mistakes;
-mod problem;
-mod run;
 pub mod schema;
 mod searches;
 pub mod simulation;
@@ -44,7 +39,6 @@ pub mod traces;
 pub mod variants;
 mod verdicts;
 pub mod viewer;
-mod warnings;
 
 #[cfg(feature = "cli")]
 pub(crate) use catalogue::site;
@@ -57,24 +51,23 @@ pub use formats::json;
 pub use formats::markdown::page;
 pub(crate) use grid::sweeps_within;
 pub use mistakes::mistakes;
-pub(crate) use run::RunResult;
+pub(crate) use terminal::caveats::{notes, unused_fault_notes, warning_lines};
 pub(crate) use terminal::detail::Layout;
 pub use terminal::detail::{Detail, counterexample};
-pub(crate) use terminal::failures::{failure_report, notes, unused_fault_notes};
+pub(crate) use terminal::failures::failure_report;
 pub(crate) use terminal::single::single_report;
 pub use terminal::table::Table;
 pub(crate) use terminal::table::{status_word, total_line};
-pub(crate) use warnings::warning_lines;
 #[cfg(feature = "commands")]
 pub(crate) use {
     catalogue::outline,
+    comparison::labelled_comparison,
     formats::format::REPORT_FORMATS,
     formats::html::trace_page,
     formats::markdown::{Artifact, labelled_page, report_with_artifacts},
-    problem::failing_traces,
+    terminal::caveats::known_lines,
     terminal::start::{families, invitation},
     terminal::summary::summary,
-    warnings::known_lines,
 };
 
 pub use crate::compat::report::root::*;

@@ -8,11 +8,11 @@ use indexmap::IndexMap;
 use serde::Serialize;
 
 use super::numbers::{count, counted};
-use super::problem::UnsupportedRow;
 use super::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use super::terminal::detail::Layout;
 use super::text::document::text;
 use super::verdicts::kind_width;
+use crate::account::UnsupportedRow;
 use crate::cluster::{HANDLERS_BEHAVE, Instance};
 pub use crate::compat::report::simulation_reports::*;
 use crate::exit::Exit;

@@ -2,8 +2,10 @@
 
 use std::time::Instant;
 
+use indexmap::IndexSet;
 use serde_json::{Value as Json, json};
 
+use super::caveats::confirmed;
 use super::census::CensusOf;
 use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use super::judge::{Failure, another_shape, failures_of, is_proof_despite_reductions};
@@ -14,13 +16,14 @@ use crate::auto::{Decided, Searches};
 use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance, handlers_behave, original_name};
 use crate::engine::{
     Checkpoints, Decisions, Ended, Finding, Link, Method, Path, Paths, Phase, Progress, Resources, SearchRun, Settings,
-    Statistics, StopReason, StopWhen, Workers, decide_with,
+    Statistics, StopReason, StopWhen, Verdict, Workers, decide_with,
 };
 use crate::exit::Exit;
 use crate::memory::{Meter, Resident};
 use crate::model::{Environment, NoOpDelivery};
+use crate::running::attempt;
 use crate::spec::{CheckRequest, Expected};
-use crate::system::{Explain, Omissions, PropertyCard, PropertyKind, PropertySet};
+use crate::system::{CaveatKind, Explain, Omissions, PropertyCard, PropertyKind, PropertySet};
 use crate::trace::{Bounds, NO_RETURN_STATES_MAX, Trace, analysed_within, breakdown, in_whole, until_stuck};
 
 /// Options for running a check. They do not affect verdicts or counts.
@@ -124,7 +127,7 @@ pub(crate) fn search_with(
     };
     let searched_at = Instant::now();
     let mut warnings = warnings_of(&check, entry, &*system, &searched, progress);
-    let Omissions { mut not_explored, notes } = searched.omissions(&*system);
+    let Omissions { mut not_explored, notes, mut raised } = searched.omissions(&*system);
     let mut decisions = searched.into_decisions();
     progress.phase(Phase::Explaining);
     warnings.extend(policy.census.notes(&check, &*system, &decisions));
@@ -137,6 +140,7 @@ pub(crate) fn search_with(
     if !(0..properties.len()).any(is_violated) {
         warnings.extend(notes.into_iter().map(|sentence| Warning::OfCode { sentence }));
     }
+    let declared = system.declarations().map(|declarations| attempt(|| declarations.caveats()));
     let (observation, refusal) = (system.observation(), system.refusal());
     let problems = if options.audit { system.audit() } else { Vec::new() };
     let found = decisions.findings().iter().map(|finding| finding.as_ref()?.path.clone());
@@ -174,6 +178,10 @@ pub(crate) fn search_with(
     if let Some(first) = refused.min_by_key(|one| one.trace.as_ref().map_or(usize::MAX, |trace| trace.steps.len())) {
         return CheckResult { check, conclusion: CheckConclusion::Unsupported(Box::new(first)) };
     }
+    let declared = match declared.transpose() {
+        Ok(declared) => declared.unwrap_or_default(),
+        Err(breakdown) => return CheckResult { check, conclusion: CheckConclusion::of_breakdown(breakdown) },
+    };
     let trace_of = |(property_ix, path): (usize, &Option<Path>)| {
         let (system, instance) = system_for(property_ix);
         Some(Trace::of(system, path.as_ref()?, instance, property_ix))
@@ -198,6 +206,19 @@ pub(crate) fn search_with(
     let memory = Meter::since(resident, check.limits.memory_bytes);
     let should_continue = || is_in_time() && !memory.is_exhausted() && !progress.interrupted();
     let bounds = Bounds::new(&should_continue, check.limits.memory_bytes);
+    // A counterexample is real whatever else the search has left out.
+    let rests_on_all_runs =
+        |ix: usize| matches!(decisions.verdict(ix, properties[ix].kind), Verdict::Holds | Verdict::Unreachable);
+    if !(0..properties.len()).any(rests_on_all_runs) {
+        raised.clear();
+    }
+    for caveat in confirmed(raised, entry, &check.instance, &should_continue).into_iter().chain(declared) {
+        match caveat.kind() {
+            CaveatKind::NotExplored => not_explored.push(caveat.text().to_owned()),
+            _ => warnings.push(Warning::Declared(caveat)),
+        }
+    }
+    let not_explored = Vec::from_iter(IndexSet::<String>::from_iter(not_explored));
     let is_read = |property_ix: usize| {
         decisions.first().unsound.is_none() && failures.iter().any(|failure| failure.property_ix() == Some(property_ix))
     };

@@ -8,7 +8,7 @@ use crate::auto::Decided;
 use crate::cluster::Entry;
 use crate::engine::{Decisions, Limits, Method, Paths, Progress, Settings, StopWhen, Verdict, decide};
 use crate::spec::CheckRequest;
-use crate::system::{Explain, Lines, Oversight, PropertyCard, PropertyKind, PropertySet, ShowsIn, Vacuity};
+use crate::system::{Caveat, Explain, Lines, Oversight, PropertyCard, PropertyKind, PropertySet, ShowsIn, Vacuity};
 
 /// If the search with a deviation needs more states than this, the property counts as tested.
 const DEVIANT_STATES_MAX: u64 = 1 << 20;
@@ -55,6 +55,9 @@ pub enum Warning {
     },
     /// The model does something that is usually a mistake.
     Oversight(Oversight),
+    /// What the model itself says about the verdicts.
+    #[doc(hidden)]
+    Declared(Caveat),
     /// A warning that the spec expects in `not_tested`. That makes it a note.
     #[doc(hidden)]
     Known { warning: Box<Warning>, reason: String },
@@ -77,6 +80,7 @@ impl Warning {
             Self::Oversight(Oversight::NeverRan(_)) => "never-ran",
             Self::Oversight(Oversight::IgnoredDuration { .. }) => "ignored-duration",
             Self::Oversight(_) => "oversight",
+            Self::Declared(caveat) => caveat.kind().word(),
             Self::Known { warning, .. } => warning.word(),
             Self::Tested { .. } => "tested",
         }
@@ -84,6 +88,9 @@ impl Warning {
 
     /// Whether it is only a note, which needs no action.
     pub fn is_note(&self) -> bool {
+        if let Self::Declared(caveat) = self {
+            return caveat.kind().is_note();
+        }
         matches!(
             self,
             Self::OfCode { .. }
@@ -150,6 +157,7 @@ impl fmt::Display for Warning {
             Self::Retransmission { property, assumption } => write!(f, "{property} holds assuming that {assumption}"),
             Self::NamedFacts => f.write_str("the search recorded only the facts that `reads_fact` names"),
             Self::Oversight(oversight) => oversight.fmt(f),
+            Self::Declared(caveat) => caveat.fmt(f),
             Self::Known { warning, reason } => write!(f, "{warning}; as the spec says, {reason}"),
             Self::Tested { name } => write!(f, "{name} is tested, although `not_tested` names it: remove it there"),
             Self::MayNotAct { deviations } => {

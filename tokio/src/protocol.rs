@@ -168,6 +168,10 @@ impl<P: Program> Protocol for Async<P> {
         })
     }
 
+    fn is_action(&self, timer: &Timer) -> bool {
+        !matches!(timer, Timer::Time | Timer::Expire(_))
+    }
+
     fn timer_label(&self, timer: &Timer) -> Option<String> {
         Some(match timer {
             Timer::Time => "its next timer expires".to_owned(),

@@ -7,7 +7,7 @@ use rustc_hash::FxHashMap;
 
 use super::{Behaviour, Command, Input, Kind, NodeView, Reads, Reason, StepView};
 use crate::running::{caught, quietly};
-use crate::system::{Action, Evidence, Handler, Labelled, Labeller, NodeSnapshot, Value, Word};
+use crate::system::{Action, Caption, Evidence, Handler, Labelled, Labeller, NodeSnapshot, Value, Word};
 
 /// A node in a state of the cluster. `None` if a handler of it has failed.
 type ViewOf<'a> = Box<dyn Fn(&[Word], usize) -> Option<NodeView> + 'a>;
@@ -124,21 +124,18 @@ impl Lookup<'_> {
 }
 
 impl Labeller for Lookup<'_> {
-    fn labels(&self) -> Vec<(Labelled, Value, String)> {
-        let label = |((what, value), inputs): (&(Labelled, Value), &Vec<Input>)| {
-            Some((*what, value.clone(), self.text(|| self.behaviour.label(inputs[0]))?))
-        };
-        self.inputs.iter().filter_map(label).collect()
-    }
-
-    fn labels_by_node(&self) -> Vec<(Labelled, String, Value, String)> {
-        let mut labels = Vec::new();
+    fn captions(&self) -> Vec<(Labelled, Option<String>, Value, Caption)> {
+        let mut captions = Vec::new();
         for ((what, value), inputs) in &self.inputs {
-            for (node, label) in inputs.iter().flat_map(|input| self.behaviour.labels_by_node(*input)) {
-                labels.extend(self.name(node).map(|node| (*what, node, value.clone(), label)));
+            let mut caption = quietly(|| caught(|| self.behaviour.caption(inputs[0]))).unwrap_or_default();
+            caption.label = self.text(|| caption.label.take());
+            captions.push((*what, None, value.clone(), caption));
+            let Some(declaring) = self.behaviour.declaring() else { continue };
+            for (node, caption) in inputs.iter().flat_map(|input| declaring.captions(*input)) {
+                captions.push((*what, self.name(node), value.clone(), caption));
             }
         }
-        labels
+        captions
     }
 
     fn note(&self, action: &Action, before: &[Word], after: &[Word]) -> Option<String> {

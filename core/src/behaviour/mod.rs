@@ -29,7 +29,9 @@ use self::outline::Declaration;
 pub(crate) use self::outline::{ConditionInfo, MemberInfo, Outline, Reads};
 pub(crate) use self::typed::Erase;
 use crate::refusal::Breakdown;
-use crate::system::{Evidence, Handler, Linearization, Omissions, Oversight, Value};
+use crate::system::{
+    Caption, Caveat, Evidence, Grounds, Handler, Lane, Linearization, Omissions, Oversight, ShownNode, Value,
+};
 
 /// An event for a node that is up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -166,11 +168,11 @@ pub(crate) trait Behaviour: Send + Sync {
     }
     /// How likely a step is in relation to others of its kind.
     fn weight(&self, node: usize, reason: Reason) -> f64;
-    /// The protocol's label for a message, a timer or an option.
-    fn label(&self, input: Input) -> Option<String>;
-    /// The label for each node that can handle the input, where labels depend on the node.
-    fn labels_by_node(&self, _input: Input) -> Vec<(usize, String)> {
-        Vec::new()
+    /// What the protocol says about a message, a timer or an option.
+    fn caption(&self, input: Input) -> Caption;
+    /// What else it declares for reports.
+    fn declaring(&self) -> Option<&dyn Declaring> {
+        None
     }
     /// The protocol's note on a step.
     fn note(&self, step: &StepView<'_>) -> Option<String>;
@@ -244,15 +246,48 @@ pub(crate) trait Behaviour: Send + Sync {
     }
 }
 
+/// The part of a behaviour behind [`Declarations`](crate::system::Declarations). A model that fails in one of these
+/// methods has declared nothing.
+pub(crate) trait Declaring {
+    fn lanes(&self) -> Vec<Lane>;
+    fn setting(&self) -> Option<String>;
+    fn has_internals(&self) -> bool;
+    fn fields(&self, node: usize) -> &[String];
+    fn name_for_readers(&self, node: usize, name: &str) -> Option<&str>;
+    /// The caption for each node that can handle the input.
+    fn captions(&self, input: Input) -> Vec<(usize, Caption)>;
+    /// A state or a storage of a node, as readers see it.
+    fn shown(&self, node: usize, kind: Kind, number: u32) -> Option<ShownNode>;
+    fn grounds(&self, condition: usize, before: Option<&WorldView>, now: &WorldView) -> Option<Grounds>;
+    /// The caveats that a handler raises.
+    fn raised(&self, node: usize, reason: Reason, before: NodeView) -> Vec<Caveat>;
+    /// The caveats that the model knows after a search.
+    fn caveats(&self) -> Vec<Caveat>;
+}
+
 impl dyn Behaviour + '_ {
+    /// What readers call a field, or a kind of message or timer, of a node.
+    pub(crate) fn name_for_readers(&self, node: usize, name: &str) -> String {
+        self.declaring().and_then(|it| it.name_for_readers(node, name)).unwrap_or(name).to_owned()
+    }
+
     /// The value as plain data. For a message, only the payload.
     pub(crate) fn value(&self, kind: Kind, number: u32) -> Value {
         self.data().datum(kind, number).plain()
     }
 
-    /// The value's `Debug` text. For a message, only the payload.
+    /// The value's `Debug` text, or its label if it may belong to a library. For a message, only the payload.
     pub(crate) fn text(&self, kind: Kind, number: u32) -> String {
-        format!("{:?}", self.data().datum(kind, number))
+        let input = match kind {
+            Kind::Message => Some(Input::Message(number)),
+            Kind::Timer => Some(Input::Timer(number)),
+            Kind::Options => Some(Input::Option { options: number, place: 0 }),
+            Kind::State | Kind::Storage | Kind::Facts | Kind::History => None,
+        };
+        let label = input
+            .filter(|_| self.declaring().is_some_and(Declaring::has_internals))
+            .and_then(|it| self.caption(it).label);
+        label.map_or_else(|| format!("{:?}", self.data().datum(kind, number)), |label| format!("`{label}`"))
     }
 
     /// Feeds the value to a hasher.

@@ -24,7 +24,7 @@ use crate::model::{
 };
 use crate::store::{AnyValue, cast};
 use crate::system::words;
-use crate::system::{Compiled, Evidence, Handler, Linearization, Omissions, Value};
+use crate::system::{Caption, Compiled, Evidence, Handler, Linearization, Meaning, Omissions, Value};
 
 type StateOf<P> = <<P as Protocol>::Actor as Actor>::State;
 type StorageOf<P> = <<P as Protocol>::Actor as Actor>::Storage;
@@ -417,15 +417,17 @@ impl<P: Protocol> Behaviour for Typed<P> {
         self.0.weight(Id::from(node), &self.cause(reason))
     }
 
-    fn label(&self, input: Input) -> Option<String> {
-        match input {
+    fn caption(&self, input: Input) -> Caption {
+        let is_action = matches!(input, Input::Timer(timer) if self.0.is_action(self.timer(timer)));
+        let label = match input {
             Input::Message(message) => {
                 let message = &self.message(message).msg;
                 self.0.message_label(message).or_else(|| words::label(message))
             }
             Input::Timer(timer) => self.0.timer_label(self.timer(timer)).or_else(|| words::label(self.timer(timer))),
             Input::Option { options, place } => self.0.choice_label(&self.options(options)[place as usize]),
-        }
+        };
+        Caption { meaning: is_action.then_some(Meaning::Action), ..label.into() }
     }
 
     fn note(&self, step: &StepView<'_>) -> Option<String> {

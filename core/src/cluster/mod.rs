@@ -220,8 +220,10 @@
 //! | `rules` | `Rules`: the environment, decoded once |
 
 mod any;
+mod caveats;
 mod census;
 mod checkpoint;
+mod declarations;
 #[cfg(feature = "dynamic")]
 mod dynamic;
 mod entry;

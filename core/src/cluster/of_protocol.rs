@@ -9,7 +9,7 @@ use crate::behaviour::Erase;
 use crate::model::{Environment, Protocol, Reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, Batch, Census, Evidence, Explain, FairInstances, Label, Labeller, Linearization, NodeSystem,
+    Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Label, Labeller, Linearization, NodeSystem,
     ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, Successors,
     TransitionSystem, Vacuity, Word,
 };
@@ -111,6 +111,7 @@ impl<P: Protocol> Explain for Cluster<P> {
         fn second_search(&self) -> Option<Box<dyn SecondSearch + '_>>;
         fn omissions(&self, is_complete: bool) -> Omissions;
         fn linearization(&self, state: &[Word]) -> Option<Linearization>;
+        fn declarations(&self) -> Option<&dyn Declarations>;
         fn labeller(&self) -> Option<Box<dyn Labeller + '_>>;
         fn observables(&self) -> &[ObservableCard];
         fn measured(&self, state: &[Word], index: usize, observable: usize) -> f64;

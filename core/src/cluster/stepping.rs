@@ -127,7 +127,12 @@ impl<'a> Stepper<'a> {
                 out.clear();
                 self.steps.apply(node, &step, state, &mut out);
                 let cost = Cost { kind, number: step.number, within: step.within.as_ref() };
-                if out.all_ruled_out().is_some() || self.rules.layout().spend(cost, state, |_, _| {}).is_none() {
+                // A timer that waits for an answer is free in some states, so only `apply` knows its cost.
+                let is_possible = match kind {
+                    StepKind::EarlyTimeout => !out.is_empty(),
+                    _ => self.rules.layout().spend(cost, state, |_, _| {}).is_some(),
+                };
+                if out.all_ruled_out().is_some() || !is_possible {
                     continue;
                 }
                 out.iter().for_each(|successor| successor.apply(&mut after));

@@ -11,7 +11,7 @@ use super::unlinked::Unlinked;
 use super::verify::{audit, confirm_reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, Batch, Census, Evidence, Explain, FairInstances, Label, Labeller, Linearization, NodeSystem,
+    Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Label, Labeller, Linearization, NodeSystem,
     ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, Successors,
     TransitionSystem, Vacuity, Word,
 };
@@ -198,6 +198,10 @@ impl Explain for AnyCluster {
 
     fn linearization(&self, state: &[Word]) -> Option<Linearization> {
         self.steps.graphs().behaviour().linearization(self.steps.words().history_of(state))
+    }
+
+    fn declarations(&self) -> Option<&dyn Declarations> {
+        Some(&self.steps)
     }
 
     fn labeller(&self) -> Option<Box<dyn Labeller + '_>> {

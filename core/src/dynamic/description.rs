@@ -7,7 +7,7 @@ use serde::Deserialize;
 use super::surroundings::{Connection, DefaultTiming, RolePair};
 use super::{Term, name};
 use crate::model::{Budget, Defaults, DeviationCard, Domain, NetworkKind, ParamValue, Parameter, Time};
-use crate::system::{FairClass, Fairness, Level, PropertyCard, PropertyKind, PropertySet};
+use crate::system::{FairClass, Fairness, Lane, LaneKind, Level, PropertyCard, PropertyKind, PropertySet};
 
 /// Symmetry stores the number of a node in a byte.
 const NODES_MAX: usize = 255;
@@ -24,6 +24,10 @@ pub(crate) struct Declared {
     params: Vec<Param>,
     deviations: Vec<Deviation>,
     pub(crate) roles: Vec<Role>,
+    /// The participants of a run, if they are not just the nodes.
+    lanes: Vec<Lane>,
+    /// The model's own faults and bounds, for headings.
+    pub(crate) setting: Option<String>,
     pub(crate) network: NetworkKind,
     /// Whether the code depends on the network of the check.
     pub(crate) reads_network: bool,
@@ -84,6 +88,14 @@ pub(crate) struct Role {
     /// Further fields of its disks that need a sync.
     #[serde(default)]
     pub(crate) buffered: Vec<String>,
+    /// Which server it is, if it is a store.
+    store: Option<String>,
+    /// In the order of their declaration.
+    #[serde(default)]
+    pub(crate) fields: Vec<String>,
+    /// What readers call its internal fields, messages and timers.
+    #[serde(default)]
+    pub(crate) names: BTreeMap<String, String>,
 }
 
 /// A property, its trigger, or an assumption, with what it reads.
@@ -171,6 +183,17 @@ impl Declared {
         self.roles.iter().flat_map(|role| role.members().map(|member| (name(&role.name), member))).collect()
     }
 
+    /// The declared lanes, and then one for each other node.
+    pub(crate) fn lanes(&self) -> Vec<Lane> {
+        let mut lanes = self.lanes.clone();
+        for role in &self.roles {
+            let kind = if role.store.is_some() { LaneKind::Store } else { LaneKind::Role };
+            let others = role.members().filter(|name| self.lanes.iter().all(|lane| lane.name != *name));
+            lanes.extend(others.map(|name| Lane { name, kind, store: role.store.clone(), command: None }));
+        }
+        lanes
+    }
+
     pub(crate) fn defaults(&self) -> Defaults {
         let timing = self.timing.as_ref().and_then(|timing| timing.timing().ok());
         Defaults { time: timing.map_or(Time::Asynchronous, Time::Timed), timeouts: self.timeouts.unwrap_or_default() }
@@ -225,6 +248,7 @@ impl Declared {
         check_names("parameter", self.params.iter().map(|it| &*it.name).collect())?;
         check_names("deviation", self.deviations.iter().map(|it| &*it.name).collect())?;
         check_names("role", self.roles.iter().map(|it| &*it.name).collect())?;
+        check_names("lane", self.lanes.iter().map(|it| &*it.name).collect())?;
         check_names("node", self.members().iter().map(|(_, name)| &**name).collect())?;
         self.timing.as_ref().map(DefaultTiming::timing).transpose()?;
         self.check_named_roles()?;

@@ -8,6 +8,7 @@ use rustc_hash::FxHashMap;
 use super::read_tree::ReadTree;
 use super::{Event, Handlers, Judgement, Outcome, Term};
 use crate::refusal::Breakdown;
+use crate::system::{Caption, ShownNode};
 
 /// Random walks find new values without end, so a table starts again at this size.
 const RESULTS_MAX: usize = 1 << 19;
@@ -74,7 +75,8 @@ pub(crate) struct Memoised {
     judgements: Memo<(&'static str, Term, Option<Term>), Judgement>,
     trees: Mutex<FxHashMap<String, Arc<ReadTree>>>,
     /// By the node that handles a value, if there is one.
-    labels: Memo<(Option<usize>, Term), Option<String>>,
+    captions: Memo<(Option<usize>, Term), Caption>,
+    shown: Memo<(usize, Term), Option<ShownNode>>,
     comparables: Memo<Term, Term>,
     histories: Memo<[Term; 2], Term>,
     objects: Memo<[Term; 2], (Term, Term)>,
@@ -83,8 +85,9 @@ pub(crate) struct Memoised {
 
 impl Memoised {
     pub(crate) fn new(code: Arc<dyn Handlers>) -> Self {
-        let (steps, judgements, trees, labels, comparables, histories, objects, corruptions) = Default::default();
-        Self { code, steps, judgements, trees, labels, comparables, histories, objects, corruptions }
+        let (steps, judgements, trees, captions, shown, comparables, histories, objects, corruptions) =
+            Default::default();
+        Self { code, steps, judgements, trees, captions, shown, comparables, histories, objects, corruptions }
     }
 
     pub(crate) fn step(&self, node: usize, call: Call) -> Result<Arc<Outcome>, Breakdown> {
@@ -112,8 +115,16 @@ impl Memoised {
     }
 
     pub(crate) fn label(&self, node: Option<usize>, value: &Term) -> Option<String> {
-        let label = || Ok(node.map_or_else(|| self.code.label(value), |node| self.code.label_at(node, value)));
-        self.labels.get((node, value.clone()), &|_| attempt(label)).ok()?
+        self.caption(node, value).label
+    }
+
+    pub(crate) fn caption(&self, node: Option<usize>, value: &Term) -> Caption {
+        let ask = || Ok(node.map_or_else(|| self.code.label(value).into(), |node| self.code.caption(node, value)));
+        self.captions.get((node, value.clone()), &|_| attempt(ask)).unwrap_or_default()
+    }
+
+    pub(crate) fn show(&self, node: usize, state: &Term) -> Option<ShownNode> {
+        self.shown.get((node, state.clone()), &|_| attempt(|| Ok(self.code.show(node, state)))).ok()?
     }
 
     pub(crate) fn comparable(&self, answer: &Term) -> Result<Term, Breakdown> {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::{Description, Term};
 use crate::model::{NetworkKind, ParamValue};
-use crate::system::{Excerpt, Lines};
+use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, ShownNode};
 
 /// A protocol whose parameters, deviations, roles and properties are known only at run time.
 pub trait DynamicProtocol: Send + Sync {
@@ -81,10 +81,34 @@ pub trait Handlers: Send + Sync {
         None
     }
 
-    /// The label of a value that this node handles. Two roles may give one value different labels.
+    /// The caption of a value that this node handles. Two roles may give one value different ones.
     #[doc(hidden)]
-    fn label_at(&self, node: usize, value: &Term) -> Option<String> {
-        self.label(value)
+    fn caption(&self, node: usize, value: &Term) -> Caption {
+        self.label(value).into()
+    }
+
+    /// Whether states and messages have parts that belong to a library, which [`show`](Self::show) and labels hide.
+    #[doc(hidden)]
+    fn has_internals(&self) -> bool {
+        false
+    }
+
+    /// The state or the disk of a node, as readers see it.
+    #[doc(hidden)]
+    fn show(&self, node: usize, state: &Term) -> Option<ShownNode> {
+        None
+    }
+
+    /// The facts behind the evidence, or the error, of [`judge`](Self::judge).
+    #[doc(hidden)]
+    fn grounds(&self, condition: &str, scene: &Term, before: Option<&Term>) -> Option<Grounds> {
+        None
+    }
+
+    /// The caveats that are known only after a search.
+    #[doc(hidden)]
+    fn caveats(&self) -> Vec<Caveat> {
+        Vec::new()
     }
 
     /// Like [`judge`](Self::judge), with what the call has read.
@@ -159,6 +183,9 @@ pub enum Effect {
     Return(Term),
     /// Describes the step in reports.
     Note(String),
+    /// Limits the verdicts, if a real run has this step.
+    #[doc(hidden)]
+    Caveat(Caveat),
     /// Opens the choice that ends a save: done, failed, in doubt and not stored, in doubt and stored. The options must
     /// be ascending.
     TrySave([Term; 4]),
@@ -183,6 +210,10 @@ impl Outcome {
     /// A new state, and the effects in order.
     pub fn new(state: Term, effects: Vec<Effect>) -> Self {
         Self { state, effects, reached: Box::default() }
+    }
+
+    pub(crate) fn caveats(&self) -> impl Iterator<Item = &Caveat> {
+        self.effects.iter().filter_map(|effect| if let Effect::Caveat(caveat) = effect { Some(caveat) } else { None })
     }
 
     /// Sets the probes in the code that the handler has passed.

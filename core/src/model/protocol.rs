@@ -243,6 +243,12 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         None
     }
 
+    /// Whether a timer stands for something that a node does by itself, such as a user's request or a background job.
+    /// Reports call its step `local`, and that of any other timer `timeout`.
+    fn is_action(&self, timer: &<Self::Actor as Actor>::Timer) -> bool {
+        false
+    }
+
     /// Like [`message_label`](Self::message_label), for a chosen option. It replaces the key of the choice too.
     fn choice_label(&self, choice: &<Self::Actor as Actor>::Random) -> Option<String> {
         None

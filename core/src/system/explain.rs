@@ -3,8 +3,8 @@
 #[cfg(doc)]
 use super::ShowsIn;
 use super::{
-    Action, Evidence, Labeller, Linearization, ObservableCard, Omissions, SecondSearch, Snapshot, TransitionSystem,
-    Word,
+    Action, Declarations, Evidence, Labeller, Linearization, ObservableCard, Omissions, SecondSearch, Snapshot,
+    TransitionSystem, Word,
 };
 use crate::refusal::{Breakdown, Refusal};
 
@@ -64,6 +64,12 @@ pub trait Explain: TransitionSystem {
 
     /// A linearization of the client calls up to `state`. `None` if the model has no client calls.
     fn linearization(&self, state: &[Word]) -> Option<Linearization> {
+        None
+    }
+
+    /// What the model declares for reports.
+    #[doc(hidden)]
+    fn declarations(&self) -> Option<&dyn Declarations> {
         None
     }
 

@@ -1,6 +1,6 @@
 //! A model's own words for its values and steps.
 
-use super::{Action, Handler, NodeSnapshot, Value, Word};
+use super::{Action, Caption, Handler, NodeSnapshot, Value, Word};
 
 /// What a label names.
 #[doc(hidden)]
@@ -15,13 +15,9 @@ pub enum Labelled {
 /// A model's own words for the values and steps that its system has produced so far.
 #[doc(hidden)]
 pub trait Labeller {
-    /// The messages, timers and options that have a label.
-    fn labels(&self) -> Vec<(Labelled, Value, String)>;
-
-    /// The labels that hold only where the node of this name handles the value.
-    fn labels_by_node(&self) -> Vec<(Labelled, String, Value, String)> {
-        Vec::new()
-    }
+    /// The captions of messages, timers and options. One with the name of a node holds where that node handles the
+    /// value.
+    fn captions(&self) -> Vec<(Labelled, Option<String>, Value, Caption)>;
 
     /// The note on a step of a node, between two states. Snapshots would not do: they may hide a part of a node.
     fn note(&self, action: &Action, before: &[Word], after: &[Word]) -> Option<String>;

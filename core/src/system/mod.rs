@@ -10,6 +10,7 @@
 mod batch;
 mod census;
 mod deadlock;
+mod declared;
 mod evidence;
 mod explain;
 mod fairness;
@@ -37,6 +38,11 @@ pub use census::Lines;
 pub use census::{Census, Oversight, Variety};
 pub use deadlock::is_deadlock;
 pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked};
+#[doc(hidden)]
+pub use declared::{
+    Caption, Caveat, CaveatKind, Declarations, Grounds, Lane, LaneKind, Meaning, Reach, ShownNode, ShownTable,
+    ShownTask,
+};
 pub use evidence::Evidence;
 pub use explain::Explain;
 pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level};

@@ -1,5 +1,7 @@
 //! What a search has left out of the code that it ran.
 
+use super::Caveat;
+
 /// What the verdicts on a protocol omit or assume, given what its code has done in the search.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Omissions {
@@ -7,4 +9,6 @@ pub struct Omissions {
     pub not_explored: Vec<String>,
     /// Sentences for notes.
     pub notes: Vec<String>,
+    /// The caveats that calls of handlers have raised, whether or not a real run makes those calls.
+    pub raised: Vec<Caveat>,
 }

@@ -56,11 +56,15 @@ pub use read::TraceError;
 pub use record::steps;
 pub use replay::{Replay, replay, retake};
 pub use text::brief::{brief, brief_labelled, outline_labelled};
-#[doc(hidden)]
-pub use text::kinds::is_local;
 pub use text::setting::{setting, time};
 pub use text::story::{outcome, outline, story, story_labelled};
 pub use whole::{in_whole, until_stuck};
 pub use written::Written;
+#[doc(hidden)]
+pub use {
+    labels::{Phrase, shown_snapshot},
+    text::brief::step_lines,
+    text::story::{event_of, standstill},
+};
 
 pub use crate::compat::trace::*;

@@ -149,6 +149,7 @@ quorate::protocol! {
             Timer::Precommit => "timeoutPrecommit",
             Timer::Gossip => "gossips its messages",
         }
+        action { Timer::Gossip }
         choice {
             message => "the faulty send {message}",
         }

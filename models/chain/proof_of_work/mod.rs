@@ -119,6 +119,7 @@ quorate::protocol! {
             Timer::Forge => "mines an invalid block",
             Timer::Publish => "publishes its secret chain",
         }
+        action { Timer::Mine | Timer::Fork | Timer::Forge | Timer::Publish }
     }
 
     impl {

@@ -78,6 +78,7 @@ quorate::protocol! {
             Timer::GiveUp => "a majority has refused",
             Timer::NoQuorum => "has not heard from a majority",
         }
+        action { Timer::PreCampaign | Timer::Campaign }
     }
 
     impl {

@@ -135,5 +135,6 @@ impl Protocol for GuardedEtcdRaft {
             Timer::CheckQuorum => "checks its quorum",
             Timer::LeaseEnd => "the leader's lease expires",
         }
+        action { Timer::Beat | Timer::Propose | Timer::Add(_) | Timer::Remove(_) | Timer::Apply | Timer::CheckQuorum }
     }
 }

@@ -74,6 +74,10 @@ impl Protocol for EtcdRaft {
         self.0.message_label(&message.clone().widen())
     }
 
+    fn is_action(&self, timer: &Timer) -> bool {
+        self.0.is_action(&timer.widen())
+    }
+
     fn timer_label(&self, timer: &Timer) -> Option<String> {
         self.0.timer_label(&timer.widen())
     }

@@ -180,6 +180,7 @@ impl Protocol for LoglessReconfig {
             Timer::Election => "runs for election",
             Timer::Write => "writes an entry",
         }
+        action { Timer::Election | Timer::Write }
         choice {
             members => "reconfig to {members:?}",
         }

@@ -314,5 +314,6 @@ impl Protocol for MultiPaxos {
             Timer::Lead => "tries to become leader",
             Timer::Resend => "resends",
         }
+        action { Timer::Lead }
     }
 }

@@ -345,6 +345,10 @@ impl Protocol for Raft {
             Timer::AbortTransfer => "the transfer times out",
             Timer::Dispatch => "appends the accepted entry",
         }
+        action {
+            Timer::Request | Timer::Change(_) | Timer::LeaveJoint | Timer::Compact | Timer::Read | Timer::FollowerRead
+                | Timer::Write | Timer::CheckQuorum | Timer::Lease | Timer::Transfer(_) | Timer::Dispatch
+        }
     }
 
     fn step_note(&self, step: &Step<'_, Server>) -> Option<String> {

@@ -150,6 +150,7 @@ impl Protocol for RaftTimers {
             Timer::Silence => "has not heard from a leader",
             Timer::Election => "election timeout",
         }
+        action { Timer::Heartbeat }
     }
 
     fn step_note(&self, step: &Step<'_, Server>) -> Option<String> {

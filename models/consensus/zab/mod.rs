@@ -344,6 +344,7 @@ impl Protocol for Zab {
             Timer::Write => "its disk has written the history",
             Timer::Resend => "resends its request",
         }
+        action { Timer::Lead | Timer::Elect | Timer::Write }
     }
 
     fn step_note(&self, step: &Step<'_, Member>) -> Option<String> {

@@ -175,6 +175,7 @@ quorate::protocol! {
             Timer::Stand => "campaigns",
             Timer::ElectionTimeout => "election timeout",
         }
+        action { Timer::Stand }
         choice {
             Pick::Call(follower) => "calls {follower:?}",
             Pick::Append(value) => "a client proposes {value}",

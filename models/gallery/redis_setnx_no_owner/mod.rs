@@ -117,6 +117,7 @@ quorate::protocol! {
             Timer::Leave => "has done its work",
             Timer::NoReply => "its command times out",
         }
+        action { Timer::Start | Timer::Leave }
         note {
             (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
         }

@@ -56,8 +56,8 @@ fn progress() -> Vec<Property<RedisSetnxNoOwner>> {
             |protocol: &RedisSetnxNoOwner, world: &World<'_, RedisSetnxNoOwner>| {
                 world.node(protocol.store).state.is_some_and(held).then(|| {
                     Evidence::new(match world.history.key.owner {
-                        Some(owner) => format!("the key that {owner:?} set stays forever"),
-                        None => "the key stays forever".to_owned(),
+                        Some(owner) => format!("the key that {owner:?} set stays"),
+                        None => "the key stays".to_owned(),
                     })
                 })
             },
@@ -66,7 +66,7 @@ fn progress() -> Vec<Property<RedisSetnxNoOwner>> {
             |_, node| phase(node),
             |_, phases: &[Option<Phase>]| {
                 let waiting = clients(phases, |phase| matches!(phase, Phase::Acquiring | Phase::Releasing));
-                waiting.first().map(|client| Evidence::new(format!("{client:?} waits for a reply forever")))
+                waiting.first().map(|client| Evidence::new(format!("{client:?} waits for a reply")))
             },
         ),
         lockout_free(asks),

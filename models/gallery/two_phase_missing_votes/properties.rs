@@ -163,7 +163,7 @@ fn final_agreement() -> Property<TwoPhaseMissingVotes> {
         });
         let (one, first) = decisions.next()?;
         let (other, second) = decisions.find(|(_, decision)| *decision != first)?;
-        let sentence = format!("{one:?} has decided {} and {other:?} {}, forever", show(first), show(second));
+        let sentence = format!("{one:?} has decided {} and {other:?} {}", show(first), show(second));
         Some(Evidence::new(sentence))
     })
 }

@@ -88,6 +88,7 @@ quorate::protocol! {
         timer {
             timer => "{timer}",
         }
+        action { _ }
     }
 
     impl {

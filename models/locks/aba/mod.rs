@@ -114,6 +114,7 @@ quorate::protocol! {
             Timer::Pop => "pop",
             Timer::Push(cell) => ("push {}", name(Some(*cell))),
         }
+        action { Timer::Pop | Timer::Push(_) }
     }
 
     impl {

@@ -163,6 +163,7 @@ quorate::protocol! {
             Timer::LeaseOver(over) => "{over}",
             Timer::Heartbeat(_) => "the leader runs",
         }
+        action { Timer::Start | Timer::Work | Timer::Heartbeat(_) }
         note {
             (State::Cluster(before), State::Cluster(after)) => Some(after.changes_since(before)),
             (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),

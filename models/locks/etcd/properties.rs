@@ -71,7 +71,7 @@ fn keys_freed() -> Property<EtcdLock> {
                 Some(State::Client(_) | State::Resource(_)) | None => None,
             };
             let lease = world.nodes.iter().find_map(of_node)?;
-            Some(Evidence::new(format!("the key that {:?} put stays forever", lease.client)))
+            Some(Evidence::new(format!("the key that {:?} put stays", lease.client)))
         },
     )
 }

@@ -167,6 +167,10 @@ impl Protocol for ExpiringFailover {
         self.0.message_label(message)
     }
 
+    fn is_action(&self, timer: &super::Timer) -> bool {
+        self.0.is_action(timer)
+    }
+
     fn timer_label(&self, timer: &super::Timer) -> Option<String> {
         self.0.timer_label(timer)
     }

@@ -152,6 +152,7 @@ quorate::protocol! {
             Timer::Suspect => "suspects the primary",
             Timer::PollOver => "stops waiting for replicas",
         }
+        action { Timer::Start | Timer::Work | Timer::Lags(_) }
         note {
             (State::Server(before), State::Server(after)) if before.store != after.store =>
                 Some(after.store.changes_since(&before.store)),

@@ -128,6 +128,7 @@ quorate::protocol! {
             Timer::HoldExpires(owner) => ("the lock of {:?} expires", owner.client),
             Timer::PlaceExpires(owner) => ("the place of {:?} in the queue expires", owner.client),
         }
+        action { Timer::Lock | Timer::Unlock | Timer::Poll | Timer::Interrupt | Timer::Renew }
     }
 
     impl {

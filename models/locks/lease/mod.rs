@@ -123,6 +123,7 @@ quorate::protocol! {
             Timer::NoReply => "its request times out",
             Timer::Over => "the lease expires",
         }
+        action { Timer::Start | Timer::Work | Timer::Send }
         note {
             (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),
         }

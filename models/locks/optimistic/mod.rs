@@ -99,6 +99,7 @@ quorate::protocol! {
         timer {
             Timer::Start => "wants to add one",
         }
+        action { Timer::Start }
         note {
             (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
         }

@@ -277,6 +277,7 @@ quorate::protocol! {
             Timer::Expire(expire) => "{expire}",
             Timer::Sync => "fsync",
         }
+        action { Timer::Start | Timer::Work | Timer::Sync }
         note {
             (State::Store(before), State::Store(after)) => Some(after.changes_since(before)),
         }

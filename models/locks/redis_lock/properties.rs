@@ -26,8 +26,8 @@ fn orphan(protocol: &RedisLock, world: &World<'_, RedisLock>) -> Option<Evidence
     let stays = !world.history.untimely && world.node(protocol.store).state.is_some_and(held);
     stays.then(|| {
         Evidence::new(match world.history.key.owner {
-            Some(owner) => format!("the key that {owner:?} set stays forever"),
-            None => "the key stays forever".to_owned(),
+            Some(owner) => format!("the key that {owner:?} set stays"),
+            None => "the key stays".to_owned(),
         })
     })
 }
@@ -52,7 +52,7 @@ fn no_waiter() -> Property<RedisLock> {
         |_, node| matches!(node.state, Some(State::Client(client)) if client.waits()),
         |_, waiting: &[bool]| {
             let ix = waiting.iter().position(|waits| *waits)?;
-            Some(Evidence::new(format!("{:?} waits for a reply forever", Id::from(ix))))
+            Some(Evidence::new(format!("{:?} waits for a reply", Id::from(ix))))
         },
     )
 }

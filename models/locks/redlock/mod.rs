@@ -135,6 +135,7 @@ quorate::protocol! {
             Timer::NoReply => "its command times out",
             Timer::Expire(expire) => "{expire}",
         }
+        action { Timer::Start | Timer::Work | Timer::Send }
         note {
             (State::Master(before), State::Master(after)) => Some(after.changes_since(before)),
             (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),

@@ -53,7 +53,7 @@ fn keys_freed() -> Property<Redlock> {
         |_: &Redlock, node| matches!(node.state, Some(State::Master(store)) if store.entry(LOCK).is_some()),
         |_, held: &[bool]| {
             let ix = held.iter().position(|held| *held)?;
-            Some(Evidence::new(format!("the key on {:?} stays forever", Id::from(ix))))
+            Some(Evidence::new(format!("the key on {:?} stays", Id::from(ix))))
         },
     )
 }

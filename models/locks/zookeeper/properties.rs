@@ -158,7 +158,7 @@ pub(super) fn nodes_freed<P: ZookeeperClients>() -> Property<P> {
     Property::always_possible("nodes-freed", "Every node of the lock can still be deleted").by_world(
         |_: &P, world: &World<'_, P>| {
             let mark = world.nodes.iter().find_map(mark)?;
-            Some(Evidence::new(format!("the node that {:?} created stays forever", mark.client)))
+            Some(Evidence::new(format!("the node that {:?} created stays", mark.client)))
         },
     )
 }

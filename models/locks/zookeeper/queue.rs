@@ -110,6 +110,7 @@ quorate::protocol! {
         timer {
             timer => "{timer}",
         }
+        action { Timer::Start | Timer::Work }
         note {
             (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
             (State::Client(before), State::Client(after))

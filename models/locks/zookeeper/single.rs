@@ -102,6 +102,7 @@ quorate::protocol! {
         timer {
             timer => "{timer}",
         }
+        action { Timer::Start | Timer::Work }
         note {
             (State::Ensemble(before), State::Ensemble(after)) => Some(after.changes_since(before)),
             (State::Resource(_), State::Resource(fence)) => Some(format!("its last token is {}", fence.0)),

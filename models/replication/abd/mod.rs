@@ -110,6 +110,7 @@ quorate::protocol! {
         timer {
             _ => "starts an operation",
         }
+        action { _ }
         note {
             (State::Server(before), State::Server(after)) if before != after =>
                 Some(format!("value {} -> {}", before.value, after.value)),

@@ -105,6 +105,7 @@ quorate::protocol! {
             Timer::InVain => "the home has not answered",
             Timer::Repeat => "resends",
         }
+        action { Timer::Ask }
     }
 
     impl {

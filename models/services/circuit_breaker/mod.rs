@@ -78,6 +78,7 @@ quorate::protocol! {
             Timer::Call(number) => "wants to make call {number}",
             Timer::HalfOpen => "the open period ends",
         }
+        action { Timer::Call(_) }
         choice {
             Health::Well => "calls succeed from now on",
             Health::Sick => "calls fail from now on",

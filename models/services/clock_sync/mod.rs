@@ -100,6 +100,7 @@ quorate::protocol! {
             Timer::AskAgain => "asks again",
             Timer::Answer(asked) => "answers the request with t1 = {asked}",
         }
+        action { Timer::AskAgain | Timer::Answer(_) }
     }
 
     impl {

@@ -98,6 +98,7 @@ quorate::protocol! {
             Timer::Poll => "polls the table",
             Timer::GapTimeout => "stops waiting for a missing row",
         }
+        action { Timer::Begin | Timer::Insert(_) | Timer::Commit(_) | Timer::Rollback(_) | Timer::Poll }
     }
 }
 

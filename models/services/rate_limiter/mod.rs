@@ -104,6 +104,7 @@ quorate::protocol! {
             Timer::Window => "the counter expires",
             Timer::Token => "the bucket gains a token",
         }
+        action { Timer::Request | Timer::Token }
     }
 
     impl {

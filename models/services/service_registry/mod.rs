@@ -93,6 +93,7 @@ quorate::protocol! {
             Timer::Refresh => "refreshes its list",
             Timer::GiveUp => "its call times out",
         }
+        action { Timer::Refresh }
         choice {
             instance => "calls {instance:?}",
         }

@@ -5,7 +5,9 @@ use crate::cli::saved::{Found, Saved, check_steps, load, system};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::report::style::{BAD, FAINT, GOOD, STRONG, paint};
-use crate::trace::{self, Code, Labels, Replay, Trace, lenient};
+use crate::system::{Action, Explain};
+use crate::text::visible::visible;
+use crate::trace::{self, Code, Labels, Replay, Trace, Written, lenient};
 
 pub(super) fn replay(session: &Session<'_>, args: &ReplayArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let mut exit = Exit::Expected;
@@ -45,13 +47,51 @@ pub(super) fn replay(session: &Session<'_>, args: &ReplayArgs, streams: &mut Str
 /// Returns the result as text, and whether the trace is confirmed.
 fn replay_one(session: &Session<'_>, trace: &Trace, place: &str, leniently: bool) -> Result<(String, bool), Error> {
     let (system, property_ix) = system(session, &trace.instance, &trace.property, place)?;
-    let replayed = trace::replay(&*system, trace, property_ix);
+    let mut replayed = trace::replay(&*system, trace, property_ix);
     let confirmed = matches!(replayed, Replay::Confirmed { .. });
     if leniently
         && !confirmed
-        && let Some(lenient) = lenient(&*system, trace, property_ix)
+        && let Some(mut lenient) = lenient(&*system, trace, property_ix)
     {
+        let steps = lenient.detours.iter_mut().flat_map(|it| it.taken.iter_mut().chain([&mut it.recorded]));
+        for_readers(&*system, steps);
         return Ok((lenient.to_string(), lenient.evidence.is_some()));
     }
+    match &mut replayed {
+        Replay::Diverged { action, enabled, nearest, .. } => {
+            for_readers(&*system, enabled.iter_mut().chain(nearest).chain([action]))
+        }
+        Replay::NotFound { still_possible, .. } => for_readers(&*system, still_possible.iter_mut()),
+        Replay::StartDiffers { place, .. } => {
+            if let Some(sentence) = internal_start(&*system, trace).filter(|_| !place.is_empty()) {
+                return Ok((sentence, false));
+            }
+        }
+        Replay::Confirmed { .. } | Replay::OtherEnding { .. } => {}
+    }
     Ok((replayed.to_string(), confirmed))
+}
+
+fn for_readers<'a>(system: &dyn Explain, actions: impl Iterator<Item = &'a mut Action>) {
+    let labels = Labels::of_values(system);
+    actions.for_each(|action| *action = labels.in_full(action));
+}
+
+/// How the start differs, if it does in what only a library can read: a store, or the first calls.
+fn internal_start(system: &dyn Explain, trace: &Trace) -> Option<String> {
+    let lanes = system.declarations().filter(|it| it.has_internals())?.lanes();
+    let start = system.snapshot(system.initial().first()?).written();
+    let labels = Labels::of_values(system);
+    let what = match start.nodes.iter().zip(&trace.start.nodes).find(|(now, then)| now != then) {
+        Some((node, _)) => {
+            lanes.iter().find(|lane| lane.name == node.name)?.store.as_ref()?;
+            format!("{} has other contents", node.name)
+        }
+        None if start.network == trace.start.network => return None,
+        None => match start.network.iter().find(|sent| !trace.start.network.contains(sent)) {
+            Some(new) => format!("{} now sends {} to {}", new.from, labels.message_to(&new.to, &new.message), new.to),
+            None => "other messages are in flight".to_owned(),
+        },
+    };
+    Some(format!("not confirmed: the start differs: {}", visible(&what)))
 }

@@ -11,7 +11,7 @@ use crate::cli::{Error, Session, Streams};
 use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::program;
-use crate::report::comparison;
+use crate::report::labelled_comparison;
 use crate::report::style::{FAINT, paint};
 use crate::report::traces::{Retold, TraceFormat, python_test};
 use crate::trace::{
@@ -70,7 +70,7 @@ fn code(replayed: &Replayed) -> String {
 fn diff(session: &Session<'_>, [before, after]: [&str; 2], streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let before = read_one(session, before)?;
     let after = read_one(session, after)?;
-    write!(streams.out, "{}", comparison(&before.trace, &after.trace))?;
+    write!(streams.out, "{}", labelled_comparison(&before.trace, &after.trace, session.catalogue))?;
     let actions = |trace: &Trace| trace.steps.iter().map(|step| step.action.clone()).collect::<Vec<_>>();
     let same = actions(&before.trace) == actions(&after.trace) && before.trace.instance == after.trace.instance;
     Ok(if same { Exit::Expected } else { Exit::Differs })

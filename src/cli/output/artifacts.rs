@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use crate::account::{RunResult, failing_traces};
 use crate::cli::{Error, Session, Streams};
 use crate::project::files::{self, free_name, slug};
 use crate::report::style::{FAINT, paint};
-use crate::report::{Artifact, RunResult, failing_traces, labelled_page, trace_page};
+use crate::report::{Artifact, labelled_page, trace_page};
 use crate::run::WalkResult;
 use crate::spec::CheckRequest;
 use crate::trace::{Outcome, Trace};

@@ -4,13 +4,14 @@ use std::path::Path;
 use std::time::Instant;
 
 use super::{Outputs, artifacts, github, repository};
+use crate::account::{Account, RunResult};
 use crate::cli::args::CheckArgs;
 use crate::cli::hardware::Acquired;
 use crate::cli::{Session, Streams, start};
 use crate::exit::Exit;
 use crate::project::CheckPlan;
 use crate::report::incidents::{Summary, story};
-use crate::report::{self, Detail, ReportFormat, RunResult, statistics};
+use crate::report::{self, Detail, ReportFormat, statistics};
 use crate::run::{CheckResult, Followup, locks};
 
 /// The width of tables when there is no terminal.
@@ -71,8 +72,9 @@ impl Report<'_> {
         let (command, catalogue) = (args.command.as_str(), session.catalogue);
         let elapsed_us = self.earlier_us + self.started.elapsed().as_micros() as u64;
         let run = RunResult { checks: &checked, exit, command, elapsed_us, catalogue, followup: &followup };
-        outputs.text(streams, &self.text(&run, outputs));
-        outputs.end(streams, &run, |format| !names_files_from_root(format));
+        let account = Account::of(run);
+        outputs.text(streams, &self.text(&account, outputs));
+        outputs.end(streams, &account, |format| !names_files_from_root(format));
         outputs.statistics(streams, &statistics::as_json(&checked));
         if let Some(folder) = &args.report.trace_dir {
             outputs.errors.record(artifacts::write_traces(session, folder, artifacts::traces(&run), streams));
@@ -82,16 +84,17 @@ impl Report<'_> {
             outputs.errors.record(artifacts::write_artifacts(session, folder, &run, &mut pages));
         }
         if github::is_here(session) {
-            outputs.errors.record(github::summarise(session, &run, &pages));
+            outputs.errors.record(github::summarise(session, &account, &pages));
         }
         if args.update_lock {
             outputs.errors.record(locks::write(session.workspace(), &checked, streams.err));
         }
         repository::name_from_root(session, &mut checked, &mut followup);
         let run = RunResult { checks: &checked, exit, command, elapsed_us, catalogue, followup: &followup };
-        outputs.end(streams, &run, names_files_from_root);
+        let account = Account::of(run);
+        outputs.end(streams, &account, names_files_from_root);
         if github::is_here(session) {
-            github::annotate(&run, outputs, streams);
+            github::annotate(&account, outputs, streams);
         }
         let exit = match (self.has_files(outputs), outputs.errors.is_closed) {
             (false, true) => exit.and(Exit::Interrupted),
@@ -101,7 +104,8 @@ impl Report<'_> {
         outputs.errors.report(exit, streams)
     }
 
-    fn text(&self, run: &RunResult<'_>, outputs: &Outputs) -> String {
+    fn text(&self, account: &Account<'_>, outputs: &Outputs) -> String {
+        let run = &account.run;
         let layout = self.session.layout(if self.args.verbose { Detail::Full } else { Detail::Brief });
         let selected = self.local.map(|(selected, _)| selected);
         let incident = selected.and_then(|selected| Summary::of(selected.incident.as_ref()?));
@@ -125,7 +129,7 @@ impl Report<'_> {
         let statistics = if outputs.statistics_text { statistics::as_text(run.checks) } else { String::new() };
         let story = incident.map(|incident| story(&incident, run, layout)).unwrap_or_default();
         let has_stories = self.args.verbose || selected.is_some_and(|selected| selected.model.is_some());
-        let text = report::followup::terminal::around(&text, run, layout, has_stories);
+        let text = report::followup::terminal::around(&text, account, layout, has_stories);
         format!("{story}{text}{statistics}")
     }
 }

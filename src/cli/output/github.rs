@@ -4,8 +4,9 @@ use std::fs::OpenOptions;
 use std::io::Write;
 
 use super::{Destination, Outputs};
+use crate::account::Account;
 use crate::cli::{Error, Session, Streams};
-use crate::report::{Artifact, RunResult, find_format, report_with_artifacts};
+use crate::report::{Artifact, find_format, report_with_artifacts};
 
 /// GitHub accepts at most 1 MiB from each step. Earlier commands of the step count too.
 const SUMMARY_BYTES_MAX: usize = 1 << 20;
@@ -16,7 +17,7 @@ pub(crate) fn is_here(session: &Session<'_>) -> bool {
 }
 
 /// Writes the annotations of a run, unless they are an output anyway.
-pub(crate) fn annotate(run: &RunResult<'_>, outputs: &mut Outputs, streams: &mut Streams<'_>) {
+pub(crate) fn annotate(account: &Account<'_>, outputs: &mut Outputs, streams: &mut Streams<'_>) {
     let github = find_format("github").expect("it is one of the formats");
     if outputs.formats.iter().any(|(format, _)| format.name == github.name) {
         return;
@@ -24,13 +25,13 @@ pub(crate) fn annotate(run: &RunResult<'_>, outputs: &mut Outputs, streams: &mut
     // The runner reads both streams; standard output may be a document.
     let is_free = outputs.texts.iter().any(|text| matches!(text, Destination::Out));
     let mut to = if is_free { Destination::Out } else { Destination::Err };
-    outputs.errors.record(to.write(streams, &(github.end)(run)));
+    outputs.errors.record(to.write(streams, &(github.end)(account)));
 }
 
 /// Appends to the summary of the step.
-pub(crate) fn summarise(session: &Session<'_>, run: &RunResult<'_>, pages: &[Artifact<'_>]) -> Result<(), Error> {
+pub(crate) fn summarise(session: &Session<'_>, account: &Account<'_>, pages: &[Artifact<'_>]) -> Result<(), Error> {
     let Some(file) = session.variable("GITHUB_STEP_SUMMARY") else { return Ok(()) };
-    let markdown = report_with_artifacts(run, pages, artifacts_url(session).as_deref());
+    let markdown = report_with_artifacts(account, pages, artifacts_url(session).as_deref());
     let path = session.folder.join(file);
     let failed = |error| Error::File { verb: "write", path: path.clone(), error };
     let mut summary = OpenOptions::new().create(true).append(true).open(&path).map_err(failed)?;

@@ -12,10 +12,11 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
+use crate::account::Account;
 use crate::cli::{Session, Streams};
 use crate::exit::Exit;
 use crate::project::{Error, files};
-use crate::report::{self, REPORT_FORMATS, ReportFormat, RunResult};
+use crate::report::{self, REPORT_FORMATS, ReportFormat};
 use crate::run::CheckResult;
 use crate::run::share::Assignment;
 use crate::spec::{named, suggestion};
@@ -160,15 +161,15 @@ impl Outputs {
     pub(crate) fn end(
         &mut self,
         streams: &mut Streams<'_>,
-        run: &RunResult<'_>,
+        account: &Account<'_>,
         is_selected: impl Fn(&ReportFormat) -> bool,
     ) {
         for (format, to) in self.formats.iter_mut().filter(|(format, _)| is_selected(format)) {
             // Some formats are expensive to render.
             if !matches!(to, Destination::Nowhere) {
-                let text = match (&self.assignment, (format.end)(run)) {
+                let text = match (&self.assignment, (format.end)(account)) {
                     (Some(assignment), text) if format.name == "json" => {
-                        assignment.with_results(&text, run.checks, run.elapsed_us)
+                        assignment.with_results(&text, account.run.checks, account.run.elapsed_us)
                     }
                     (_, text) => text,
                 };

@@ -2,24 +2,24 @@
 
 use serde_json::{Value as Json, json};
 
-use super::message::{Message, messages};
-use crate::report::run::RunResult;
+use crate::account::RunResult;
+use crate::account::{Account, ChangeAccount};
 use crate::run::against::{Basis, Changed, Runs, Shown, Side};
 use crate::run::causes::Novelty;
 
 /// `None` without a base.
-pub(in crate::report) fn against(run: &RunResult<'_>) -> Option<Json> {
-    let comparison = run.followup.comparison.as_ref()?;
+pub(in crate::report) fn against(account: &Account<'_>) -> Option<Json> {
+    let comparison = account.run.followup.comparison.as_ref()?;
     let skipped = comparison.skipped.iter().map(|(check, reason)| json!({ "check": check, "reason": reason }));
     Some(json!({
         "base": comparison.base,
-        "changes": messages(run).iter().map(change).collect::<Json>(),
+        "changes": account.changes.iter().map(change).collect::<Json>(),
         "unchanged": comparison.same,
         "not_compared": skipped.collect::<Json>(),
     }))
 }
 
-fn change(message: &Message<'_>) -> Json {
+fn change(message: &ChangeAccount<'_>) -> Json {
     let check = |Changed { check_ix, flips, counts, .. }: &Changed| {
         let counts = counts.map(|[before, after]| json!({ "before": before, "after": after }));
         json!({ "check": check_ix, "verdicts": flips, "counts": counts })
@@ -32,7 +32,7 @@ fn change(message: &Message<'_>) -> Json {
     }
     match &message.change.shown {
         Shown::Violation { divergence, .. } => {
-            change["property"] = json!(message.trace.as_ref().map(|(trace, _)| &trace.property));
+            change["property"] = json!(message.finding.as_ref().map(|finding| &finding.trace.property));
             change["diverges"] = json!(divergence.step());
         }
         Shown::Runs(Runs::Only(side, run)) => {

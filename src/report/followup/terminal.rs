@@ -2,21 +2,21 @@
 
 use indexmap::IndexMap;
 
-use super::message::{Message, diff, messages};
+use crate::account::RunResult;
+use crate::account::{Account, ChangeAccount, Finding, diff};
 use crate::exit::Exit;
-use crate::program;
 use crate::report::Layout;
 use crate::report::numbers::counted;
-use crate::report::run::RunResult;
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::run::causes::{Causes, Novelty};
 use crate::text::visible::visible;
 use crate::text::wrap::wrapped_within;
-use crate::trace::{Code, Labels, brief_labelled};
+use crate::trace::brief_labelled;
 
 /// Adds the changes and the further counterexamples to a report: after one that has counterexamples, and before a summary.
-pub(crate) fn around(report: &str, run: &RunResult<'_>, layout: Layout<'_>, has_stories: bool) -> String {
-    let changes = messages(run).into_iter().map(|message| change(&message, run, layout, has_stories));
+pub(crate) fn around(report: &str, account: &Account<'_>, layout: Layout<'_>, has_stories: bool) -> String {
+    let run = &account.run;
+    let changes = account.changes.iter().map(|message| change(message, layout, has_stories));
     let blocks = changes.chain(run.followup.causes.iter().map(|causes| others(causes, run, layout)));
     let mut parts: Vec<String> = blocks.collect();
     parts.insert(if has_stories { 0 } else { parts.len() }, report.to_owned());
@@ -24,7 +24,7 @@ pub(crate) fn around(report: &str, run: &RunResult<'_>, layout: Layout<'_>, has_
     parts.join("\n")
 }
 
-fn change(message: &Message<'_>, run: &RunResult<'_>, layout: Layout<'_>, is_printed: bool) -> String {
+fn change(message: &ChangeAccount<'_>, layout: Layout<'_>, is_printed: bool) -> String {
     let (width, place) = (layout.width.saturating_sub(2), message.change.place.as_ref());
     let paragraph = |label: &str, text: &str| {
         wrapped_within(width, &paint(FAINT, label), label.len(), if label.is_empty() { 0 } else { 7 }, text)
@@ -38,14 +38,12 @@ fn change(message: &Message<'_>, run: &RunResult<'_>, layout: Layout<'_>, is_pri
         body.extend(message.doubt().map(|doubt| format!("{}\n", paint(FAINT, doubt))));
     }
     body.push('\n');
-    match &message.trace {
+    match &message.finding {
         Some(_) if is_printed => body += &paragraph("cause:", &message.sentence),
-        Some((trace, labels)) => {
+        Some(finding @ Finding { trace, labels, .. }) => {
             body += &(brief_labelled(trace, labels, width) + &paragraph("cause:", &message.sentence));
-            if let Ok(code) = Code::of_trace(trace, run.catalogue) {
-                let (name, load) =
-                    (layout.short_name(&code), program::load_option(run.catalogue, &trace.instance.protocol));
-                body += &format!("{}  {} explore {name}{load}\n", paint(FAINT, "open:"), program::name());
+            if let Some(command) = finding.open_command(|code| layout.short_name(code)) {
+                body += &format!("{}  {command}\n", paint(FAINT, "open:"));
             }
         }
         None => body += &paragraph("", &message.sentence),
@@ -73,7 +71,7 @@ fn others(causes: &Causes, run: &RunResult<'_>, layout: Layout<'_>) -> String {
         parts.push(format!(
             "{title}: it {}\n{}",
             words.collect::<Vec<_>>().join(", and "),
-            layout.story(trace, &Labels::of(trace, run.catalogue))
+            layout.story(&Finding::of(trace, run.catalogue))
         ));
     }
     let none = format!("no other cause of {} was found{within}", causes.property);

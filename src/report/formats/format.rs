@@ -1,7 +1,7 @@
 //! The registry of report formats.
 
 use super::{github, html, json, jsonl, junit, markdown, sarif};
-use crate::report::run::RunResult;
+use crate::account::Account;
 use crate::run::CheckResult;
 
 /// A report format.
@@ -11,7 +11,7 @@ pub(crate) struct ReportFormat {
     /// Renders a finished check, if the format streams. Checks come in their original order.
     pub(crate) row: Option<fn(&CheckResult) -> String>,
     /// Renders the end of the run.
-    pub(crate) end: fn(&RunResult<'_>) -> String,
+    pub(crate) end: fn(&Account<'_>) -> String,
 }
 
 /// All formats except `text`.

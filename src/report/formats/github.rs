@@ -3,18 +3,15 @@
 //!
 //! The syntax follows GitHub's "Workflow commands". A message escapes `%` and line ends, a property also `:` and `,`.
 
+use crate::account::{Account, ChangeAccount, CheckAccount, Finding};
 use crate::exit::Exit;
-use crate::report::followup::message::{Message, messages};
 use crate::report::numbers::counted;
 use crate::report::plain;
-use crate::report::problem::{explanation, failing_traces, failures_first, reasons};
-use crate::report::run::RunResult;
-use crate::report::warnings::{Shared, shared};
 use crate::run::{CheckConclusion, CheckResult};
 use crate::spec::CheckRequest;
 use crate::text::visible::{cut, visible};
 use crate::text::wrap::WIDTH;
-use crate::trace::{Labels, brief_labelled};
+use crate::trace::brief_labelled;
 
 /// The runner keeps this many annotations of one level from each step.
 const ANNOTATIONS_MAX: usize = 10;
@@ -22,30 +19,33 @@ const ANNOTATIONS_MAX: usize = 10;
 const MESSAGE_BYTES_MAX: usize = 4096;
 const TRUNCATED: &str = "… (the log has the rest)";
 
-pub(in crate::report) fn annotations(run: &RunResult<'_>) -> String {
-    let mut changes = messages(run);
-    changes.truncate(ANNOTATIONS_MAX / 2);
-    let mut checks = failures_first(run.checks);
-    checks.retain(|checked| {
+pub(in crate::report) fn annotations(account: &Account<'_>) -> String {
+    let changes = &account.changes[..account.changes.len().min(ANNOTATIONS_MAX / 2)];
+    let mut checks = account.failures_first();
+    checks.retain(|check| {
+        let checked = check.result;
         let is_failed = checked.exit() != Exit::Expected && !matches!(checked.conclusion, CheckConclusion::Skipped);
-        is_failed && !changes.iter().any(|change| change.explains(checked, run))
+        let is_shown = |one: &ChangeAccount<'_>| changes.iter().any(|shown| std::ptr::eq(shown.change, one.change));
+        is_failed && !(check.is_explained && account.changes_of(check).any(is_shown))
     });
     let room = ANNOTATIONS_MAX - changes.len();
     let (shown, omitted) = checks.split_at(if checks.len() > room { room - 1 } else { checks.len() });
-    let mut text: String = changes.iter().map(|change| of_change(run, change)).collect();
-    text.extend(shown.iter().map(|checked| annotation(run, checked)));
+    let mut text: String = changes.iter().map(of_change).collect();
+    text.extend(shown.iter().map(|check| annotation(check)));
     if let Some(worst) = omitted.first() {
         let count = format!("{} did not pass:", counted(omitted.len() as u64, "more check"));
-        let lines: Vec<String> = std::iter::once(count).chain(omitted.iter().map(|checked| title(checked))).collect();
-        text += &format!("::{} title=quorate::{}\n", level(worst), message(&truncated(&lines)));
+        let lines: Vec<String> =
+            std::iter::once(count).chain(omitted.iter().map(|check| title(check.result))).collect();
+        text += &format!("::{} title=quorate::{}\n", level(worst.result), message(&truncated(&lines)));
     }
-    let warnings = shared(run.checks);
+    let warnings = &account.caveats;
     let room = room.saturating_sub(checks.len());
     for (ix, one) in warnings.iter().enumerate().take(room) {
         // The last annotation has all that are left.
         let group = &warnings[ix..if ix + 1 == room { warnings.len() } else { ix + 1 }];
-        let lines: Vec<String> = group.iter().map(Shared::sentence).collect();
-        let level = if one.warning.is_note() { "notice" } else { "warning" };
+        let lines: Vec<String> =
+            group.iter().flat_map(|one| [one.sentence()].into_iter().chain(one.caveat.run.clone())).collect();
+        let level = if one.caveat.is_note() { "notice" } else { "warning" };
         text += &format!("::{level} {}title=quorate::{}\n", place(one.checks[0]), message(&truncated(&lines)));
     }
     text
@@ -55,20 +55,19 @@ fn place(check: &CheckRequest) -> String {
     check.place.as_ref().map(|(file, line)| format!("file={},line={line},", property(file))).unwrap_or_default()
 }
 
-fn annotation(run: &RunResult<'_>, checked: &CheckResult) -> String {
-    let traces = failing_traces(checked).into_iter().map(|trace| (trace, Labels::of(trace, run.catalogue)));
-    let traces: Vec<_> = traces.collect();
-    let mut lines: Vec<String> = reasons(checked).iter().map(|reason| cut(&reason.text, 500).into_owned()).collect();
-    lines.extend(traces.iter().flat_map(|(trace, labels)| explanation(trace, labels, run.catalogue)));
-    for (trace, labels) in traces {
+fn annotation(check: &CheckAccount<'_>) -> String {
+    let checked = check.result;
+    let mut lines: Vec<String> = check.reasons.iter().map(|reason| cut(&reason.text, 500).into_owned()).collect();
+    lines.extend(check.findings().iter().flat_map(Finding::explanation));
+    for Finding { trace, labels, .. } in check.findings() {
         lines.push(String::new());
-        lines.extend(brief_labelled(trace, &labels, WIDTH).lines().map(str::to_owned));
+        lines.extend(brief_labelled(trace, labels, WIDTH).lines().map(str::to_owned));
     }
     let (place, title) = (place(&checked.check), property(&title(checked)));
     format!("::{} {place}title={title}::{}\n", level(checked), message(&truncated(&lines)))
 }
 
-fn of_change(run: &RunResult<'_>, change: &Message<'_>) -> String {
+fn of_change(change: &ChangeAccount<'_>) -> String {
     let level = match change.exit {
         Exit::Expected => "notice",
         Exit::Undecided | Exit::Interrupted => "warning",
@@ -76,7 +75,7 @@ fn of_change(run: &RunResult<'_>, change: &Message<'_>) -> String {
     };
     let line = change.change.place.as_ref().map(|place| format!("file={},line={},", property(&place.file), place.line));
     let (place, title) = (line.unwrap_or_else(|| place(&change.checked.check)), property(&change.title()));
-    format!("::{level} {place}title={title}::{}\n", message(&truncated(&change.lines(run))))
+    format!("::{level} {place}title={title}::{}\n", message(&truncated(&change.lines())))
 }
 
 fn title(checked: &CheckResult) -> String {

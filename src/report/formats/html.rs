@@ -4,12 +4,12 @@
 
 use std::time::Instant;
 
+use crate::account::{Account, ChangeAccount, CheckAccount, RunResult, failing_traces, open_command};
 use crate::exit::Exit;
 use crate::report::numbers::counted;
-use crate::report::problem::{failing_traces, failures_first, open_command, reasons};
 use crate::report::traces::{Retold, page_run};
 use crate::report::viewer::{Page, PageCheck, PageRun};
-use crate::report::{RunResult, plain, status_word, verdicts};
+use crate::report::{plain, status_word, verdicts};
 use crate::run::CheckResult;
 use crate::trace::{Bounds, Code, NO_RETURN_STATES_MAX, Outcome, Trace, analysed_within, retake};
 
@@ -18,10 +18,12 @@ const FAILURES_MAX: usize = 200;
 /// Expected violations are added while the page has fewer traces than this.
 const EXPECTED_MAX: usize = 40;
 
-pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
+pub(in crate::report) fn report(account: &Account<'_>) -> String {
     let mut page = Page { title: "quorate check".to_owned(), runs: Vec::new(), checks: Vec::new() };
-    for checked in failures_first(run.checks) {
-        let mut row = row(checked);
+    let run = &account.run;
+    for check in account.failures_first() {
+        let checked = check.result;
+        let mut row = row(account, check);
         let (mut traces, mut limit) = (failing_traces(checked), FAILURES_MAX);
         if traces.is_empty() {
             traces = checked.traces().filter(|trace| trace.verdict == Outcome::Violated).collect();
@@ -76,8 +78,9 @@ fn passed(checked: &CheckResult) -> String {
     }
 }
 
-fn row(checked: &CheckResult) -> PageCheck {
-    let reasons: Vec<String> = reasons(checked).into_iter().map(|reason| reason.text).collect();
+fn row(account: &Account<'_>, check: &CheckAccount<'_>) -> PageCheck {
+    let checked = check.result;
+    let reasons: Vec<&str> = check.reasons.iter().map(|reason| &*reason.text).collect();
     PageCheck {
         title: format!("{}: {}", checked.check.instance.protocol, checked.check.name),
         expected: checked.exit() == Exit::Expected,
@@ -85,5 +88,7 @@ fn row(checked: &CheckResult) -> PageCheck {
         words: if reasons.is_empty() { passed(checked) } else { reasons.join("; ") },
         runs: Vec::new(),
         commands: Vec::new(),
+        caveats: check.caveats.clone(),
+        changes: account.changes_of(check).map(ChangeAccount::summary).collect(),
     }
 }

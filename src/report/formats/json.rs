@@ -32,20 +32,19 @@
 
 use indexmap::IndexMap;
 use serde::Serialize;
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
+use crate::account::{Account, Caveat, Finding, UnsupportedRow, caveats};
 use crate::cluster::Instance;
 use crate::engine::{Ended, Method, Statistics, Verdict};
 use crate::exit::Exit;
 use crate::report::assurance::Assurance;
 use crate::report::followup::json::{against, counterexamples};
-use crate::report::problem::UnsupportedRow;
-use crate::report::run::RunResult;
 use crate::report::searches::undecided;
 use crate::report::simulation;
-use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, Warning};
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure};
 use crate::spec::{Cell, Lock, Size};
-use crate::system::{ActionKind, Fairness, Lines, PropertyKind};
+use crate::system::{ActionKind, Fairness, PropertyKind};
 use crate::text::document::text;
 use crate::trace::Trace;
 
@@ -93,7 +92,11 @@ pub(in crate::report) struct Row<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     cannot_be_checked: Option<UnsupportedRow<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    warnings: Vec<WarningRow>,
+    warnings: Vec<Caveat>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    caveats: Vec<Caveat>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    findings: Vec<Json>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     properties: Vec<PropertyRow<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -114,24 +117,6 @@ struct FailureRow<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     property: Option<&'a str>,
     sentence: String,
-}
-
-#[derive(Serialize)]
-struct WarningRow {
-    word: &'static str,
-    level: &'static str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    property: Option<String>,
-    sentence: String,
-    #[serde(flatten)]
-    lines: Option<Lines>,
-}
-
-impl WarningRow {
-    fn of(warning: &Warning) -> Self {
-        let (word, level, property) = (warning.word(), warning.level(), warning.property().map(str::to_owned));
-        Self { word, level, property, sentence: warning.to_string(), lines: warning.lines().cloned() }
-    }
 }
 
 #[derive(Serialize)]
@@ -204,7 +189,14 @@ impl Ending {
 }
 
 /// The report of a run.
-pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
+pub(in crate::report) fn report(account: &Account<'_>) -> String {
+    let run = &account.run;
+    let checks = account.checks.iter().enumerate().map(|(ix, check)| Row {
+        caveats: check.caveats.clone(),
+        findings: check.findings().iter().map(finding).collect(),
+        counterexamples: counterexamples(run, ix),
+        ..row(check.result)
+    });
     text(&Report {
         format: FORMAT,
         version: VERSION,
@@ -212,13 +204,22 @@ pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
         command: run.command,
         exit: Ending::of(run.exit),
         elapsed_us: run.elapsed_us,
-        checks: run
-            .checks
-            .iter()
-            .enumerate()
-            .map(|(ix, it)| Row { counterexamples: counterexamples(run, ix), ..row(it) })
-            .collect(),
-        against: against(run),
+        checks: checks.collect(),
+        against: against(account),
+    })
+}
+
+fn finding(finding: &Finding<'_>) -> Json {
+    let labels = &finding.labels;
+    let waiting = labels.waits().iter().map(|(node, task)| json!({ "node": node, "task": task }));
+    json!({
+        "property": finding.trace.property,
+        "kind": finding.kind(),
+        "grounds": labels.finding(),
+        "waiting": waiting.collect::<Json>(),
+        "cause": finding.cause.as_ref().map(|cause| &cause.sentence),
+        "lanes": labels.lanes(),
+        "steps": finding.steps(),
     })
 }
 
@@ -236,6 +237,7 @@ pub(in crate::report) fn row(checked: &CheckResult) -> Row<'_> {
             ("not-run".to_owned(), not_run("out-of-time", "the time limit of the whole run was reached"))
         }
     };
+    let caveats = caveats(checked);
     Row {
         name: &check.name,
         file: check.place.as_ref().map(|(file, _)| file.as_str()),
@@ -249,7 +251,9 @@ pub(in crate::report) fn row(checked: &CheckResult) -> Row<'_> {
         ended,
         failures,
         cannot_be_checked: checked.unsupported().map(UnsupportedRow::of),
-        warnings: checked.warnings().iter().map(WarningRow::of).collect(),
+        warnings: caveats.iter().filter(|caveat| caveat.warning().is_some()).cloned().collect(),
+        caveats,
+        findings: Vec::new(),
         properties: outcome.map(|outcome| properties(checked, outcome)).unwrap_or_default(),
         counterexamples: Vec::new(),
         unused_faults: checked.unused_faults(),

@@ -10,7 +10,8 @@
 use serde::Serialize;
 
 use super::json::{Ending, Row, row as whole};
-use crate::report::run::RunResult;
+use crate::account::Account;
+use crate::report::followup::json::against;
 use crate::run::CheckResult;
 
 const FORMAT: &str = "quorate-lines";
@@ -19,15 +20,29 @@ const VERSION: u32 = 1;
 #[derive(Serialize)]
 #[serde(tag = "type", rename_all = "kebab-case")]
 enum Line<'a> {
-    Check { format: &'static str, version: u32, check: Box<Row<'a>> },
-    Run { format: &'static str, version: u32, quorate: &'static str, exit: Ending, elapsed_us: u64, checks: usize },
+    Check {
+        format: &'static str,
+        version: u32,
+        check: Box<Row<'a>>,
+    },
+    Run {
+        format: &'static str,
+        version: u32,
+        quorate: &'static str,
+        exit: Ending,
+        elapsed_us: u64,
+        checks: usize,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        against: Option<serde_json::Value>,
+    },
 }
 
 pub(in crate::report) fn row(checked: &CheckResult) -> String {
     text(&Line::Check { format: FORMAT, version: VERSION, check: Box::new(whole(checked)) })
 }
 
-pub(in crate::report) fn end(run: &RunResult<'_>) -> String {
+pub(in crate::report) fn end(account: &Account<'_>) -> String {
+    let run = &account.run;
     text(&Line::Run {
         format: FORMAT,
         version: VERSION,
@@ -35,6 +50,7 @@ pub(in crate::report) fn end(run: &RunResult<'_>) -> String {
         exit: Ending::of(run.exit),
         elapsed_us: run.elapsed_us,
         checks: run.checks.len(),
+        against: against(account),
     })
 }
 

@@ -2,23 +2,24 @@
 //!
 //! A wrong verdict or count is a `failure`. A check that is undecided, refused or not run is an `error`. A case has at
 //! most one such element, because Jenkins reads only the first. Its text is complete, because GitLab shows no
-//! attributes. The document follows the schema of Jenkins' xUnit plugin. The warnings of a case that passes are its output.
+//! attributes. The document follows the schema of Jenkins' xUnit plugin. The caveats and changes of a case that passes are
+//! its output.
 
 use std::fmt::Write;
 
+use crate::account::{Account, ChangeAccount, CheckAccount, Finding};
 use crate::exit::Exit;
 use crate::report::plain;
-use crate::report::problem::{explanation, failing_traces, failures_first, reasons};
-use crate::report::run::RunResult;
 use crate::run::CheckResult;
 use crate::text::xml::{escaped, quoted};
-use crate::trace::{Labels, story_labelled};
+use crate::trace::story_labelled;
 
-pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
+pub(in crate::report) fn report(account: &Account<'_>) -> String {
     let mut protocols: Vec<&str> = Vec::new();
-    let checks = failures_first(run.checks);
-    for checked in &checks {
-        let protocol = checked.check.instance.protocol.as_str();
+    let run = &account.run;
+    let checks = account.failures_first();
+    for check in &checks {
+        let protocol = check.result.check.instance.protocol.as_str();
         if !protocols.contains(&protocol) {
             protocols.push(protocol);
         }
@@ -32,16 +33,16 @@ pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
         seconds(run.elapsed_us)
     );
     for protocol in protocols {
-        suite(run, protocol, &checks, &mut text);
+        suite(account, protocol, &checks, &mut text);
     }
     text += "</testsuites>\n";
     text
 }
 
-fn suite(run: &RunResult<'_>, protocol: &str, checks: &[&CheckResult], text: &mut String) {
-    let own = || checks.iter().copied().filter(|checked| checked.check.instance.protocol == protocol);
-    let (failures, errors) = counts(own());
-    let elapsed_us = own().map(elapsed_us).sum();
+fn suite(account: &Account<'_>, protocol: &str, checks: &[&CheckAccount<'_>], text: &mut String) {
+    let own = || checks.iter().copied().filter(|check| check.result.check.instance.protocol == protocol);
+    let (failures, errors) = counts(own().map(|check| check.result));
+    let elapsed_us = own().map(|check| elapsed_us(check.result)).sum();
     let _ = writeln!(
         text,
         "  <testsuite name={} tests=\"{}\" failures=\"{failures}\" errors=\"{errors}\" skipped=\"0\" time=\"{}\">",
@@ -49,31 +50,30 @@ fn suite(run: &RunResult<'_>, protocol: &str, checks: &[&CheckResult], text: &mu
         own().count(),
         seconds(elapsed_us)
     );
-    own().for_each(|checked| case(run, checked, text));
+    own().for_each(|check| case(account, check, text));
     *text += "  </testsuite>\n";
 }
 
-fn case(run: &RunResult<'_>, checked: &CheckResult, text: &mut String) {
+fn case(account: &Account<'_>, of_check: &CheckAccount<'_>, text: &mut String) {
+    let CheckAccount { result: checked, reasons, caveats, .. } = of_check;
     let check = &checked.check;
     let class = quoted(&format!("quorate.{}", check.instance.protocol));
     let time = seconds(elapsed_us(checked));
     let _ = write!(text, "    <testcase classname={class} name={} time=\"{time}\"", quoted(&check.name));
-    let reasons = reasons(checked);
-    let warnings = checked.warnings();
-    let warnings: Vec<String> = warnings.iter().map(|warning| format!("{}: {warning}", warning.level())).collect();
+    let mut remarks: Vec<String> = account.changes_of(of_check).flat_map(ChangeAccount::summary).collect();
+    remarks.extend(caveats.iter().map(|caveat| format!("{}: {}", caveat.level, caveat.text())));
     let Some(first) = reasons.first() else {
-        return text.push_str(&match warnings.is_empty() {
+        return text.push_str(&match remarks.is_empty() {
             true => "/>\n".to_owned(),
-            false => format!(">\n      <system-out>{}</system-out>\n    </testcase>\n", escaped(&warnings.join("\n"))),
+            false => format!(">\n      <system-out>{}</system-out>\n    </testcase>\n", escaped(&remarks.join("\n"))),
         });
     };
-    let traces = failing_traces(checked).into_iter().map(|trace| (trace, Labels::of(trace, run.catalogue)));
-    let traces: Vec<_> = traces.collect();
-    let mut lines: Vec<String> =
-        traces.iter().flat_map(|(trace, labels)| explanation(trace, labels, run.catalogue)).collect();
-    lines.extend(reasons.iter().map(|reason| reason.text.clone()).chain(warnings));
+    let mut lines: Vec<String> = of_check.findings().iter().flat_map(Finding::explanation).collect();
+    lines.extend(reasons.iter().map(|reason| reason.text.clone()).chain(remarks));
     lines.extend(check.place.as_ref().map(|(file, line)| format!("{file}:{line}")));
-    lines.extend(traces.iter().map(|(trace, labels)| format!("\n{}", story_labelled(trace, labels))));
+    lines.extend(
+        of_check.findings().iter().map(|Finding { trace, labels, .. }| format!("\n{}", story_labelled(trace, labels))),
+    );
     let element = if checked.exit() == Exit::Differs { "failure" } else { "error" };
     let (word, message, body) = (quoted(first.word), quoted(&first.text), escaped(&plain(&lines.join("\n"))));
     let _ = writeln!(text, ">\n      <{element} type={word} message={message}>{body}</{element}>\n    </testcase>");

@@ -2,20 +2,17 @@
 
 use std::fmt::Write;
 
+use crate::account::{Account, Cause, ChangeAccount, CheckAccount, Finding, Shared, diff, failures_first};
 use crate::cluster::Entry;
 use crate::exit::Exit;
-use crate::report::cause::Cause;
-use crate::report::followup::message::{Message, diff, messages};
 use crate::report::grid::{Grid, grids, words};
 use crate::report::numbers::{count, elapsed};
-use crate::report::problem::{failing_traces, failures_first, open_command, reasons};
-use crate::report::run::RunResult;
+use crate::report::terminal::table::totals;
 use crate::report::traces::mermaid;
-use crate::report::warnings::shared;
 use crate::report::{plain, status_word, verdicts};
 use crate::run::CheckResult;
 use crate::text::visible::visible;
-use crate::trace::{Labels, Trace, story_labelled};
+use crate::trace::{Trace, story_labelled};
 
 /// The offline page of a failure among the artifacts of a CI job.
 #[cfg_attr(not(feature = "commands"), allow(dead_code, reason = "only the command line writes artifacts"))]
@@ -24,30 +21,30 @@ pub(crate) struct Artifact<'a> {
     pub(crate) file: String,
 }
 
-pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
-    report_with_artifacts(run, &[], None)
+pub(in crate::report) fn report(account: &Account<'_>) -> String {
+    report_with_artifacts(account, &[], None)
 }
 
 /// The report with the page of each failure. `url` is where the artifacts can be downloaded.
-pub(crate) fn report_with_artifacts(run: &RunResult<'_>, artifacts: &[Artifact<'_>], url: Option<&str>) -> String {
-    let links = |trace: &Trace| {
-        let page = artifacts.iter().find(|page| std::ptr::eq(page.trace, trace)).map(|page| match url {
+pub(crate) fn report_with_artifacts(account: &Account<'_>, artifacts: &[Artifact<'_>], url: Option<&str>) -> String {
+    let run = &account.run;
+    let links = |finding: &Finding<'_>| {
+        let page = artifacts.iter().find(|page| std::ptr::eq(page.trace, finding.trace)).map(|page| match url {
             Some(url) => format!("Offline page: [{}]({url})\n\n", cell(&page.file)),
             None => format!("Offline page: {}\n\n", code(&page.file)),
         });
-        let command = open_command(trace, run.catalogue).map(|command| format!("```sh\n{command}\n```\n\n"));
+        let command = finding.open_command(str::to_owned).map(|command| format!("```sh\n{command}\n```\n\n"));
         page.into_iter().chain(command).collect()
     };
     let mut text = format!("# quorate: {}\n", ending(run.exit));
-    text += &plain(&crate::report::total_line(run.checks, run.elapsed_us));
-    text.extend(messages(run).iter().map(|message| change(message, run)));
-    for checked in failures_first(run.checks).into_iter().filter(|checked| checked.exit() != Exit::Expected) {
-        text += &failure(checked, &links, run.catalogue);
+    text += &plain(&totals(run.checks, run.elapsed_us));
+    text.extend(account.changes.iter().map(change));
+    for check in account.failures_first().into_iter().filter(|check| check.result.exit() != Exit::Expected) {
+        text += &failure(check, &links);
     }
-    let warnings = shared(run.checks);
-    if !warnings.is_empty() {
+    if !account.caveats.is_empty() {
         text += "\n## Warnings and notes\n\n";
-        text.extend(warnings.iter().map(|one| format!("- {}: {}\n", one.warning.level(), cell(&one.sentence()))));
+        text.extend(account.caveats.iter().map(caveat));
     }
     text += "\n## All checks\n";
     text += &matrix(run.checks);
@@ -67,7 +64,7 @@ pub(crate) fn labelled_page(trace: &Trace, check: &str, catalogue: &[&dyn Entry]
         code(&trace.property),
         trace.verdict.word(),
         cell(check),
-        counterexample(trace, "", catalogue)
+        counterexample(&Finding::of(trace, catalogue), "")
     )
 }
 
@@ -111,24 +108,29 @@ fn sweep(grid: &Grid<'_>) -> String {
     text
 }
 
-fn failure(checked: &CheckResult, links: &dyn Fn(&Trace) -> String, catalogue: &[&dyn Entry]) -> String {
+fn caveat(one: &Shared<'_>) -> String {
+    let run =
+        if one.caveat.run.is_empty() { String::new() } else { format!("\n{}\n", fenced("text", &one.caveat.run)) };
+    format!("- {}: {}\n{run}", one.caveat.level, cell(&one.sentence()))
+}
+
+fn failure(of_check: &CheckAccount<'_>, links: &dyn Fn(&Finding<'_>) -> String) -> String {
+    let checked = of_check.result;
     let check = &checked.check;
     let status = plain(&status_word(checked));
     let mut text = format!("\n## {status} {}: {}\n\n", cell(&check.instance.protocol), cell(&check.name));
     text.extend(check.place.iter().map(|(file, line)| format!("{}:{line}\n\n", code(file))));
-    text.extend(reasons(checked).iter().map(|reason| format!("- {}\n", cell(&reason.text))));
-    text.extend(
-        failing_traces(checked).iter().map(|trace| format!("\n{}", counterexample(trace, &links(trace), catalogue))),
-    );
+    text.extend(of_check.reasons.iter().map(|reason| format!("- {}\n", cell(&reason.text))));
+    text.extend(of_check.findings().iter().map(|finding| format!("\n{}", counterexample(finding, &links(finding)))));
     text
 }
 
-fn change(message: &Message<'_>, run: &RunResult<'_>) -> String {
+fn change(message: &ChangeAccount<'_>) -> String {
     let mut text = format!("\n## CHANGED {}\n\n", cell(&message.title()));
     if let Some(place) = &message.change.place {
         text += &format!("{}:{}\n\n{}\n", code(&place.file), place.line, fenced("diff", &diff(place)));
     }
-    text + &fenced("text", &message.lines(run))
+    text + &fenced("text", &message.lines())
 }
 
 fn fenced(language: &str, lines: &[String]) -> String {
@@ -138,23 +140,22 @@ fn fenced(language: &str, lines: &[String]) -> String {
 }
 
 /// The paragraph with the cause. What the sentence quotes in backticks stays code.
-fn cause(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> String {
-    let Some(cause) = Cause::of(trace, labels, catalogue) else { return String::new() };
+fn cause(cause: &Cause) -> String {
     let parts =
         cause.sentence.split('`').enumerate().map(|(ix, part)| if ix % 2 == 0 { cell(part) } else { code(part) });
     format!("**Cause:** {}\n\n", parts.collect::<String>())
 }
 
 /// The evidence, the cause, `links`, a diagram, and the folded steps.
-fn counterexample(trace: &Trace, links: &str, catalogue: &[&dyn Entry]) -> String {
-    let labels = Labels::of(trace, catalogue);
-    let story = plain(&story_labelled(trace, &labels));
+fn counterexample(finding: &Finding<'_>, links: &str) -> String {
+    let Finding { trace, labels, .. } = finding;
+    let story = plain(&story_labelled(trace, labels));
     let fence = "`".repeat(longest_run(&story, '`').max(2) + 1);
     format!(
         "{}\n\n{}{links}```mermaid\n{}```\n\n<details><summary>Step by step</summary>\n\n{fence}text\n{story}{fence}\n\n</details>\n",
         cell(&trace.evidence),
-        cause(trace, &labels, catalogue),
-        mermaid(trace, &labels)
+        finding.cause.as_ref().map(cause).unwrap_or_default(),
+        mermaid(trace, labels)
     )
 }
 

@@ -1,4 +1,4 @@
-//! SARIF 2.1.0, for code scanning: a rule for each property, a result for each failure and warning.
+//! SARIF 2.1.0, for code scanning: a rule for each property, a result for each failure and caveat.
 //!
 //! A result is located at its changed line or else at its check in the spec, and its trace is a code flow. An expected violation is no result.
 //! GitHub requires more than the standard: a location with columns for each result, description and help for each rule.
@@ -6,14 +6,12 @@
 use indexmap::IndexMap;
 use serde_json::{Value as Json, json};
 
+use crate::account::{Account, Caveat, ChangeAccount, CheckAccount, Finding, OUT_OF_TIME, trace_of};
 use crate::exit::Exit;
-use crate::report::followup::message::{Message, messages};
-use crate::report::problem::{OUT_OF_TIME, explanation, failures_first, trace_of};
-use crate::report::run::RunResult;
 use crate::run::against::Place;
-use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, Warning};
+use crate::run::{CheckConclusion, CheckOutcome, Failure};
 use crate::spec::CheckRequest;
-use crate::trace::{Labels, Trace};
+use crate::trace::standstill;
 
 const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
 
@@ -43,7 +41,8 @@ impl Rules {
     }
 }
 
-pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
+pub(in crate::report) fn report(account: &Account<'_>) -> String {
+    let run = &account.run;
     let mut rules = Rules::default();
     for outcome in run.checks.iter().filter_map(|checked| Some((checked, checked.outcome()?))) {
         let (checked, outcome) = outcome;
@@ -51,13 +50,13 @@ pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
             rules.ix(&format!("{}/{}", checked.check.instance.protocol, card.name), &card.about);
         }
     }
-    let changes = messages(run);
-    let mut all: Vec<Json> = changes.iter().map(|change| of_change(run, change, &mut rules)).collect();
-    for checked in failures_first(run.checks) {
-        match changes.iter().any(|change| change.explains(checked, run)) {
-            true => all.extend(unexpected(checked).map(|warning| of_warning(&checked.check, warning, &mut rules))),
-            false => all.extend(results(run, checked, &mut rules)),
+    let mut all: Vec<Json> = account.changes.iter().map(|change| of_change(account, change, &mut rules)).collect();
+    for check in account.failures_first() {
+        if !check.is_explained {
+            all.extend(results(check, &mut rules));
         }
+        let unexpected = check.caveats.iter().filter(|caveat| !caveat.is_known);
+        all.extend(unexpected.map(|caveat| of_caveat(&check.result.check, caveat, &mut rules)));
     }
     let document = json!({
         "$schema": SCHEMA,
@@ -80,7 +79,8 @@ pub(in crate::report) fn report(run: &RunResult<'_>) -> String {
     crate::text::document::text(&document)
 }
 
-fn results(run: &RunResult<'_>, checked: &CheckResult, rules: &mut Rules) -> Vec<Json> {
+fn results(of_check: &CheckAccount<'_>, rules: &mut Rules) -> Vec<Json> {
+    let checked = of_check.result;
     let check = &checked.check;
     let of_run = |rules: &mut Rules, word: &str, sentence: &str| {
         let rule = rules.ix(&format!("quorate/{word}"), "A check could not be run");
@@ -90,7 +90,7 @@ fn results(run: &RunResult<'_>, checked: &CheckResult, rules: &mut Rules) -> Vec
         CheckConclusion::Unsupported(unsupported) => {
             let (word, sentence) = checked.conclusion.error().unwrap_or_default();
             let rule = rules.ix(&format!("quorate/{word}"), "The model does only what quorate can explore");
-            let mut result = result(check, rules, rule, "error", word, &sentence, unsupported.trace.as_ref());
+            let mut result = result(check, rules, rule, "error", word, &sentence, of_check.findings().first());
             if let Some((file, line)) = unsupported.refusal.place() {
                 let place = json!({ "artifactLocation": { "uri": uri(file) }, "region": { "startLine": line } });
                 result["relatedLocations"] = json!([{ "physicalLocation": place }]);
@@ -104,19 +104,18 @@ fn results(run: &RunResult<'_>, checked: &CheckResult, rules: &mut Rules) -> Vec
         CheckConclusion::Skipped => Vec::new(),
         CheckConclusion::OutOfTime => of_run(rules, "out-of-time", OUT_OF_TIME),
         CheckConclusion::Searched(outcome) => {
-            let failures = outcome.failures.iter().map(|failure| of_failure(run, check, outcome, failure, rules));
-            let mut results: Vec<Json> = failures.collect();
-            results.extend(unexpected(checked).map(|warning| of_warning(check, warning, rules)));
-            results
+            outcome.failures.iter().map(|failure| of_failure(of_check, outcome, failure, rules)).collect()
         }
     }
 }
 
 /// A change is located at its line, and its checks are related locations.
-fn of_change(run: &RunResult<'_>, change: &Message<'_>, rules: &mut Rules) -> Json {
-    let (check, trace) = (&change.checked.check, change.trace.as_ref().map(|(trace, _)| *trace));
-    let rule = match trace {
-        Some(trace) => rules.ix(&format!("{}/{}", check.instance.protocol, trace.property), &trace.claim),
+fn of_change(account: &Account<'_>, change: &ChangeAccount<'_>, rules: &mut Rules) -> Json {
+    let check = &change.checked.check;
+    let rule = match &change.finding {
+        Some(Finding { trace, .. }) => {
+            rules.ix(&format!("{}/{}", check.instance.protocol, trace.property), &trace.claim)
+        }
         None => rules.ix("quorate/changed", "The verdicts and counts are those of the base"),
     };
     let level = match change.exit {
@@ -124,13 +123,13 @@ fn of_change(run: &RunResult<'_>, change: &Message<'_>, rules: &mut Rules) -> Js
         Exit::Undecided | Exit::Interrupted => "warning",
         _ => "error",
     };
-    let mut result = result(check, rules, rule, level, "changed", "", trace);
-    result["message"] = message(&format!("{}\n{}", change.title(), change.lines(run).join("\n")));
+    let mut result = result(check, rules, rule, level, "changed", "", change.finding.as_ref());
+    result["message"] = message(&format!("{}\n{}", change.title(), change.lines().join("\n")));
     if let Some(Place { file, line, .. }) = &change.change.place {
         let region = json!({ "startLine": line, "startColumn": 1, "endLine": line + 1, "endColumn": 1 });
         result["locations"] =
             json!([{ "physicalLocation": { "artifactLocation": { "uri": uri(file) }, "region": region } }]);
-        let checks = change.change.checks.iter().map(|changed| &run.checks[changed.check_ix].check);
+        let checks = change.change.checks.iter().map(|changed| &account.run.checks[changed.check_ix].check);
         let places: IndexMap<_, _> =
             checks.filter_map(|check| Some((check.place.as_ref()?, location(check)))).collect();
         result["relatedLocations"] = places.into_values().collect();
@@ -138,25 +137,14 @@ fn of_change(run: &RunResult<'_>, change: &Message<'_>, rules: &mut Rules) -> Js
     result
 }
 
-/// The warnings that the spec does not expect.
-fn unexpected(checked: &CheckResult) -> impl Iterator<Item = &Warning> {
-    checked.warnings().iter().filter(|warning| !warning.is_known())
+fn of_caveat(check: &CheckRequest, caveat: &Caveat, rules: &mut Rules) -> Json {
+    let rule = rules.ix(&format!("quorate/{}", caveat.word), "A check tests everything that it names");
+    // The sentence distinguishes the caveats of one check.
+    result(check, rules, rule, caveat.level, &caveat.sentence, &caveat.text(), None)
 }
 
-fn of_warning(check: &CheckRequest, warning: &Warning, rules: &mut Rules) -> Json {
-    let rule = rules.ix(&format!("quorate/{}", warning.word()), "A check tests everything that it names");
-    // The sentence distinguishes the warnings of one check.
-    let sentence = warning.to_string();
-    result(check, rules, rule, warning.level(), &sentence, &sentence, None)
-}
-
-fn of_failure(
-    run: &RunResult<'_>,
-    check: &CheckRequest,
-    outcome: &CheckOutcome,
-    failure: &Failure,
-    rules: &mut Rules,
-) -> Json {
+fn of_failure(of_check: &CheckAccount<'_>, outcome: &CheckOutcome, failure: &Failure, rules: &mut Rules) -> Json {
+    let check = &of_check.result.check;
     let card = failure.property_ix().map(|ix| &outcome.properties[ix]);
     let rule = match card {
         Some(card) => rules.ix(&format!("{}/{}", check.instance.protocol, card.name), &card.about),
@@ -165,12 +153,10 @@ fn of_failure(
     };
     let level = if failure.exit() == Exit::Differs { "error" } else { "warning" };
     let name = card.map(|card| format!("{}: ", card.name)).unwrap_or_default();
-    let trace = trace_of(outcome, failure);
+    let finding = trace_of(outcome, failure).and_then(|trace| of_check.finding(trace));
     let mut lines = vec![format!("{name}{failure}")];
-    lines.extend(
-        trace.into_iter().flat_map(|trace| explanation(trace, &Labels::of(trace, run.catalogue), run.catalogue)),
-    );
-    result(check, rules, rule, level, failure.word(), &lines.join("\n"), trace)
+    lines.extend(finding.into_iter().flat_map(Finding::explanation));
+    result(check, rules, rule, level, failure.word(), &lines.join("\n"), finding)
 }
 
 fn result(
@@ -180,7 +166,7 @@ fn result(
     level: &str,
     word: &str,
     sentence: &str,
-    trace: Option<&Trace>,
+    finding: Option<&Finding<'_>>,
 ) -> Json {
     let text = format!("{}: {}: {sentence}", check.instance.protocol, check.name);
     let id = &rules.ids[rule_ix];
@@ -194,10 +180,10 @@ fn result(
         // Identifies the failure even after its line has moved.
         "partialFingerprints": { "quorateCheck/v1": format!("{id}|{}|{word}", check.name) },
     });
-    if let Some(trace) = trace {
+    if let Some(finding) = finding {
         result["codeFlows"] = json!([{
-            "message": message(&trace.claim),
-            "threadFlows": [{ "locations": flow(check, trace) }],
+            "message": message(&finding.trace.claim),
+            "threadFlows": [{ "locations": flow(check, finding) }],
         }]);
     }
     result
@@ -218,7 +204,7 @@ fn location(check: &CheckRequest) -> Json {
 }
 
 /// A location for each step. All of them point to the check, because steps have no source position.
-fn flow(check: &CheckRequest, trace: &Trace) -> Vec<Json> {
+fn flow(check: &CheckRequest, finding: &Finding<'_>) -> Vec<Json> {
     let place = location(check);
     let at = |text: String, order: usize, importance: &str| {
         let mut location = place.clone();
@@ -226,12 +212,15 @@ fn flow(check: &CheckRequest, trace: &Trace) -> Vec<Json> {
         json!({ "location": location, "executionOrder": order, "importance": importance })
     };
     let mut flow = vec![at("start".to_owned(), 1, "unimportant")];
-    for (ix, step) in trace.steps.iter().enumerate() {
-        let importance = if step.action.kind().is_fault() { "essential" } else { "important" };
-        flow.push(at(format!("{}. {}", ix + 1, step.action), ix + 2, importance));
+    for (ix, step) in finding.steps().iter().enumerate() {
+        let importance = if step.is_fault { "essential" } else { "important" };
+        flow.push(at(format!("{}. {} {}", ix + 1, step.kind, step.text), ix + 2, importance));
+    }
+    for (word, text) in standstill(finding.trace, &finding.labels) {
+        flow.push(at(format!("{word}: {text}"), flow.len() + 1, "essential"));
     }
     let last = flow.len() + 1;
-    flow.push(at(trace.evidence.clone(), last, "essential"));
+    flow.push(at(finding.trace.evidence.clone(), last, "essential"));
     flow
 }
 

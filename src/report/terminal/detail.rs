@@ -3,15 +3,14 @@
 use std::path::Path;
 
 use super::code_file::save;
+use crate::account::{Finding, deviations};
 use crate::cluster::{Entry, find_entry};
-use crate::program;
-use crate::report::cause::{Cause, deviations};
 use crate::report::style::{FAINT, paint};
 use crate::run::Unsupported;
 use crate::sort::Arrange;
 use crate::text::visible::visible;
 use crate::text::wrap::{WIDTH, wrapped_within};
-use crate::trace::{Code, Labels, Trace, brief_labelled, story_labelled};
+use crate::trace::{Trace, brief_labelled, story_labelled};
 
 /// How much is printed of a counterexample.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,7 +23,7 @@ pub enum Detail {
 
 /// A counterexample as `quorate check` prints it in a terminal of `columns`, with its protocol's labels and its cause.
 pub fn counterexample(trace: &Trace, detail: Detail, columns: usize, catalogue: &[&dyn Entry]) -> String {
-    Layout::new(detail, Some(columns), catalogue, None).story(trace, &Labels::of(trace, catalogue))
+    Layout::new(detail, Some(columns), catalogue, None).story(&Finding::of(trace, catalogue))
 }
 
 /// How counterexamples are printed.
@@ -75,11 +74,11 @@ impl<'a> Layout<'a> {
     ///
     /// A failure of the model's code comes first, and once. A run that continues after it shows only its consequences.
     pub(in crate::report) fn stories(self, traces: &[&Trace]) -> Vec<String> {
-        let mut labelled: Vec<_> = traces.iter().map(|trace| (*trace, Labels::of(trace, self.catalogue))).collect();
-        labelled.arrange_by_key(|(_, labels)| labels.breakdown().is_none());
-        let mut distinct: Vec<(&Trace, Labels)> = Vec::new();
-        for (trace, labels) in labelled {
-            let repeats = |(other, theirs): &(&Trace, Labels)| match theirs.breakdown() {
+        let mut findings: Vec<_> = traces.iter().map(|trace| Finding::of(trace, self.catalogue)).collect();
+        findings.arrange_by_key(|finding| finding.labels.breakdown().is_none());
+        let mut distinct: Vec<&Finding<'_>> = Vec::new();
+        for finding @ Finding { trace, labels, .. } in &findings {
+            let repeats = |Finding { trace: other, labels: theirs, .. }: &&Finding<'_>| match theirs.breakdown() {
                 Some(breakdown) => {
                     labels.breakdown() == Some(breakdown) || labels.has_failed_node() && theirs.has_failed_node()
                 }
@@ -88,21 +87,21 @@ impl<'a> Layout<'a> {
                 }
             };
             if !distinct.iter().any(repeats) {
-                distinct.push((trace, labels));
+                distinct.push(finding);
             }
         }
-        distinct.iter().map(|(trace, labels)| self.story(trace, labels)).collect()
+        distinct.iter().map(|finding| self.story(finding)).collect()
     }
 
     /// The text of the run that leads to a limit of the tool. `None` without such a run: code that is not deterministic
     /// may not reach the limit again, and the text would then call it a violation.
     pub(in crate::report) fn story_of_limit(self, unsupported: &Unsupported) -> Option<String> {
-        let trace = unsupported.trace.as_ref()?;
-        let labels = Labels::of(trace, self.catalogue);
-        labels.refusal().map(|_| self.story(trace, &labels))
+        let finding = Finding::of(unsupported.trace.as_ref()?, self.catalogue);
+        finding.labels.refusal().map(|_| self.story(&finding))
     }
 
-    pub(in crate::report) fn story(self, trace: &Trace, labels: &Labels) -> String {
+    pub(in crate::report) fn story(self, finding: &Finding<'_>) -> String {
+        let Finding { trace, labels, cause, .. } = finding;
         let mut text = match self.detail {
             Detail::Brief => brief_labelled(trace, labels, self.width),
             Detail::Full => story_labelled(trace, labels),
@@ -113,14 +112,15 @@ impl<'a> Layout<'a> {
         for (name, about) in deviations.into_iter().filter(|(_, about)| !about.is_empty()) {
             text += &paragraph("with:", &visible(&format!("{name}: {}", about.replace('\n', " "))));
         }
-        let cause = Cause::of(trace, labels, self.catalogue);
-        if let Some(cause) = cause.and_then(|cause| if self.is_full() { Some(cause.sentence) } else { cause.brief }) {
+        if let Some(cause) =
+            cause.clone().and_then(|cause| if self.is_full() { Some(cause.sentence) } else { cause.brief })
+        {
             text += &paragraph("cause:", &cause);
         }
-        if let Ok(code) = Code::of_trace(trace, self.catalogue) {
-            let run = if self.detail == Detail::Brief { self.short_name(&code) } else { code };
-            let load = program::load_option(self.catalogue, &trace.instance.protocol);
-            text += &format!("{}  {} explore {run}{load}\n", paint(FAINT, "open:"), program::name());
+        if let Some(command) =
+            finding.open_command(|code| if self.is_full() { code.to_owned() } else { self.short_name(code) })
+        {
+            text += &format!("{}  {command}\n", paint(FAINT, "open:"));
         }
         text
     }

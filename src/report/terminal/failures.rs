@@ -2,14 +2,13 @@
 
 use super::detail::Layout;
 use super::table::status_word;
+use crate::account::{OUT_OF_TIME, error_text, failing_traces};
 use crate::cluster::HANDLERS_BEHAVE;
 use crate::exit::Exit;
 use crate::program;
-use crate::report::problem::{OUT_OF_TIME, error_text, failing_traces};
 use crate::report::searches::undecided;
 use crate::report::style::{BAD, DOUBTFUL, FAINT, STRONG, paint};
 use crate::report::verdicts::clear;
-use crate::report::warnings::warning_lines;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure};
 use crate::spec::Size;
 use crate::text::shell::shell_word;
@@ -101,28 +100,4 @@ fn again(checked: &CheckResult) -> String {
 
 fn indented(text: &str) -> String {
     text.lines().map(|line| if line.is_empty() { "\n".to_owned() } else { format!("  {line}\n") }).collect()
-}
-
-/// The warnings and notes of some checks.
-pub(crate) fn notes(checks: &[CheckResult]) -> String {
-    warning_lines(checks) + &unused_fault_notes(checks)
-}
-
-/// A note for each kind of fault that checks allowed but that never happened.
-pub(crate) fn unused_fault_notes(checks: &[CheckResult]) -> String {
-    let mut lines: Vec<(String, Vec<String>)> = Vec::new();
-    for checked in checks {
-        for kind in checked.unused_steps() {
-            let check = format!("{}: {}", checked.check.instance.protocol, visible(&checked.check.name));
-            match lines.iter_mut().find(|(word, _)| word == kind.word()) {
-                Some((_, names)) => names.push(check),
-                None => lines.push((kind.word().to_owned(), vec![check])),
-            }
-        }
-    }
-    let line = |(word, names): &(String, Vec<String>)| {
-        let note = paint(DOUBTFUL, "note");
-        format!("{note}: allowed, but never happened: {word} ({})\n", names.join("; "))
-    };
-    lines.iter().map(line).collect()
 }

@@ -1,5 +1,6 @@
 //! The results of checks on a terminal.
 
+pub(super) mod caveats;
 pub(super) mod census;
 mod code_file;
 pub(super) mod detail;

@@ -1,12 +1,12 @@
 //! The text report of a single check: the counterexamples, then the verdicts and what they rest on.
 
+use super::caveats::{footer, warnings};
 use super::census::after_limit;
 use super::detail::Layout;
+use crate::account::error_text;
 use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::{StopReason, Verdict};
-use crate::report::assurance::footer;
 use crate::report::numbers::counted;
-use crate::report::problem::error_text;
 use crate::report::searches::{numbers, origin, undecided};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::report::verdicts::{clear, kind_width};
@@ -29,8 +29,8 @@ pub(crate) fn single_report(checked: &CheckResult, layout: Layout<'_>) -> String
         CheckConclusion::Skipped | CheckConclusion::OutOfTime => format!("{}: {title}\n", paint(DOUBTFUL, "not run")),
         CheckConclusion::Searched(outcome) => {
             let (properties, stories) = (properties(checked, outcome, layout), stories(outcome, layout));
-            let rests_on = footer(checked, outcome).map(|line| format!("  {line}\n")).unwrap_or_default();
-            let audit = audit(outcome) + &unused(checked) + &after_limit(checked);
+            let rests_on = footer(checked);
+            let audit = audit(outcome) + &warnings(checked) + &after_limit(checked);
             format!("{}\n{stories}\n{properties}\n{}{rests_on}{audit}", title.trim_end(), numbers(outcome))
         }
     }
@@ -98,14 +98,6 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, layout: Layout<'_>)
         )
     };
     rows.into_iter().zip(&cards).map(line).collect::<String>() + &super::undecided::lines(outcome, &counted_ixs)
-}
-
-/// The deviations and assumptions without effect.
-fn unused(checked: &CheckResult) -> String {
-    let unused = checked.warnings().iter().filter(|warning| warning.property().is_none());
-    unused
-        .map(|warning| format!("  {}: {}\n", paint(DOUBTFUL, warning.level()), visible(&warning.to_string())))
-        .collect()
 }
 
 /// Failures that invalidate all verdicts: audit findings, and a handler that hangs.

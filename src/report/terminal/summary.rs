@@ -4,18 +4,18 @@ use std::cmp::Reverse;
 
 use indexmap::IndexMap;
 
-use super::failures::notes;
+use super::caveats::{line, notes, of_searches};
 use super::start::family_lines;
 use super::table::{Table, total_line};
+use crate::account::RunResult;
+use crate::account::Shared;
+use crate::account::failures_first;
 use crate::cluster::{Entry, find_entry};
 use crate::exit::Exit;
 use crate::report::catalogue::families::by_family;
 use crate::report::grid::sweeps_within;
 use crate::report::numbers::{counted, elapsed};
-use crate::report::problem::failures_first;
-use crate::report::run::RunResult;
 use crate::report::style::{DOUBTFUL, FAINT, GOOD, paint};
-use crate::report::warnings::{Shared, shared};
 use crate::run::{CheckResult, Warning};
 use crate::sort::Arrange;
 use crate::text::visible::{cut, visible, width as width_of};
@@ -65,9 +65,10 @@ fn is_advice(warning: &Warning) -> bool {
 
 /// The first warnings and notes that are `wanted`, and counts of the rest.
 fn remarks(checks: &[CheckResult], wanted: &dyn Fn(&Warning) -> bool) -> String {
-    let all = shared(checks);
-    let shown: Vec<&Shared<'_>> = all.iter().filter(|one| wanted(&one.warning)).take(WARNINGS_MAX).collect();
-    let mut text: String = shown.iter().map(|one| one.short_line()).collect();
+    let all = of_searches(checks, false);
+    let shown: Vec<&Shared<'_>> =
+        all.iter().filter(|one| one.caveat.warning().is_some_and(wanted)).take(WARNINGS_MAX).collect();
+    let mut text: String = shown.iter().map(|one| short_line(one)).collect();
     let number = |has: &dyn Fn(&CheckResult) -> bool| checks.iter().filter(|checked| has(checked)).count() as u64;
     let unused = number(&|checked| !checked.unused_faults().is_empty());
     if unused > 0 {
@@ -75,7 +76,7 @@ fn remarks(checks: &[CheckResult], wanted: &dyn Fn(&Warning) -> bool) -> String 
             &format!("{}: an allowed fault never happened in {}\n", paint(DOUBTFUL, "note"), counted(unused, "check"));
     }
     let known = number(&|checked| checked.warnings().iter().any(Warning::is_known));
-    let warnings = all.iter().filter(|one| !one.warning.is_note()).count().saturating_sub(WARNINGS_MAX);
+    let warnings = all.iter().filter(|one| !one.caveat.is_note()).count().saturating_sub(WARNINGS_MAX);
     let notes = all.len() - shown.len() - warnings;
     let rest = [
         (warnings > 0).then(|| counted(warnings as u64, "more warning")),
@@ -87,6 +88,17 @@ fn remarks(checks: &[CheckResult], wanted: &dyn Fn(&Warning) -> bool) -> String 
         text += &format!("`--verbose` lists {}\n", rest.join(", and "));
     }
     text
+}
+
+/// A note of several checks only counts them.
+fn short_line(one: &Shared<'_>) -> String {
+    let ([first, _, ..], true) = (&one.checks[..], one.caveat.is_note()) else {
+        return line(&one.caveat, &one.sentence());
+    };
+    line(
+        &one.caveat,
+        &format!("{} ({}: {} checks)", visible(&one.caveat.sentence), first.instance.protocol, one.checks.len()),
+    )
 }
 
 fn file(checked: &CheckResult) -> Option<&str> {

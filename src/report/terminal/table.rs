@@ -1,8 +1,8 @@
 //! The verdict table: one row for each check, by protocol, then one line in total.
 
+use super::caveats::protocol_notes;
 use crate::engine::Method;
 use crate::exit::Exit;
-use crate::report::assurance::observation_notes;
 use crate::report::numbers::{count, counted, elapsed};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::report::verdicts;
@@ -131,6 +131,11 @@ pub(crate) fn status_word(checked: &CheckResult) -> String {
 
 /// The line below the table. `elapsed_us` is what the whole run took.
 pub(crate) fn total_line(checks: &[CheckResult], elapsed_us: u64) -> String {
+    totals(checks, elapsed_us) + &protocol_notes(checks)
+}
+
+/// The same without the notes on protocols.
+pub(in crate::report) fn totals(checks: &[CheckResult], elapsed_us: u64) -> String {
     if checks.is_empty() {
         return "\n0 checks\n".to_owned();
     }
@@ -154,7 +159,6 @@ pub(crate) fn total_line(checks: &[CheckResult], elapsed_us: u64) -> String {
     let states =
         checks.iter().filter_map(CheckResult::outcome).map(|outcome| outcome.decisions.statistics().distinct).sum();
     let states = counted(states, "state");
-    let (count, notes) = (counted(checks.len() as u64, "check"), observation_notes(checks));
-    let notes: String = notes.iter().map(|note| format!("\n{note}\n")).collect();
-    format!("\n{count}: {}; {states} in {}\n{notes}", groups.join(", "), elapsed(elapsed_us))
+    let count = counted(checks.len() as u64, "check");
+    format!("\n{count}: {}; {states} in {}\n", groups.join(", "), elapsed(elapsed_us))
 }

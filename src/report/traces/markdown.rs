@@ -2,9 +2,9 @@
 
 use super::Retold;
 use super::mermaid::mermaid;
+use crate::account::Cause;
 use crate::program;
-use crate::report::cause::Cause;
-use crate::trace::{Labels, setting, story_labelled};
+use crate::trace::{Labels, story_labelled};
 
 /// The most characters of a comment. GitHub accepts 65,536; the rest is left for the user's own text.
 pub const LIMIT_CHARS: usize = 60_000;
@@ -32,7 +32,7 @@ fn compose(retold: Retold<'_>, labels: &Labels, diagram: Option<String>, story: 
         "### {verdict} after {steps} step{plural}\n\n{}\n\n- **Claim:** {}\n- **Checked:** {}\n",
         prose(&trace.evidence),
         prose(&trace.claim),
-        prose(&setting(&trace.instance)),
+        prose(&labels.setting(&trace.instance)),
     );
     if let Some(cause) = Cause::of(trace, labels, &[]) {
         text += &format!("- **Cause:** {}\n", prose(&cause.sentence));

@@ -3,7 +3,7 @@
 //! A message is drawn where it arrives, since that is the step; one that is lost ends in a cross. Timers, choices,
 //! crashes and restarts are notes. The most important effect of a step follows as a note of its own.
 
-use crate::system::Action;
+use crate::system::{Action, Lane, Meaning};
 use crate::trace::{Labels, Trace};
 
 /// The width of a line, in characters.
@@ -12,16 +12,18 @@ const LINE_CHARS_MAX: usize = 72;
 /// The trace as a diagram.
 pub(in crate::report) fn mermaid(trace: &Trace, labels: &Labels) -> String {
     let mut lines = vec!["sequenceDiagram".to_owned(), "    autonumber".to_owned()];
-    for (ix, node) in trace.start.nodes.iter().enumerate() {
+    for (ix, node) in labels.lanes().iter().enumerate() {
         lines.push(format!("    participant n{ix} as {}", escaped(&node.name)));
     }
-    let ids = Ids { trace };
+    let ids = Ids { lanes: labels.lanes() };
     for (ix, step) in trace.steps.iter().enumerate() {
         lines.extend(
-            ids.step(&labels.action(&step.action), labels.note(ix)).into_iter().map(|line| format!("    {line}")),
+            ids.step(&labels.action(&step.action), labels.meaning(&step.action), labels.note(ix))
+                .into_iter()
+                .map(|line| format!("    {line}")),
         );
     }
-    let all = match trace.start.nodes.len() {
+    let all = match labels.lanes().len() {
         0 | 1 => "n0".to_owned(),
         count => format!("n0,n{}", count - 1),
     };
@@ -33,23 +35,23 @@ pub(in crate::report) fn mermaid(trace: &Trace, labels: &Labels) -> String {
 
 /// Identifies nodes by index, because Mermaid does not accept every name.
 struct Ids<'a> {
-    trace: &'a Trace,
+    lanes: &'a [Lane],
 }
 
 impl Ids<'_> {
     fn id(&self, node: &str) -> String {
-        let ix = self.trace.start.nodes.iter().position(|other| other.name == node);
+        let ix = self.lanes.iter().position(|other| other.name == node);
         ix.map_or_else(|| "n0".to_owned(), |ix| format!("n{ix}"))
     }
 
     /// Mermaid takes the first and the last of those that a note spans.
     fn note_over_all(&self, text: &str) -> String {
-        let last = self.trace.start.nodes.len().saturating_sub(1);
+        let last = self.lanes.len().saturating_sub(1);
         let span = if last == 0 { "n0".to_owned() } else { format!("n0,n{last}") };
         format!("Note over {span}: {}", wrapped(text))
     }
 
-    fn step(&self, action: &Action, effect: &str) -> Vec<String> {
+    fn step(&self, action: &Action, meaning: Option<Meaning>, effect: &str) -> Vec<String> {
         let note = |node: &str, text: &str| format!("Note over {}: {}", self.id(node), wrapped(text));
         let arrow = |from: &str, arrow: &str, to: &str, text: &str| {
             format!("{}{arrow}{}: {}", self.id(from), self.id(to), wrapped(text))
@@ -59,6 +61,7 @@ impl Ids<'_> {
                 arrow(from, "->>", to, &message.to_string())
             }
             Action::Drop { from, to, message } => arrow(from, "-x", to, &format!("{message} (lost)")),
+            Action::Timeout { node, timer } if meaning == Some(Meaning::Action) => note(node, &timer.to_string()),
             Action::Timeout { node, timer } => note(node, &format!("timeout: {timer}")),
             Action::Choose { node, .. } => note(node, &action.subject()[node.len() + 2..]),
             Action::Corrupt { from, to, message, arrives } => {

@@ -11,7 +11,7 @@ pub(crate) fn python_test(trace: &Trace, labels: &Labels, code: &str, model: &st
     let name: String = format!("{} is {}", trace.property, trace.verdict.word()).chars().map(letter).collect();
     // Text from the model stays in comments and strings. The strings of JSON are those of Python too.
     let comment = |text: String| format!("        # {}\n", visible(&text.replace('\n', " ")).trim_end());
-    let steps = trace.steps.iter().enumerate().map(|(ix, step)| format!("{}. {}", ix + 1, labels.action(&step.action)));
+    let steps = trace.steps.iter().enumerate().map(|(ix, step)| format!("{}. {}", ix + 1, labels.text(&step.action)));
     let story: String = steps.chain([trace.evidence.clone()]).map(comment).collect();
     let [code, model, program] = [code, model, program].map(Json::from);
     format!(

@@ -35,7 +35,7 @@ pub(super) fn shiviz(trace: &Trace, labels: &Labels) -> String {
             join(&mut clock, &Clock::from([(sender, 1)]));
         }
         *clock.entry(host).or_insert(0) += 1;
-        log += &event(host, &clock, &labels.action(&step.action).to_string());
+        log += &event(host, &clock, &labels.text(&step.action));
         last.insert(host, clock.clone());
         clocks.push(clock);
     }

@@ -8,8 +8,8 @@ use serde::Serialize;
 
 use super::words::cut;
 use crate::sort::Arrange;
-use crate::system::{Action, ActionKind, Cut, InFlight, Snapshot, StepKind, Value};
-use crate::trace::{Labels, Part, Step, is_local};
+use crate::system::{Action, ActionKind, Cut, InFlight, Meaning, Snapshot, StepKind, Value};
+use crate::trace::{Labels, Part, Step};
 
 /// The most characters of a label.
 const LABEL_CHARS: usize = 72;
@@ -167,7 +167,9 @@ impl Drawing<'_> {
         let is_own = matches!(step.action.kind(), ActionKind::Timeout | ActionKind::Choose);
         let owner = step.action.place();
         let (kind, text) = match self.labels.action(&step.action) {
-            Action::Timeout { timer, .. } if is_local(&step.action, self.labels) => ("local", timer.to_string()),
+            Action::Timeout { timer, .. } if self.labels.meaning(&step.action) == Some(Meaning::Action) => {
+                ("local", timer.to_string())
+            }
             action if StepKind::of(&step.action) == StepKind::FailSave => ("failed-save", label(&action)),
             action => (action.kind().word(), label(&action)),
         };

@@ -8,8 +8,8 @@ use serde::Serialize;
 
 use super::assets::{ASSETS, framed, import_map, sha256_base64};
 use super::{Options, RunView, Sources};
+use crate::account::{Cause, Caveat, deviations};
 use crate::cluster::{Entry, Instance};
-use crate::report::cause::{Cause, deviations};
 use crate::trace::{Labels, Trace};
 
 /// The start of the element that holds the data of a page.
@@ -116,6 +116,9 @@ pub(crate) struct PageCheck {
     pub(crate) runs: Vec<usize>,
     /// Commands that open the traces for which the page has no room.
     pub(crate) commands: Vec<String>,
+    pub(crate) caveats: Vec<Caveat>,
+    /// Against a base: the lines of each change, after its title.
+    pub(crate) changes: Vec<Vec<String>>,
 }
 
 impl Page {

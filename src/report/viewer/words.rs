@@ -1,7 +1,7 @@
 //! Descriptions of steps.
 
-use crate::system::{Action, StepKind};
-use crate::trace::{Labels, Step, is_local};
+use crate::system::{Action, Meaning, StepKind};
+use crate::trace::{Labels, Step};
 
 /// Truncates a text to one line of `chars_max` characters.
 pub(super) fn cut(text: &str, chars_max: usize) -> String {
@@ -24,7 +24,9 @@ pub(super) fn sentence(step: &Step, labels: &Labels) -> String {
         Action::Corrupt { from, to, message, arrives } => {
             format!("{message} from {from} reaches {to} as {arrives}")
         }
-        Action::Timeout { node, timer } if is_local(&step.action, labels) => format!("{node}: {timer}"),
+        Action::Timeout { node, timer } if labels.meaning(&step.action) == Some(Meaning::Action) => {
+            format!("{node}: {timer}")
+        }
         Action::Timeout { node, timer } => format!("a timer of {node} fires: {timer}"),
         Action::Choose { node, choice, .. } if StepKind::of(&step.action) == StepKind::FailSave => {
             format!("a save of {node} returns an error: {choice}")

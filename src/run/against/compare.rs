@@ -213,14 +213,14 @@ impl<'a> Subject<'a> {
         }
         let property = violation.as_ref().map(|(_, trace, _)| trace.property.as_str());
         let panic = violation.as_ref().and_then(|(.., labels)| match labels.breakdown()? {
-            Breakdown::Panic(message) => Some(message.as_str()),
+            Breakdown::Panic(_) => labels.finding()?.place(),
             Breakdown::Refusal(_) => None,
         });
         let step = violation.as_ref().zip(divergence.as_ref().and_then(Divergence::step));
         let action = step.map(|((_, trace, _), step)| trace.steps[step - 1].action.subject()).unwrap_or_default();
         let words = match &divergence {
             Some(Divergence::Effects { here, there, .. } | Divergence::Start { here, there, .. }) => {
-                [here, there].map(|it| it.clone().unwrap_or_default()).join(" ")
+                [here, there].map(|it| it.as_ref().map(ToString::to_string).unwrap_or_default()).join(" ")
             }
             _ => changed.flips.iter().map(|flip| format!("{} ", flip.property)).collect(),
         };

@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 
 use super::walker::{START, Walker, essence, matching, targets};
 use crate::system::{Action, InFlight, PropertyKind, Snapshot};
-use crate::trace::{Change, Labels, Part, Step, Trace};
+use crate::trace::{Change, Labels, Part, Phrase, Step, Trace};
 
 /// Steps count from 1. Actions and effects are in the words of their version.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,9 +15,9 @@ pub(crate) enum Divergence {
     /// The versions have other nodes.
     Nodes,
     /// A node starts in another state, or sends something else at the start.
-    Start { node: String, here: Option<String>, there: Option<String> },
+    Start { node: String, here: Option<Phrase>, there: Option<Phrase> },
     /// The step has an effect that it lacks in the other version, or the reverse, or both.
-    Effects { step: usize, here: Option<String>, there: Option<String> },
+    Effects { step: usize, here: Option<Phrase>, there: Option<Phrase> },
     /// The other version does not have the step.
     NotPossible { step: usize },
     /// The run ends or loops, and only the other version has this step there.
@@ -44,12 +44,12 @@ pub(super) fn divergence(
     own: &mut dyn Walker,
     other: &mut dyn Walker,
 ) -> Result<Divergence, String> {
-    let ignored = unshared_fields(&trace.start, other.start());
-    if let Some(divergence) = at_start(&trace.start, other.start(), &ignored, labels) {
+    let ignored = unshared_fields(labels.start(), other.start());
+    if let Some(divergence) = at_start(labels.start(), other.start(), &ignored, labels) {
         return Ok(divergence);
     }
     let mut states = vec![START];
-    for (ix, step) in trace.steps.iter().enumerate() {
+    for (ix, step) in labels.steps().iter().enumerate() {
         let (mut same, mut differing) = (Vec::new(), None);
         for (state, index) in matching(other, &states, &step.action)? {
             let there = other.step(state, index)?;
@@ -62,8 +62,9 @@ pub(super) fn divergence(
             let Some(([here, there], state, index)) = differing else {
                 return Ok(Divergence::NotPossible { step: ix + 1 });
             };
-            let [extra, missing] = labels.difference(&here, &there);
-            let worded = other.labels(state, index).and_then(|labels| labels.difference(&here, &there)[1].clone());
+            let [extra, missing] = labels.differing_phrases(&here, &there);
+            let worded =
+                other.labels(state, index).and_then(|labels| labels.differing_phrases(&here, &there)[1].clone());
             return Ok(Divergence::Effects {
                 step: ix + 1,
                 here: extra,
@@ -128,7 +129,7 @@ fn at_start(here: &Snapshot, there: &Snapshot, ignored: &[String], labels: &Labe
     (0..here.nodes.len()).find_map(|ix| {
         let (node, here, there) = (here.nodes[ix].name.clone(), start(here, ix), start(there, ix));
         let pair = [only(&here, &there, ignored), only(&there, &here, ignored)];
-        let [here, there] = labels.difference(&pair[0], &pair[1]);
+        let [here, there] = labels.differing_phrases(&pair[0], &pair[1]);
         (!pair.iter().all(has_no_effect)).then_some(Divergence::Start { node, here, there })
     })
 }

@@ -45,8 +45,8 @@ pub(crate) enum Basis {
 
 /// What is known about a changed result.
 pub(super) struct Clues<'a> {
-    /// The message of a panic.
-    pub(super) panic: Option<&'a str>,
+    /// The file and the line at which the model's code fails.
+    pub(super) panic: Option<(&'a str, u32)>,
     /// The difference, in words.
     pub(super) words: &'a str,
     /// The hunks that account for other checks.
@@ -72,11 +72,11 @@ impl Edits {
             basis,
         };
         for hunk in &self.hunks {
-            let name = Path::new(&hunk.file).file_name().unwrap_or_default().to_string_lossy();
-            if let Some(line) =
-                hunk.lines().find(|line| clues.panic.is_some_and(|it| it.contains(&format!("{name}:{line}:"))))
+            if let Some((file, line)) = clues.panic
+                && Path::new(&hunk.file).ends_with(file)
+                && hunk.lines().contains(&(line as usize))
             {
-                return Some((place(hunk, line, Basis::Fails), None));
+                return Some((place(hunk, line as usize, Basis::Fails), None));
             }
         }
         if let [hunk] = &self.hunks[..] {

@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 use crate::cluster::{Entry, Instance};
 use crate::engine::{Ending, Path};
 use crate::system::{Action, Explain, Snapshot, Successors, Word};
-use crate::trace::{Labels, Step, Written, steps};
+use crate::trace::{Labels, Step, Written, shown_snapshot, steps};
 
 /// States have numbers, and this is that of the initial one. A transition is a state and an index of its actions.
 pub(super) const START: usize = 0;
@@ -87,7 +87,7 @@ impl Local {
     pub(super) fn new(entry: &dyn Entry, instance: &Instance) -> Result<Self, String> {
         let system = entry.build(instance)?;
         let initial = system.initial().into_iter().next().ok_or("it has no initial state")?;
-        let (start, instance) = (system.snapshot(&initial).written(), instance.clone());
+        let (start, instance) = (shown_snapshot(&*system, &initial).written(), instance.clone());
         let states = IndexSet::from_iter([initial]);
         Ok(Self { system, instance, start, states, successors: Successors::default(), expanded: None })
     }
@@ -126,7 +126,7 @@ impl Walker for Local {
 
     fn step(&mut self, state: usize, index: usize) -> Result<Step, String> {
         let path = self.path(state, index)?;
-        let snapshots: Vec<Snapshot> = path.states.iter().map(|state| self.system.snapshot(state)).collect();
+        let snapshots: Vec<Snapshot> = path.states.iter().map(|state| shown_snapshot(&*self.system, state)).collect();
         Ok(steps(&*self.system, &path, &snapshots, &self.instance).swap_remove(0))
     }
 

@@ -23,12 +23,13 @@ pub(super) fn search(sought: Sought<'_>, others: &mut Vec<(Trace, Vec<Novelty>)>
     check.loosen();
     check.expect = [(first.property.clone(), Expected::Anything)].into();
     let (mut known, mut tried, mut is_complete) = (Vec::new(), Vec::new(), true);
+    let Ok(system) = job.entry.build(&first.instance) else { return false };
     let mut open = VecDeque::from([(check.instance.environment.clone(), first.clone())]);
     while let Some((environment, trace)) = open.pop_front() {
         let labels = Labels::of(&trace, &[job.entry]);
-        let steps = || trace.steps.iter().enumerate().map(|(ix, step)| (labels.kind(ix, &step.action), &step.action));
-        let (signature, kinds): (_, Vec<StepKind>) =
-            (Signature::new(&trace.evidence, steps()), steps().map(|(kind, _)| kind).collect());
+        let signature = Signature::of_trace(&*system, &trace, &labels);
+        let kinds: Vec<StepKind> =
+            trace.steps.iter().enumerate().map(|(ix, step)| labels.kind(ix, &step.action)).collect();
         if let Some(novelties) = signature.novelties(&known).filter(|_| !labels.has_failed_node()) {
             others.extend((!known.is_empty()).then_some((trace, novelties)));
             known.push(signature);

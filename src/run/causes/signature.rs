@@ -1,8 +1,10 @@
-//! The cause of a counterexample: its evidence, its faults, and the kinds of its other steps.
+//! The cause of a counterexample: where it fails, its faults, and the kinds of its other steps.
 
 use std::collections::BTreeSet;
 
-use crate::system::{Action, ActionKind, StepKind, Value};
+use crate::running::places_of_panic;
+use crate::system::{Action, ActionKind, Breakdown, Explain, Grounds, StepKind, Value};
+use crate::trace::{Labels, Trace};
 
 /// What sets a counterexample apart from an earlier one.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -15,22 +17,56 @@ pub(crate) enum Novelty {
     Lacks(String),
 }
 
+/// What stays the same in all runs that fail in one way.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Symptom {
+    /// The file and the line that the model declares.
+    Line(String, u32),
+    /// The places of a panic in Rust.
+    Panic(Vec<String>),
+    /// The model declares no place.
+    Evidence(String),
+}
+
+impl Symptom {
+    pub(super) fn new(evidence: &str, grounds: Option<&Grounds>, breakdown: Option<&Breakdown>) -> Self {
+        if let Some((file, line)) = grounds.and_then(Grounds::place) {
+            return Self::Line(file.to_owned(), line);
+        }
+        let places =
+            if let Some(Breakdown::Panic(message)) = breakdown { places_of_panic(message) } else { Vec::new() };
+        let evidence = &crate::compat::evidence::without_values(evidence);
+        if places.is_empty() { Self::Evidence(evidence.to_owned()) } else { Self::Panic(places) }
+    }
+}
+
 /// Kinds of step are in words, and name roles and not nodes: `crash of server`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Signature {
-    evidence: String,
+    symptom: Symptom,
     faults: BTreeSet<String>,
     steps: BTreeSet<String>,
 }
 
 impl Signature {
-    pub(super) fn new<'a>(evidence: &str, steps: impl Iterator<Item = (StepKind, &'a Action)>) -> Self {
-        let mut signature = Self { evidence: kind_of(evidence), faults: BTreeSet::new(), steps: BTreeSet::new() };
+    pub(super) fn of_trace(system: &dyn Explain, trace: &Trace, labels: &Labels) -> Self {
+        let steps = trace.steps.iter().enumerate().map(|(ix, step)| (labels.kind(ix, &step.action), &step.action));
+        Self::new(system, trace, Symptom::new(&trace.evidence, labels.finding(), labels.breakdown()), steps)
+    }
+
+    /// `any` is some trace of the system, for the names of its nodes.
+    pub(super) fn new<'a>(
+        system: &dyn Explain,
+        any: &Trace,
+        symptom: Symptom,
+        steps: impl Iterator<Item = (StepKind, &'a Action)>,
+    ) -> Self {
+        let mut signature = Self { symptom, faults: BTreeSet::new(), steps: BTreeSet::new() };
         for (kind, action) in steps {
             if kind.is_fault() {
-                signature.faults.insert(words_of(kind, action));
+                signature.faults.insert(words_of(system, any, kind, action));
             } else if matches!(action.kind(), ActionKind::Deliver | ActionKind::Timeout | ActionKind::Choose) {
-                signature.steps.insert(words_of(kind, action));
+                signature.steps.insert(words_of(system, any, kind, action));
             }
         }
         signature
@@ -44,7 +80,7 @@ impl Signature {
 
     fn novelty(&self, earlier: &Self) -> Option<Novelty> {
         let first = |these: &BTreeSet<String>, those| these.difference(those).next().cloned();
-        if self.evidence != earlier.evidence {
+        if self.symptom != earlier.symptom {
             return Some(Novelty::Evidence);
         }
         match (first(&earlier.faults, &self.faults), first(&self.faults, &earlier.faults)) {
@@ -55,31 +91,22 @@ impl Signature {
     }
 }
 
-/// What stays the same in all runs that fail in one way: the line that the evidence names, or else its words.
-fn kind_of(evidence: &str) -> String {
-    let line = [".py:", ".rs:"].iter().find_map(|ending| {
-        let (before, after) = evidence.split_once(ending)?;
-        let number = after.split(|letter: char| !letter.is_ascii_digit()).next()?;
-        Some(format!("{}:{number}", before.rsplit([' ', '(']).next()?))
-    });
-    // Numbers, and values in brackets, differ from run to run.
-    let words = evidence.split(['[', '{', '(']).next().unwrap_or_default();
-    line.unwrap_or_else(|| words.replace(|letter: char| letter.is_ascii_digit() || letter == '-', ""))
-}
-
-fn words_of(kind: StepKind, action: &Action) -> String {
-    let role = |node: &str| node.trim_end_matches(|letter: char| letter.is_ascii_digit()).to_owned();
-    let name = |value: &Value| match value {
-        Value::Variant { name, .. } | Value::Text(name) => format!(" {name}"),
+fn words_of(system: &dyn Explain, any: &Trace, kind: StepKind, action: &Action) -> String {
+    let declared = |node: &str| system.declarations().zip(any.start.nodes.iter().position(|other| other.name == node));
+    let role = |node: &str| declared(node).map_or(node, |(declarations, ix)| declarations.role(ix)).to_owned();
+    let name = |node: &str, value: &Value| match value {
+        Value::Variant { name, .. } | Value::Text(name) => {
+            format!(" {}", declared(node).and_then(|(it, ix)| it.name_for_readers(ix, name)).unwrap_or(name))
+        }
         _ => String::new(),
     };
     let word = kind.word();
     match (action, action.message(), action.place()) {
         (Action::Timeout { node, timer: value } | Action::Choose { node, choice: value, .. }, ..) => {
-            format!("{word}{} of {}", name(value), role(node))
+            format!("{word}{} of {}", name(node, value), role(node))
         }
         (Action::CrashWithin { node, .. }, ..) => format!("{word} of {}", role(node)),
-        (_, Some((_, to, message)), _) => format!("{word}{} to {}", name(message), role(to)),
+        (_, Some((_, to, message)), _) => format!("{word}{} to {}", name(to, message), role(to)),
         (_, None, Some(node)) => format!("{word} of {}", role(node)),
         (_, None, None) => word.to_owned(),
     }

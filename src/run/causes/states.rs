@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use indexmap::IndexMap;
 
-use super::signature::{Novelty, Signature};
+use super::signature::{Novelty, Signature, Symptom};
 use super::sought::Sought;
 use crate::engine::{Ending, Path};
 use crate::memory::{Meter, Resident};
@@ -33,6 +33,9 @@ struct Search<'a> {
     system: &'a dyn Explain,
     property_ix: usize,
     states: IndexMap<State, Origin>,
+    first: &'a Trace,
+    /// Many states have the same evidence, and each symptom costs a call of the model.
+    symptoms: IndexMap<Evidence, Symptom>,
 }
 
 /// Adds to `others`, and returns `false` if a limit has ended the search.
@@ -47,11 +50,14 @@ pub(super) fn search(sought: Sought<'_>, others: &mut Vec<(Trace, Vec<Novelty>)>
         return false;
     };
     let start = |state| (state, Origin { step: None, depth: 0, is_last: first.steps.is_empty() });
-    let mut search =
-        Search { system: &*system, property_ix, states: system.initial().into_iter().map(start).collect() };
-    let labels = Labels::of(first, &[job.entry]);
-    let steps = first.steps.iter().enumerate().map(|(ix, step)| (labels.kind(ix, &step.action), &step.action));
-    let mut known = vec![Signature::new(&first.evidence, steps)];
+    let mut search = Search {
+        system: &*system,
+        property_ix,
+        first,
+        symptoms: IndexMap::new(),
+        states: system.initial().into_iter().map(start).collect(),
+    };
+    let mut known = vec![Signature::of_trace(&*system, first, &Labels::of(first, &[job.entry]))];
     let mut successors = Successors::default();
     for here in 0.. {
         let Some((state, &origin)) = search.states.get_index(here) else { break };
@@ -111,14 +117,19 @@ impl Search<'_> {
     }
 
     /// The run that ends with this step.
-    fn run(&self, last: (usize, usize, StepKind), end: &State, evidence: &Evidence) -> (Path, Signature) {
+    fn run(&mut self, last: (usize, usize, StepKind), end: &State, evidence: &Evidence) -> (Path, Signature) {
         let mut steps: Vec<_> = std::iter::successors(Some(last), |(state, ..)| self.states[*state].step).collect();
         steps.reverse();
         let before = steps.iter().filter_map(|(state, ..)| Some(self.states.get_index(*state)?.0));
         let (states, indices) = (before.chain([end]).cloned().collect(), steps.iter().map(|step| step.1).collect());
         let path = Path { states, steps: indices, ending: Ending::Found };
         let actions = self.actions(&path);
-        (path, Signature::new(&evidence.sentence, steps.iter().map(|step| step.2).zip(&actions)))
+        let symptom = self.symptoms.entry(evidence.clone()).or_insert_with(|| {
+            let before = &path.states[path.steps.len() - 1];
+            let grounds = self.system.declarations().and_then(|it| it.grounds(Some(before), end, self.property_ix));
+            Symptom::new(&evidence.sentence, grounds.as_ref(), breakdown(self.system, &path, self.property_ix).as_ref())
+        });
+        (path, Signature::new(self.system, self.first, symptom.clone(), steps.iter().map(|step| step.2).zip(&actions)))
     }
 
     fn actions(&self, path: &Path) -> Vec<Action> {

@@ -94,7 +94,8 @@ pub(crate) fn omissions<'a, P: Program>(journals: impl Iterator<Item = &'a Journ
     let line = |(fact, places): (&Fact, _)| Some(not_explored::<P>(*fact)? + &listed(places));
     let endless = endless.into_iter().map(|(phrase, nodes)| format!("`run` of {} {phrase}", nodes.join(", ")));
     let premises = all.keys().filter_map(|fact| premise::<P>(*fact)).map(str::to_owned);
-    Omissions { not_explored: all.iter().filter_map(line).collect(), notes: endless.chain(premises).collect() }
+    let not_explored = all.iter().filter_map(line).collect();
+    Omissions { not_explored, notes: endless.chain(premises).collect(), ..Omissions::default() }
 }
 
 fn not_explored<P: Program>(fact: Fact) -> Option<String> {

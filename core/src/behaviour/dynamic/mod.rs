@@ -1,5 +1,6 @@
 //! The behaviour of a [dynamic protocol](crate::dynamic). All its values are terms.
 
+mod declaring;
 mod history;
 mod reader;
 mod usage;
@@ -16,14 +17,16 @@ use self::reader::Reader;
 use self::usage::Usage;
 use super::data::{AnyDatum, Data};
 use super::outline::{Declaration, Source};
-use super::{Behaviour, Command, Erased, Input, Kind, NodeView, Outline, Reaction, Reason, StepView, View, WorldView};
+use super::{
+    Behaviour, Command, Declaring, Erased, Input, Kind, NodeView, Outline, Reaction, Reason, StepView, View, WorldView,
+};
 use crate::dynamic::memo::{Call, Memoised};
 use crate::dynamic::{Effect, Event, Outcome, Term, name};
 use crate::model::{ChoiceKey, Reductions, Rename, Renaming};
 use crate::refusal::{Breakdown, Refusal};
 use crate::running::caught;
 use crate::store::cast;
-use crate::system::{Evidence, Handler, Linearization, Oversight, PropertyCard};
+use crate::system::{Caption, Evidence, Handler, Linearization, Omissions, Oversight, PropertyCard};
 
 /// A save that changes more fields can be torn in too many ways.
 const TORN_FIELDS_MAX: usize = 10;
@@ -145,11 +148,11 @@ impl Dynamic {
     }
 
     /// What the handler of a step did. A crash has no handler.
-    fn outcome(&self, step: &StepView<'_>) -> Option<Arc<Outcome>> {
-        match step.reason {
-            Reason::Start => Some(self.started(step.node, step.before.storage, 0)),
-            Reason::Restart(count) => Some(self.started(step.node, step.before.storage, count)),
-            Reason::Input(input) => Some(self.handled(step.node, step.before.state?, Some(input))),
+    fn outcome(&self, node: usize, reason: Reason, before: NodeView) -> Option<Arc<Outcome>> {
+        match reason {
+            Reason::Start => Some(self.started(node, before.storage, 0)),
+            Reason::Restart(count) => Some(self.started(node, before.storage, count)),
+            Reason::Input(input) => Some(self.handled(node, before.state?, Some(input))),
             Reason::Crash => None,
         }
     }
@@ -177,7 +180,7 @@ impl Dynamic {
             Effect::Choose(key, options) => Some(self.choice(key, options)),
             Effect::TrySave(ends) => Some(self.choice(&ChoiceKey::Save.text(), ends)),
             Effect::Record(_) | Effect::Invoke(_) | Effect::Return(_) => Some(Command::Record),
-            Effect::Note(_) => None,
+            Effect::Note(_) | Effect::Caveat(_) => None,
         };
         let commands = outcome.effects.iter().filter_map(command).collect();
         Reaction { state: data.number(Kind::State, &outcome.state), commands }
@@ -195,7 +198,8 @@ impl Dynamic {
             Effect::Return(answer) => Some(Fact::returned(step.node, answer)),
             _ => None,
         };
-        let facts: Vec<Fact> = self.outcome(step)?.effects.iter().filter_map(fact).take(count).collect();
+        let facts: Vec<Fact> =
+            self.outcome(step.node, step.reason, step.before)?.effects.iter().filter_map(fact).take(count).collect();
         (!facts.is_empty()).then(|| self.data.number(Kind::Facts, &facts))
     }
 }
@@ -321,25 +325,19 @@ impl Behaviour for Dynamic {
         1.0
     }
 
-    fn label(&self, input: Input) -> Option<String> {
-        self.labels_by_node(input).into_iter().next().map(|(_, label)| label)
+    fn caption(&self, input: Input) -> Caption {
+        self.captions(input).into_iter().next().map(|(_, caption)| caption).unwrap_or_default()
     }
 
-    /// A timer or an option does not show its node, so each role is asked.
-    fn labels_by_node(&self, input: Input) -> Vec<(usize, String)> {
-        let nodes = match input {
-            Input::Message(message) => self.ends(message).1..self.ends(message).1 + 1,
-            Input::Timer(_) | Input::Option { .. } => 0..self.members.len(),
-        };
-        let first_of_role = |node: usize| self.members.iter().position(|(role, _)| *role == self.members[node].0);
-        nodes.filter_map(|node| Some((node, self.code.label(first_of_role(node), self.payload(input))?))).collect()
+    fn declaring(&self) -> Option<&dyn Declaring> {
+        Some(self)
     }
 
     fn note(&self, step: &StepView<'_>) -> Option<String> {
-        let outcome = self.outcome(step)?;
+        let outcome = self.outcome(step.node, step.reason, step.before)?;
         let notes =
             outcome.effects.iter().filter_map(|it| if let Effect::Note(note) = it { Some(&**note) } else { None });
-        let notes: Vec<&str> = notes.collect();
+        let notes = Vec::from_iter(notes.collect::<IndexSet<&str>>());
         (!notes.is_empty()).then(|| notes.join("; "))
     }
 
@@ -397,6 +395,10 @@ impl Behaviour for Dynamic {
 
     fn history_failure(&self, history: u32) -> Option<Breakdown> {
         self.get::<Past>(Kind::History, history).failure(&self.code)
+    }
+
+    fn omissions(&self, _: bool) -> Omissions {
+        Omissions { raised: self.usage.caveats(), ..Omissions::default() }
     }
 
     fn oversights(&self) -> Vec<Oversight> {

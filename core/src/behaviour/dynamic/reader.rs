@@ -21,7 +21,7 @@ use crate::refusal::Breakdown;
 use crate::store::memo::PairMemo;
 use crate::store::table::Table;
 use crate::store::{Interner, cast};
-use crate::system::{Evidence, PropertyKind};
+use crate::system::{Evidence, Grounds, PropertyKind};
 
 /// The number of a field that a record lacks, and of the end of the messages.
 const ABSENT: u32 = u32::MAX;
@@ -115,6 +115,15 @@ impl Reader {
             _ => evaluate(),
         };
         or_fail(found).map(Evidence::new)
+    }
+
+    pub(super) fn grounds(&self, data: &Data, now: View<'_>, before: Option<View<'_>>) -> Option<Grounds> {
+        if self.condition.linearizable {
+            return None;
+        }
+        let term = |view| Scene { reader: self, data, view, in_flight: OnceCell::new() }.term();
+        let before = before.filter(|_| self.info().of_steps).map(term);
+        self.code.code.grounds(&self.condition.name, &term(now), before.as_ref())
     }
 
     fn evaluate_step(&self, now: &Scene<'_>, before: &Scene<'_>) -> Result<Option<String>, Breakdown> {

@@ -10,7 +10,7 @@ use crate::dynamic::memo::Memoised;
 use crate::dynamic::{Effect, Outcome, Term};
 use crate::running::caught;
 use crate::store::table::Table;
-use crate::system::{Oversight, Value};
+use crate::system::{Caveat, Oversight, Value};
 
 #[derive(Default)]
 pub(super) struct Usage {
@@ -26,6 +26,7 @@ struct Seen {
     durations: BTreeMap<(&'static str, Duration, Duration), (usize, Term)>,
     /// The roles that have returned without an open call.
     stray_returns: BTreeSet<&'static str>,
+    caveats: BTreeSet<Caveat>,
 }
 
 impl Usage {
@@ -37,6 +38,9 @@ impl Usage {
         for probe in &outcome.reached {
             self.is_reached.get_or_set(*probe as usize, || _ = self.seen().reached.insert(*probe));
         }
+        for caveat in outcome.caveats() {
+            self.seen().caveats.insert(caveat.clone());
+        }
         for effect in &outcome.effects {
             if let Effect::SetTimer(timer, range) = effect
                 && !range.end.is_zero()
@@ -46,6 +50,10 @@ impl Usage {
                 *known = new.min(known.clone());
             }
         }
+    }
+
+    pub(super) fn caveats(&self) -> Vec<Caveat> {
+        self.seen().caveats.iter().cloned().collect()
     }
 
     pub(super) fn add_stray_return(&self, role: &'static str) {

@@ -73,7 +73,10 @@ fn without_effect(graphs: &NodeGraphs, sizes: &Sizes) -> impl Iterator<Item = Ov
             numbers.map(|number| kind_of(&graphs.behaviour().value(kind, *number))).collect()
         };
         let suspects = kinds(&mut all.difference(used));
-        if suspects.is_empty() { suspects } else { &suspects - &kinds(&mut used.iter()) }
+        let mut idle = if suspects.is_empty() { suspects } else { &suspects - &kinds(&mut used.iter()) };
+        // What a library sends and sets is no oversight of the model's author.
+        idle.retain(|name| (0..sizes.nodes.len()).all(|node| graphs.behaviour().name_for_readers(node, name) == *name));
+        idle
     };
     let messages =
         unused(Kind::Message, &sent, &handled).into_iter().map(|message| Oversight::IgnoredMessage { message });

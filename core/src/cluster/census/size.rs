@@ -10,7 +10,7 @@ use crate::cluster::nodes::{Logged, NodeEvent, NodeGraphs, entries};
 use crate::cluster::rules::message_of;
 use crate::cluster::words::Words;
 use crate::sort::Arrange;
-use crate::system::{Census, Variety};
+use crate::system::{Census, Value, Variety};
 
 /// The length of each list.
 const LISTED_MAX: usize = 5;
@@ -77,7 +77,11 @@ fn fields(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
                     [(Kind::State, view.state, &mut volatile), (Kind::Storage, view.storage, &mut saved)]
                 {
                     if let Some(number) = number.filter(|number| seen.insert((role, kind as u8, *number))) {
-                        tally.add_fields(role, &graphs.behaviour().value(kind, number), is_late);
+                        tally.add_fields(
+                            role,
+                            &for_readers(graphs, node, graphs.behaviour().value(kind, number)),
+                            is_late,
+                        );
                     }
                 }
             }
@@ -94,19 +98,34 @@ fn fields(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
     all
 }
 
+/// A state in which each internal field has its name for readers, and counts as a whole.
+fn for_readers(graphs: &NodeGraphs, node: usize, mut state: Value) -> Value {
+    if let (Some(declaring), Value::Record { fields, .. }) = (graphs.behaviour().declaring(), &mut state) {
+        for (name, value) in fields {
+            if let Some(shown) = declaring.name_for_readers(node, name) {
+                shown.clone_into(name);
+                *value = Value::Tuple(vec![std::mem::take(value)]);
+            }
+        }
+    }
+    state
+}
+
 fn messages(graphs: &NodeGraphs, last: &Sizes, earlier: &Sizes) -> Vec<Variety> {
     let mut tally = Tally::default();
     for (node, sizes) in last.nodes.iter().enumerate() {
         for message in 0..sizes.messages {
             let value = graphs.behaviour().value(Kind::Message, graphs.message(node, message as u32).message);
-            tally.add(&kind_of(&value), &value, message >= earlier.nodes[node].messages);
+            let kind = graphs.behaviour().name_for_readers(node, &kind_of(&value));
+            tally.add(&kind, &value, message >= earlier.nodes[node].messages);
         }
     }
     tally.into_varieties().collect()
 }
 
 fn kind_of_message(graphs: &NodeGraphs, node: usize, message: u32) -> String {
-    kind_of(&graphs.behaviour().value(Kind::Message, graphs.message(node, message).message))
+    let value = graphs.behaviour().value(Kind::Message, graphs.message(node, message).message);
+    graphs.behaviour().name_for_readers(node, &kind_of(&value))
 }
 
 fn copies(words: &Words, last: &Sizes, earlier: &Sizes) -> Option<Variety> {

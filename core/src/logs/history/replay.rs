@@ -248,6 +248,10 @@ impl Protocol for Clients {
         });
     }
 
+    fn is_action(&self, _: &Event) -> bool {
+        true
+    }
+
     fn timer_label(&self, event: &Event) -> Option<String> {
         Some(match event {
             Event::Invoke(operation) => format!("calls {}", operation.label),

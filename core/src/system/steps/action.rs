@@ -361,6 +361,20 @@ impl Action {
         }
     }
 
+    /// Its message, timer or option.
+    pub(crate) fn value_mut(&mut self) -> Option<&mut Value> {
+        match self {
+            Self::Deliver { message, .. }
+            | Self::Drop { message, .. }
+            | Self::Duplicate { message, .. }
+            | Self::Corrupt { message, .. } => Some(message),
+            Self::Timeout { timer, .. } => Some(timer),
+            Self::Choose { choice, .. } => Some(choice),
+            Self::CrashWithin { step, .. } => step.value_mut(),
+            _ => None,
+        }
+    }
+
     /// The same action, with a duplicate as a first delivery.
     pub(crate) fn first_arrival(&self) -> Self {
         match self.clone() {

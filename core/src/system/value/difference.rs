@@ -142,7 +142,14 @@ impl Comparison {
     /// left over was removed or added.
     fn lists(&mut self, before: &[Value], after: &[Value]) {
         let (mut old_ix, mut new_ix) = (0, 0);
-        for (old_end, new_end) in alignment(before, after) {
+        let mut common = alignment(before, after);
+        // In a list of slots, such as `[5, 0, 0]`, equal members at other positions are a coincidence.
+        let overwritten = before.iter().zip(after).filter(|(old, new)| old != new).count();
+        let unmatched = before.len() + 1 - common.len();
+        if before.len() == after.len() && (overwritten < 2 * unmatched || has_slots(before, after)) {
+            common = vec![(before.len(), after.len())];
+        }
+        for (old_end, new_end) in common {
             while old_ix < old_end || new_ix < new_end {
                 match (old_ix < old_end, new_ix < new_end) {
                     (true, true) => self.within(Segment::Index(new_ix), |inside| {
@@ -159,6 +166,13 @@ impl Comparison {
             (old_ix, new_ix) = (old_end + 1, new_end + 1);
         }
     }
+}
+
+/// Whether two lists of one length differ in at most two positions, and one of them is no set: sets are ascending.
+fn has_slots(before: &[Value], after: &[Value]) -> bool {
+    let is_ascending = |list: &[Value]| list.is_sorted_by(|one, other| one < other);
+    before.iter().zip(after).filter(|(old, new)| old != new).count() <= 2
+        && !(is_ascending(before) && is_ascending(after))
 }
 
 /// The positions of a longest common subsequence, ascending, and at the end the two lengths.
@@ -325,6 +339,8 @@ mod tests {
     fn lists_are_aligned_and_scalar_tuples_are_atomic() {
         assert_eq!(shown(&vec![1, 2, 3], &vec![2, 3, 4]), ["[0] 1 > -", "[2] - > 4"]);
         assert_eq!(shown(&vec![1, 2, 3], &vec![1, 5, 3]), ["[1] 2 > 5"]);
+        assert_eq!(shown(&vec![5, 0, 0], &vec![0, 0, 0]), ["[0] 5 > 0"]);
+        assert_eq!(shown(&vec![5, 0, 0], &vec![0, 5, 0]), ["[0] 5 > 0", "[1] 0 > 5"]);
         assert_eq!(shown(&(1, "n0"), &(2, "n0")), [" (1, n0) > (2, n0)"]);
         assert_eq!(shown(&(1, vec![2]), &(1, vec![2, 3])), ["[1][1] - > 3"]);
     }

@@ -1,13 +1,14 @@
 //! The effects of a step in words, by importance.
 //!
 //! A step changes several fields, and most are bookkeeping. The ranking prefers a field that the correct protocol
-//! treats differently, that the property reads or names, that loses data, and that changes rarely. The history is never
+//! treats differently, that the property reads, that loses data, and that changes rarely. The history is never
 //! an effect: it only records what the nodes do.
 
 use indexmap::IndexMap;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::abbreviation::{unwrapped, whole, within};
+use super::phrase::Phrase;
 use crate::sort::Arrange;
 use crate::system::{Labelled, Value};
 use crate::trace::record::part_changes;
@@ -33,9 +34,9 @@ pub(super) enum Verb {
 #[derive(Debug)]
 pub(super) struct Effect {
     pub(super) verb: Verb,
-    pub(super) text: String,
+    pub(super) text: Phrase,
     /// The same with whole values.
-    pub(super) full: String,
+    pub(super) full: Phrase,
     /// The message that it sends or loses.
     pub(super) message: Option<Value>,
     /// `None` for a message.
@@ -54,25 +55,26 @@ pub(super) struct Ranking {
     counts: FxHashMap<String, usize>,
     /// The fields that change in some step that the property does not notice.
     unread: FxHashSet<String>,
-    /// The words of the property and its evidence.
-    words: FxHashSet<String>,
+    /// The fields that the model declares the finding to have read.
+    pub(super) read: Vec<String>,
+    /// By node: its fields in the order of their declaration, which breaks ties.
+    pub(super) order: FxHashMap<String, Vec<String>>,
+    /// By the state of a node whose handler has panicked: the message.
+    pub(super) panics: FxHashMap<Value, String>,
     /// The fields that the correct protocol treats differently.
     pub(super) deviating: FxHashSet<String>,
 }
 
 impl Ranking {
     /// `is_read` has, for each step, whether it changes what the property reads.
-    pub(super) fn of(steps: &[Step], is_read: &[bool], about: &str) -> Self {
-        let words = about.split(|letter: char| !letter.is_alphanumeric()).filter(|word| word.len() > 2);
-        let mut ranking = Self { words: words.map(stem).collect(), ..Self::default() };
+    pub(super) fn count(&mut self, steps: &[Step], is_read: &[bool]) {
         for (step, is_read) in steps.iter().zip(is_read) {
             let changes = step.changes.iter().filter(|change| change.part == Part::State);
             for field in changes.map(field).collect::<FxHashSet<_>>() {
-                *ranking.counts.entry(field.to_owned()).or_default() += 1;
-                ranking.unread.extend((!is_read).then(|| field.to_owned()));
+                *self.counts.entry(field.to_owned()).or_default() += 1;
+                self.unread.extend((!is_read).then(|| field.to_owned()));
             }
         }
-        ranking
     }
 
     /// The effects of a step, the most important first.
@@ -92,7 +94,7 @@ impl Ranking {
             }
             for ((message, text), to) in receivers {
                 let [text, full] =
-                    [text, whole(message)].map(|message| format!("{verb} {message} to {}", to.join(", ")));
+                    [text, whole(message)].map(|message| Phrase::new(verb, message, &format!(" to {}", to.join(", "))));
                 effects.push(Effect {
                     verb: Verb::Other,
                     text,
@@ -105,7 +107,9 @@ impl Ranking {
                 });
             }
         }
-        effects.arrange_by_key(|effect| std::cmp::Reverse(effect.weight));
+        let order = step.action.place().and_then(|node| self.order.get(node));
+        let position = |effect: &Effect| order?.iter().position(|field| *field == effect.field);
+        effects.arrange_by_key(|effect| (std::cmp::Reverse(effect.weight), position(effect).unwrap_or(usize::MAX)));
         effects
     }
 
@@ -114,10 +118,14 @@ impl Ranking {
         let (first, field) = (changes[0], field(changes[0]));
         let is_data = matches!(first.part, Part::State | Part::Storage);
         let removes = is_data && changes.iter().all(|one| one.after.is_none() && one.path.ends_with(']'));
-        let each = |chars_max| changes.iter().map(|change| words(change, chars_max, label)).collect::<Vec<_>>();
+        let words = |change: &Change, chars_max| match change.after.as_ref().and_then(|state| self.panics.get(state)) {
+            Some(message) => (Verb::Panics, Phrase::new("panics with", message, "")),
+            None => words(change, chars_max, label),
+        };
+        let each = |chars_max| changes.iter().map(|change| words(change, chars_max)).collect::<Vec<_>>();
         let (verb, text) = match (each(VALUE_CHARS_MAX).as_slice(), place(first).rsplit_once('[')) {
             (all @ [_, _, ..], Some((list, _))) if removes => {
-                (Verb::Other, format!("removes {} entries from {list}{}", all.len(), saving(first)))
+                (Verb::Other, Phrase::new("removes", format!("{} entries from {list}", all.len()), saving(first)))
             }
             (all, _) => all[0].clone(),
         };
@@ -126,7 +134,7 @@ impl Ranking {
             (10, self.deviating.contains(field)),
             (3, self.counts.contains_key(field) && !self.unread.contains(field)),
             (4, first.before.is_some() && first.after.as_ref().is_some_and(is_named)),
-            (2, field.split('_').any(|word| self.words.contains(&stem(word)))),
+            (2, self.read.iter().any(|read| read == field)),
             (if self.deviating.contains(field) { 10 } else { 2 }, removes),
         ];
         let signs: usize = signs.iter().filter(|(_, is_there)| *is_there).map(|(weight, _)| weight).sum();
@@ -136,38 +144,31 @@ impl Ranking {
             Part::Storage => 2,
             _ => 0,
         };
-        let full: Vec<String> = each(usize::MAX).into_iter().map(|(_, text)| text).collect();
-        let (full, field) = (full.join("; "), if is_data { field.to_owned() } else { String::new() });
+        let full =
+            each(usize::MAX).into_iter().map(|(_, text)| text).reduce(Phrase::and).unwrap_or_else(|| text.clone());
+        let field = if is_data { field.to_owned() } else { String::new() };
         Effect { verb, text, full, message: None, part: Some(first.part), field, removes, weight }
     }
 }
 
 impl Effect {
     /// The text for the note on a step, such as `term 1 -> 2`.
-    pub(super) fn note(&self) -> &str {
-        match self.verb {
-            Verb::Changes => self.text.split_once(' ').map_or(&self.text, |(_, object)| object),
-            _ => &self.text,
-        }
+    pub(super) fn note(&self) -> String {
+        if self.verb == Verb::Changes { self.text.object.clone() } else { self.text.to_string() }
     }
 
     /// A text that differs from that of `other`, which has the same [`text`](Self::text).
-    pub(super) fn apart_from(&self, other: &Self) -> String {
+    pub(super) fn apart_from(&self, other: &Self) -> Phrase {
         let differences = part_changes(None, Part::State, other.message.as_ref(), self.message.as_ref());
-        let detail = differences.first().zip(self.text.rsplit_once(" to ")).and_then(|(first, (sends, to))| {
+        let detail = differences.first().and_then(|first| {
             let value =
                 first.after.as_ref().map_or(Some("none".to_owned()), |value| within(value, 2 * VALUE_CHARS_MAX))?;
             let start = first.path.rmatch_indices('.').nth(1).map_or(0, |(dot, _)| dot + 1);
             let field = Some(&first.path[start..]).filter(|field| !field.is_empty())?;
-            Some(format!("{sends} ({field}: {value}) to {to}"))
+            Some(Phrase { object: format!("{} ({field}: {value})", self.text.object), ..self.text.clone() })
         });
         detail.unwrap_or_else(|| self.full.clone())
     }
-}
-
-/// The start of a word, so that `votes` matches `voted`.
-fn stem(word: &str) -> String {
-    word.chars().take(4).flat_map(char::to_lowercase).collect()
 }
 
 /// The path of a change from its last field before any index: `log[2].term` of `durable.log[2].term`.
@@ -184,62 +185,54 @@ fn saving(change: &Change) -> &'static str {
     if change.part == Part::Storage { " on disk" } else { "" }
 }
 
-fn words(change: &Change, chars_max: usize, label: &dyn Fn(Labelled, &Value) -> String) -> (Verb, String) {
-    let other = |text: String| (Verb::Other, text);
-    let (place, short) = (place(change), |value: &Value| within(value, chars_max));
+fn words(change: &Change, chars_max: usize, label: &dyn Fn(Labelled, &Value) -> String) -> (Verb, Phrase) {
+    let plain = |verb, object: String| (Verb::Other, Phrase::new(verb, object, ""));
+    let located = |verb, object: &str| (Verb::Other, Phrase::new(verb, object, saving(change)));
+    let place = place(change);
+    let short = |value: &Value| within(value, chars_max);
     let (verb, preposition, value) = match (&change.before, &change.after, change.part) {
-        (Some(timer), _, Part::Timers) => return other(format!("clears the timer {}", label(Labelled::Timer, timer))),
-        (_, Some(timer), Part::Timers) => return other(format!("sets the timer {}", label(Labelled::Timer, timer))),
-        (_, Some(Value::Seq(options)), Part::Choices) => {
-            let options: Vec<String> = options.iter().map(|option| label(Labelled::Choice, option)).collect();
-            return other(format!("may choose {}", options.join(" or ")));
-        }
-        (_, Some(option), Part::Choices) => return other(format!("may choose {}", label(Labelled::Choice, option))),
-        (Some(option), None, Part::Choices) => return other(format!("gives up the choice {}", whole(option))),
-        // The state of a node whose handler has panicked.
-        (_, Some(Value::Text(how)), Part::State) if place.is_empty() && how.starts_with("panicked: ") => {
-            return (Verb::Panics, how.replacen("panicked: ", "panics with ", 1));
-        }
+        (Some(timer), _, Part::Timers) => return plain("clears the timer", label(Labelled::Timer, timer)),
+        (_, Some(timer), Part::Timers) => return plain("sets the timer", label(Labelled::Timer, timer)),
+        (_, Some(options), Part::Choices) => return plain("may choose", alternatives(options, label)),
+        (Some(options), None, Part::Choices) => return plain("gives up the choice", alternatives(options, label)),
         (Some(before), Some(after), part) => {
-            let (verb, word) = if part == Part::Storage { (Verb::Other, "saves") } else { (Verb::Changes, "changes") };
             let values = match unwrapped(before, after).each_ref().map(short) {
                 [Some(before), Some(after)] if before != after => format!("{before} -> {after}"),
                 [None, Some(after)] => format!("-> {after}"),
                 _ if place.is_empty() && part != Part::Storage => {
-                    return (Verb::UpdatesState, "updates its state".to_owned());
+                    return (Verb::UpdatesState, Phrase::new("updates", "its state", ""));
                 }
-                _ => {
-                    return other(format!(
-                        "updates {}{}",
-                        if place.is_empty() { "its state" } else { place },
-                        saving(change)
-                    ));
-                }
+                _ => return located("updates", if place.is_empty() { "its state" } else { place }),
             };
-            return (verb, format!("{word} {}", format!("{place} {values}").trim_start()));
+            let (verb, word) = if part == Part::Storage { (Verb::Other, "saves") } else { (Verb::Changes, "changes") };
+            return (verb, Phrase::new(word, format!("{place} {values}").trim_start(), ""));
         }
         (None, Some(value), part) if place.is_empty() => {
             let verb = if part == Part::Storage { "saves" } else { "starts as" };
-            return other(format!("{verb} {}", short(value).unwrap_or_else(|| "its state".to_owned())));
+            return plain(verb, short(value).unwrap_or_else(|| "its state".to_owned()));
         }
-        (Some(_), None, _) if place.is_empty() => return other(format!("loses its state{}", saving(change))),
+        (Some(_), None, _) if place.is_empty() => return located("loses", "its state"),
         (None, Some(value), _) => ("adds", "to", value),
         (Some(value), None, _) => ("removes", "from", value),
-        (None, None, _) => return other(String::new()),
+        (None, None, _) => return located("updates", place),
     };
     // The position of an element means less than its value; the key of a map means more.
     let list = place.strip_suffix(']').and_then(|rest| rest.rsplit_once('['));
     let list = list.filter(|(_, index)| index.parse::<usize>().is_ok());
-    let text = match (short(value), list) {
-        (Some(value), Some((list, _))) if list.is_empty() || list.starts_with('[') => format!("{verb} {value}"),
+    let object = match (short(value), list) {
+        (Some(value), Some((list, _))) if list.is_empty() || list.starts_with('[') => value,
         (value, Some((list, _))) if !list.is_empty() => {
-            format!("{verb} {} {preposition} {list}", value.as_deref().unwrap_or("an entry"))
+            format!("{} {preposition} {list}", value.as_deref().unwrap_or("an entry"))
         }
-        (Some(value), _) if change.after.is_some() => {
-            return other(format!("sets {place} = {value}{}", saving(change)));
-        }
-        (Some(value), _) => format!("{verb} {place} = {value}"),
-        (None, _) => format!("{verb} {place}"),
+        (Some(value), _) if change.after.is_some() => return located("sets", &format!("{place} = {value}")),
+        (Some(value), _) => format!("{place} = {value}"),
+        (None, _) => place.to_owned(),
     };
-    (if change.after.is_some() { Verb::Adds } else { Verb::Other }, text + saving(change))
+    (if change.after.is_some() { Verb::Adds } else { Verb::Other }, Phrase::new(verb, object, saving(change)))
+}
+
+/// The options of a choice, or one of them.
+fn alternatives(options: &Value, label: &dyn Fn(Labelled, &Value) -> String) -> String {
+    let options = if let Value::Seq(options) = options { options } else { std::slice::from_ref(options) };
+    options.iter().map(|option| label(Labelled::Choice, option)).collect::<Vec<_>>().join(" or ")
 }

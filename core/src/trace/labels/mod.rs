@@ -7,14 +7,22 @@
 //! |---|---|
 //! | `run` | the labels and notes of a run |
 //! | `abbreviation` | values without what is constant in the run |
-//! | `effects` | the effects of a step in words, by importance |
+//! | `captions` | what the model says about its values, and actions in those words |
+//! | `shown`, `end` | states as readers see them; what the model declares about the end of a run |
+//! | `effects`, `phrase` | the effects of a step in words, by importance |
 //! | `arrivals` | copies of messages, and messages that were overtaken |
 //! | `table` | the macro for a protocol's own labels |
 
 mod abbreviation;
 mod arrivals;
+mod captions;
 mod effects;
+mod end;
+mod phrase;
 mod run;
+mod shown;
 mod table;
 
+pub use phrase::Phrase;
 pub use run::Labels;
+pub use shown::shown_snapshot;

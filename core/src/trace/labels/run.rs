@@ -1,31 +1,37 @@
 //! The labels and notes of a run.
 
 use indexmap::IndexMap;
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashSet;
 
-use super::abbreviation::{Abbreviations, Use};
+use super::abbreviation::Use;
 use super::arrivals::arrivals;
+use super::captions::Captions;
 use super::effects::{Effect, Ranking, Verb};
+use super::end::End;
+use super::phrase::Phrase;
+use super::shown::shown_snapshot;
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::engine::Path;
 use crate::refusal::{Breakdown, Refusal};
-use crate::running::quietly;
 use crate::system::{
-    Action, ActionKind, Explain, InFlight, Labelled, Labeller, NodeSnapshot, Snapshot, StepKind, Successors, Value,
+    Action, ActionKind, Explain, Grounds, Labelled, Lane, Meaning, NodeSnapshot, ShownTask, Snapshot, StepKind,
+    Successors, Value,
 };
-use crate::trace::analysis::contrast::path_of;
-use crate::trace::endless::breakdown;
+use crate::trace::analysis::contrast::{follow, path_of};
 use crate::trace::record::{part_changes, step_between};
-use crate::trace::{Change, Contrast, Part, Step, Trace, Written, contrast, steps};
+use crate::trace::{Bounds, Change, Contrast, Ending, Part, Step, Trace, Written, contrast, setting, steps};
 
 /// Short texts for the messages, timers, choices and steps of one run: the protocol's own, or else abbreviations.
 #[derive(Default)]
 pub struct Labels {
-    /// The protocol's labels, by written value.
-    own: FxHashMap<(Labelled, Value), String>,
-    /// Those that hold at one node, by its name too.
-    own_by_node: FxHashMap<(Labelled, String, Value), String>,
-    abbreviations: Abbreviations,
+    captions: Captions,
+    lanes: Vec<Lane>,
+    /// The model's own faults and bounds in words.
+    setting: Option<String>,
+    has_internals: bool,
+    /// The run, with its stores as readers see them.
+    start: Snapshot,
+    steps: Vec<Step>,
     ranking: Ranking,
     /// By step: the note, and whether it is the protocol's.
     notes: Vec<(String, bool)>,
@@ -36,9 +42,7 @@ pub struct Labels {
     contrast: Option<Contrast>,
     /// The initial state of the correct protocol.
     correct_start: Option<Snapshot>,
-    /// The failure of the model's code in which the run ends.
-    breakdown: Option<Breakdown>,
-    has_failed_node: bool,
+    end: End,
 }
 
 impl std::fmt::Debug for Labels {
@@ -55,9 +59,15 @@ impl Labels {
         let mut labels = Self { contrast: trace.contrast.clone(), ..Self::default() };
         let correct = Instance { deviations: Vec::new(), ..trace.instance.clone() };
         if let Some(correct) = (correct != trace.instance).then(|| build(&correct)).flatten() {
-            labels.contrast = Some(contrast(&*correct, trace));
-            labels.correct_start = correct.initial().first().map(|state| correct.snapshot(state).written());
-            labels.learn(correct.labeller().as_deref());
+            let mut contrast = contrast(&*correct, trace);
+            if let Contrast::Otherwise { step, there } = &mut contrast
+                && let Some(shown) = labels.step_in(&*correct, trace, *step)
+            {
+                *there = shown;
+            }
+            labels.contrast = Some(contrast);
+            labels.correct_start = correct.initial().first().map(|state| shown_snapshot(&*correct, state).written());
+            labels.captions.learn(correct.labeller().as_deref());
         }
         labels.with_trace(trace, build(&trace.instance).as_deref())
     }
@@ -69,9 +79,23 @@ impl Labels {
 
     /// The labels of any path.
     pub fn of_path(system: &dyn Explain, path: &Path, instance: &Instance) -> Self {
-        let states: Vec<Snapshot> = path.states.iter().map(|state| system.snapshot(state)).collect();
-        let (start, steps) = (states[0].clone().written(), steps(system, path, &states, instance));
-        Self::default().with_steps(&start, &steps, instance.environment.keeps_delivered(), None, Some((system, path)))
+        Self::default().with_path(system, path, instance, None)
+    }
+
+    /// The labels of the values that a system has produced so far, without a run.
+    #[doc(hidden)]
+    pub fn of_values(system: &dyn Explain) -> Self {
+        let has_internals = system.declarations().is_some_and(|it| it.has_internals());
+        let mut labels = Self { has_internals, ..Self::default() };
+        labels.captions.learn(system.labeller().as_deref());
+        labels
+    }
+
+    /// The same labels, with these words in the place of the network and the faults.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_setting(self, setting: String) -> Self {
+        Self { setting: Some(setting), ..self }
     }
 
     /// The labels of any steps, without their protocol. `keeps` is whether delivered messages stay in flight.
@@ -82,7 +106,7 @@ impl Labels {
     /// The failure of the model's code in which the run ends, if the trace was replayed.
     #[doc(hidden)]
     pub fn breakdown(&self) -> Option<&Breakdown> {
-        self.breakdown.as_ref()
+        self.end.breakdown.as_ref()
     }
 
     /// The limit of the tool in which the run ends, if the trace was replayed.
@@ -94,7 +118,43 @@ impl Labels {
     /// Whether a handler has failed in the run, if the trace was replayed.
     #[doc(hidden)]
     pub fn has_failed_node(&self) -> bool {
-        self.has_failed_node
+        self.end.has_failed_node
+    }
+
+    /// Where the property fails and what it has read, if the model declares that.
+    #[doc(hidden)]
+    pub fn finding(&self) -> Option<&Grounds> {
+        self.end.grounds.as_ref()
+    }
+
+    /// In a run that never ends: the tasks that are stuck, each with its node.
+    #[doc(hidden)]
+    pub fn waits(&self) -> &[(String, ShownTask)] {
+        &self.end.waits
+    }
+
+    /// The participants, from left to right.
+    #[doc(hidden)]
+    pub fn lanes(&self) -> &[Lane] {
+        &self.lanes
+    }
+
+    /// The start of the run, with its stores as readers see them.
+    #[doc(hidden)]
+    pub fn start(&self) -> &Snapshot {
+        &self.start
+    }
+
+    /// Its steps, likewise.
+    #[doc(hidden)]
+    pub fn steps(&self) -> &[Step] {
+        &self.steps
+    }
+
+    /// The instance in words.
+    #[doc(hidden)]
+    pub fn setting(&self, instance: &Instance) -> String {
+        self.setting.as_ref().map_or_else(|| setting(instance), |own| format!("{}; {own}", instance.protocol))
     }
 
     /// What a trace shows, as the start of a sentence, and its evidence.
@@ -107,16 +167,49 @@ impl Labels {
     }
 
     fn with_trace(mut self, trace: &Trace, system: Option<&dyn Explain>) -> Self {
-        let path = system.and_then(|system| path_of(system, trace));
-        self.breakdown = system.zip(path.as_ref()).and_then(|(system, path)| {
-            let property_ix = system.properties().iter().position(|card| card.name == trace.property)?;
-            quietly(|| breakdown(system, path, property_ix))
-        });
-        self.has_failed_node = system
-            .zip(path.as_ref())
-            .is_some_and(|(system, path)| path.states.last().is_some_and(|state| system.has_failed_node(state)));
-        let keeps = trace.instance.environment.keeps_delivered();
-        self.with_steps(&trace.start, &trace.steps, keeps, Some(trace), system.zip(path.as_ref()))
+        let Some((system, path)) = system.and_then(|system| Some((system, path_of(system, trace)?))) else {
+            // The part of the run that still replays has produced values too.
+            self.captions.learn(system.and_then(Explain::labeller).as_deref());
+            let keeps = trace.instance.environment.keeps_delivered();
+            return self.with_steps(&trace.start, &trace.steps, keeps, Some(trace), None);
+        };
+        self.end = End::of(trace, system, &path);
+        self.ranking.read = self.finding().map(|grounds| grounds.fields.clone()).unwrap_or_default();
+        self.with_path(system, &path, &trace.instance, Some(trace))
+    }
+
+    fn with_path(mut self, system: &dyn Explain, path: &Path, instance: &Instance, trace: Option<&Trace>) -> Self {
+        let (start, steps) = self.record(system, path, instance);
+        if let Some(declarations) = system.declarations() {
+            self.lanes = declarations.lanes();
+            self.setting = declarations.setting();
+            self.has_internals = declarations.has_internals();
+            let nodes = start.nodes.iter().enumerate();
+            self.ranking.order =
+                nodes.map(|(ix, node)| (node.name.clone(), declarations.fields(ix).to_vec())).collect();
+        }
+        // A stored trace shows the effects that its steps had then, unless they are a library's.
+        let steps = trace.filter(|_| !self.has_internals).map_or(&steps, |trace| &trace.steps);
+        self.with_steps(&start, steps, instance.environment.keeps_delivered(), trace, Some((system, path)))
+    }
+
+    /// The start and the steps of a path, as readers see them. Notes its panics.
+    fn record(&mut self, system: &dyn Explain, path: &Path, instance: &Instance) -> (Snapshot, Vec<Step>) {
+        let states: Vec<Snapshot> = path.states.iter().map(|state| shown_snapshot(system, state)).collect();
+        let last = path.steps.len();
+        for (ix, node) in states[last].nodes.iter().enumerate() {
+            let message = system.declarations().and_then(|it| it.panic(&path.states[last], ix));
+            self.ranking.panics.extend(node.state.clone().zip(message.map(str::to_owned)));
+        }
+        (states[0].clone().written(), steps(system, path, &states, instance))
+    }
+
+    /// A step of the trace, from 1, with the effects that readers see in another system.
+    fn step_in(&mut self, system: &dyn Explain, trace: &Trace, step: usize) -> Option<Step> {
+        let first = Trace { steps: trace.steps.get(..step)?.to_vec(), ..trace.clone() };
+        let path = follow(system, &first, &Bounds::NONE, &|_, _| true)?;
+        let shown = self.record(system, &path, &trace.instance).1.pop();
+        shown.filter(|_| system.declarations().is_some_and(|it| it.has_internals()))
     }
 
     fn with_steps(
@@ -135,8 +228,11 @@ impl Labels {
             }
         }
         let labeller = replayed.and_then(|(system, _)| system.labeller());
-        self.learn(labeller.as_deref());
-        self.abbreviations = Abbreviations::of(&uses(start, steps));
+        self.captions.learn(labeller.as_deref());
+        self.captions.abbreviate_for(start, steps);
+        if self.lanes.is_empty() {
+            self.lanes = start.nodes.iter().map(|node| Lane { name: node.name.clone(), ..Lane::default() }).collect();
+        }
         if let Some(((system, path), labeller)) = replayed.zip(labeller.as_deref()) {
             for node in system.snapshot(&path.states[0]).nodes {
                 let Some(note) = labeller.start_note(&node).filter(|note| !note.is_empty()) else { continue };
@@ -157,8 +253,7 @@ impl Labels {
         let (own, is_read): (Vec<_>, Vec<_>) = (0..steps.len()).map(|ix| asked(ix).unwrap_or_default()).unzip();
         let is_observed = |step: &Step| step.changes.iter().any(|change| change.part == Part::History);
         let is_read: Vec<bool> = is_read.iter().zip(steps).map(|(is, step)| is.unwrap_or(is_observed(step))).collect();
-        let about = trace.map(|trace| format!("{} {}", trace.property, trace.evidence));
-        self.ranking = Ranking::of(steps, &is_read, &about.unwrap_or_default());
+        self.ranking.count(steps, &is_read);
         if let Some(Contrast::Otherwise { step, there }) = &self.contrast
             && let Some(here) = step.checked_sub(1).and_then(|ix| steps.get(ix))
         {
@@ -175,32 +270,11 @@ impl Labels {
                 [arrival, effect, stays].into_iter().flatten().filter(|one| !one.is_empty()).collect();
             self.notes.push((parts.join("; "), is_own));
         }
-        self
-    }
-
-    fn learn(&mut self, labeller: Option<&dyn Labeller>) {
-        let labels = labeller.into_iter().flat_map(Labeller::labels);
-        self.own.extend(labels.map(|(what, value, label)| ((what, value.written()), label)));
-        let labels = labeller.into_iter().flat_map(Labeller::labels_by_node);
-        self.own_by_node.extend(labels.map(|(what, node, value, label)| ((what, node, value.written()), label)));
-    }
-
-    /// The label of a value that `node` handles.
-    fn label_at(&self, what: Labelled, node: &str, value: &Value) -> String {
-        let own = self.own_by_node.get(&(what, node.to_owned(), value.clone()));
-        own.cloned().unwrap_or_else(|| self.label(what, value))
-    }
-
-    fn label(&self, what: Labelled, value: &Value) -> String {
-        match self.own.get(&(what, value.clone())) {
-            Some(label) => label.clone(),
-            None if what == Labelled::Timer && *value == Value::None => "timer".to_owned(),
-            None => self.abbreviations.text(value),
-        }
+        Self { start: start.clone(), steps: steps.to_vec(), ..self }
     }
 
     fn ranked(&self, step: &Step) -> Vec<Effect> {
-        self.ranking.effects(step, &|what, node, value| self.label_at(what, node, value))
+        self.ranking.effects(step, &|what, node, value| self.captions.label(what, node, value))
     }
 
     /// The effects of `step` that `other` does not have.
@@ -227,18 +301,18 @@ impl Labels {
             .ranked(&step)
             .into_iter()
             .find(|one| one.verb != Verb::UpdatesState && !matches!(one.part, Some(Part::Timers | Part::Choices)));
-        best.map(|best| best.note().to_owned()).unwrap_or_default()
+        best.map(|best| best.note()).unwrap_or_default()
     }
 
     /// The label of a message.
     pub fn message(&self, message: &Value) -> String {
-        self.label(Labelled::Message, message)
+        self.message_to("", message)
     }
 
     /// The label of a message to this node. Two roles may give one message different labels.
     #[doc(hidden)]
     pub fn message_to(&self, to: &str, message: &Value) -> String {
-        self.label_at(Labelled::Message, to, message)
+        self.captions.label(Labelled::Message, to, message)
     }
 
     /// The note on the step with this index: what it does, and whether its message is a copy or late. It may be empty.
@@ -250,6 +324,19 @@ impl Labels {
     #[doc(hidden)]
     pub fn kind(&self, step_ix: usize, action: &Action) -> StepKind {
         self.kinds.get(step_ix).copied().unwrap_or_else(|| StepKind::of(action))
+    }
+
+    /// What the model declares the timer or the option of this action to be.
+    #[doc(hidden)]
+    pub fn meaning(&self, action: &Action) -> Option<Meaning> {
+        let is_own_step = matches!(action, Action::Timeout { .. } | Action::Choose { .. });
+        self.captions.of_action(action).filter(|_| is_own_step)?.meaning
+    }
+
+    /// Whether the step with this index and action is a fault, of the environment or of the model.
+    #[doc(hidden)]
+    pub fn is_fault(&self, step_ix: usize, action: &Action) -> bool {
+        self.kind(step_ix, action).is_fault() || self.meaning(action) == Some(Meaning::Fault)
     }
 
     /// The protocol's notes on the start, such as `server0, server1: leader of term 1`.
@@ -264,35 +351,74 @@ impl Labels {
 
     /// Whether the protocol has a label for the message, timer or choice of this action.
     pub(in crate::trace) fn is_own(&self, action: &Action) -> bool {
-        subject(action).is_some_and(|(what, (.., value))| self.own.contains_key(&(what, value.clone())))
+        self.captions.of_action(action).is_some_and(|caption| caption.label.is_some())
     }
 
     /// The action with labels in place of its values. It is for printing, and cannot be replayed.
+    ///
+    /// A step that the model gives to other lanes than its node has their names.
     pub fn action(&self, action: &Action) -> Action {
-        let node = subject(action).map_or("", |(_, (_, to, _))| to);
-        let name = |what, value: &mut Value| *value = Value::Name(self.label_at(what, node, value));
-        let mut labelled = action.clone();
-        match &mut labelled {
-            Action::Deliver { message, .. } | Action::Drop { message, .. } | Action::Duplicate { message, .. } => {
-                name(Labelled::Message, message);
-            }
-            Action::Corrupt { message, arrives, .. } => {
-                [message, arrives].into_iter().for_each(|message| name(Labelled::Message, message));
-            }
-            Action::Timeout { timer, .. } => name(Labelled::Timer, timer),
-            Action::Choose { key, choice, .. } => {
-                if self.is_own(action) && StepKind::of(action) != StepKind::FailSave {
-                    key.clear();
-                }
-                name(Labelled::Choice, choice);
-            }
-            Action::CrashWithin { step, sent, .. } => {
-                **step = self.action(step);
-                sent.iter_mut().for_each(|one| one.message = Value::Name(self.message_to(&one.to, &one.message)));
-            }
-            _ => {}
+        let mut labelled = self.captions.action(action);
+        // The changes of the step have the contents of a store.
+        if let Action::CrashWithin { node, saved: Some(disk), .. } | Action::TearSave { node, storage: disk } =
+            &mut labelled
+            && self.has_internals
+            && self.lanes.iter().any(|lane| lane.name == *node && lane.store.is_some())
+        {
+            *disk = Value::Name("its contents".to_owned());
         }
         labelled
+    }
+
+    /// The action on one line, after the word for what it is.
+    #[doc(hidden)]
+    pub fn text(&self, action: &Action) -> String {
+        let labelled = self.action(action);
+        self.meaning(action).map_or_else(|| labelled.to_string(), |it| format!("{} {}", it.word(), labelled.subject()))
+    }
+
+    /// The action with all values that a reader can use. It may be one that the model no longer has.
+    #[doc(hidden)]
+    pub fn in_full(&self, action: &Action) -> Action {
+        let caption = self.captions.of_action(action);
+        if !self.has_internals && caption.is_none_or(|caption| caption.actor.is_none()) {
+            return action.clone();
+        }
+        let mut labelled = self.action(action);
+        let text = caption.map_or(Some("as recorded".to_owned()), |caption| caption.full.clone());
+        if let Some((value, text)) = labelled.value_mut().zip(text) {
+            *value = Value::Name(text);
+        }
+        labelled
+    }
+
+    /// The trace with labels for the messages and timers that belong to a library. `None` if the model has none.
+    pub(in crate::trace) fn without_internals(&self, trace: &Trace) -> Option<Trace> {
+        let mut trace = self.has_internals.then(|| trace.clone())?;
+        trace.start = self.captions.snapshot(&self.start);
+        trace.steps = self.steps.iter().map(|step| self.captions.effects(step)).collect();
+        trace.contrast = trace.contrast.and(self.contrast_in_full());
+        if let Some(Ending::Stop { possible, .. }) = &mut trace.ending {
+            possible.iter_mut().for_each(|action| *action = self.action(action));
+        }
+        Some(trace)
+    }
+
+    /// The [contrast](Self::contrast), for printing.
+    #[doc(hidden)]
+    pub fn contrast_in_full(&self) -> Option<Contrast> {
+        let mut contrast = self.contrast.clone()?;
+        match &mut contrast {
+            Contrast::Otherwise { there, .. } if self.has_internals => {
+                *there = Step { action: self.in_full(&there.action), ..self.captions.effects(there) };
+            }
+            Contrast::NotPossible { action, nearest, .. } => {
+                nearest.iter_mut().chain([action]).for_each(|action| *action = self.in_full(action));
+            }
+            Contrast::StillPossible { action } => *action = self.in_full(action),
+            Contrast::Otherwise { .. } | Contrast::AtStart | Contrast::Never => {}
+        }
+        Some(contrast)
     }
 
     /// Where the run diverges from that of the protocol without its deviations, if that is known.
@@ -310,19 +436,25 @@ impl Labels {
             let after = Snapshot { nodes: vec![up], network, ..Snapshot::default() };
             step_between(Action::Restart { node: name.clone() }, &before, &after, false)
         };
-        let starts = [&trace.start, self.correct_start.as_ref()?];
+        let starts = [if self.has_internals { &self.start } else { &trace.start }, self.correct_start.as_ref()?];
         let nodes = starts.iter().flat_map(|start| &start.nodes);
         nodes.map(|node| starts.map(|of| start(of, &node.name))).find(|[here, there]| here != there)
     }
 
     /// What the node does in a step, the most important first: `removes 2 entries from log`, `sends Vote to server2`.
     pub fn effects(&self, step: &Step) -> Vec<String> {
-        self.ranked(step).into_iter().map(|effect| effect.text).collect()
+        self.ranked(step).into_iter().map(|effect| effect.text.to_string()).collect()
     }
 
     /// The most important effect that only `actual` has, and the one that `correct` has in its place. One of them is
     /// absent if the other has no counterpart. Both are absent if the steps differ only in the history.
     pub fn difference(&self, actual: &Step, correct: &Step) -> [Option<String>; 2] {
+        self.differing_phrases(actual, correct).map(|phrase| Some(phrase?.to_string()))
+    }
+
+    /// The [difference](Self::difference) in parts.
+    #[doc(hidden)]
+    pub fn differing_phrases(&self, actual: &Step, correct: &Step) -> [Option<Phrase>; 2] {
         let (extra, missing) = (self.only(actual, correct), self.only(correct, actual));
         // A panic says most, then lost data, then added data, and then messages: other nodes act on them.
         let is_added =
@@ -365,20 +497,4 @@ fn refined(step: &Step, other: &Step) -> Step {
         added.collect()
     };
     Step { changes: step.changes.iter().flat_map(parts).collect(), ..step.clone() }
-}
-
-/// The message, timer or choice of an action.
-fn subject(action: &Action) -> Option<(Labelled, Use<'_>)> {
-    match action {
-        Action::Timeout { node, timer } => Some((Labelled::Timer, (node, node, timer))),
-        Action::Choose { node, choice, .. } => Some((Labelled::Choice, (node, node, choice))),
-        Action::CrashWithin { step, .. } => subject(step),
-        _ => Some((Labelled::Message, action.message()?)),
-    }
-}
-
-fn uses<'a>(start: &'a Snapshot, steps: &'a [Step]) -> Vec<Use<'a>> {
-    let sent = start.network.iter().chain(steps.iter().flat_map(|step| &step.sent));
-    let sent = sent.map(|InFlight { from, to, message }| (from.as_str(), to.as_str(), message));
-    sent.chain(steps.iter().filter_map(|step| Some(subject(&step.action)?.1))).collect()
 }

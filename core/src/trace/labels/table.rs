@@ -5,7 +5,8 @@
 /// Each section is optional, and has the arms of a `match`. A label is a format string, or the arguments of `format!`
 /// in parentheses. Values without an arm get the default. `note` matches the states of a node before and after a step,
 /// and its arms are expressions of type `Option<String>`; for a note that needs more, implement
-/// [`step_note`](crate::model::Protocol::step_note).
+/// [`step_note`](crate::model::Protocol::step_note). `action` has a pattern for the timers that are
+/// [no timeouts](crate::model::Protocol::is_action).
 ///
 /// ```text
 /// quorate::labels! {
@@ -16,6 +17,7 @@
 ///     timer {
 ///         Timer::Lease(holder) => "the lease of {holder:?} expires",
 ///     }
+///     action { Timer::Request | Timer::Compact }
 ///     choice {
 ///         Pick::Partner(node) => "contacts {node:?}",
 ///     }
@@ -31,6 +33,12 @@ macro_rules! labels {
     (@section message $arms:tt) => { $crate::labels!(@label message_label Msg $arms); };
     (@section timer $arms:tt) => { $crate::labels!(@label timer_label Timer $arms); };
     (@section choice $arms:tt) => { $crate::labels!(@label choice_label Random $arms); };
+    (@section action { $timers:pat }) => {
+        #[allow(unreachable_patterns, reason = "the pattern may cover every timer")]
+        fn is_action(&self, timer: &<Self::Actor as $crate::Actor>::Timer) -> bool {
+            ::std::matches!(timer, $timers)
+        }
+    };
     (@section note { $($states:pat $(if $guard:expr)? => $note:expr),* $(,)? }) => {
         #[allow(unreachable_patterns, reason = "the arms may cover every value")]
         fn step_note(&self, step: &$crate::model::Step<'_, Self::Actor>) -> Option<String> {

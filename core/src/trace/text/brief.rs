@@ -1,7 +1,7 @@
 //! A counterexample in about ten lines: a line for each step, with its most important effect.
 
 use super::lines::{Lines, visible};
-use super::story::{event_of, happening, when};
+use super::story::{commands, event_of, happening, standstill, when};
 use crate::system::{Action, PropertyKind};
 use crate::trace::{Ending, Labels, Step, Trace};
 
@@ -31,7 +31,7 @@ pub fn brief_labelled(trace: &Trace, labels: &Labels, width: usize) -> String {
 /// For how long the evidence of a deadlock or a liveness violation holds. That it holds once is no violation.
 fn duration(trace: &Trace, labels: &Labels) -> &'static str {
     match (trace.kind, &trace.ending) {
-        _ if labels.breakdown().is_some() || trace.evidence.contains("forever") => "",
+        _ if labels.breakdown().is_some() => "",
         (PropertyKind::EventuallyAlways, Some(Ending::Loop { .. })) => ", again and again forever",
         (PropertyKind::NoDeadlock, _) | (_, Some(_)) => ", forever",
         _ => "",
@@ -45,6 +45,7 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
         Some(Ending::Loop { from, .. }) => Some(from),
         Some(Ending::Stop { .. } | Ending::Trap) | None => None,
     };
+    commands(labels).for_each(|command| lines.paragraph(INDENT, "       client", &command));
     labels.start_notes().iter().for_each(|note| lines.paragraph(INDENT, "       start", note));
     write_rows(&rows(&trace.steps, labels, loop_from), width, &mut lines);
     match &trace.ending {
@@ -56,6 +57,14 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
         None if trace.kind == PropertyKind::NoDeadlock => lines.line("       only faults are possible from here"),
         None => {}
     }
+    standstill(trace, labels).iter().for_each(|(word, text)| lines.paragraph(INDENT, &format!("       {word}"), text));
+    lines.finish()
+}
+
+/// The numbered steps of the run that these labels are for.
+pub fn step_lines(labels: &Labels, width: usize) -> String {
+    let mut lines = Lines::new(width);
+    write_rows(&rows(labels.steps(), labels, None), width, &mut lines);
     lines.finish()
 }
 

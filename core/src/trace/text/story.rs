@@ -4,9 +4,7 @@ use std::fmt;
 
 use indexmap::IndexMap;
 
-use super::kinds::is_local;
 use super::lines::Lines;
-use super::setting::setting;
 use crate::system::{Action, InFlight, NodeSnapshot, PropertyKind, Snapshot, StepKind, Value};
 use crate::trace::{Change, Contrast, Ending, How, Kept, Labels, NoReturn, Part, Step, Trace};
 
@@ -20,13 +18,16 @@ pub fn story(trace: &Trace) -> String {
 
 /// Like [`story`], with the protocol's own labels and notes. The full values stand below them.
 pub fn story_labelled(trace: &Trace, labels: &Labels) -> String {
+    let readable = labels.without_internals(trace);
+    let trace = readable.as_ref().unwrap_or(trace);
     let mut lines = Lines::default();
     let (verdict, evidence) = labels.verdict(trace);
     lines.paragraph(0, "", &format!("{verdict} {}", when(trace)));
     if labels.refusal().is_none() {
         lines.paragraph(INDENT, "  property", &trace.claim);
     }
-    lines.paragraph(INDENT, "  checked", &setting(&trace.instance));
+    lines.paragraph(INDENT, "  checked", &labels.setting(&trace.instance));
+    commands(labels).for_each(|command| lines.paragraph(INDENT, "  client", &command));
     if let Some(Ending::Loop { fairness, .. } | Ending::Stop { fairness, .. }) = &trace.ending {
         lines.paragraph(INDENT, "  fairness", &fairness.to_string());
     }
@@ -36,6 +37,7 @@ pub fn story_labelled(trace: &Trace, labels: &Labels) -> String {
     lines.gap();
     write_end(trace, &mut lines);
     lines.paragraph(0, "", &format!("{verdict}: {evidence}"));
+    standstill(trace, labels).iter().for_each(|(word, text)| lines.paragraph(INDENT, &format!("  {word}"), text));
     write_analysis(trace, &mut lines);
     lines.finish()
 }
@@ -54,16 +56,37 @@ fn write_steps(trace: &Trace, labels: &Labels, outcome: impl Fn(&Step) -> Vec<St
             lines.paragraph(0, "", "------ these steps repeat forever:");
         }
         let label = format!("{:>3}  {}", ix + 1, event_of(ix, &step.action, labels));
-        let (full, labelled) = (happening(&step.action), happening(&labels.action(&step.action)));
+        let whole = labels.in_full(&step.action);
+        let full = happening(&whole);
+        let labelled = happening(&labels.action(&step.action));
         let is_own = labels.is_own(&step.action);
         let is_labelled = is_own || matches!(step.action, Action::Timeout { timer: Value::None, .. });
         let note = labels.own_note(ix).map(|note| format!("  [{note}]")).unwrap_or_default();
         lines.paragraph(INDENT, &label, &format!("{}{note}", if is_labelled { &labelled } else { &full }));
-        let full = step.action.message().map_or(full, |(.., message)| message.to_string());
-        for line in is_own.then(|| format!("in full: {full}")).into_iter().chain(outcome(step)) {
+        let adds_values = is_own && full != labelled;
+        let full = whole.message().map_or(full, |(.., message)| message.to_string());
+        for line in adds_values.then(|| format!("in full: {full}")).into_iter().chain(outcome(step)) {
             lines.paragraph(INDENT + 2, "", &line);
         }
     }
+}
+
+/// The command of each client that is a program.
+pub(super) fn commands(labels: &Labels) -> impl Iterator<Item = String> {
+    labels.lanes().iter().filter_map(|lane| Some(format!("{}: {}", lane.name, lane.command.as_ref()?)))
+}
+
+/// For a run that never reaches its goal: what the goal has read, and where tasks wait. Each text has a word before it.
+pub fn standstill(trace: &Trace, labels: &Labels) -> Vec<(&'static str, String)> {
+    // The evidence of a finite run has its values.
+    let read = labels.finding().filter(|_| trace.ending.is_some()).into_iter().flat_map(|grounds| &grounds.read);
+    let read: Vec<String> = read.map(|(name, value)| format!("{name} = {value}")).collect();
+    let places = labels
+        .waits()
+        .iter()
+        .map(|(node, task)| (format!("in {} at {}:{}: {}", task.name, task.file, task.line, task.text), node.as_str()));
+    let waits = grouped(places).into_iter().map(|(place, nodes)| ("waiting", format!("{} {place}", nodes.join(", "))));
+    (!read.is_empty()).then(|| ("values", read.join(", "))).into_iter().chain(waits).collect()
 }
 
 fn write_end(trace: &Trace, lines: &mut Lines) {
@@ -225,10 +248,10 @@ fn event(kind: StepKind) -> &'static str {
 }
 
 /// The word before the step with this index.
-pub(super) fn event_of(step_ix: usize, action: &Action, labels: &Labels) -> &'static str {
-    match labels.kind(step_ix, action) {
-        StepKind::Timeout if is_local(action, labels) => "local",
-        kind => event(kind),
+pub fn event_of(step_ix: usize, action: &Action, labels: &Labels) -> &'static str {
+    match (labels.kind(step_ix, action), labels.meaning(action)) {
+        (StepKind::Timeout | StepKind::Choose, Some(meaning)) => meaning.word(),
+        (kind, _) => event(kind),
     }
 }
 

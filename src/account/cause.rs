@@ -6,13 +6,13 @@
 
 use serde::Serialize;
 
-use super::numbers::counted;
-use super::text::visible::{cut, visible};
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::model::{Environment, FAULTS, WithinSteps};
 use crate::running::places_of_panic;
 use crate::system::{Action, Breakdown, StepKind};
-use crate::trace::{Contrast, Ending, Labels, NoReturn, Outcome, Replay, Step, Trace, replay};
+use crate::text::numbers::counted;
+use crate::text::visible::{cut, visible};
+use crate::trace::{Contrast, Ending, Labels, NoReturn, Outcome, Phrase, Replay, Step, Trace, replay};
 
 /// Faults that are named; the others are counted.
 const FAULTS_MAX: usize = 3;
@@ -23,7 +23,7 @@ pub(crate) struct Cause {
     /// The text that follows "Cause:".
     pub(crate) sentence: String,
     /// The same without the clause that a run with no deviation and no fault has. `None` if nothing else is known.
-    pub(super) brief: Option<String>,
+    pub(crate) brief: Option<String>,
     /// The first step at which the correct protocol behaves differently.
     diverges: Option<usize>,
     /// The step after which the violation is unavoidable, unless it is the violating step itself.
@@ -37,6 +37,7 @@ impl Cause {
             return None;
         }
         let places = match labels.breakdown() {
+            Some(Breakdown::Refusal(refusal)) if refusal.is_mistake() => return None,
             Some(Breakdown::Refusal(_)) => {
                 let sentence = "a limit of quorate, and no violation of the protocol.".to_owned();
                 return Some(Self { brief: Some(sentence.clone()), sentence, diverges: None, unavoidable: None });
@@ -61,7 +62,7 @@ impl Cause {
             Some(_) if !is_schedule_only => format!("the violation is unavoidable after step {step}"),
             Some(ix) => format!(
                 "the violation is unavoidable after step {step}, {}",
-                quote(&labels.action(&trace.steps[ix].action))
+                quote(&labels.text(&trace.steps[ix].action))
             ),
             None => "the violation is unavoidable from the start".to_owned(),
         }));
@@ -81,7 +82,7 @@ impl Cause {
 }
 
 /// The name and the description of each deviation of an instance.
-pub(super) fn deviations(instance: &Instance, entry: Option<&dyn Entry>) -> Vec<(&'static str, &'static str)> {
+pub(crate) fn deviations(instance: &Instance, entry: Option<&dyn Entry>) -> Vec<(&'static str, &'static str)> {
     let cards = entry.map(Entry::deviations).unwrap_or_default().iter();
     let enabled = cards.filter(|card| instance.deviations.iter().any(|name| name == card.name));
     enabled.map(|card| (card.name, card.about)).collect()
@@ -113,7 +114,7 @@ fn deviation(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option
             None => format!("{name} changes the initial state"),
         },
         Some(Contrast::StillPossible { action }) => {
-            format!("{name} ends the run where the correct protocol continues with {}", quote(&labels.action(action)))
+            format!("{name} ends the run where the correct protocol continues with {}", quote(&labels.text(action)))
         }
         Some(Contrast::NotPossible { step, action: action @ Action::Deliver { .. }, .. })
             if only_ignored_messages_wait(environment) =>
@@ -124,10 +125,10 @@ fn deviation(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Option
             first(*step, "the correct protocol cannot lose this data".to_owned())
         }
         Some(Contrast::NotPossible { step, action, .. }) => {
-            first(*step, format!("the correct protocol does not allow {}", quote(&labels.action(action))))
+            first(*step, format!("the correct protocol does not allow {}", quote(&labels.text(action))))
         }
         Some(Contrast::Otherwise { step, there }) => {
-            first(*step, difference(trace.steps.get(step.checked_sub(1)?)?, there, labels))
+            first(*step, difference(labels.steps().get(step.checked_sub(1)?)?, there, labels))
         }
     })
 }
@@ -165,13 +166,17 @@ pub(super) fn only_ignored_messages_wait(environment: &Environment) -> bool {
 /// What the `actual` step does that the `correct` one does not, or the reverse.
 fn difference(actual: &Step, correct: &Step, labels: &Labels) -> String {
     let node = actual.action.place().unwrap_or("the network");
-    match labels.difference(actual, correct) {
+    match labels.differing_phrases(actual, correct) {
         [Some(extra), Some(missing)] => {
-            format!("{node} {} and the correct protocol {}", effect(&extra, &missing), effect(&missing, &extra))
+            format!(
+                "{node} {} and the correct protocol {}",
+                effect(&extra, Some(&missing)),
+                effect(&missing, Some(&extra))
+            )
         }
-        [Some(extra), None] => format!("{node} {} and the correct protocol does not", effect(&extra, "")),
-        [None, Some(missing)] => format!("the correct protocol also {}", effect(&missing, "")),
-        [None, None] => format!("the correct protocol takes {} differently", quote(&labels.action(&actual.action))),
+        [Some(extra), None] => format!("{node} {} and the correct protocol does not", effect(&extra, None)),
+        [None, Some(missing)] => format!("the correct protocol also {}", effect(&missing, None)),
+        [None, None] => format!("the correct protocol takes {} differently", quote(&labels.text(&actual.action))),
     }
 }
 
@@ -179,7 +184,7 @@ pub(super) fn faults(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -
     let entry = find_entry(catalogue, &trace.instance.protocol);
     let is_own_fault = |step: &Step| entry.is_some_and(|entry| entry.is_fault(&step.action));
     let kinds = trace.steps.iter().enumerate().map(|(ix, step)| (labels.kind(ix, &step.action), step, ix + 1));
-    let mut faults = kinds.filter(|(kind, step, _)| kind.is_fault() || is_own_fault(step));
+    let mut faults = kinds.filter(|(_, step, at)| labels.is_fault(at - 1, &step.action) || is_own_fault(step));
     let named = faults.by_ref().take(FAULTS_MAX);
     let mut parts: Vec<String> =
         named.map(|(kind, step, at)| format!("{} at step {at}", fault(kind, &labels.action(&step.action)))).collect();
@@ -203,6 +208,8 @@ fn fault(kind: StepKind, action: &Action) -> String {
         Action::Drop { to, message, .. } => format!("{} to {to} is lost", quote(message)),
         Action::Duplicate { to, message, .. } => format!("{} to {to} is duplicated", quote(message)),
         Action::Corrupt { to, message, .. } => format!("{} to {to} is corrupted", quote(message)),
+        // The label says what the model has injected.
+        _ if kind == StepKind::Choose => quote(&action.subject()),
         _ => quote(action),
     }
 }
@@ -213,14 +220,10 @@ pub(super) fn quote(text: &dyn std::fmt::Display) -> String {
 
 /// An effect with its object in quotes: ``sends `Vote` to server1``. If it is long, most of the start that it shares
 /// with `other` is left out, so that the difference is not cut off.
-pub(super) fn effect(effect: &str, other: &str) -> String {
-    let long = ["sets the timer", "clears the timer", "may choose", "gives up the choice", "starts as", "panics with"];
-    let long = long.into_iter().find_map(|verb| Some((verb, effect.strip_prefix(verb)?.trim_start())));
-    let (verb, object) = long.or(effect.split_once(' ')).unwrap_or((effect, ""));
-    let tail = if matches!(verb, "sends" | "loses") { object.rfind(" to ") } else { object.rfind(" on disk") };
-    let (object, tail) = object.split_at(tail.unwrap_or(object.len()));
+pub(super) fn effect(Phrase { verb, object, tail }: &Phrase, other: Option<&Phrase>) -> String {
     let words: Vec<&str> = object.split(' ').collect();
-    let shared = words.iter().zip(other.split(' ').skip(1)).take_while(|(word, other)| *word == other).count();
+    let others = other.into_iter().flat_map(|other| other.object.split(' '));
+    let shared = words.iter().zip(others).take_while(|(word, other)| *word == other).count();
     let object = match object.len() <= QUOTE_WIDTH_MAX || shared <= 2 {
         true => quote(&object),
         // The field, and the word before the difference.

@@ -1,4 +1,4 @@
-//! The input of all report formats.
+//! What an account is built from.
 
 use crate::cluster::Entry;
 use crate::exit::Exit;

@@ -2,27 +2,24 @@
 
 use serde::Serialize;
 
-use super::cause::Cause;
-use crate::cluster::Entry;
 use crate::exit::Exit;
-use crate::program;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, Unsupported};
 use crate::sort::Arrange;
 use crate::text::visible::visible;
-use crate::trace::{Code, Labels, Trace};
+use crate::trace::Trace;
 
-pub(super) const OUT_OF_TIME: &str = "the time limit of the whole run was reached";
+pub(crate) const OUT_OF_TIME: &str = "the time limit of the whole run was reached";
 
 /// One reason why a check did not pass.
-pub(super) struct Reason {
+pub(crate) struct Reason {
     /// Its kind, for machines.
-    pub(super) word: &'static str,
-    pub(super) text: String,
+    pub(crate) word: &'static str,
+    pub(crate) text: String,
 }
 
 /// A limit of the tool, in JSON.
 #[derive(Serialize)]
-pub(super) struct UnsupportedRow<'a> {
+pub(crate) struct UnsupportedRow<'a> {
     reason: &'a str,
     #[serde(skip_serializing_if = "Option::is_none")]
     file: Option<&'a str>,
@@ -33,26 +30,30 @@ pub(super) struct UnsupportedRow<'a> {
 }
 
 impl<'a> UnsupportedRow<'a> {
-    pub(super) fn of(Unsupported { refusal, trace }: &'a Unsupported) -> Self {
+    pub(crate) fn of(Unsupported { refusal, trace }: &'a Unsupported) -> Self {
         let (file, line) = refusal.place().unzip();
         Self { reason: refusal.reason(), file, line, trace: trace.as_ref() }
     }
 }
 
 /// The checks by severity: failed, undecided, interrupted, passed. Each group keeps its order.
-pub(super) fn failures_first(checks: &[CheckResult]) -> Vec<&CheckResult> {
+pub(crate) fn failures_first(checks: &[CheckResult]) -> Vec<&CheckResult> {
     let mut sorted: Vec<&CheckResult> = checks.iter().collect();
-    sorted.arrange_by_key(|checked| match checked.exit() {
+    sorted.arrange_by_key(|checked| severity(checked));
+    sorted
+}
+
+pub(super) fn severity(checked: &CheckResult) -> u8 {
+    match checked.exit() {
         Exit::Differs | Exit::Usage | Exit::NothingSelected | Exit::Internal => 0,
         Exit::Undecided => 1,
         Exit::Interrupted => 2,
         Exit::Expected => 3,
-    });
-    sorted
+    }
 }
 
 /// The reasons why a check did not pass, wrong verdicts first.
-pub(super) fn reasons(checked: &CheckResult) -> Vec<Reason> {
+pub(crate) fn reasons(checked: &CheckResult) -> Vec<Reason> {
     let only = |word, text: &str| vec![Reason { word, text: text.to_owned() }];
     let outcome = match (&checked.conclusion, checked.conclusion.error()) {
         (_, Some((word, sentence))) => return only(word, &sentence),
@@ -69,7 +70,7 @@ pub(super) fn reasons(checked: &CheckResult) -> Vec<Reason> {
 }
 
 /// Why a check has no verdicts, for a terminal. A refusal quotes the model's code.
-pub(super) fn error_text(checked: &CheckResult) -> String {
+pub(crate) fn error_text(checked: &CheckResult) -> String {
     let sentence = checked.conclusion.error().map(|(_, sentence)| sentence).unwrap_or_default();
     if checked.unsupported().is_some() { visible(&sentence).into_owned() } else { sentence }
 }
@@ -82,7 +83,7 @@ pub(crate) fn failing_traces(checked: &CheckResult) -> Vec<&Trace> {
 }
 
 /// The trace that shows a failure.
-pub(super) fn trace_of<'a>(outcome: &'a CheckOutcome, failure: &Failure) -> Option<&'a Trace> {
+pub(crate) fn trace_of<'a>(outcome: &'a CheckOutcome, failure: &Failure) -> Option<&'a Trace> {
     let property_ix = match failure {
         Failure::Violated { property_ix, .. }
         | Failure::TooLong { property_ix, .. }
@@ -101,19 +102,4 @@ pub(super) fn trace_of<'a>(outcome: &'a CheckOutcome, failure: &Failure) -> Opti
         | Failure::Unsound { .. } => return None,
     };
     outcome.traces[property_ix].as_ref()
-}
-
-/// The command that opens a trace; `None` if its protocol is not in the catalogue.
-pub(super) fn open_command(trace: &Trace, catalogue: &[&dyn Entry]) -> Option<String> {
-    let load = program::load_option(catalogue, &trace.instance.protocol);
-    Code::of_trace(trace, catalogue).ok().map(|code| format!("{} explore {code}{load}", program::name()))
-}
-
-/// The evidence of a trace, its cause, and the command that opens it: a line each.
-pub(super) fn explanation(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -> Vec<String> {
-    // A refusal is the reason of its check already.
-    let evidence = labels.refusal().is_none().then(|| trace.evidence.clone());
-    let cause = Cause::of(trace, labels, catalogue).map(|cause| format!("Cause: {}", cause.sentence));
-    let open = open_command(trace, catalogue).map(|command| format!("Open: {command}"));
-    [evidence, cause, open].into_iter().flatten().collect()
 }

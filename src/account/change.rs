@@ -1,55 +1,52 @@
 //! What every format says about a change.
 
+use super::cause::{effect, faults, only_ignored_messages_wait, quote};
+use super::finding::Finding;
+use super::run::RunResult;
 use crate::exit::Exit;
 use crate::program;
-use crate::report::cause::{effect, faults, only_ignored_messages_wait, quote};
-use crate::report::numbers::{count, counted};
-use crate::report::problem::open_command;
-use crate::report::run::RunResult;
 use crate::run::against::{Answer, Basis, Change, Divergence, Flip, Place, Runs, Shown, Side};
 use crate::run::{CheckResult, Failure};
 use crate::system::Action;
+use crate::text::numbers::{count, counted};
 use crate::text::visible::{cut, visible};
 use crate::text::wrap::WIDTH;
-use crate::trace::{Labels, Trace, brief_labelled};
+use crate::trace::{Labels, Phrase, Trace, brief_labelled};
 
 /// The lines of a hunk, and the verdicts, that are shown; the others are counted.
 const LINES_MAX: usize = 6;
 
 /// A change in words.
-pub(in crate::report) struct Message<'a> {
-    pub(in crate::report) change: &'a Change,
+pub(crate) struct ChangeAccount<'a> {
+    pub(crate) change: &'a Change,
     /// The check that shows it.
-    pub(in crate::report) checked: &'a CheckResult,
+    pub(crate) checked: &'a CheckResult,
     /// The worst of its checks.
-    pub(in crate::report) exit: Exit,
+    pub(crate) exit: Exit,
     /// Which verdicts or counts have changed, a line each.
-    pub(in crate::report) verdicts: Vec<String>,
+    pub(crate) verdicts: Vec<String>,
     /// A new counterexample.
-    pub(in crate::report) trace: Option<(&'a Trace, Labels)>,
+    pub(crate) finding: Option<Finding<'a>>,
     /// What the base does instead, or how the runs differ.
-    pub(in crate::report) sentence: String,
+    pub(crate) sentence: String,
     /// The run that only one version allows, a line for each step.
-    pub(in crate::report) steps: Vec<String>,
+    pub(crate) steps: Vec<String>,
     /// What to do about locked counts.
-    pub(in crate::report) advice: Option<String>,
+    pub(crate) advice: Option<String>,
 }
 
-/// The messages of all changes of a run.
-pub(in crate::report) fn messages<'a>(run: &RunResult<'a>) -> Vec<Message<'a>> {
-    run.followup.changes().iter().map(|change| Message::of(change, run)).collect()
-}
-
-impl<'a> Message<'a> {
-    fn of(change: &'a Change, run: &RunResult<'a>) -> Self {
+impl<'a> ChangeAccount<'a> {
+    pub(super) fn of(change: &'a Change, run: &RunResult<'a>) -> Self {
         let checks = || change.checks.iter().map(|changed| &run.checks[changed.check_ix]);
         let checked = &run.checks[change.checks[0].check_ix];
-        let (mut trace, mut steps, mut advice) = (None, Vec::new(), None);
+        let mut finding = None;
+        let mut steps = Vec::new();
+        let mut advice = None;
         let sentence = match &change.shown {
             Shown::Violation { property_ix, divergence, undone } => {
                 let found = checked.outcome().and_then(|outcome| outcome.traces[*property_ix].as_ref());
-                trace = found.map(|trace| (trace, Labels::of(trace, run.catalogue)));
-                let clauses = trace.iter().flat_map(|(trace, labels)| {
+                finding = found.map(|trace| Finding::of(trace, run.catalogue));
+                let clauses = finding.iter().flat_map(|Finding { trace, labels, .. }| {
                     let undone = undone.as_ref().map(|it| diverges(it, "the model without these lines", trace, labels));
                     [
                         Some(diverges(divergence, "the base", trace, labels)),
@@ -74,20 +71,15 @@ impl<'a> Message<'a> {
                 runs_differ(runs, checked)
             }
         };
-        let verdicts = verdicts(change, run, trace.as_ref().is_some_and(|(_, labels)| labels.breakdown().is_some()));
+        let verdicts = verdicts(change, run, finding.as_ref().is_some_and(|it| it.labels.breakdown().is_some()));
         let exit = checks().map(CheckResult::exit).fold(Exit::Expected, Exit::and);
-        Self { change, checked, exit, verdicts, trace, sentence, steps, advice }
-    }
-
-    /// Whether it accounts for every failure of one of the run's checks.
-    pub(in crate::report) fn explains(&self, checked: &CheckResult, run: &RunResult<'_>) -> bool {
-        self.change.checks.iter().any(|it| it.is_explained && std::ptr::eq(&run.checks[it.check_ix], checked))
+        Self { change, checked, exit, verdicts, finding, sentence, steps, advice }
     }
 
     /// What has happened, in a few words.
-    pub(in crate::report) fn title(&self) -> String {
-        let what = match (&self.trace, self.change.checks.iter().any(|changed| !changed.flips.is_empty())) {
-            (Some((trace, _)), _) => format!("{} is now violated", trace.property),
+    pub(crate) fn title(&self) -> String {
+        let what = match (&self.finding, self.change.checks.iter().any(|changed| !changed.flips.is_empty())) {
+            (Some(Finding { trace, .. }), _) => format!("{} is now violated", trace.property),
             (None, true) => "a verdict has changed".to_owned(),
             (None, false) => "only counts have changed".to_owned(),
         };
@@ -95,18 +87,34 @@ impl<'a> Message<'a> {
     }
 
     /// Why the place may be wrong.
-    pub(in crate::report) fn doubt(&self) -> Option<String> {
+    pub(crate) fn doubt(&self) -> Option<String> {
         let Basis::Guess(count) = self.change.place.as_ref()?.basis else { return None };
         Some(format!("This is a guess among {count} changed places."))
     }
 
-    /// The message without the changed lines, for a format that shows it beside them.
-    pub(in crate::report) fn lines(&self, run: &RunResult<'_>) -> Vec<String> {
+    /// The title, the changed lines and the cause, for a format that shows the counterexample elsewhere.
+    pub(crate) fn summary(&self) -> Vec<String> {
+        let mut lines = vec![self.title()];
+        if let Some(place) = &self.change.place {
+            lines.push(format!("{}:{}", visible(&place.file), place.line));
+            lines.extend(diff(place));
+        }
+        lines.extend(self.explanation());
+        lines
+    }
+
+    fn explanation(&self) -> Vec<String> {
         let mut lines = self.verdicts.clone();
-        lines.push(if self.trace.is_some() { format!("Cause: {}", self.sentence) } else { self.sentence.clone() });
+        lines.push(if self.finding.is_some() { format!("Cause: {}", self.sentence) } else { self.sentence.clone() });
         lines.extend(self.steps.iter().cloned().chain(self.doubt()).chain(self.advice.clone()));
-        if let Some((trace, labels)) = &self.trace {
-            lines.extend(open_command(trace, run.catalogue).map(|command| format!("Open: {command}")));
+        lines
+    }
+
+    /// The cause and the counterexample, for a format that shows them beside the changed lines.
+    pub(crate) fn lines(&self) -> Vec<String> {
+        let mut lines = self.explanation();
+        if let Some(finding @ Finding { trace, labels, .. }) = &self.finding {
+            lines.extend(finding.open_command(str::to_owned).map(|command| format!("Open: {command}")));
             lines.push(String::new());
             lines.extend(brief_labelled(trace, labels, WIDTH).lines().map(str::to_owned));
         }
@@ -115,7 +123,7 @@ impl<'a> Message<'a> {
 }
 
 /// The changed lines, with `-` and `+`.
-pub(in crate::report) fn diff(Place { hunk, line, .. }: &Place) -> Vec<String> {
+pub(crate) fn diff(Place { hunk, line, .. }: &Place) -> Vec<String> {
     let all = || hunk.removed.iter().chain(&hunk.added).filter(|line| !line.trim().is_empty());
     let indent = all().map(|line| line.len() - line.trim_start_matches([' ', '\t']).len()).min().unwrap_or(0);
     let side = |sign: char, lines: &[String], first: usize| {
@@ -175,22 +183,22 @@ fn verdicts(change: &Change, run: &RunResult<'_>, is_failure: bool) -> Vec<Strin
 /// `other` names the version that the trace is compared with.
 fn diverges(divergence: &Divergence, other: &str, trace: &Trace, labels: &Labels) -> String {
     let action = |step: usize| &trace.steps[step - 1].action;
-    let effects = |node: &str, here: Option<&str>, there: Option<&str>| match (here, there) {
+    let effects = |node: &str, here: Option<&Phrase>, there: Option<&Phrase>| match (here, there) {
         (Some(here), Some(there)) => {
-            format!("{node} {} and in {other} it {}", effect(here, there), effect(there, here))
+            format!("{node} {} and in {other} it {}", effect(here, Some(there)), effect(there, Some(here)))
         }
-        (Some(here), None) => format!("{node} {} and in {other} it does not", effect(here, "")),
-        (None, Some(there)) => format!("in {other} {node} also {}", effect(there, "")),
+        (Some(here), None) => format!("{node} {} and in {other} it does not", effect(here, None)),
+        (None, Some(there)) => format!("in {other} {node} also {}", effect(there, None)),
         (None, None) => format!("{node} behaves differently in {other}"),
     };
     match divergence {
         Divergence::Nodes => format!("{other} has other nodes"),
         Divergence::Start { node, here, there } => {
-            format!("{other} differs at the start: {}", effects(node, here.as_deref(), there.as_deref()))
+            format!("{other} differs at the start: {}", effects(node, here.as_ref(), there.as_ref()))
         }
         Divergence::Effects { step, here, there } => {
             let node = action(*step).place().unwrap_or("the network");
-            format!("{other} first differs at step {step}: {}", effects(node, here.as_deref(), there.as_deref()))
+            format!("{other} first differs at step {step}: {}", effects(node, here.as_ref(), there.as_ref()))
         }
         Divergence::NotPossible { step } => {
             let labelled = labels.action(action(*step));
@@ -199,7 +207,7 @@ fn diverges(divergence: &Divergence, other: &str, trace: &Trace, labels: &Labels
             let how = if is_ignored {
                 format!("ignores {}", quote(&labelled.subject()))
             } else {
-                format!("does not allow {}", quote(&labelled))
+                format!("does not allow {}", quote(&labels.text(action(*step))))
             };
             format!("{other} first differs at step {step}: it {how}")
         }

@@ -1,0 +1,57 @@
+//! What a dynamic protocol declares for reports.
+
+use super::Dynamic;
+use crate::behaviour::{Declaring, Input, Kind, NodeView, Reason, View, WorldView};
+use crate::running::{attempt, quietly};
+use crate::system::{Caption, Caveat, Grounds, Lane, ShownNode};
+
+impl Declaring for Dynamic {
+    fn lanes(&self) -> Vec<Lane> {
+        self.code.code.description().0.lanes()
+    }
+
+    fn setting(&self) -> Option<String> {
+        self.code.code.description().0.setting.clone()
+    }
+
+    fn has_internals(&self) -> bool {
+        self.code.code.has_internals()
+    }
+
+    fn fields(&self, node: usize) -> &[String] {
+        self.code.code.description().0.node_roles().nth(node).map_or(&[], |role| &role.fields)
+    }
+
+    fn name_for_readers(&self, node: usize, name: &str) -> Option<&str> {
+        self.code.code.description().0.node_roles().nth(node)?.names.get(name).map(String::as_str)
+    }
+
+    /// A timer or an option does not show its node, so each role is asked.
+    fn captions(&self, input: Input) -> Vec<(usize, Caption)> {
+        let can_handle = |node: &usize| match input {
+            Input::Message(message) => usize::from(self.message(message).dst) == *node,
+            Input::Timer(_) | Input::Option { .. } => true,
+        };
+        let first_of_role = |node: usize| self.members.iter().position(|(role, _)| *role == self.members[node].0);
+        let nodes = (0..self.members.len()).filter(can_handle);
+        let captions = nodes.map(|node| (node, self.code.caption(first_of_role(node), self.payload(input))));
+        captions.filter(|(_, caption)| *caption != Caption::default()).collect()
+    }
+
+    fn shown(&self, node: usize, kind: Kind, number: u32) -> Option<ShownNode> {
+        self.code.show(node, self.get(kind, number))
+    }
+
+    fn grounds(&self, condition: usize, before: Option<&WorldView>, now: &WorldView) -> Option<Grounds> {
+        attempt(|| self.reader(condition).grounds(&self.data, View::World(now), before.map(View::World))).ok()?
+    }
+
+    fn raised(&self, node: usize, reason: Reason, before: NodeView) -> Vec<Caveat> {
+        let outcome = quietly(|| attempt(|| self.outcome(node, reason, before))).ok().flatten();
+        outcome.map(|outcome| outcome.caveats().cloned().collect()).unwrap_or_default()
+    }
+
+    fn caveats(&self) -> Vec<Caveat> {
+        self.code.code.caveats()
+    }
+}

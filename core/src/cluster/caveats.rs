@@ -1,0 +1,122 @@
+//! Finds the real runs in which handlers raise caveats.
+//!
+//! The searches cannot tell. They compute the steps of a node without the rest of the state, so also those that a budget,
+//! a partition or an assumption forbids, and the reduced ones call handlers in states that no run has.
+
+use std::cell::Cell;
+use std::collections::VecDeque;
+
+use indexmap::IndexMap;
+use rustc_hash::{FxBuildHasher, FxHashSet};
+
+use super::rules::WHOLE;
+use super::stepping::{Stepper, Trigger};
+use super::steps::Steps;
+use crate::behaviour::{Declaring, NodeView, Reason};
+use crate::system::{ActionKind, Caveat, Reach, Successors, Word};
+
+/// Up to this many states the search is breadth-first, for short runs. Then it goes deep, where bounds are reached.
+const BROAD_STATES_MAX: usize = 50_000;
+
+struct Search<'a> {
+    steps: &'a Steps,
+    declaring: &'a dyn Declaring,
+    caveats: &'a [Caveat],
+    /// By caveat.
+    runs: Vec<Option<Reach>>,
+    /// Each state with the index of its predecessor, and that of the step from there.
+    states: IndexMap<Box<[Word]>, Option<(usize, usize)>, FxBuildHasher>,
+    /// The nodes and words in which no event raises a caveat that still lacks its run.
+    quiet: FxHashSet<(usize, Word)>,
+}
+
+/// See [`Declarations::reach`](crate::system::Declarations::reach).
+pub(super) fn reach(
+    steps: &Steps,
+    declaring: &dyn Declaring,
+    caveats: &[Caveat],
+    may_continue: &dyn Fn(usize) -> bool,
+) -> Vec<Reach> {
+    let states = IndexMap::from_iter([(steps.words().initial(), None)]);
+    let mut search =
+        Search { steps, declaring, caveats, runs: vec![None; caveats.len()], states, quiet: FxHashSet::default() };
+    let nodes = 0..steps.rules().node_count();
+    for node in nodes.clone() {
+        for ix in search.raised(node, Reason::Start, NodeView { state: None, storage: None }) {
+            search.runs[ix] = Some(search.run(0, None));
+        }
+    }
+    let mut open = VecDeque::from([0]);
+    let mut successors = Successors::default();
+    while search.runs.contains(&None) && may_continue(search.states.len()) {
+        let next = if search.states.len() < BROAD_STATES_MAX { open.pop_front() } else { open.pop_back() };
+        let Some(here) = next else { break };
+        let state = search.states.keys()[here].clone();
+        steps.successors(&state, &mut successors);
+        let targets = successors.iter().map(|successor| {
+            let mut target = state.clone();
+            successor.apply(&mut target);
+            target
+        });
+        let targets: Vec<_> = targets.collect();
+        nodes.clone().for_each(|node| search.visit(here, node, &targets));
+        for (index, target) in targets.into_iter().enumerate() {
+            let count = search.states.len();
+            search.states.entry(target).or_insert(Some((here, index)));
+            open.extend(count..search.states.len());
+        }
+    }
+    let otherwise = if open.is_empty() { Reach::Never } else { Reach::Unknown };
+    search.runs.into_iter().map(|run| run.unwrap_or_else(|| otherwise.clone())).collect()
+}
+
+impl Search<'_> {
+    /// The indices of the caveats without a run that a handler raises.
+    fn raised(&self, node: usize, reason: Reason, before: NodeView) -> Vec<usize> {
+        let raised = self.declaring.raised(node, reason, before);
+        (0..self.caveats.len()).filter(|ix| self.runs[*ix].is_none() && raised.contains(&self.caveats[*ix])).collect()
+    }
+
+    /// Tries the events of a node, also those that change nothing. `targets` are the successors of the state.
+    fn visit(&mut self, here: usize, node: usize, targets: &[Box<[Word]>]) {
+        let state = &self.states.keys()[here];
+        let word = state[node];
+        if self.quiet.contains(&(node, word)) {
+            return;
+        }
+        let before = self.steps.words().state(node, word);
+        let raised = |trigger: Trigger| match (trigger.input, trigger.kind) {
+            (Some(input), _) => self.raised(node, Reason::Input(input), before.view()),
+            (None, ActionKind::Restart) => self.raised(node, Reason::Restart(before.restarts), before.view()),
+            (None, _) => Vec::new(),
+        };
+        // A partition hides deliveries, which the same word allows in another state.
+        let is_quiet = Cell::new(self.steps.layout().split_of(state) == WHOLE);
+        let taken = Stepper::new(self.steps).node_steps(state, node, &|trigger| {
+            let raises = !raised(trigger).is_empty();
+            is_quiet.set(is_quiet.get() && !raises);
+            raises
+        });
+        let found: Vec<_> = taken.into_iter().map(|step| (raised(step.trigger), step.after)).collect();
+        for (indices, after) in found {
+            let run = self.run(here, targets.iter().position(|target| *target == after).map(|index| (index, after)));
+            for ix in indices {
+                self.runs[ix].get_or_insert_with(|| run.clone());
+            }
+        }
+        self.quiet.extend(is_quiet.get().then_some((node, word)));
+    }
+
+    /// The run to a state, and through one more step.
+    fn run(&self, end: usize, last: Option<(usize, Box<[Word]>)>) -> Reach {
+        let (mut steps, mut states): (Vec<_>, Vec<_>) = last.into_iter().unzip();
+        states.push(self.states.keys()[end].clone());
+        for (earlier, index) in std::iter::successors(self.states[end], |(earlier, _)| self.states[*earlier]) {
+            states.push(self.states.keys()[earlier].clone());
+            steps.push(index);
+        }
+        states.reverse();
+        steps.reverse();
+        Reach::Run(states, steps)
+    }
+}

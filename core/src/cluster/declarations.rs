@@ -1,0 +1,107 @@
+//! The declarations of a protocol, for the states of its cluster.
+
+use super::caveats::reach;
+use super::nodes::Life;
+use super::stepping::Stepper;
+use super::steps::{Step, Steps};
+use crate::behaviour::{Declaring, Kind, Reason};
+use crate::refusal::Breakdown;
+use crate::system::{Caveat, Declarations, Grounds, Handler, Lane, Reach, ShownNode, Word};
+
+impl Declarations for Steps {
+    fn lanes(&self) -> Vec<Lane> {
+        let lane = |node| Lane { name: self.graphs().name(node).to_owned(), ..Lane::default() };
+        declaring(self).map_or_else(|| (0..self.rules().node_count()).map(lane).collect(), Declaring::lanes)
+    }
+
+    fn setting(&self) -> Option<String> {
+        declaring(self)?.setting()
+    }
+
+    fn has_internals(&self) -> bool {
+        declaring(self).is_some_and(Declaring::has_internals)
+    }
+
+    fn role(&self, node: usize) -> &str {
+        self.graphs().behaviour().outline().members[node].role
+    }
+
+    fn fields(&self, node: usize) -> &[String] {
+        declaring(self).map_or(&[], |declaring| declaring.fields(node))
+    }
+
+    fn name_for_readers(&self, node: usize, name: &str) -> Option<&str> {
+        declaring(self)?.name_for_readers(node, name)
+    }
+
+    fn node(&self, state: &[Word], node: usize) -> Option<ShownNode> {
+        shown(self, node, Kind::State, self.words().state(node, state[node]).actor_state()?)
+    }
+
+    fn disk(&self, state: &[Word], node: usize) -> Option<ShownNode> {
+        shown(self, node, Kind::Storage, self.words().state(node, state[node]).storage?)
+    }
+
+    fn panic(&self, state: &[Word], node: usize) -> Option<&str> {
+        let Life::Failed(how) = self.words().state(node, state[node]).life else { return None };
+        match self.graphs().lists().whole_failure(how).breakdown.as_ref()? {
+            Breakdown::Panic(message) => Some(message),
+            Breakdown::Refusal(_) => None,
+        }
+    }
+
+    fn label(&self, state: &[Word], index: usize) -> Option<String> {
+        let Step::OfNode(node, step) = self.nth_step(state, index) else { return None };
+        let event = self.event(node, &step, state[node])?;
+        let input = self.graphs().input(&self.graphs().call(node, self.words().state(node, state[node]), event))?;
+        declaring(self)?.captions(input).into_iter().find(|(other, _)| *other == node)?.1.label
+    }
+
+    fn grounds(&self, before: Option<&[Word]>, state: &[Word], property_ix: usize) -> Option<Grounds> {
+        let declaring = declaring(self)?;
+        if property_ix >= self.graphs().behaviour().outline().properties.len() {
+            return failure(self, before, state);
+        }
+        let world = |state| self.words().world(state);
+        declaring.grounds(property_ix, before.map(world).as_ref(), &world(state))
+    }
+
+    fn caveats(&self) -> Vec<Caveat> {
+        declaring(self).map(Declaring::caveats).unwrap_or_default()
+    }
+
+    fn reach(&self, caveats: &[Caveat], may_continue: &dyn Fn(usize) -> bool) -> Vec<Reach> {
+        match declaring(self) {
+            Some(declaring) => reach(self, declaring, caveats, may_continue),
+            None => vec![Reach::Unknown; caveats.len()],
+        }
+    }
+}
+
+fn declaring(steps: &Steps) -> Option<&dyn Declaring> {
+    steps.graphs().behaviour().declaring()
+}
+
+fn shown(steps: &Steps, node: usize, kind: Kind, number: u32) -> Option<ShownNode> {
+    let shown = declaring(steps)?.shown(node, kind, number)?;
+    Some(ShownNode { fields: shown.fields.with_names(&|id| steps.graphs().name_of(id)), ..shown })
+}
+
+/// The line at which a handler fails in the step to `state`, or at the start.
+fn failure(steps: &Steps, before: Option<&[Word]>, state: &[Word]) -> Option<Grounds> {
+    let node = (0..steps.rules().node_count()).find(|node| steps.words().state(*node, state[*node]).has_failed())?;
+    let earlier = steps.words().state(node, before.unwrap_or(state)[node]);
+    let reason = match before {
+        None => Reason::Start,
+        Some(before) => {
+            let step =
+                Stepper::new(steps).node_steps(before, node, &|_| true).into_iter().find(|it| *it.after == *state)?;
+            step.trigger.input.map_or(Reason::Restart(earlier.restarts), Reason::Input)
+        }
+    };
+    let Handler::Traced(excerpts) = steps.graphs().behaviour().handler(node, reason, earlier.view(), None)? else {
+        return None;
+    };
+    let failed = excerpts.into_iter().find(|excerpt| !excerpt.fails.is_empty())?;
+    Some(Grounds { line: Some(failed.fails[0]), file: Some(failed.file), ..Grounds::default() })
+}

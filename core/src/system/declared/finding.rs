@@ -1,0 +1,27 @@
+//! Where and why a property fails.
+
+use serde::{Deserialize, Serialize};
+
+/// The facts behind the evidence of a finding.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Grounds {
+    /// The file of the assertion or the exception, from the folder of the model.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub file: Option<String>,
+    /// Its line, from 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub line: Option<u32>,
+    /// What the property has read, as the model would write it, each with its value.
+    pub read: Vec<(String, String)>,
+    /// The names of those fields.
+    #[serde(skip_serializing)]
+    pub fields: Vec<String>,
+}
+
+impl Grounds {
+    /// The file and the line, if they are known.
+    pub fn place(&self) -> Option<(&str, u32)> {
+        self.file.as_deref().zip(self.line)
+    }
+}

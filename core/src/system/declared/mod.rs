@@ -1,0 +1,56 @@
+//! What a model declares about its steps, nodes, findings and verdicts, so that no report has to guess it from words.
+
+#![allow(missing_docs, reason = "it is hidden, and the other names say it all")]
+
+mod caption;
+mod caveat;
+mod finding;
+mod node;
+
+pub use caption::{Caption, Meaning};
+pub use caveat::{Caveat, CaveatKind, Reach};
+pub use finding::Grounds;
+pub use node::{Lane, LaneKind, ShownNode, ShownTable, ShownTask};
+
+/// The declarations of a model. States are those of its system. A search never calls these methods.
+pub trait Declarations {
+    /// The participants of a run, from left to right. Each node is one, and a node may stand for further ones.
+    fn lanes(&self) -> Vec<Lane>;
+
+    /// The model's own faults and bounds in words, if it has no use for those of the environment.
+    fn setting(&self) -> Option<String>;
+
+    /// Whether states and messages have parts that belong to a library. Readers then get labels and shown nodes only.
+    fn has_internals(&self) -> bool;
+
+    /// The name of the role of a node.
+    fn role(&self, node: usize) -> &str;
+
+    /// The fields of a node, in the order of their declaration.
+    fn fields(&self, node: usize) -> &[String];
+
+    /// What readers call an internal field, message or timer of a node.
+    fn name_for_readers(&self, node: usize, name: &str) -> Option<&str>;
+
+    /// A node that is up, as readers see it.
+    fn node(&self, state: &[u32], node: usize) -> Option<ShownNode>;
+
+    /// The same for what a node has saved.
+    fn disk(&self, state: &[u32], node: usize) -> Option<ShownNode>;
+
+    /// The message with which a handler of a node has panicked, if one has.
+    fn panic(&self, state: &[u32], node: usize) -> Option<&str>;
+
+    /// The label of the message, timer or option of the transition with this index.
+    fn label(&self, state: &[u32], index: usize) -> Option<String>;
+
+    /// The grounds of a property's finding in `state`, or in the step to it from `before`.
+    fn grounds(&self, before: Option<&[u32]>, state: &[u32], property_ix: usize) -> Option<Grounds>;
+
+    /// After a search: the caveats that need no [run](Self::reach) to confirm them.
+    fn caveats(&self) -> Vec<Caveat>;
+
+    /// For each caveat, whether a step of a real run raises it. A search also calls handlers for events that turn out
+    /// to be impossible. `may_continue` gets the number of states so far.
+    fn reach(&self, caveats: &[Caveat], may_continue: &dyn Fn(usize) -> bool) -> Vec<Reach>;
+}

@@ -1,0 +1,55 @@
+//! What a model declares about the end of a run.
+
+use crate::engine::Path;
+use crate::refusal::Breakdown;
+use crate::running::quietly;
+use crate::system::{Explain, Grounds, PropertyKind, ShownTask, Word};
+use crate::trace::endless::breakdown;
+use crate::trace::{Ending, Trace};
+
+#[derive(Default)]
+pub(super) struct End {
+    /// The failure of the model's code in which the run ends.
+    pub(super) breakdown: Option<Breakdown>,
+    pub(super) has_failed_node: bool,
+    pub(super) grounds: Option<Grounds>,
+    /// The tasks that wait at one line forever, each with its node.
+    pub(super) waits: Vec<(String, ShownTask)>,
+}
+
+impl End {
+    /// `path` is that of the trace in `system`.
+    pub(super) fn of(trace: &Trace, system: &dyn Explain, path: &Path) -> Self {
+        let last = path.steps.len();
+        let has_failed_node = system.has_failed_node(&path.states[last]);
+        let Some(property_ix) = system.properties().iter().position(|card| card.name == trace.property) else {
+            return Self { has_failed_node, ..Self::default() };
+        };
+        let breakdown = quietly(|| breakdown(system, path, property_ix));
+        let first = if let Some(Ending::Loop { from, .. }) = trace.ending { from.min(last) } else { last };
+        // The goal of `eventually-always` may hold in a part of the loop.
+        let grounds = (first..=last).find_map(|at| {
+            let before = at.checked_sub(1).map(|before| &*path.states[before]);
+            system.declarations()?.grounds(before, &path.states[at], property_ix)
+        });
+        let is_endless = trace.ending.is_some() || trace.kind == PropertyKind::NoDeadlock;
+        let waits = if is_endless && breakdown.is_none() { waits(system, &path.states[first..]) } else { Vec::new() };
+        Self { breakdown, has_failed_node, grounds, waits }
+    }
+}
+
+/// The tasks that are at the same line in all of these states.
+fn waits(system: &dyn Explain, states: &[Box<[Word]>]) -> Vec<(String, ShownTask)> {
+    let mut waits = Vec::new();
+    for (ix, node) in system.snapshot(&states[0]).nodes.iter().enumerate() {
+        let tasks = |state: &[Word]| system.declarations().and_then(|it| it.node(state, ix)).unwrap_or_default().tasks;
+        let mut stuck = tasks(&states[0]);
+        for later in states[1..].iter().map(|state| tasks(state)) {
+            stuck.retain(|task| {
+                later.iter().any(|it| (&it.name, &it.file, it.line) == (&task.name, &task.file, task.line))
+            });
+        }
+        waits.extend(stuck.into_iter().map(|task| (node.name.clone(), task)));
+    }
+    waits
+}

@@ -1,0 +1,348 @@
+"""Reports render what a model declares: they guess nothing from its words, and all say the same."""
+
+import html
+import json
+import re
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from string import Template
+from typing import Any
+
+from support import Case
+
+FORMATS = ("text", "json", "jsonl", "junit", "sarif", "markdown", "github", "html")
+INTERNALS = re.compile(r"\b(Execute\w*|Return|Expiry|Digest|stored|EndSession|Resume|Wake)\b")
+
+
+def strings(value: Any) -> Iterator[str]:
+    if isinstance(value, dict | list):
+        for part in value.values() if isinstance(value, dict) else value:
+            yield from strings(part)
+    elif isinstance(value, str):
+        yield value
+
+
+def page_data(page: str) -> Any:
+    return json.loads(page.split('id="runs">')[1].split("</script>")[0])
+
+
+class Reports(Case):
+    def reports(self, command: str, code: int) -> dict[str, str]:
+        outputs = " ".join(f"--output {name}=report.{name}" for name in FORMATS)
+        self.quorate(f"{command} --threads 1 {outputs}", code)
+        return {name: (self.folder / f"report.{name}").read_text() for name in FORMATS}
+
+    def assert_in_every_format(self, reports: dict[str, str], *sentences: str) -> None:
+        readable = {
+            **reports,
+            **{name: " ".join(strings(json.loads(reports[name]))) for name in ("json", "sarif")},
+            "jsonl": " ".join(strings([json.loads(line) for line in reports["jsonl"].splitlines()])),
+            "junit": html.unescape(reports["junit"]),
+            "markdown": html.unescape(reports["markdown"].replace("\\", "")),
+            "html": " ".join(strings(page_data(reports["html"])["checks"])),
+        }
+        for name, text in readable.items():
+            for sentence in sentences:
+                with self.subTest(format=name):
+                    self.assertIn(sentence, " ".join(text.split()))
+
+
+SHOP = Template("""
+    EAGER = deviation("eager", breaks="modest")
+
+    class Shop(Node):
+        $one = 0
+        $two = 0
+        $table = {"$key": 0}
+
+        def $order(self, amount):
+            self.$one += amount
+            self.$two += amount
+            if EAGER:
+                self.set_timer(self.$ring)
+
+        @label("$ringing")
+        def $ring(self):
+            self.$table["$key"] = self.$one
+
+    class User(Node):
+        @action(times=1)
+        @label("$buying")
+        async def $buy(self):
+            shop.$order(await choose(1, 2))
+            await until(lambda: False)
+
+    shop, user = Shop.one(), User.one()
+
+    @always
+    def modest():
+        assert shop.$table["$key"] != 1, "$low"
+        assert shop.$table["$key"] != 2, "$high"
+
+    @eventually
+    def busy():
+        assert shop.$two > 2, "$idle"
+""")
+PLACES = ("one", "two", "table", "key", "order", "ring", "buy", "ringing", "buying", "low", "high", "idle")
+MISLEADING = (
+    (
+        *("stored", "live", "messages", "count", "execute", "expiry", "tick"),
+        *("rests on disk", "buys a ticket", "x.py:1 is live", "x.py:1 is high", "waits forever"),
+    ),
+    (
+        *("answer", "operation", "stored", "rows", "fault", "click", "deadline"),
+        *("sends it to user", "timeout: x.py:1", "panicked: 1", "panicked: 2", "cannot be checked: x.rs:1"),
+    ),
+)
+
+
+class Renaming(Reports):
+    def all_reports(self, words: tuple[str, ...]) -> dict[str, str]:
+        self.model(SHOP.substitute(dict(zip(PLACES, words, strict=True))))
+        command = "check model.py --deviation eager --keep-going --counterexamples 3"
+        return {**self.reports(command, 1), "verbose": self.quorate(f"{command} --verbose", 1)}
+
+    def essence(self, name: str, report: str) -> Any:
+        """Without times and codes. Values list their fields by name, so that order does not count either."""
+
+        def of_text(text: str) -> list[str]:
+            text = re.sub(r'q1:[\w-]+|\w+\.q1|time="[\d.]+"|[\d.,]+ (?:[mµ]?s|[kKMG]i?B)\b', "", text)
+            return sorted(re.findall(r"\w+", text))
+
+        def of_json(value: Any) -> Any:
+            if isinstance(value, dict):
+                kept = {key: of_json(it) for key, it in value.items() if not key.endswith(("_us", "_bytes"))}
+                return {**kept, "changes": sorted(map(repr, kept.get("changes", ())))}
+            if isinstance(value, list):
+                return list(map(of_json, value))
+            return of_text(value) if isinstance(value, str) else value
+
+        if name in ("json", "sarif", "html"):
+            return of_json(page_data(report) if name == "html" else json.loads(report))
+        if name == "jsonl":
+            return [of_json(json.loads(line)) for line in report.splitlines()]
+        lines = list(map(of_text, report.splitlines()))
+        return lines if name in ("text", "github") else sorted(lines)
+
+    def test_each_report_changes_only_in_the_renamed_words(self) -> None:
+        for words in MISLEADING:
+            # Equal lengths keep the line breaks. The plain names ascend, and the misleading ones do not.
+            plain = tuple(re.sub(r"\S", "q", word[:-2]) + "z" + chr(ord("a") + ix) for ix, word in enumerate(words))
+            plain = tuple(f"j{name[-1]}{name[2:]}" for name in plain)
+            expected, found = self.all_reports(plain), self.all_reports(words)
+            self.assertIn("counterexample 2 of modest", found["text"])
+            for name, report in expected.items():
+                for old, new in zip(plain, words, strict=True):
+                    report = report.replace(old, new).replace(old.capitalize(), new.capitalize())
+                with self.subTest(format=name, words=words):
+                    self.assertEqual(self.essence(name, report), self.essence(name, found[name]))
+
+
+class Caveats(Reports):
+    def program(self) -> str:
+        source = (Path(__file__).parent / "declaring.py").read_text()
+        self.write("counter", f"#!{sys.executable}\n{source}").chmod(0o755)
+        return "./counter"
+
+    def test_what_a_model_declares_is_in_every_format(self) -> None:
+        self.assert_in_every_format(
+            self.reports(f"check {self.program()}", 0),
+            "a bound was reached: 2 requests",
+            "the store is kinder than its server: it never evicts",
+            "assumes: clients repeat themselves",
+            "not explored: a third client",
+            "not explored: a full disk",
+            "bob comes second",
+            "2 request bob -> server: INCR",
+        )
+
+    def test_what_a_search_finds_out_is_in_every_format(self) -> None:
+        self.model("""
+            UNUSED = deviation("unused")
+
+            class Worker(Node):
+                paid = 0
+
+                async def run(self):
+                    await sleep(1)
+
+                def refund(self):
+                    self.paid -= 1
+
+            worker = Worker.one()
+
+            @always
+            def modest():
+                assert worker.paid <= 1
+
+            @eventually
+            def settled():
+                return worker.paid == 0
+
+            @assumption
+            def solvent():
+                return worker.paid >= 0
+        """)
+        self.assert_in_every_format(
+            self.reports("check model.py --loss 1 --assume solvent --deviation unused", 3),
+            "never ran: `def refund(self):`",
+            "its goal holds at the start",
+            "the check is untimed, and ignores the 1000 ms",
+            "allowed, but never happened: drop",
+            "assuming solvent",
+            "assumption solvent removed nothing",
+            "unused never acted",
+        )
+
+    def test_a_step_that_no_run_takes_raises_no_caveat(self) -> None:
+        for search in ("full", "auto"):
+            text = self.quorate(f"check {self.program()} --assume once --search {search}", 0, "it never evicts")
+            self.assertNotIn("bound was reached", text)
+            self.assertNotIn("comes second", text)
+
+    def test_every_search_has_the_same_caveats_and_each_once(self) -> None:
+        for search in ("full", "reduced", "commuting"):
+            text = self.quorate(f"check {self.program()} --search {search}", 0)
+            for sentence in ("2 requests", "it never evicts", "a third client", "comes second"):
+                self.assertEqual(text.count(sentence), 1, text)
+
+    def test_one_node_has_several_lanes(self) -> None:
+        command = f"check {self.program()} -p most=1"
+        self.quorate(command, 1, "client ann: ./add.sh", "1 request ann -> server: INCR")
+        self.quorate(f"{command} --verbose", 1, "checked counter; two clients")
+        self.quorate(f"{command} --output markdown", 1, "participant n1 as bob", "n0->>n2: INCR")
+
+    def test_the_cause_from_a_base_is_in_every_format(self) -> None:
+        source = """
+            from quorate import Node, always, stores
+
+            class Shelf(stores.Redis):
+                def take(self):
+                    self.set("stock", {})
+
+            class Buyer(Node):
+                async def run(self):
+                    await shelf.take()
+
+            shelf, buyer = Shelf.one(data={{"stock": 1}}), Buyer.one()
+
+            @always
+            def covered():
+                assert shelf.data["stock"] >= 0
+        """
+        self.write("old/shop.py", source.format(0))
+        self.write("shop.py", source.format(-1))
+        cause = "the base first differs at step 1: shelf changes `data[stock] 1 -> -1` and in the base it changes"
+        self.assert_in_every_format(self.reports("check shop.py --against old/shop.py", 1), cause)
+
+
+BILLING = """
+    from quorate import stores
+
+    LOCKS = {}
+
+    class Worker(Node):
+        charges = 0
+
+        async def run(self):
+            if not await redis.set("lock", self.me, nx=True, ex=60):
+                return
+            async with db.transaction() as tx:
+                row = await tx.get("invoices", 17, for_update=LOCKS)
+                if row["status"] == "open":
+                    await bucket.put("receipt", 17)
+                    self.charges += 1
+                    await tx.update("invoices", 17, status="paid")
+
+    workers, redis, bucket = Worker.many(2), stores.Redis.one(), stores.Bucket.one()
+    db = stores.Sql.one(rows={{("invoices", 17): {{"status": "open"}}}})
+
+    @always
+    def charged_once():
+        assert sum(worker.charges for worker in workers) <= 1
+"""
+
+
+class Texts(Reports):
+    def test_an_action_is_local_whatever_its_label_and_a_slot_is_overwritten(self) -> None:
+        self.model("""
+            class User(Node):
+                balances = [5, 0, 0]
+
+                @action(times=1)
+                @label("buys a ticket")
+                def buy(self):
+                    self.balances[0] = 0
+
+            user = User.one()
+
+            @always
+            def funded():
+                return sum(user.balances) == 5
+        """)
+        self.quorate("check model.py", 1, "1 local user: buys a ticket balances[0] 5 -> 0")
+
+    def test_two_exceptions_with_one_message_are_two_causes(self) -> None:
+        self.model("""
+            class Bank(Node):
+                async def run(self):
+                    amount = await choose(-2, -1, 200)
+                    assert amount >= 0, f"billing.py:40 rejects {amount}"
+                    assert amount <= 100, f"billing.py:40 rejects {amount}"
+
+            Bank.one()
+        """)
+        text = self.quorate("check model.py --counterexamples 3", 1, "model.py:5", "model.py:6")
+        self.assertNotIn("counterexample 3", text)
+
+    def test_no_text_has_the_internals_of_the_library(self) -> None:
+        self.model(BILLING.format(False))
+        reports = self.reports("check model.py --verbose --stats --counterexamples 2", 1)
+        # A trace in JSON is the exact record that `replay` needs.
+        texts = [reports[name] for name in ("text", "junit", "sarif", "markdown", "github")]
+        check = json.loads(reports["json"])["checks"][0]
+        texts.append(json.dumps(check["findings"]))
+        self.write("trace.json", json.dumps(check["properties"][0]["trace"]))
+        for command in ("show", "to-test", "diff trace.json", "convert --to shiviz", "convert --to svg"):
+            texts.append(self.quorate(f"trace {command} trace.json --load model.py", 0))
+        texts.append(self.quorate("check model.py --max-states 30", 3))
+        self.model(BILLING.format(True))
+        texts.append(self.quorate("replay trace.json --load model.py", 1, "FOR UPDATE"))
+        texts.append(self.quorate("replay trace.json --lenient --load model.py", 1, "FOR UPDATE"))
+        self.model(BILLING.format(False).replace('"lock"', '"mutex"'))
+        texts.append(self.quorate("replay trace.json --load model.py", 1, "worker0 now sends SET mutex"))
+        for text in texts:
+            self.assertIsNone(INTERNALS.search(text), text)
+
+    def test_a_liveness_failure_has_its_values_and_its_stuck_tasks(self) -> None:
+        self.model("""
+            from quorate import stores
+
+            class Worker(Node):
+                done = False
+
+                async def run(self):
+                    while not await redis.get("go"):
+                        await sleep(1)
+                    self.done = True
+
+                @task
+                async def report(self):
+                    await until(lambda: self.done)
+
+            worker, redis = Worker.one(), stores.Redis.one()
+
+            @eventually
+            def finishes():
+                return worker.done
+        """)
+        reports = self.reports("check model.py", 1)
+        for name in ("text", "junit", "sarif", "markdown", "github"):
+            self.assertIn("worker.done = False", reports[name])
+            self.assertIn("report at model.py:14: await until(lambda: self.done)", reports[name])
+            self.assertNotIn("run at model.py", reports[name])
+            self.assertIsNone(INTERNALS.search(reports[name]), reports[name])
+        (finding,) = json.loads(reports["json"])["checks"][0]["findings"]
+        self.assertEqual(finding["grounds"]["read"], [["worker.done", "False"]])
+        self.assertEqual([it["task"]["line"] for it in finding["waiting"]], [14])

@@ -1,0 +1,119 @@
+//! What limits the verdicts of a check. No format collects caveats of its own.
+
+use serde::Serialize;
+
+use crate::run::{CheckResult, Warning};
+use crate::spec::CheckRequest;
+use crate::system::Lines;
+use crate::text::numbers::counted;
+use crate::trace;
+
+pub(crate) const SYMMETRY: &str = "symmetric states count as one";
+pub(crate) const STALE_MESSAGES: &str = "stale messages are discarded";
+
+/// Where a caveat comes from. A terminal has a place for each.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Origin {
+    /// How the states of real nodes are compared.
+    Observation,
+    /// The time, the reductions and the assumptions of the check.
+    Setting,
+    NotExplored,
+    /// The search, or the model during it.
+    Search(Warning),
+    /// A fault that was allowed and never happened.
+    UnusedFault,
+}
+
+/// A limit of the verdicts.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Caveat {
+    /// Its kind, for machines.
+    pub(crate) word: &'static str,
+    /// `warning`, or `note` if it needs no action.
+    pub(crate) level: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) property: Option<String>,
+    pub(crate) sentence: String,
+    /// The code that it is about.
+    #[serde(flatten)]
+    pub(crate) lines: Option<Lines>,
+    /// A run that shows it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) run: Vec<String>,
+    /// Whether the spec of the check says so itself. Summaries then leave it out.
+    #[serde(skip)]
+    pub(crate) is_known: bool,
+    #[serde(skip)]
+    pub(crate) origin: Origin,
+}
+
+impl Caveat {
+    fn note(origin: Origin, word: &'static str, sentence: String) -> Self {
+        Self { word, level: "note", property: None, sentence, lines: None, run: Vec::new(), is_known: false, origin }
+    }
+
+    fn of_warning(warning: &Warning) -> Self {
+        Self {
+            word: warning.word(),
+            level: warning.level(),
+            property: warning.property().map(str::to_owned),
+            sentence: warning.to_string(),
+            lines: warning.lines().cloned(),
+            run: if let Warning::Declared(caveat) = warning { caveat.run().to_vec() } else { Vec::new() },
+            is_known: warning.is_known(),
+            origin: Origin::Search(warning.clone()),
+        }
+    }
+
+    pub(crate) fn warning(&self) -> Option<&Warning> {
+        if let Origin::Search(warning) = &self.origin { Some(warning) } else { None }
+    }
+
+    pub(crate) fn is_note(&self) -> bool {
+        self.warning().is_none_or(Warning::is_note)
+    }
+
+    /// The sentence, and the run below it.
+    pub(crate) fn text(&self) -> String {
+        self.run.iter().fold(self.sentence.clone(), |text, line| text + "\n" + line)
+    }
+}
+
+/// All caveats of a check, each once.
+pub(crate) fn caveats(checked: &CheckResult) -> Vec<Caveat> {
+    let Some(outcome) = checked.outcome() else { return Vec::new() };
+    let observation =
+        outcome.observation.map(|it| Caveat::note(Origin::Observation, "observed", it.clause().to_owned()));
+    let is_known = checked.check.place.is_some();
+    let settings =
+        settings(&checked.check).map(|it| Caveat { is_known, ..Caveat::note(Origin::Setting, "setting", it) });
+    let omitted = outcome.not_explored.iter().map(|phrase| format!("not explored: {phrase}"));
+    let omitted = omitted.map(|sentence| Caveat::note(Origin::NotExplored, "not-explored", sentence));
+    let unused = checked.unused_steps().into_iter().map(|kind| format!("allowed, but never happened: {}", kind.word()));
+    let unused = unused.map(|sentence| Caveat::note(Origin::UnusedFault, "unused-fault", sentence));
+    let warnings = outcome.warnings.iter().map(Caveat::of_warning);
+    let mut distinct: Vec<Caveat> = Vec::new();
+    for caveat in warnings.chain(unused).chain(observation).chain(settings).chain(omitted) {
+        if distinct.iter().all(|other| other.sentence != caveat.sentence) {
+            distinct.push(caveat);
+        }
+    }
+    distinct
+}
+
+/// What the verdicts of this check rest on, unlike those of most checks.
+fn settings(check: &CheckRequest) -> impl Iterator<Item = String> {
+    let environment = &check.instance.environment;
+    let assumptions = environment.reported_assumptions();
+    // The bound may be a default of the model, which the name of the check does not show.
+    let timeouts = environment.fault_options().timeouts.total.bound().filter(|_| environment.timing().is_none());
+    let sentences = [
+        environment.timing().map(|_| trace::time(environment)),
+        timeouts.filter(|bound| *bound > 0).map(|bound| format!("at most {}", counted(bound.into(), "early timeout"))),
+        check.reductions.symmetry.then(|| SYMMETRY.to_owned()),
+        check.reductions.stale_messages.then(|| STALE_MESSAGES.to_owned()),
+        (!assumptions.is_empty()).then(|| format!("assuming {}", assumptions.join(", "))),
+    ];
+    sentences.into_iter().flatten()
+}

@@ -1,0 +1,30 @@
+//! The account of a run: everything that a report says about it, as typed facts.
+//!
+//! The facts come from the searches, and from what the model [declares](crate::system::Declarations). A format only
+//! renders them, so a new caveat or cause appears in all formats at once.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `run`, `whole` | a run that has ended; its account, and that of each check |
+//! | `reasons` | why a check did not pass |
+//! | `finding`, `cause` | a counterexample with its steps, its place and its values; its cause |
+//! | `caveat`, `shared` | what limits the verdicts of a check; the caveats of several checks, each once |
+//! | `change` | what has changed since a base, and why |
+
+mod cause;
+mod caveat;
+mod change;
+mod finding;
+mod reasons;
+mod run;
+mod shared;
+mod whole;
+
+pub(crate) use cause::{Cause, deviations};
+pub(crate) use caveat::{Caveat, Origin, STALE_MESSAGES, SYMMETRY, caveats};
+pub(crate) use change::{ChangeAccount, diff};
+pub(crate) use finding::{Finding, open_command};
+pub(crate) use reasons::{OUT_OF_TIME, UnsupportedRow, error_text, failing_traces, failures_first, trace_of};
+pub(crate) use run::RunResult;
+pub(crate) use shared::{Shared, shared};
+pub(crate) use whole::{Account, CheckAccount};
