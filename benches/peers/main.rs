@@ -8,11 +8,11 @@
 //! Two duels are against SPIN. Three compare quorate with itself: wall time on two threads and on one, the same for two
 //! separate searches, and memory per state with and without trace data.
 
-mod floor;
 mod measure;
 #[allow(dead_code, unreachable_pub, reason = "the tests use more of it")]
 #[path = "../../tests/search/peers/mod.rs"]
 mod peers;
+mod rounds;
 mod spin;
 
 use std::fmt::Debug;
@@ -21,7 +21,6 @@ use std::process::Command;
 
 use quorate::cluster::Cluster;
 use quorate::engine::{Ended, Limits, Paths, Settings, Silent, StopWhen, explore};
-use quorate::foreign::StaterightModel;
 use quorate::model::{Budget, Environment, Losses, NetworkKind, NoOpDelivery, Protocol};
 use stateright::actor::{Actor, ActorModel};
 use stateright::{Checker, Model};
@@ -32,6 +31,7 @@ use peers::hoard::Hoard;
 use peers::paxos::Paxos;
 use peers::raft::Raft;
 use peers::two_phase::{Kind, Member, TwoPhase};
+use rounds::{Request, means, median, send_out};
 
 /// The depth limit of the Raft search, which has no properties.
 const RAFT_DEPTH: u32 = 10;
@@ -51,8 +51,6 @@ enum What {
     Protocol,
     /// A model in which caching cannot help, against stateright.
     WorstCase,
-    /// A model's own code without a checker, against stateright.
-    Floor,
     /// A protocol, against SPIN.
     Spin,
     /// Two threads, against one.
@@ -99,18 +97,6 @@ const DUELS: &[Duel] = &[
         ours: || measure(|| ours(HOARD, &environment(NetworkKind::Unordered, false), None)),
         theirs: || measure(|| theirs(HOARD.actor_model(), None)),
         what: What::WorstCase,
-    },
-    Duel {
-        name: "any-stateright-model-two-phase-6-participants",
-        ours: || measure(|| explore(&StaterightModel::new(opaque(6)), &settings(), &Silent).statistics.distinct),
-        theirs: || measure(|| theirs(opaque(6), None)),
-        what: What::WorstCase,
-    },
-    Duel {
-        name: "any-stateright-model-without-a-checker",
-        ours: || floor::model_alone(&opaque(6)),
-        theirs: || measure(|| theirs(opaque(6), None)),
-        what: What::Floor,
     },
     Duel {
         name: "small-two-phase-2-participants",
@@ -223,32 +209,11 @@ where
     checker.spawn_bfs().join().unique_state_count() as u64
 }
 
-/// Runs one side in this process and prints its measurements on one line.
-fn be_a_side(run: fn() -> Took) {
-    let Took { count, rate, wall_rate, peak_mib } = run();
-    println!("{count} {rate} {wall_rate} {peak_mib}");
-}
-
-/// One side, in a process of its own.
-fn send_out(duel: &Duel, side: &str) -> Took {
-    let this = std::env::current_exe().expect("this program has a path");
-    let output = Command::new(this).args([SIDE, side, duel.name]).output().expect("this program can be run again");
-    assert!(output.status.success(), "{} ({side}): {}", duel.name, String::from_utf8_lossy(&output.stderr));
-    let line = String::from_utf8_lossy(&output.stdout).into_owned();
-    let numbers: Vec<f64> = line.split_whitespace().filter_map(|number| number.parse().ok()).collect();
-    let [count, rate, wall_rate, peak_mib] = numbers[..] else { panic!("{} ({side}) said: {line}", duel.name) };
-    Took { count: count as u64, rate, wall_rate, peak_mib }
-}
-
-fn median(mut values: Vec<f64>) -> f64 {
-    values.sort_by(f64::total_cmp);
-    values[values.len() / 2]
-}
-
 /// The median speed-up and memory ratio over all rounds.
 fn fight(duel: &Duel, round_count: usize) -> (f64, f64) {
     println!("{}", duel.name);
-    let rounds: Vec<(Took, Took)> = (0..round_count).map(|_| (send_out(duel, OURS), send_out(duel, THEIRS))).collect();
+    let rounds: Vec<(Took, Took)> =
+        (0..round_count).map(|_| (send_out(duel.name, OURS), send_out(duel.name, THEIRS))).collect();
     let (ours, theirs) = rounds[0];
     assert_eq!(ours.count, theirs.count, "{}: distinct states", duel.name);
     let rate = |took: &Took| if matches!(duel.what, What::Threads | What::Cores) { took.wall_rate } else { took.rate };
@@ -257,7 +222,6 @@ fn fight(duel: &Duel, round_count: usize) -> (f64, f64) {
     let smaller = of(&|(ours, theirs)| theirs.peak_mib / ours.peak_mib);
     let (this, that) = match duel.what {
         What::Protocol | What::WorstCase => ("quorate", "stateright"),
-        What::Floor => ("the model alone", "stateright"),
         What::Spin => ("quorate", "SPIN"),
         What::Threads | What::Cores => ("two", "one"),
         What::Memory => ("without", "with"),
@@ -294,49 +258,25 @@ fn print_versions() {
     println!("quorate {}, stateright {}, {}\n", version("quorate"), version("stateright"), rustc.unwrap_or_default());
 }
 
-/// The geometric mean over the protocols.
-fn print_means(ratios: &[(f64, f64)]) {
-    let mean = |value: fn(&(f64, f64)) -> f64| {
-        (ratios.iter().map(|ratio| value(ratio).ln()).sum::<f64>() / ratios.len() as f64).exp()
-    };
-    println!("geometric mean of {}: {:.1} times, {:.1} times", ratios.len(), mean(|it| it.0), mean(|it| it.1));
-}
-
-const SIDE: &str = "--side";
 const OURS: &str = "ours";
 const THEIRS: &str = "theirs";
 
 fn main() {
-    let mut round_count = 3;
-    let mut wanted = Vec::new();
-    let mut args = std::env::args().skip(1);
-    while let Some(arg) = args.next() {
-        match arg.as_str() {
-            // What `cargo bench` adds.
-            "--bench" => {}
-            "--rounds" => {
-                round_count = args.next().and_then(|count| count.parse().ok()).expect("--rounds takes a number");
-            }
-            SIDE => {
-                let (side, name) = (args.next(), args.next());
-                let duel = DUELS.iter().find(|duel| Some(duel.name) == name.as_deref()).expect("a duel of this name");
-                return be_a_side(if side.as_deref() == Some(OURS) { duel.ours } else { duel.theirs });
-            }
-            _ => wanted.push(arg),
-        }
-    }
-    let is_wanted = |duel: &&Duel| wanted.is_empty() || wanted.iter().any(|name| duel.name.contains(name.as_str()));
+    let request = Request::read_or_run(|name, side| {
+        let duel = DUELS.iter().find(|duel| duel.name == name).expect("a duel of this name");
+        if side == OURS { (duel.ours)() } else { (duel.theirs)() }
+    });
     print_versions();
     let mut ratios = Vec::new();
-    for duel in DUELS.iter().filter(is_wanted) {
+    for duel in DUELS.iter().filter(|duel| request.includes(duel.name)) {
         if duel.what == What::Spin && !spin::is_installed() {
             println!("{}\n  skipped: `spin` is not installed\n", duel.name);
             continue;
         }
-        let ratio = fight(duel, round_count);
+        let ratio = fight(duel, request.round_count);
         ratios.extend((duel.what == What::Protocol).then_some(ratio));
     }
     if ratios.len() > 1 {
-        print_means(&ratios);
+        println!("{}", means(&ratios));
     }
 }

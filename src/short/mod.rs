@@ -101,6 +101,10 @@
 //! every role, the node's `id` and `index`, and `peers`, a `Vec` of the other ids of its role. All roles then have that
 //! form and that type, and a condition sees each node as an `Option` of its state. `params MyParams;` and
 //! `deviations MyDeviation;` name types from [`params!`](crate::params) and [`deviations!`](crate::deviations).
+//!
+//! Messages and timers need `Ord`, as in an `ActorModel`. If a type of the actor lacks `Eq` or `Serialize`, all are shown
+//! by their `Debug` text, and a message in `in_flight` dereferences to the actor's own. Symmetry, labels and the items of
+//! `impl { ... }` that name these types need both traits.
 
 mod context;
 mod found;

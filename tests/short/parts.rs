@@ -115,3 +115,55 @@ fn the_card_comes_from_the_name_and_the_first_paragraph() {
     let card = entry::<relay::Relay>().card();
     assert_eq!((card.name, card.title), ("relay", "A token goes round"));
 }
+
+/// An actor with only the traits that stateright asks for.
+mod bare {
+    use std::borrow::Cow;
+
+    use quorate::{Actor, Id, Out};
+
+    #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+    pub struct Vote(Id);
+
+    #[derive(Clone, Debug, PartialEq, Hash)]
+    pub struct Tally {
+        votes: u8,
+    }
+
+    pub struct Voter(Vec<Id>);
+
+    impl Actor for Voter {
+        type Msg = Vote;
+        type State = Tally;
+        type Timer = ();
+        type Random = ();
+        type Storage = Tally;
+
+        fn on_start(&self, id: Id, saved: &Option<Tally>, out: &mut Out<Self>) -> Tally {
+            out.broadcast(&self.0, &Vote(id));
+            saved.clone().unwrap_or(Tally { votes: 0 })
+        }
+
+        fn on_msg(&self, _: Id, tally: &mut Cow<'_, Tally>, _: Id, _: Vote, out: &mut Out<Self>) {
+            tally.to_mut().votes += 1;
+            out.save(Tally::clone(tally));
+        }
+    }
+
+    quorate::protocol! {
+        /// Two nodes vote for each other.
+        pub protocol Poll;
+        role voter: [Voter; 2] = Voter(peers);
+        always once(voter) { voter.iter().all(|tally| **tally != Some(Tally { votes: 2 })) }
+        always signed(in_flight) { in_flight.iter().all(|envelope| envelope.msg.0 == envelope.src) }
+    }
+}
+
+#[test]
+fn an_actor_needs_no_eq_or_serialize() {
+    let report = |options| run(entry::<bare::Poll>(), &format!("check poll {options}"));
+    assert!(!report("").contains("violated"));
+    let report = report("--crashes 1 --verbose");
+    assert_has(&report, "votes 1 -> 2");
+    assert_has(&report, "Vote(voter");
+}

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::exploration::Statistics;
+use super::exploration::{Statistics, StopReason};
 
 /// How far a search is in its current level, summed over all its processes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,6 +95,12 @@ pub trait Progress: Sync {
     /// Whether the search should stop now.
     fn interrupted(&self) -> bool {
         false
+    }
+
+    /// A limit of the caller's that ends the full search, without the level that it is computing.
+    #[doc(hidden)]
+    fn reached_limit(&self) -> Option<StopReason> {
+        None
     }
 }
 

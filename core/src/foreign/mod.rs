@@ -1,8 +1,10 @@
-//! Checks any stateright [`Model`].
+//! Checks any stateright [`Model`](stateright::Model).
+//!
+//! To move the tests of a model, use `quorate::checker`, which is faster. This module gives direct access to the engine.
 //!
 //! A [`Cluster`](crate::cluster::Cluster) uses the structure of its states to save time and memory. [`StaterightModel`]
 //! treats states as opaque: the state vector is the number of a state. The rest of the engine still
-//! applies: exact states (compared by `Eq`, never by hash), equal counts for any number of threads, shortest
+//! applies: exact states (compared by `==`, never by hash), equal counts for any number of threads, shortest
 //! counterexamples, liveness, undecided verdicts at limits, and checkpoints.
 //!
 //! ```
@@ -55,283 +57,31 @@
 //! These methods add what stateright cannot express: [`StaterightModel::always_step`], [`StaterightModel::leads_to`],
 //! [`StaterightModel::fair`].
 //!
-//! Actions are shown by their `Debug` text, as choices of the one node `model`. `Hash` must agree with `Eq`, and the
+//! Actions are shown by their `Debug` text, as choices of the one node `model`. `Hash` must agree with `==`, and the
 //! model must give the same actions for the same state each time.
 //!
 //! A state is dropped once it is expanded, and rebuilt if a cycle or a path needs it. Properties of steps and of runs
 //! keep all states in memory, and a resumed search keeps those of its checkpoint.
 
-mod claim;
-mod saved;
-mod states;
-#[cfg(test)]
-mod tests;
+// A `Route` searches a model with `check`, in the state space of `actors` or of `plain`. These are made for speed, and
+// describe nothing. `replay` then repeats each run with the model's own `next_state`, as an `opaque` system, whose
+// states and steps a `presenter` turns into data.
+mod actors;
+#[doc(hidden)]
+pub mod adapted;
+mod check;
+mod opaque;
+mod plain;
+mod presenter;
+mod replay;
+mod route;
 
-use std::fmt::{self, Debug};
-use std::hash::Hash;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-
-use stateright::Model;
-
-use self::claim::Claim;
-use self::states::{INITIAL, States};
-use crate::system::{
-    Action, ActionKind, Evidence, Explain, FairInstance, FairInstances, Fairness, Level, NodeSnapshot, PropertyCard,
-    PropertySet, ShowsIn, Snapshot, Successors, TransitionSystem, Value, Word,
-};
-
-/// The name of the single node in reports.
-const NODE: &str = "model";
-
-/// A step: the index of the action among those of the state, and the state after it.
-type Step = (u32, Word);
-
-/// The steps out of a state.
-#[derive(Debug)]
-struct Steps {
-    within: Vec<Step>,
-    /// The actions that lead out of the boundary, by index.
-    beyond: Vec<u32>,
-}
-
-/// Maps an action to its fairness instance.
-type Class<A> = Box<dyn Fn(&A) -> u32 + Send + Sync>;
-
-/// A stateright model as a transition system.
-pub struct StaterightModel<M: Model>
-where
-    M::State: Eq + Hash,
-{
-    states: States<M>,
-    claims: Vec<Claim<M>>,
-    cards: Vec<PropertyCard>,
-    fairness: Fairness,
-    class: Option<Class<M::Action>>,
-    calls: AtomicU64,
-    is_restored_exactly: AtomicBool,
-}
-
+pub use self::opaque::StaterightModel;
 pub use crate::compat::foreign::*;
-
-impl<M: Model> fmt::Debug for StaterightModel<M>
-where
-    M::State: Eq + Hash,
-{
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("StaterightModel").field("cards", &self.cards).finish_non_exhaustive()
-    }
-}
-
-impl<M> StaterightModel<M>
-where
-    M: Model<State: Clone + Debug + Eq + Hash + Send + Sync, Action: Debug> + Send + Sync,
-{
-    /// The system of all states of `model`.
-    ///
-    /// # Panics
-    /// If there are more than 64 properties.
-    pub fn new(model: M) -> Self {
-        let own = model.properties();
-        let system = Self {
-            claims: Vec::new(),
-            cards: Vec::new(),
-            // Assume only that a run does not stop while an action is enabled.
-            fairness: Fairness::all(Level::Progress),
-            class: None,
-            states: States::new(model),
-            calls: AtomicU64::new(0),
-            is_restored_exactly: AtomicBool::new(true),
-        };
-        own.into_iter().fold(system, |system, property| system.with(property.name, Claim::Own(property)))
-    }
-
-    fn with(mut self, name: &str, claim: Claim<M>) -> Self {
-        assert!(self.cards.len() < PropertySet::CAPACITY, "at most {} properties", PropertySet::CAPACITY);
-        let card = PropertyCard::new(name, claim.kind(), name);
-        self.cards.push(PropertyCard { fairness: self.fairness, ..card });
-        self.claims.push(claim);
-        self
-    }
-
-    /// Adds a property of steps: `holds` is true of the states before and after every step.
-    ///
-    /// # Panics
-    /// If there are more than 64 properties.
-    #[must_use]
-    pub fn always_step(
-        self,
-        name: &str,
-        holds: impl Fn(&M, &M::State, &M::State) -> bool + Send + Sync + 'static,
-    ) -> Self {
-        self.with(name, Claim::Step(Box::new(holds)))
-    }
-
-    /// Adds a property of runs: wherever `asked` is true, `given` is true then or later.
-    ///
-    /// # Panics
-    /// If there are more than 64 properties.
-    #[must_use]
-    pub fn leads_to(
-        self,
-        name: &str,
-        asked: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
-        given: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
-    ) -> Self {
-        self.with(name, Claim::LeadsTo(Box::new(asked), Box::new(given)))
-    }
-
-    /// Sets the fairness of all liveness properties. Actions of the same `class` form one instance: under weak
-    /// fairness, a class that stays enabled is eventually taken.
-    #[must_use]
-    pub fn fair(mut self, level: Level, class: impl Fn(&M::Action) -> u32 + Send + Sync + 'static) -> Self {
-        self.fairness = Fairness::all(level);
-        self.cards.iter_mut().for_each(|card| card.fairness = self.fairness);
-        self.class = Some(Box::new(class));
-        self
-    }
-
-    /// The model.
-    pub fn model(&self) -> &M {
-        &self.states.model
-    }
-
-    /// The state behind a state vector.
-    pub fn state(&self, words: &[Word]) -> &M::State {
-        self.states.get(words[0])
-    }
-
-    /// Steps are not cached: they would take more memory than the states, and a search needs most of them once.
-    fn steps(&self, number: Word, state: &M::State) -> Steps {
-        self.calls.fetch_add(1, Ordering::Relaxed);
-        let actions = self.states.actions(state);
-        let (mut within, mut beyond) = (Vec::with_capacity(actions.len()), Vec::new());
-        for (action_ix, action) in (0..).zip(actions) {
-            match self.model().next_state(state, action) {
-                Some(next) if self.model().within_boundary(&next) => within.push((action_ix, next)),
-                Some(_) => beyond.push(action_ix),
-                None => {}
-            }
-        }
-        let mut within = self.states.number_all(number, within);
-        within.retain(|(_, after)| *after != number);
-        Steps { within, beyond }
-    }
-
-    fn initial_states(&self) -> impl Iterator<Item = (u32, M::State)> {
-        let states = (0..).zip(self.model().init_states());
-        states.filter(|(_, state)| self.model().within_boundary(state))
-    }
-
-    fn find(&self, open: PropertySet, finds: impl Fn(&Claim<M>) -> bool) -> PropertySet {
-        PropertySet::of(self.claims.len(), |ix| open.contains(ix) && finds(&self.claims[ix]))
-    }
-}
-
-impl<M> TransitionSystem for StaterightModel<M>
-where
-    M: Model<State: Clone + Debug + Eq + Hash + Send + Sync, Action: Debug> + Send + Sync,
-{
-    crate::compat::former_methods!(impl checkpoints);
-
-    fn word_count(&self) -> usize {
-        1
-    }
-
-    fn initial(&self) -> Vec<Box<[Word]>> {
-        let numbers = self.states.number_all(INITIAL, self.initial_states().collect());
-        numbers.into_iter().map(|(_, number)| Box::from([number])).collect()
-    }
-
-    fn successors(&self, state: &[Word], out: &mut Successors) {
-        out.clear();
-        let steps = self.states.with(state[0], |whole| self.steps(state[0], whole));
-        // Other kinds of properties need every state again.
-        if self.cards.iter().all(|card| card.kind.shows_in() == ShowsIn::State) {
-            self.states.release(state[0]);
-        }
-        for (_, after) in &steps.within {
-            out.edit(0, *after);
-            out.finish_if_edited(ActionKind::Choose, true);
-        }
-        steps.beyond.iter().for_each(|_| out.rule_out(ActionKind::Choose));
-    }
-
-    fn properties(&self) -> &[PropertyCard] {
-        &self.cards
-    }
-
-    fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
-        self.states.with(state[0], |state| self.find(open, |claim| claim.finds(self.model(), state)))
-    }
-
-    fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
-        self.find(open, |claim| claim.finds_in_step(self.model(), self.state(before), self.state(after)))
-    }
-
-    fn asks(&self, state: &[Word], open: PropertySet) -> PropertySet {
-        self.find(open, |claim| claim.asks(self.model(), self.state(state)))
-    }
-
-    fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
-        let (steps, actions) = (self.steps(state[0], self.state(state)), self.states.actions(self.state(state)));
-        let instance = |action_ix: u32| {
-            let number = self.class.as_ref().map_or(0, |class| class(&actions[action_ix as usize]));
-            FairInstance { kind: ActionKind::Choose, node: 0, number }
-        };
-        out.taken_by = steps.within.iter().map(|(action_ix, _)| instance(*action_ix)).collect();
-        out.ruled_out = steps.beyond.iter().map(|action_ix| instance(*action_ix)).collect();
-    }
-
-    fn calls(&self) -> u64 {
-        self.calls.load(Ordering::Relaxed)
-    }
-
-    fn save_tables(&self) -> Option<Vec<u32>> {
-        Some(saved::save(&self.states))
-    }
-
-    fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
-        self.is_restored_exactly.store(saved::restore(&self.states, saved)?, Ordering::Relaxed);
-        Ok(())
-    }
-
-    fn is_restored_exactly(&self) -> bool {
-        self.is_restored_exactly.load(Ordering::Relaxed)
-    }
-
-    fn table_bytes(&self) -> usize {
-        self.states.bytes()
-    }
-}
-
-impl<M> Explain for StaterightModel<M>
-where
-    M: Model<State: Clone + Debug + Eq + Hash + Send + Sync, Action: Debug> + Send + Sync,
-{
-    fn action(&self, state: &[Word], index: usize) -> Action {
-        let (action_ix, _) = self.steps(state[0], self.state(state)).within[index];
-        let actions = self.states.actions(self.state(state));
-        let action = &actions[action_ix as usize];
-        Action::Choose { node: NODE.to_owned(), key: String::new(), choice: Value::Text(format!("{action:?}")) }
-    }
-
-    fn snapshot(&self, state: &[Word]) -> Snapshot {
-        let state = Some(Value::Text(format!("{:?}", self.state(state))));
-        Snapshot {
-            nodes: vec![NodeSnapshot { name: NODE.to_owned(), state, ..NodeSnapshot::default() }],
-            ..Snapshot::default()
-        }
-    }
-
-    fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence> {
-        let whole = self.state(state);
-        let finds = self.claims[property].finds(self.model(), whole);
-        finds.then(|| Evidence::new(format!("{}: {whole:?}", self.cards[property].name)))
-    }
-
-    fn step_evidence(&self, before: &[Word], after: &[Word], property: usize) -> Option<Evidence> {
-        let [before, after] = [before, after].map(|state| self.state(state));
-        let finds = self.claims[property].finds_in_step(self.model(), before, after);
-        finds.then(|| Evidence::new(format!("{}: {before:?} -> {after:?}", self.cards[property].name)))
-    }
-}
+#[doc(hidden)]
+pub use {
+    self::actors::{SharedActor, SharedHistory},
+    self::check::{CheckFailure, CheckOptions, Checkable, Conclusion, ModelRun, Monitor},
+    self::replay::Replay,
+    self::route::Route,
+};

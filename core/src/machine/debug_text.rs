@@ -79,7 +79,7 @@ fn split_at(text: &str, separator: u8) -> Option<(&str, &str)> {
 /// The text with the entries of each map and set in order, and without the fields of structs that have these names.
 ///
 /// This runs after every step of a node. So it reads the text once, and rewrites only the groups that change.
-pub(super) fn canonical(text: &str, omitted: &[&str]) -> String {
+pub(crate) fn canonical(text: &str, omitted: &[&str]) -> String {
     let (mut out, mut copied, mut item_start) = (String::with_capacity(text.len()), 0, 0);
     let mut open = Vec::<Open>::with_capacity(16);
     for (at, byte) in marks(text) {

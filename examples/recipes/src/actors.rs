@@ -37,3 +37,20 @@ impl Actor for Player {
         }
     }
 }
+
+/// The same actors in a model of stateright.
+#[test]
+fn players_stay_in_step() {
+    use quorate::stateright::actor::{ActorModel, Network};
+    use quorate::stateright::{Checker, Expectation};
+
+    let model = ActorModel::new((), ())
+        .actors([None, Some(Id::from(0))].map(|first| Player { first, limit: 3 }))
+        .init_network(Network::new_ordered([]))
+        .property(Expectation::Always, "in step", |_, state| {
+            state.actor_states[0].abs_diff(*state.actor_states[1]) <= 1
+        });
+
+    use quorate::checker::*;
+    model.quorate().spawn_bfs().join().assert_properties(); // was: model.checker()
+}

@@ -8,7 +8,7 @@ use quote::{ToTokens, format_ident, quote, quote_spanned};
 use syn::Ident;
 
 use super::data::params_type;
-use super::roles::ids;
+use super::roles::{adapter, ids};
 use crate::reads::Words;
 use crate::syntax::{Declaration, Field, History, KINDS, Property, Role, RoleBody, kebab, summary};
 
@@ -138,9 +138,9 @@ impl<'a> Condition<'a> {
 
     /// The type in which the condition sees a node.
     fn view(&self, read: &Read<'_>) -> TokenStream {
-        let actor = self.actor();
+        let adapter = adapter(self.declaration);
         match &read.role.body {
-            RoleBody::Actor(_) => quote!(Option<<#actor as ::quorate::Actor>::State>),
+            RoleBody::Actor(_) => quote!(Option<#adapter::OwnState>),
             RoleBody::State(name, _) if read.is_whole => name.to_token_stream(),
             RoleBody::State(name, _) => format_ident!("NamedFieldsOf{name}").into_token_stream(),
         }
@@ -156,7 +156,11 @@ impl<'a> Condition<'a> {
             let (fields, types): (Vec<_>, Vec<_>) = read.shown.iter().map(|field| (&field.ident, &field.ty)).unzip();
             let places = (0..fields.len()).map(syn::Index::from);
             let (held, value, shown) = match (&read.role.body, read.is_whole) {
-                (RoleBody::Actor(_), _) => (view.clone(), quote!(node.state.cloned()), quote!(held)),
+                (RoleBody::Actor(_), _) => {
+                    let adapter = adapter(self.declaration);
+                    let held = quote!(Option<<#actor as ::quorate::Actor>::State>);
+                    (held, quote!(node.state.cloned()), quote!(held.map(#adapter::own_state)))
+                }
                 (RoleBody::State(..), true) => (view.clone(), quote!(state.clone()), quote!(held)),
                 (RoleBody::State(..), false) => {
                     views.push(quote!(#[allow(dead_code)] struct #view { #(#fields: #types),* }));
@@ -257,7 +261,10 @@ impl<'a> Condition<'a> {
                 let fields = fields.map(|(field, name)| quote!((#name, ::quorate::system::Value::of(&node.#field))));
                 let fields = match read.role.body {
                     RoleBody::State(..) => quote!(#(#fields),*),
-                    RoleBody::Actor(_) => quote!(("state", ::quorate::system::Value::of(node))),
+                    RoleBody::Actor(_) => {
+                        let adapter = adapter(self.declaration);
+                        quote!(("state", ::quorate::system::Value::of(&Option::clone(node).map(#adapter::state))))
+                    }
                 };
                 let method = if self.is_of_steps() { quote!(changed_nodes) } else { quote!(nodes) };
                 evidence.push(quote!(found.#method(&#nodes, |node| ::std::vec![#fields]);));

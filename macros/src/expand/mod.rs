@@ -11,7 +11,7 @@ mod data;
 mod roles;
 
 use proc_macro2::TokenStream;
-use quote::{ToTokens, format_ident, quote, quote_spanned};
+use quote::{format_ident, quote, quote_spanned};
 use syn::spanned::Spanned;
 use syn::{Ident, ImplItem};
 
@@ -75,7 +75,8 @@ fn is_overridden(declaration: &Declaration, name: &str) -> bool {
 /// The items of `impl Protocol`, by name.
 fn items(declaration: &Declaration) -> Vec<(&'static str, TokenStream)> {
     let model = quote!(::quorate::model);
-    let actor = declaration.actor().map_or(quote!(::quorate::short::Member<Self>), ToTokens::to_token_stream);
+    let actor =
+        roles::adapter(declaration).map_or(quote!(::quorate::short::Member<Self>), |adapter| quote!(#adapter::Actor));
     let (properties, assumptions) = conditions::lists(declaration);
     let mut items = vec![
         ("CARD", card(declaration)),
@@ -167,11 +168,12 @@ fn new(declaration: &Declaration) -> TokenStream {
 fn roster(declaration: &Declaration) -> TokenStream {
     let roles = declaration.roles().map(|role| {
         let (name, ids) = (role.ident.to_string(), roles::ids(role));
+        let adapter = roles::adapter(declaration);
         match &role.body {
             RoleBody::State(..) => quote!(.role(#name, ::std::vec![member.clone(); #ids.len()])),
             RoleBody::Actor(actor) => quote!(.role(#name, #ids.iter().enumerate().map(|(index, &id)| {
                 let peers: ::std::vec::Vec<_> = #ids.iter().copied().filter(|peer| *peer != id).collect();
-                #actor
+                #adapter::actor(#actor)
             }))),
         }
     });

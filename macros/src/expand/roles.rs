@@ -188,3 +188,20 @@ fn behaviour(declaration: &Declaration, timer: &TokenStream, choice: &TokenStrea
         }
     }
 }
+
+/// The implementation of `Adapt` for an actor that is written by hand.
+pub(super) fn adapter(declaration: &Declaration) -> Option<TokenStream> {
+    let actor = declaration.actor()?;
+    // The type also appears in nested functions, which have no `Self`.
+    let protocol = &declaration.ident;
+    let actor: TokenStream = (quote!(#actor).into_iter())
+        .map(|token| if token.to_string() == "Self" { quote!(#protocol) } else { quote!(#token) })
+        .collect();
+    let adapted = quote!(::quorate::foreign::adapted);
+    let fits = quote!({
+        #[allow(unused_imports)]
+        use #adapted::Misfit as _;
+        #adapted::Probe::<#actor>::FITS
+    });
+    Some(quote!(<#adapted::Fit<#fits> as #adapted::Adapt<#actor>>))
+}

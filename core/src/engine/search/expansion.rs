@@ -107,6 +107,7 @@ impl Search<'_> {
         if self.progress.interrupted() {
             return Err(StopReason::Interrupted);
         }
+        self.progress.reached_limit().map_or(Ok(()), Err)?;
         self.check_states(frontier.next)?;
         let memory = self.space.room.memory;
         if effort.bytes() > memory.limit_bytes() || memory.is_exhausted() {

@@ -41,7 +41,7 @@ fn shared_low_hashes(hashes: &[u64]) -> Vec<u32> {
     lows.windows(2).filter(|pair| pair[0] == pair[1]).map(|pair| pair[0]).collect()
 }
 
-impl<M: Model<State: Eq + Hash>> States<M> {
+impl<M: Model<State: PartialEq + Hash>> States<M> {
     /// Whether dropping states would save nothing.
     const ARE_SMALL: bool = !std::mem::needs_drop::<M::State>() && size_of::<M::State>() <= 64;
 

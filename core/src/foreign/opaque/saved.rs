@@ -15,7 +15,7 @@ const WITH_HASHES: [u32; 2] = [INITIAL, u32::MAX];
 
 const CHANGED: &str = "the model has changed since this checkpoint was written";
 
-pub(super) fn save<M: Model<State: Eq + Hash>>(states: &States<M>) -> Vec<u32> {
+pub(super) fn save<M: Model<State: PartialEq + Hash>>(states: &States<M>) -> Vec<u32> {
     let record = |number| {
         let [from, ix] = states.origin(number);
         [from, ix, states.low_hash(number)]
@@ -24,7 +24,7 @@ pub(super) fn save<M: Model<State: Eq + Hash>>(states: &States<M>) -> Vec<u32> {
 }
 
 /// Rebuilds all states. Returns whether their hashes identified them.
-pub(super) fn restore<M: Model<State: Eq + Hash>>(states: &States<M>, saved: &[u32]) -> Result<bool, String> {
+pub(super) fn restore<M: Model<State: PartialEq + Hash>>(states: &States<M>, saved: &[u32]) -> Result<bool, String> {
     let with_hashes = saved.strip_prefix(&WITH_HASHES);
     let records = with_hashes.map_or_else(|| saved.chunks_exact(2), |rest| rest.chunks_exact(3));
     let mut hashes = Vec::with_capacity(records.len());

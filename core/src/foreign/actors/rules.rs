@@ -1,0 +1,212 @@
+//! The steps of an `ActorModel`. What an event does to an actor is computed once, and stored as numbers.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use smallvec::SmallVec;
+
+use super::words::{Code, Event, HISTORY, LAST_DELIVERY, Traffic, inbox_at, local_at};
+use crate::foreign::check::{Monitor, Space};
+use crate::model::NetworkKind;
+use crate::store::memo::PairMemo;
+use crate::store::table::Table;
+use crate::store::{Chunks, Interner, PairInterner};
+use crate::system::{ActionKind, FairInstance, FairInstances, PropertySet, Successors, Word};
+
+/// In the place of the number of a reaction.
+const IGNORED: u32 = u32::MAX;
+
+/// The new local value, and the number of the traffic.
+type Reaction = (Word, u32);
+
+/// What is known about one actor.
+#[derive(Default)]
+struct Known {
+    /// By local value and envelope: the number of the reaction.
+    deliveries: PairMemo,
+    reactions: PairInterner,
+    /// By local value: its steps without a message.
+    own: Table<Box<[(Event, Reaction)]>>,
+    /// By local value: whether they were needed before. If one actor holds most of the state, few are needed twice.
+    is_seen: Chunks<AtomicBool>,
+}
+
+/// Where a step leads.
+enum Target<'w> {
+    Same,
+    Inside(&'w [Word]),
+    Outside,
+}
+
+pub(super) struct Rules<'a> {
+    code: Arc<dyn Code + 'a>,
+    monitor: &'a Monitor,
+    is_lossy: bool,
+    max_crashes: usize,
+    /// By actor.
+    known: Vec<Known>,
+    traffic: Interner<Traffic>,
+    /// By history and traffic.
+    histories: PairMemo,
+    /// Whether the result of each step is tested against the boundary. Most models have none, but that cannot be seen.
+    /// So a first search tests only distinct states, and is repeated if one of them is outside.
+    tests_steps: AtomicBool,
+}
+
+impl<'a> Rules<'a> {
+    pub(super) fn new(code: Arc<dyn Code + 'a>, monitor: &'a Monitor, is_lossy: bool, max_crashes: usize) -> Self {
+        Self {
+            known: (0..code.inboxes().actor_count()).map(|_| Known::default()).collect(),
+            code,
+            monitor,
+            is_lossy,
+            max_crashes,
+            traffic: Interner::default(),
+            histories: PairMemo::default(),
+            tests_steps: AtomicBool::new(false),
+        }
+    }
+
+    fn react(&self, actor: usize, local: Word, event: Event) -> Option<Reaction> {
+        let (local, traffic) = self.code.handle(actor, local, event)?;
+        Some((local, self.traffic.intern(traffic)))
+    }
+
+    #[inline]
+    fn delivery(&self, actor: usize, local: Word, event: Event) -> Option<Reaction> {
+        let Known { deliveries, reactions, .. } = &self.known[actor];
+        let compute = || self.react(actor, local, event).map_or(IGNORED, |reaction| reactions.intern(reaction));
+        let number = deliveries.get_or_compute(local, event.number, compute);
+        (number != IGNORED).then(|| reactions.get(number))
+    }
+
+    #[inline]
+    fn each_own_step(&self, actor: usize, local: Word, step: impl FnMut((Event, Reaction))) {
+        let Known { own, is_seen, .. } = &self.known[actor];
+        let computed = || {
+            let events = self.code.own_events(actor, local).iter();
+            events.filter_map(|event| Some((*event, self.react(actor, local, *event)?)))
+        };
+        match own.get(local as usize) {
+            Some(known) => known.iter().copied().for_each(step),
+            None if !is_seen.cell(local as usize).swap(true, Ordering::Relaxed) => computed().for_each(step),
+            None => own.get_or_set(local as usize, || computed().collect()).iter().copied().for_each(step),
+        }
+    }
+
+    fn apply(&self, actor: usize, (local, number): Reaction, state: &mut [Word]) {
+        let traffic = self.traffic.get(number);
+        let history = state[HISTORY];
+        state[local_at(actor)] = local;
+        state[HISTORY] = self.histories.get_or_compute(history, number, || self.code.record(history, traffic));
+        for letter in &traffic.sent {
+            let inbox = &mut state[inbox_at(letter.receiver as usize)];
+            *inbox = self.code.inboxes().with(*inbox, *letter);
+        }
+    }
+
+    fn is_inside(&self, state: &[Word]) -> bool {
+        self.code.findings(state, PropertySet::EMPTY).is_some()
+    }
+
+    /// Calls `step` for each action that has a next state.
+    fn each_step(&self, state: &[Word], step: &mut dyn FnMut(Event, Target<'_>)) {
+        let inboxes = self.code.inboxes();
+        let actors = 0..self.known.len();
+        let tests_steps = self.tests_steps.load(Ordering::Relaxed);
+        let next = &mut SmallVec::<[Word; 32]>::from_slice(state)[..];
+        let mut finish = |event, next: &mut [Word]| {
+            match &*next {
+                next if next == state => step(event, Target::Same),
+                next if tests_steps && !self.is_inside(next) => step(event, Target::Outside),
+                next => step(event, Target::Inside(next)),
+            }
+            next.copy_from_slice(state);
+        };
+        for receiver in 0..=actors.end {
+            let at = inbox_at(receiver);
+            for letter in inboxes.lanes(receiver, state[at]).map(|lane| lane[0]) {
+                if self.is_lossy {
+                    next[at] = inboxes.without(state[at], letter);
+                    finish(Event { kind: ActionKind::Drop, number: letter.envelope }, next);
+                }
+                let event = Event { kind: ActionKind::Deliver, number: letter.envelope };
+                let local = state.get(local_at(receiver));
+                let Some(reaction) = local.and_then(|local| self.delivery(receiver, *local, event)) else { continue };
+                match inboxes.kind() {
+                    NetworkKind::Duplicating => next[LAST_DELIVERY] = letter.envelope + 1,
+                    NetworkKind::Unordered | NetworkKind::Fifo => next[at] = inboxes.without(state[at], letter),
+                }
+                self.apply(receiver, reaction, next);
+                finish(event, next);
+            }
+        }
+        let crashed = actors.clone().filter(|actor| self.code.is_crashed(*actor, state[local_at(*actor)]));
+        let may_crash = crashed.take(self.max_crashes).count() < self.max_crashes;
+        for actor in actors {
+            self.each_own_step(actor, state[local_at(actor)], |(event, reaction)| {
+                if may_crash || event.kind != ActionKind::Crash {
+                    self.apply(actor, reaction, next);
+                    finish(event, next);
+                }
+            });
+        }
+    }
+}
+
+impl Space for Rules<'_> {
+    fn word_count(&self) -> usize {
+        self.code.initial().len()
+    }
+
+    fn initial(&self) -> Vec<Box<[Word]>> {
+        [self.code.initial()].into_iter().filter(|state| self.is_inside(state)).map(Box::from).collect()
+    }
+
+    fn expand(&self, state: &[Word], out: &mut Successors) -> usize {
+        let mut loop_count = 0;
+        self.each_step(state, &mut |event, target| match target {
+            Target::Same => loop_count += 1,
+            Target::Outside => out.rule_out(event.kind),
+            Target::Inside(next) => {
+                let changed = next.iter().zip(state).enumerate().filter(|(_, (new, old))| new != old);
+                changed.for_each(|(at, (new, _))| out.edit(at, *new));
+                out.finish_if_edited(event.kind, true);
+            }
+        });
+        out.len() + loop_count
+    }
+
+    fn successors(&self, state: &[Word], out: &mut Successors) {
+        self.expand(state, out);
+    }
+
+    fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
+        self.each_step(state, &mut |Event { kind, number }, target| match target {
+            Target::Same => {}
+            Target::Outside => out.ruled_out.push(FairInstance { kind, node: 0, number }),
+            Target::Inside(_) => out.taken_by.push(FairInstance { kind, node: 0, number }),
+        });
+    }
+
+    fn action_ix(&self, state: &[Word], index: usize) -> usize {
+        let mut events = Vec::new();
+        self.each_step(state, &mut |event, target| events.extend(matches!(target, Target::Inside(_)).then_some(event)));
+        self.code.action_ix(state, events[index])
+    }
+
+    fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
+        self.code.findings(state, open).unwrap_or_else(|| {
+            self.monitor.note_boundary();
+            PropertySet::EMPTY
+        })
+    }
+
+    fn is_misled(&self) -> bool {
+        self.monitor.has_left_boundary() && !self.tests_steps.load(Ordering::Relaxed)
+    }
+
+    fn drop_shortcut(&self) {
+        self.tests_steps.store(true, Ordering::Relaxed);
+    }
+}

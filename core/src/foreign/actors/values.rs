@@ -1,0 +1,44 @@
+//! An interner for a model's values, which need not have `Eq`, and whose `Hash` may be weak.
+
+use std::cell::Cell;
+use std::hash::Hash;
+
+use crate::foreign::check::Monitor;
+use crate::store::table::Table;
+use crate::store::{Index, long_hash_of};
+
+pub(super) struct Values<'a, T> {
+    monitor: &'a Monitor,
+    index: Index,
+    /// By number: the half of the hash that the index lacks, how many values had that hash when this one was added, and
+    /// the value.
+    values: Table<(u32, u32, T)>,
+}
+
+impl<'a, T: Hash + PartialEq> Values<'a, T> {
+    pub(super) fn new(monitor: &'a Monitor) -> Self {
+        Self { monitor, index: Index::default(), values: Table::default() }
+    }
+
+    pub(super) fn intern(&self, value: T) -> u32 {
+        let hash = long_hash_of(&value);
+        let rank = Cell::new(1);
+        let is_it = |number: u32, value: &T| match self.values.get(number as usize) {
+            Some((low_hash, known_rank, known)) if *low_hash == hash as u32 => {
+                rank.set(rank.get().max(known_rank + 1));
+                known == value
+            }
+            _ => false,
+        };
+        let put = |number: u32, value| self.values.set(number as usize, (hash as u32, rank.get(), value));
+        let (number, is_new) = self.index.intern((hash >> u32::BITS) as u32, value, is_it, put);
+        if is_new && rank.get() > 1 {
+            self.monitor.note_collisions(std::any::type_name::<T>(), rank.get() as usize);
+        }
+        number
+    }
+
+    pub(super) fn get(&self, number: u32) -> &T {
+        &self.values.get(number as usize).expect("numbers come from this table").2
+    }
+}

@@ -1,0 +1,126 @@
+//! Runs the engine with stateright's options, counts and conditions for stopping.
+
+mod monitor;
+mod run;
+mod space;
+mod visit;
+
+use stateright::CheckerVisitor;
+
+pub use self::monitor::{CheckOptions, Monitor};
+pub use self::run::{CheckFailure, Checkable, Conclusion, ModelRun};
+use self::space::Searched;
+pub(super) use self::space::{Space, TypedSpace};
+use super::opaque::kind_of;
+use crate::engine::{
+    Decisions, Elsewhere, Ended, Limits, Path, Paths, Settings, Silent, Statistics, StopReason, StopWhen, decide,
+    decide_beside,
+};
+use crate::refusal::{Breakdown, Refusal};
+use crate::running::attempt;
+use crate::system::{Fairness, Level, PropertyCard, PropertySet, Word};
+
+/// The engine's last property is taken.
+const PROPERTIES_MAX: usize = PropertySet::CAPACITY - 1;
+
+/// Ends a check whose model does not repeat a step.
+pub(super) fn refuse_nondeterminism() -> ! {
+    Refusal::new(
+        "the same state and action gave two results. The model must not depend on a clock, a random number, the order \
+         of a hash set, or a field that `==` ignores",
+    )
+    .raise()
+}
+
+pub(super) fn check<'a, M: Checkable>(
+    model: &M,
+    new_space: &dyn Fn() -> Box<dyn TypedSpace<M::State> + 'a>,
+    fairness: Level,
+    monitor: &Monitor,
+    visitor: Option<&(dyn CheckerVisitor<M> + Send + Sync)>,
+) -> Result<Conclusion<M::State>, CheckFailure<M::State>> {
+    let properties = model.properties();
+    if properties.len() > PROPERTIES_MAX {
+        let reason = format!("it has {} properties; check at most {PROPERTIES_MAX} at once", properties.len());
+        return Err(CheckFailure::Refusal(Refusal::new(reason)));
+    }
+    let cards = properties.iter().map(|property| PropertyCard::new(property.name, kind_of(&property.expectation), ""));
+    let cards: Vec<_> = cards.map(|card| PropertyCard { fairness: Fairness::all(fairness), ..card }).collect();
+    let is_finished = |found: PropertySet| {
+        monitor.options().finish_when.matches(&found.iter().map(|ix| properties[ix].name).collect(), &properties)
+    };
+    let space = attempt(new_space).map_err(|breakdown| failure(breakdown, || None))?;
+    let replayed = |path: &Path| {
+        let run = ModelRun::of(&*space, path);
+        let theirs = run.path(model).unwrap_or_else(|| refuse_nondeterminism());
+        (run, theirs)
+    };
+    let conclude = || {
+        let decisions = search(space.untyped(), &cards, monitor, &is_finished);
+        if let Some(visitor) = visitor {
+            // Stateright does not visit the states at its limit on depth.
+            let level_count =
+                monitor.max_depth() - usize::from(decisions.first().ended == Ended::Cut(StopReason::Depth));
+            visit::each_path(space.untyped(), level_count, &|path| visitor.visit(model, replayed(path).1));
+        }
+        Conclusion {
+            verdicts: cards.iter().enumerate().map(|(ix, card)| decisions.verdict(ix, card.kind)).collect(),
+            runs: (0..cards.len())
+                .map(|ix| Some(replayed(decisions.findings()[ix].as_ref()?.path.as_ref()?).0))
+                .collect(),
+        }
+    };
+    let run_to_panic = || Some(ModelRun::of(&*space, &path_to(space.untyped(), &monitor.take_panicked()?)?));
+    attempt(conclude).map_err(|breakdown| failure(breakdown, run_to_panic))
+}
+
+fn failure<S>(breakdown: Breakdown, run: impl FnOnce() -> Option<ModelRun<S>>) -> CheckFailure<S> {
+    match breakdown.refusal() {
+        Some(refusal) => CheckFailure::Refusal(refusal.clone()),
+        None => CheckFailure::Panic(breakdown.to_string(), attempt(run).ok().flatten()),
+    }
+}
+
+/// `is_finished` gets the properties that have a finding.
+fn search(
+    space: &dyn Space,
+    cards: &[PropertyCard],
+    monitor: &Monitor,
+    is_finished: &(dyn Fn(PropertySet) -> bool + Sync),
+) -> Decisions {
+    let settings = Settings {
+        threads: monitor.options().threads,
+        limits: Limits { time: monitor.options().timeout, ..Limits::default() },
+        // This is never true. But only a search that may stop looks for violations of `eventually` before its end.
+        stop_when: StopWhen::AllFound(PropertySet::EMPTY.with(cards.len())),
+        paths: Paths::All,
+        fairness: Default::default(),
+        remember_all: false,
+    };
+    let before_level = |statistics: &Statistics, unfound: PropertySet| {
+        monitor.reach_level(statistics);
+        if space.is_misled() || is_finished(PropertySet::of(cards.len(), |ix| !unfound.contains(ix))) {
+            return Elsewhere { cleared: PropertySet::ALL, ..Elsewhere::default() };
+        }
+        space.prepare_level();
+        Elsewhere::default()
+    };
+    loop {
+        match space.initial().len() {
+            0 => Refusal::new("it has no initial state within its boundary").raise(),
+            count => monitor.begin_search(count),
+        }
+        let decisions =
+            decide_beside(&Searched::new(space, monitor, cards.to_vec()), &settings, monitor, &before_level);
+        if !space.is_misled() {
+            return decisions;
+        }
+        space.drop_shortcut();
+    }
+}
+
+/// A shortest path to a state that a search has reached.
+fn path_to(space: &dyn Space, state: &[Word]) -> Option<Path> {
+    let settings = Settings { threads: 1, stop_when: StopWhen::Violated, ..Settings::default() };
+    decide(&Searched::toward(space, &Monitor::default(), state), &settings, &Silent).findings_mut()[0].take()?.path
+}

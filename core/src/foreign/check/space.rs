@@ -1,0 +1,137 @@
+//! What a check needs of a model's states, and the transition system that the engine gets.
+
+use super::monitor::Monitor;
+use crate::engine::Progress;
+use crate::system::{
+    Action, Batch, Evidence, Explain, FairInstances, PropertyCard, PropertyKind, PropertySet, Snapshot, Successors,
+    TransitionSystem, Value, Word,
+};
+
+/// The states of a model, for a breadth-first search. Methods without a comment are those of [`TransitionSystem`].
+pub(in crate::foreign) trait Space: Sync {
+    fn word_count(&self) -> usize;
+
+    fn initial(&self) -> Vec<Box<[Word]>>;
+
+    /// Called once before each level is expanded.
+    fn prepare_level(&self) {}
+
+    /// Adds at least the steps that lead to new states. Returns how many steps the monitor has yet to count.
+    fn expand(&self, state: &[Word], out: &mut Successors) -> usize;
+
+    /// Adds at least those steps, and all steps if the state misses the goal of an `eventually`.
+    fn successors(&self, state: &[Word], out: &mut Successors);
+
+    /// Each distinct action is an instance.
+    fn fair_instances(&self, state: &[Word], out: &mut FairInstances);
+
+    /// Where `Model::actions` has the action of one of the [`successors`](Self::successors).
+    fn action_ix(&self, state: &[Word], index: usize) -> usize;
+
+    /// It is called for every state before its level is expanded.
+    fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet;
+
+    /// Whether the search has taken a shortcut that does not apply to this model, and must start again.
+    fn is_misled(&self) -> bool {
+        false
+    }
+
+    /// Called before it starts again.
+    fn drop_shortcut(&self) {}
+}
+
+/// A space that knows the type of its states.
+pub(in crate::foreign) trait TypedSpace<S> {
+    fn untyped(&self) -> &dyn Space;
+
+    fn state(&self, words: &[Word]) -> S;
+}
+
+/// A space as the engine searches it.
+pub(super) struct Searched<'a> {
+    space: &'a dyn Space,
+    monitor: &'a Monitor,
+    /// The last one finds only the target. Without a target it stays open, so that the space sees every state.
+    cards: Vec<PropertyCard>,
+    target: Option<&'a [Word]>,
+}
+
+impl<'a> Searched<'a> {
+    pub(super) fn new(space: &'a dyn Space, monitor: &'a Monitor, mut cards: Vec<PropertyCard>) -> Self {
+        cards.push(PropertyCard::new("target", PropertyKind::Always, ""));
+        Self { space, monitor, cards, target: None }
+    }
+
+    /// The system whose only finding is a state that an earlier search has reached.
+    pub(super) fn toward(space: &'a dyn Space, monitor: &'a Monitor, target: &'a [Word]) -> Self {
+        Self { target: Some(target), ..Self::new(space, monitor, Vec::new()) }
+    }
+}
+
+impl TransitionSystem for Searched<'_> {
+    fn word_count(&self) -> usize {
+        self.space.word_count()
+    }
+
+    fn initial(&self) -> Vec<Box<[Word]>> {
+        self.space.initial()
+    }
+
+    fn successors(&self, state: &[Word], out: &mut Successors) {
+        out.clear();
+        self.space.successors(state, out);
+    }
+
+    // Only the search itself calls this, and no analysis, so each step is counted once.
+    fn expand_batch(&self, batch: &mut Batch) -> bool {
+        // The engine discards this level, but only after thousands of states, which may be slow.
+        if self.monitor.reached_limit().is_some() {
+            return true;
+        }
+        let mut state = vec![0; self.word_count()];
+        let mut successors = Successors::default();
+        let mut step_count = 0;
+        for state_ix in batch.state_ixs() {
+            batch.read(state_ix, &mut state);
+            successors.clear();
+            step_count += self.monitor.at(&state, || self.space.expand(&state, &mut successors));
+            batch.add(state_ix, &successors);
+        }
+        self.monitor.count_steps(step_count);
+        true
+    }
+
+    fn properties(&self) -> &[PropertyCard] {
+        &self.cards
+    }
+
+    fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet {
+        let last = PropertySet::EMPTY.with(self.cards.len() - 1);
+        match self.target {
+            Some(target) => last.filter(|_| target == state),
+            None => self.monitor.at(state, || self.space.findings(state, open.without(last))),
+        }
+    }
+
+    fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
+        out.taken_by.clear();
+        out.ruled_out.clear();
+        self.space.fair_instances(state, out);
+    }
+}
+
+/// No report reads this. The engine takes the least action among equally short paths, which is then the model's first.
+impl Explain for Searched<'_> {
+    fn action(&self, state: &[Word], index: usize) -> Action {
+        let choice = Value::Int(self.space.action_ix(state, index) as i128);
+        Action::Choose { node: String::new(), key: String::new(), choice }
+    }
+
+    fn snapshot(&self, _: &[Word]) -> Snapshot {
+        Snapshot::default()
+    }
+
+    fn evidence(&self, _: &[Word], _: usize) -> Option<Evidence> {
+        None
+    }
+}

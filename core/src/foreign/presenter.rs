@@ -1,0 +1,58 @@
+//! The states and actions of a model as plain data. Stateright asks for no `Serialize`, so they are read from `Debug`.
+
+use std::fmt::Debug;
+
+use stateright::Model;
+
+use crate::machine::{canonical, debug_value};
+use crate::system::{Action, ActionKind, NodeSnapshot, Snapshot, Value};
+
+/// The name of the single node in reports.
+const NODE: &str = "model";
+
+/// Describes a model for reports.
+pub(super) trait Presenter<M: Model>: Send + Sync {
+    /// The kind of [`action`](Self::action), without the cost of formatting.
+    fn kind(&self, action: &M::Action) -> ActionKind;
+
+    fn action(&self, model: &M, action: &M::Action) -> Action;
+
+    fn snapshot(&self, model: &M, state: &M::State) -> Snapshot;
+}
+
+/// The `Debug` text, with hash sets and hash maps in order.
+pub(super) fn text_of(value: &dyn Debug) -> String {
+    canonical(&format!("{value:?}"), &[])
+}
+
+pub(super) fn value_of(value: &dyn Debug) -> Value {
+    debug_value(&text_of(value))
+}
+
+/// Shows a model as one node, which chooses each action.
+pub(super) struct OneNode;
+
+impl OneNode {
+    pub(super) fn choosing(key: &str, choice: Value) -> Action {
+        Action::Choose { node: NODE.to_owned(), key: key.to_owned(), choice }
+    }
+
+    pub(super) fn holding(state: Value) -> Snapshot {
+        let node = NodeSnapshot { name: NODE.to_owned(), state: Some(state), ..NodeSnapshot::default() };
+        Snapshot { nodes: vec![node], ..Snapshot::default() }
+    }
+}
+
+impl<M: Model<State: Debug, Action: Debug>> Presenter<M> for OneNode {
+    fn kind(&self, _: &M::Action) -> ActionKind {
+        ActionKind::Choose
+    }
+
+    fn action(&self, _: &M, action: &M::Action) -> Action {
+        Self::choosing("", value_of(action))
+    }
+
+    fn snapshot(&self, _: &M, state: &M::State) -> Snapshot {
+        Self::holding(value_of(state))
+    }
+}

@@ -1,0 +1,92 @@
+//! The two ways to check a model.
+
+use std::sync::Arc;
+
+use stateright::actor::{Actor, ActorModel};
+use stateright::{CheckerVisitor, Model};
+
+use super::actors::{ActorSpace, Actors, SharedActor, SharedHistory, environment};
+use super::check::{self, CheckFailure, Checkable, Conclusion, Monitor, TypedSpace};
+use super::plain::PlainSpace;
+use super::presenter::{OneNode, Presenter};
+use super::replay::Replay;
+use crate::model::Environment;
+use crate::system::Level;
+
+type NewSpace<M> = for<'a> fn(&'a M, &'a Monitor, Level) -> Box<dyn TypedSpace<<M as Model>::State> + 'a>;
+
+/// A model, with the way in which it is searched and shown.
+pub struct Route<M: Model> {
+    model: Arc<M>,
+    space: NewSpace<M>,
+    presenter: Arc<dyn Presenter<M>>,
+    environment: Option<Environment>,
+    fairness: Level,
+}
+
+impl<A: SharedActor, C: Sync, H: SharedHistory> Route<ActorModel<A, C, H>> {
+    /// The route that caches the steps of each actor.
+    pub fn of_actors(model: ActorModel<A, C, H>) -> Self {
+        Self {
+            environment: Some(environment(&model)),
+            presenter: Arc::new(Actors::named(model.actors.iter().map(Actor::name))),
+            model: Arc::new(model),
+            space: |model, monitor, _| Box::new(ActorSpace::new(model, monitor)),
+            // Otherwise a timer that is set again, or a duplicate, could delay any message forever.
+            fairness: Level::Weak,
+        }
+    }
+}
+
+impl<M: Checkable> Route<M> {
+    /// The route for any model.
+    pub fn plain(model: M) -> Self {
+        Self {
+            model: Arc::new(model),
+            space: |model, monitor, fairness| Box::new(PlainSpace::new(model, monitor, fairness)),
+            presenter: Arc::new(OneNode),
+            environment: None,
+            // Any action may stand for a fault, which no run has to take.
+            fairness: Level::Progress,
+        }
+    }
+
+    /// Replaces the default fairness, if there is another.
+    #[must_use]
+    pub fn assuming(self, fairness: Option<Level>) -> Self {
+        Self { fairness: fairness.unwrap_or(self.fairness), ..self }
+    }
+
+    /// The model.
+    pub fn model(&self) -> &M {
+        &self.model
+    }
+
+    /// What `eventually` assumes about each action.
+    pub fn fairness(&self) -> Level {
+        self.fairness
+    }
+
+    /// Its network and its faults, if it is searched as actors.
+    pub fn environment(&self) -> Option<&Environment> {
+        self.environment.as_ref()
+    }
+
+    /// Searches the model, and then shows each state to the visitor.
+    ///
+    /// # Errors
+    /// If the model panics, or cannot be checked.
+    pub fn check(
+        &self,
+        monitor: &Monitor,
+        visitor: Option<&(dyn CheckerVisitor<M> + Send + Sync)>,
+    ) -> Result<Conclusion<M::State>, CheckFailure<M::State>> {
+        let space = || (self.space)(&self.model, monitor, self.fairness);
+        check::check(&*self.model, &space, self.fairness, monitor, visitor)
+    }
+
+    /// The system that shows the runs from this initial state, or else from all.
+    pub fn replay(&self, start: Option<&M::State>) -> Replay<M> {
+        Replay::new(&self.model, &self.presenter, self.fairness, start)
+    }
+}

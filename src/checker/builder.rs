@@ -1,0 +1,227 @@
+//! Stateright's options, and the choice between the two searches.
+
+use std::time::Duration;
+#[cfg(feature = "explorer")]
+use std::{net::ToSocketAddrs, sync::Arc};
+
+use stateright::actor::ActorModel;
+use stateright::{CheckerVisitor, HasDiscoveries, Model};
+
+use super::spawned::{QuorateChecker, Visitor};
+use crate::foreign::{CheckOptions, Checkable, Route, SharedActor, SharedHistory};
+use crate::system::Level;
+
+/// Gives every stateright model the method [`quorate`](Self::quorate).
+pub trait Quorate: Model {
+    /// Like [`Model::checker`], with quorate's search.
+    fn quorate(self) -> QuorateBuilder<Self> {
+        QuorateBuilder {
+            model: self,
+            options: CheckOptions::default(),
+            visitor: None,
+            fairness: None,
+            allows_incomplete: false,
+        }
+    }
+}
+
+impl<M: Model> Quorate for M {}
+
+/// The counterpart of stateright's [`CheckerBuilder`](stateright::CheckerBuilder).
+///
+/// `symmetry`, `symmetry_fn`, `spawn_simulation` and `spawn_on_demand` are not supported, and do not compile:
+///
+/// ```compile_fail,E0277
+/// # use quorate::checker::*;
+/// fn reduced(model: impl stateright::Model) {
+///     let _ = model.quorate().symmetry();
+/// }
+/// ```
+#[must_use = "a builder checks nothing until `spawn_bfs` is called"]
+pub struct QuorateBuilder<M: Model> {
+    model: M,
+    options: CheckOptions,
+    visitor: Option<Visitor<M>>,
+    fairness: Option<Level>,
+    allows_incomplete: bool,
+}
+
+impl<M: Model> QuorateBuilder<M> {
+    /// Sets the number of threads. The default is 1. No verdict or path depends on it.
+    ///
+    /// # Panics
+    /// If it is 0.
+    #[track_caller]
+    pub fn threads(mut self, thread_count: usize) -> Self {
+        assert!(thread_count > 0, "`threads` must be at least 1");
+        self.options.threads = thread_count;
+        self
+    }
+
+    /// Stops after the level that completes these discoveries. The default is [`HasDiscoveries::All`].
+    pub fn finish_when(mut self, has_discoveries: HasDiscoveries) -> Self {
+        self.options.finish_when = has_discoveries;
+        self
+    }
+
+    /// Stops once `state_count`, which includes repeated states, has reached `count`. 0 is no limit.
+    pub fn target_state_count(mut self, count: usize) -> Self {
+        self.options.state_count = (count > 0).then_some(count);
+        self
+    }
+
+    /// Stops at the states that are `depth - 1` steps from the start. 0 is no limit.
+    pub fn target_max_depth(mut self, depth: usize) -> Self {
+        self.options.max_depth = (depth > 0).then_some(depth);
+        self
+    }
+
+    /// Stops after this time.
+    pub fn timeout(mut self, duration: Duration) -> Self {
+        self.options.timeout = Some(duration);
+        self
+    }
+
+    /// Calls the visitor with a shortest path to each state, after the search.
+    pub fn visitor(self, visitor: impl CheckerVisitor<M> + Send + Sync + 'static) -> Self {
+        Self { visitor: Some(Box::new(visitor)), ..self }
+    }
+
+    /// Lets assertions pass, with a warning, if the search stops before it finds a violation.
+    pub fn allow_incomplete(self) -> Self {
+        Self { allows_incomplete: true, ..self }
+    }
+
+    /// Sets what `eventually` assumes about each action. Actions with the same `Debug` text count as one.
+    ///
+    /// The default for actors is [`Weak`](Level::Weak), and no run has to lose a message or crash an actor. The default
+    /// for other models is [`Progress`](Level::Progress).
+    pub fn fairness(self, level: Level) -> Self {
+        Self { fairness: Some(level), ..self }
+    }
+}
+
+impl<M: Checkable> QuorateBuilder<M> {
+    #[track_caller]
+    fn spawn(self, route: fn(M) -> Route<M>) -> QuorateChecker<M> {
+        QuorateChecker::spawn(
+            route(self.model).assuming(self.fairness),
+            self.options,
+            self.visitor,
+            self.allows_incomplete,
+        )
+    }
+
+    #[cfg(feature = "explorer")]
+    #[track_caller]
+    fn explore(mut self, route: fn(M) -> Route<M>, addresses: impl ToSocketAddrs) -> Arc<QuorateChecker<M>> {
+        // People explore models that have no end.
+        self.options.timeout.get_or_insert(Duration::from_secs(5));
+        let checker = self.spawn(route);
+        if let Err(error) = super::serve::serve(&checker, addresses) {
+            panic!("cannot serve the explorer: {error}");
+        }
+        Arc::new(checker)
+    }
+}
+
+/// Starts the check of any model.
+///
+/// For an [`ActorModel`], the builder has faster methods of the same names, which the compiler prefers. It cannot do so
+/// in a function that is generic over the whole model.
+pub trait SpawnModel<M: Model>: Sized {
+    /// Starts a breadth-first search on another thread.
+    ///
+    /// # Panics
+    /// If `finish_when` names an unknown property.
+    fn spawn_bfs(self) -> QuorateChecker<M>;
+
+    /// The same as [`spawn_bfs`](Self::spawn_bfs).
+    #[track_caller]
+    fn spawn_dfs(self) -> QuorateChecker<M> {
+        self.spawn_bfs()
+    }
+
+    /// Serves the explorer until the process ends, and prints its address. It also searches until the `timeout`, or for
+    /// five seconds, and prints an address for each discovery.
+    ///
+    /// # Panics
+    /// If the address is in use, or not on the loopback interface.
+    #[cfg(feature = "explorer")]
+    fn serve(self, addresses: impl ToSocketAddrs) -> Arc<QuorateChecker<M>>;
+}
+
+impl<M: Checkable> SpawnModel<M> for QuorateBuilder<M> {
+    #[track_caller]
+    fn spawn_bfs(self) -> QuorateChecker<M> {
+        self.spawn(Route::plain)
+    }
+
+    #[cfg(feature = "explorer")]
+    #[track_caller]
+    fn serve(self, addresses: impl ToSocketAddrs) -> Arc<QuorateChecker<M>> {
+        self.explore(Route::plain, addresses)
+    }
+}
+
+impl<A: SharedActor, C: Send + Sync + 'static, H: SharedHistory> QuorateBuilder<ActorModel<A, C, H>> {
+    /// Like [`SpawnModel::spawn_bfs`]. It caches the results of handlers, which must be deterministic.
+    #[track_caller]
+    pub fn spawn_bfs(self) -> QuorateChecker<ActorModel<A, C, H>> {
+        self.spawn(Route::of_actors)
+    }
+
+    /// The same as [`spawn_bfs`](Self::spawn_bfs).
+    #[track_caller]
+    pub fn spawn_dfs(self) -> QuorateChecker<ActorModel<A, C, H>> {
+        self.spawn_bfs()
+    }
+
+    /// Like [`SpawnModel::serve`], with a node for each actor.
+    #[cfg(feature = "explorer")]
+    #[track_caller]
+    pub fn serve(self, addresses: impl ToSocketAddrs) -> Arc<QuorateChecker<ActorModel<A, C, H>>> {
+        self.explore(Route::of_actors, addresses)
+    }
+}
+
+/// Nothing implements it. It gives the compiler's error a remedy.
+#[diagnostic::on_unimplemented(
+    message = "quorate does not support this option of stateright",
+    label = "remove this call, or keep `.checker()` here",
+    note = "a `protocol!` has symmetry and simulation"
+)]
+pub trait Unsupported {
+    fn absurd(self) -> !;
+}
+
+#[doc(hidden)]
+impl<M: Model> QuorateBuilder<M> {
+    pub fn symmetry(self) -> Self
+    where
+        M: Unsupported,
+    {
+        self.model.absurd()
+    }
+
+    pub fn symmetry_fn(self, _: fn(&M::State) -> M::State) -> Self
+    where
+        M: Unsupported,
+    {
+        self.model.absurd()
+    }
+
+    pub fn spawn_simulation<C>(self, _: u64, _: C) -> QuorateChecker<M>
+    where
+        M: Unsupported,
+    {
+        self.model.absurd()
+    }
+
+    pub fn spawn_on_demand(self) -> QuorateChecker<M>
+    where
+        M: Unsupported,
+    {
+        self.model.absurd()
+    }
+}

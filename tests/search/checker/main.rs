@@ -1,0 +1,14 @@
+//! The tests of `quorate::checker`.
+
+#![allow(clippy::unwrap_used, reason = "in a test a panic is the message")]
+#![allow(unreachable_pub, reason = "nothing of a test crate is public")]
+
+mod oracle;
+mod random;
+mod usage;
+
+/// The message with which `code` panics.
+#[track_caller]
+fn failure(code: impl FnOnce()) -> String {
+    *std::panic::catch_unwind(std::panic::AssertUnwindSafe(code)).unwrap_err().downcast().unwrap()
+}
