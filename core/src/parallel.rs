@@ -9,6 +9,8 @@ use std::sync::{Mutex, PoisonError};
 
 use rayon::prelude::*;
 
+use crate::cancel::Region;
+
 thread_local! {
     /// Whether loops stay on this thread.
     static IS_ALONE: Cell<bool> = const { Cell::new(false) };
@@ -26,11 +28,12 @@ pub(crate) fn with_threads<T: Send>(count: usize, work: impl FnOnce() -> T + Sen
         }
     }
     if count > 1 {
+        let region = Region::current();
         return rayon::ThreadPoolBuilder::new()
             .num_threads(count)
             .build()
             .expect("threads can be started")
-            .install(work);
+            .install(|| region.enter(work));
     }
     let _restore = Restore(IS_ALONE.replace(true));
     work()
@@ -48,8 +51,10 @@ pub(crate) fn for_each_index(count: usize, work: &(dyn Fn(usize) + Sync)) {
         return (0..count).for_each(work);
     }
     let next = AtomicUsize::new(0);
+    let region = Region::current();
     (0..worker_count).into_par_iter().with_max_len(1).for_each(|_| {
-        std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed)).take_while(|ix| *ix < count).for_each(work);
+        let indices = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed)).take_while(|ix| *ix < count);
+ region.enter(|| indices.for_each(work));
     });
 }
 

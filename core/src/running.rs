@@ -8,6 +8,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
+use crate::cancel::Cancelled;
 use crate::refusal::{Breakdown, Refusal};
 
 /// The handlers of an actor, with the names that they have in its code.
@@ -102,6 +103,7 @@ pub fn attempt<T>(run: impl FnOnce() -> T) -> Result<T, Breakdown> {
     IS_CAUGHT.set(before);
     outcome.map_err(|payload| match payload.downcast::<Refusal>() {
         Ok(refusal) => Breakdown::Refusal(*refusal),
+        Err(payload) if payload.is::<Cancelled>() => std::panic::resume_unwind(payload),
         Err(payload) => Breakdown::Panic(message(&*payload)),
     })
 }
@@ -127,10 +129,15 @@ const PANICS_MAX: usize = 10_000;
 
 /// Runs `work`, in which the panics that are [`caught`] are not [printed](print_caught_panics_once).
 pub(crate) fn quietly<T>(work: impl FnOnce() -> T) -> T {
-    let before = IS_QUIET.replace(true);
-    let result = work();
-    IS_QUIET.set(before);
-    result
+    /// Restores the previous value, even if the work is cancelled.
+    struct Restore(bool);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            IS_QUIET.set(self.0);
+        }
+    }
+    let _restore = Restore(IS_QUIET.replace(true));
+    work()
 }
 
 /// From now on a panic that becomes a verdict is printed once for each place in the code. The same code panics in many states.

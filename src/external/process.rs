@@ -14,6 +14,8 @@ const LINE_BYTES_MAX: usize = 4 << 20;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// A model may load for this long whatever the limits are. The report of an interrupted search may need a new process.
 const LOAD_TIME_MIN: Duration = Duration::from_secs(2);
+/// A shorter call is never cancelled, because that ends the process, which the report may need.
+const CANCELLED_AFTER: Duration = Duration::from_millis(600);
 /// How long a server may take to shut down.
 const CLEAN_UP_TIME_MAX: Duration = Duration::from_secs(10);
 
@@ -162,6 +164,9 @@ impl Process {
         }
         self.checked = Instant::now();
         let (limits, waited) = (&self.limits, self.sent.elapsed());
+        if waited > CANCELLED_AFTER {
+            crate::cancel::point();
+        }
         let is_stuck = self.is_loading && waited > LOAD_TIME_MIN;
         match self.memory.exceeded_limit(limits.memory_bytes) {
             Some(limit) => Err(Failure::Memory(limit)),

@@ -63,6 +63,8 @@ const DEEP_EVERY: Duration = Duration::from_millis(300);
 
 /// A handler takes microseconds. One that has not returned for this long may never do so.
 const STUCK_AFTER: Duration = Duration::from_secs(4);
+/// How long such a handler may delay the end of a search after its limit on time, or after a signal.
+const OVERDUE_AFTER: Duration = Duration::from_millis(1_500);
 
 /// The status of the running searches.
 pub struct Board<'s> {
@@ -89,7 +91,7 @@ pub(crate) struct Live {
     pub(crate) statistics: Statistics,
     /// When it last reported progress.
     heard: Instant,
-    /// When its time limit expires.
+    /// When its time limit expires, or when it was interrupted.
     deadline: Option<Instant>,
     is_noted: bool,
 }
@@ -136,18 +138,18 @@ impl<'s> Board<'s> {
                 calls.push((call, now));
             }
         }
-        let long: Vec<Call> =
-            calls.iter().filter(|(_, since)| now - *since >= STUCK_AFTER).map(|(call, _)| *call).collect();
-        if long.is_empty() {
-            return Vec::new();
-        }
         let is_interrupted = self.is_interrupted();
         self.with_live(|live| {
-            let silent = live.iter_mut().filter(|live| now - live.heard >= STUCK_AFTER);
-            let stuck = silent.filter_map(|live| {
+            let stuck = live.iter_mut().filter_map(|live| {
+                if is_interrupted {
+                    live.deadline = Some(live.deadline.map_or(now, |deadline| deadline.min(now)));
+                }
+                let is_over = live.deadline.is_some_and(|deadline| now - deadline >= OVERDUE_AFTER);
+                let patience = if is_over { OVERDUE_AFTER } else { STUCK_AFTER };
                 let job = &self.jobs[live.check_ix];
                 let key = running::key(&job.check.instance.protocol);
-                let call = long.iter().find(|call| call.protocol == key)?;
+                let is_long = |since: Instant| now - since.max(live.heard) >= patience;
+                let (call, _) = calls.iter().find(|(call, since)| call.protocol == key && is_long(*since))?;
                 let waited = elapsed((now - live.heard).as_micros() as u64);
                 // A step of programs is slow by nature, and has limits of its own.
                 let runs_programs = job.check.programs.is_some();
@@ -160,7 +162,6 @@ impl<'s> Board<'s> {
                 if !std::mem::replace(&mut live.is_noted, true) && !runs_programs {
                     self.put_note(format!("{}: {sentence}", live.name));
                 }
-                let is_over = is_interrupted || live.deadline.is_some_and(|deadline| deadline <= now);
                 Some(Stuck { check_ix: live.check_ix, statistics: live.statistics.clone(), sentence, is_over })
             });
             stuck.collect()

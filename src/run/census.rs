@@ -11,7 +11,7 @@ use crate::system::{Census, Explain};
 
 /// The search that gives a census if the check itself has not: on workers, or without the full search.
 const PROBE: Limits =
-    Limits { states: Some(100_000), depth: None, time: Some(Duration::from_secs(2)), memory_bytes: None };
+    Limits { states: Some(100_000), depth: None, time: Some(Duration::from_millis(500)), memory_bytes: None };
 
 /// Which checks get a census. Unless it is none, all get notes on oversights.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

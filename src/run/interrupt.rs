@@ -1,6 +1,7 @@
 //! Requests to end a run.
 
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Instant;
 
 use crate::engine::{self, Statistics};
 use crate::simulate::{self, Covered};
@@ -28,6 +29,32 @@ impl simulate::Progress for Interrupt<'_> {
 
     fn interrupted(&self) -> bool {
         self.is_set()
+    }
+}
+
+/// Interrupts the further searches of a check at its deadline, so that they share its limit on time.
+pub(super) struct Until<'a> {
+    progress: &'a dyn engine::Progress,
+    deadline: Option<Instant>,
+}
+
+impl<'a> Until<'a> {
+    pub(super) fn new(progress: &'a dyn engine::Progress, deadline: Option<Instant>) -> Self {
+        Self { progress, deadline }
+    }
+}
+
+impl engine::Progress for Until<'_> {
+    fn tick(&self, statistics: &Statistics, queued: u64) {
+        self.progress.tick(statistics, queued);
+    }
+
+    fn frontier(&self, frontier: engine::Frontier) {
+        self.progress.frontier(frontier);
+    }
+
+    fn interrupted(&self) -> bool {
+        self.progress.interrupted() || self.deadline.is_some_and(|deadline| deadline <= Instant::now())
     }
 }
 

@@ -9,14 +9,14 @@ use std::time::{Duration, Instant};
 use super::board::{Board, Job};
 use super::census::CensusOf;
 use super::checked::{CheckConclusion, CheckResult};
-use super::interrupt::{Hurry, Interrupt};
+use super::interrupt::{Hurry, Interrupt, Until};
 use super::memory::memory_share;
 use super::restrictions::undecidable;
 use super::search::{self, Hardware, Policy, RunOptions, search_with};
 use super::untested::Repetition;
 use crate::engine::{Allowance, Limits, Method, Paths, Progress, Statistics, StopReason, StopWhen};
 use crate::project::{CheckPlan, ModelOptions};
-use crate::running;
+use crate::{cancel, running};
 use crate::spec::{CheckRequest, Profile, Size};
 
 /// The interval between tick events.
@@ -178,19 +178,22 @@ impl<'a> Runner<'a> {
             return CheckResult { check: job.check.clone(), conclusion: CheckConclusion::OutOfTime };
         }
         let check = CheckRequest { limits: self.limits(job.check.limits), ..job.check.clone() };
+        let deadline = cancel::deadline(Instant::now(), check.limits.time);
         let run = || {
             let mut checked =
                 search_with(check.clone(), entry, options, self.policy, job.checkpoints.clone(), hardware, progress);
-            if self.finds_unused && self.has_time() {
+            let progress = &Until::new(progress, deadline);
+            if self.finds_unused {
                 let (limits, started) = (self.limits(check.limits), Instant::now());
-                Repetition { entry, threads: options.threads, limits, hardware, progress }.warn_of_unused(&mut checked);
+                let repetition = Repetition { entry, threads: options.threads, limits, hardware, progress };
+                if cancel::within(deadline, || repetition.warn_of_unused(&mut checked)).is_err() || progress.interrupted() {
+                    checked.doubt_deviations();
+                }
                 if let CheckConclusion::Searched(outcome) = &mut checked.conclusion {
                     outcome.decisions.first_mut().statistics.elapsed_us += started.elapsed().as_micros() as u64;
                 }
-            }
-            if self.finds_unused {
                 // A repetition that was stopped finds nothing.
-                checked.compare_with_not_tested(self.has_time() && !progress.interrupted());
+                checked.compare_with_not_tested(!progress.interrupted());
             }
             self.requires_tests.into_iter().for_each(|are_named| checked.require_tests(are_named));
             checked

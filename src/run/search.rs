@@ -8,11 +8,13 @@ use serde_json::{Value as Json, json};
 use super::caveats::confirmed;
 use super::census::CensusOf;
 use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
+use super::interrupt::Until;
 use super::judge::{Failure, another_shape, failures_of, is_proof_despite_reductions};
 use super::unsupported::Unsupported;
 use super::warning::{Warning, warnings_of};
 use super::worker;
 use crate::auto::{Decided, Searches};
+use crate::cancel;
 use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance, handlers_behave, original_name};
 use crate::engine::{
     Checkpoints, Decisions, Ended, Finding, Link, Method, Path, Paths, Phase, Progress, Resources, SearchRun, Settings,
@@ -126,7 +128,8 @@ pub(crate) fn search_with(
         Err(sentence) => return CheckResult { check, conclusion: CheckConclusion::Rejected(sentence) },
     };
     let searched_at = Instant::now();
-    let mut warnings = warnings_of(&check, entry, &*system, &searched, progress);
+    let progress_in_time = Until::new(progress, cancel::deadline(started, check.limits.time));
+    let mut warnings = warnings_of(&check, entry, &*system, &searched, &progress_in_time);
     let Omissions { mut not_explored, notes, mut raised } = searched.omissions(&*system);
     let mut decisions = searched.into_decisions();
     progress.phase(Phase::Explaining);
@@ -225,7 +228,9 @@ pub(crate) fn search_with(
     for (property_ix, (trace, path)) in traces.iter_mut().zip(&paths).enumerate() {
         if let (Some(path), true) = (path, is_read(property_ix)) {
             *trace = trace.take().map(|trace| {
-                analysed_within(trace, system_for(property_ix).0, path, Some(entry), NO_RETURN_STATES_MAX, &bounds)
+                let system = system_for(property_ix).0;
+                let analyse = || analysed_within(trace.clone(), system, path, Some(entry), NO_RETURN_STATES_MAX, &bounds);
+                cancel::within(cancel::deadline(started, check.limits.time), analyse).unwrap_or(trace)
             });
         }
     }

@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use super::judge::Failure;
 use super::search::{Hardware, Policy, RunOptions, search_with};
-use super::warning::{Warning, may_be_the_claim};
+use super::warning::{Warning, is_proved, may_be_the_claim};
 use crate::auto::Searches;
 use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
 use crate::engine::{
@@ -39,6 +39,16 @@ impl CheckResult {
         let cards = self.outcome().into_iter().flat_map(|outcome| &outcome.properties).enumerate();
         let mut claims = cards.filter(|(_, card)| !card.kind.is_witness() && card.name != HANDLERS_BEHAVE).peekable();
         claims.peek().is_some() && claims.all(|(ix, _)| self.not_tested(ix).is_some())
+    }
+
+    /// Warns that deviations which break nothing may not have acted, because there was no time to find out.
+    pub(super) fn doubt_deviations(&mut self) {
+        let Self { check, conclusion: CheckConclusion::Searched(outcome) } = self else { return };
+        let deviations = check.instance.deviations.clone();
+        let is_said = outcome.warnings.iter().any(|warning| warning.subjects() == deviations);
+        if !deviations.is_empty() && !is_said && is_proved(&outcome.properties, &outcome.decisions) {
+            outcome.warnings.push(Warning::MayNotAct { deviations });
+        }
     }
 
     /// Compares the warnings with `not_tested` of the check, in both directions. `has_repeated` is whether deviations and

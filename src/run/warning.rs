@@ -163,7 +163,7 @@ impl fmt::Display for Warning {
             Self::MayNotAct { deviations } => {
                 write!(
                     f,
-                    "{} may never act in a real run: --search full shows whether it does",
+                    "{} may never act in a real run: --search full shows whether it does, given the time",
                     deviations.join(" and ")
                 )
             }

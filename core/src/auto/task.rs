@@ -8,7 +8,7 @@ use std::time::Instant;
 use rustc_hash::FxBuildHasher;
 
 use crate::cluster::{Entry, Instance};
-use crate::commuting;
+use crate::{cancel, commuting};
 use crate::engine::{
     Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason, StopWhen,
 };
@@ -227,6 +227,11 @@ impl<'a> Task<'a> {
         }
     }
 
+    /// Runs `work`, unless the limit on time or a signal cancels it between two calls of the model.
+    pub(super) fn in_time<T>(&self, work: impl FnOnce() -> T) -> Result<T, StopReason> {
+        Ok(cancel::within(cancel::deadline(self.started, self.settings.limits.time), work)?)
+    }
+
     pub(super) fn elapsed_us(&self) -> u64 {
         self.started.elapsed().as_micros() as u64
     }
@@ -247,8 +252,9 @@ impl<'a> Task<'a> {
             let tries = AtomicI32::new(if kind.is_witness() { WITNESS_TRIES } else { VIOLATION_TRIES });
             let should_continue = || tries.fetch_sub(1, Ordering::Relaxed) > 0 && self.check().is_ok();
             let bounds = Bounds::new(&should_continue, self.settings.limits.memory_bytes);
-            let short = minimise_within(&**shown, path, self.instance_of(method).0, *ix, &bounds);
-            let path = if shown.confirm_path(&short.states, &short.steps).is_ok() { short } else { path.clone() };
+            let short = self.in_time(|| minimise_within(&**shown, path, self.instance_of(method).0, *ix, &bounds));
+            let short = short.ok().filter(|short| shown.confirm_path(&short.states, &short.steps).is_ok());
+            let path = short.unwrap_or_else(|| path.clone());
             findings[*ix] = Some(Finding {
                 depth: path.steps.len() as u32,
                 path: self.settings.paths.include(kind).then_some(path),

@@ -78,7 +78,9 @@ impl<'a> Walking<'a> {
 
     /// Looks for findings of the `wanted` properties.
     pub(super) fn work(&mut self, work: u64, wanted: PropertySet) {
-        if let Err(panic) = running::caught(|| self.walk(work, wanted)) {
+        let task = self.task;
+        // The caller notices the limit that has cancelled them.
+        if let Ok(Err(panic)) = task.in_time(|| running::caught(|| self.walk(work, wanted))) {
             self.task.progress().note(format!("the walks give up: the protocol panics: {panic}"));
             self.stop();
         }

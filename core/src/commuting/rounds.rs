@@ -159,7 +159,8 @@ impl<'p> Prover<'p> {
         while !self.open.is_empty() && self.proof.cut.is_none() {
             let nodes = self.system.nodes().expect("the whole system has nodes");
             let nodes = nodes.events(self.open).expect("the whole system has events");
-            self.proof.cut = self.run(&*nodes, inspect).err();
+            let ended = crate::cancel::within(None, || self.run(&*nodes, inspect));
+ self.proof.cut = ended.map_or_else(|cancelled| Some(cancelled.into()), Result::err);
             self.proof.has_skipped_facts |= nodes.has_skipped_facts();
         }
         self.proof

@@ -15,6 +15,7 @@ const RESULTS_MAX: usize = 1 << 19;
 
 /// Makes a call, and turns its error or its refusal into a value that can be kept.
 fn attempt<T>(call: impl FnOnce() -> Result<T, String>) -> Result<T, Breakdown> {
+    crate::cancel::point();
     crate::running::attempt(call)?.map_err(Breakdown::Panic)
 }
 

@@ -43,26 +43,25 @@ pub(super) fn evaluate_everywhere(system: &(impl TransitionSystem + ?Sized), lev
     }
 }
 
-/// Verifies the reductions. This gets the search's time limit afresh, and can be interrupted again.
+/// Verifies the reductions. The limit on time counts from now, and only a new interruption ends it at once.
 pub(super) fn confirm(
     system: &(impl TransitionSystem + ?Sized),
     limits: &Limits,
     progress: &dyn Progress,
 ) -> Result<(), Unconfirmed> {
     let (began, was_interrupted, asked) = (Instant::now(), progress.interrupted(), AtomicUsize::new(0));
-    let cut = || {
+    let cut = |is_summed: bool| {
         if !was_interrupted && progress.interrupted() {
             Some(StopReason::Interrupted)
         } else if limits.time.is_some_and(|limit| began.elapsed() > limit) {
-            Some(StopReason::Time)
+            Some(if was_interrupted { StopReason::Interrupted } else { StopReason::Time })
         } else {
-            limits.memory_bytes.is_some_and(|limit| system.table_bytes() as u64 > limit).then_some(StopReason::Memory)
+            limits.memory_bytes.is_some_and(|limit| is_summed && system.table_bytes() as u64 > limit).then_some(StopReason::Memory)
         }
     };
     let ended = OnceLock::new();
     let should_continue = || {
-        if asked.fetch_add(1, Ordering::Relaxed).is_multiple_of(SUMMED_IN)
-            && let Some(cut) = cut()
+        if let Some(cut) = cut(asked.fetch_add(1, Ordering::Relaxed).is_multiple_of(SUMMED_IN))
         {
             ended.get_or_init(|| cut);
         }

@@ -3,6 +3,7 @@
 use std::io;
 
 use super::exploration::StopReason;
+use crate::cancel::Cancelled;
 
 /// Checks for an interruption and the time limit.
 pub(super) type Poll<'a> = &'a (dyn Fn() -> Result<(), StopReason> + Sync);
@@ -19,6 +20,15 @@ impl Halt {
     /// Another process has failed or cannot be reached.
     pub(super) fn of_peer(note: String) -> Self {
         Self { reason: StopReason::Interrupted, note: Some(note) }
+    }
+}
+
+impl From<Cancelled> for StopReason {
+    fn from(cancelled: Cancelled) -> Self {
+        match cancelled {
+            Cancelled::Deadline => Self::Time,
+            Cancelled::Signal => Self::Interrupted,
+        }
     }
 }
 

@@ -63,7 +63,7 @@ pub(crate) fn prove(
         Prover { system, supervisor, open, failed_counts, proof: Proof::default(), reported_work: 0, work: 0 };
     // The initial state.
     prover.proof.statistics.distinct = 1;
-    match prover.run(nodes) {
+    match crate::cancel::within(None, || prover.run(nodes)).unwrap_or_else(|cancelled| Err(cancelled.into())) {
         Ok(()) => Proof { cleared: prover.open, has_skipped_facts: nodes.has_skipped_facts(), ..prover.proof },
         Err(reason) => Proof { cut: Some(reason), ..prover.proof },
     }

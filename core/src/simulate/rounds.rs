@@ -15,6 +15,7 @@ use super::estimate::Estimate;
 use super::priority::Bound;
 use super::rng::{PILOTS, WalkRng};
 use super::settings::{Freshness, Hit, Precision, Progress, Quantity, Simulation, Stopped, WalkSettings, WalkStrategy};
+use crate::cancel::{self, Cancelled};
 use crate::engine::{Limits, Path};
 use crate::memory::Meter;
 use crate::parallel;
@@ -70,7 +71,8 @@ impl<'a> WalkPlan<'a> {
     /// Repeats walks, to get the paths of findings that are given as property and walk. `None` if a walk lacks its
     /// finding.
     pub(super) fn repeat(self, system: &dyn Explain, findings: &[(usize, u64)]) -> Option<Vec<Hit>> {
-        let run = Run::new(system, self.within(Limits::default()));
+        let mut run = Run::new(system, self.within(Limits::default()));
+ run.measure_length();
         let repeat = |&(property_ix, walk): &(usize, u64)| {
             let rng = WalkRng::of(self.settings.seed, walk);
             let course = run.context().walk(rng.clone());
@@ -118,7 +120,7 @@ impl<'a> Run<'a> {
             estimates: Vec::new(),
             elapsed_us: 0,
         };
-        let mut run = Self {
+        Self {
             system,
             settings,
             limits,
@@ -132,21 +134,20 @@ impl<'a> Run<'a> {
             fresh: Vec::new(),
             values: vec![Vec::new(); settings.quantities.len()],
             result,
-        };
-        if matches!(settings.strategy, WalkStrategy::Pct { .. } | WalkStrategy::Mixed) {
-            run.steps_expected = run.expected_length();
         }
-        run
     }
 
-    /// The length of the longest pilot walk.
-    fn expected_length(&mut self) -> u32 {
+    /// Takes the length of the longest pilot walk as that of a run, if the strategy needs one.
+    fn measure_length(&mut self) {
+        if !matches!(self.settings.strategy, WalkStrategy::Pct { .. } | WalkStrategy::Mixed) {
+            return;
+        }
         let settings =
             WalkSettings { strategy: WalkStrategy::Uniform, quantities: Vec::new(), ..self.settings.clone() };
         let context = WalkContext { settings: &settings, ..self.context() };
         let pilots =
             parallel::map(0..PILOT_WALKS, |ix| context.walk(WalkRng::of(settings.seed, PILOTS + u64::from(ix))));
-        pilots.iter().map(|course| course.steps.len() as u32).max().unwrap_or(1).max(1)
+        self.steps_expected = pilots.iter().map(|course| course.steps.len() as u32).max().unwrap_or(1).max(1);
     }
 
     fn context(&self) -> WalkContext<'_> {
@@ -164,6 +165,11 @@ impl<'a> Run<'a> {
         if self.settings.time_max.is_some_and(|time_max| time_max.is_zero()) {
             return Stopped::Time;
         }
+        let deadline = cancel::deadline(self.started, self.settings.time_max);
+        let stopped = |cancelled| if cancelled == Cancelled::Signal { Stopped::Interrupted } else { Stopped::Time };
+        if let Err(cancelled) = cancel::within(deadline, || self.measure_length()) {
+            return stopped(cancelled);
+        }
         loop {
             let first = self.result.walks;
             let left = self.settings.walks_max.saturating_sub(first);
@@ -173,9 +179,9 @@ impl<'a> Run<'a> {
             }
             let context = self.context();
             let walk = |ix| context.walk(WalkRng::of(self.settings.seed, self.settings.first_walk + ix));
-            let round: Vec<Course> = parallel::map(0..count as usize, |ix| walk(first + ix as u64));
+            let round = parallel::map(0..count as usize, |ix| cancel::within(deadline, || walk(first + ix as u64)));
             for course in round {
-                let violated = self.record(course);
+                let violated = match course { Ok(course) => self.record(course), Err(cancelled) => return stopped(cancelled), };
                 if violated && self.settings.stop_at_violation {
                     return Stopped::Violation;
                 }

@@ -40,6 +40,7 @@ impl Judge {
         if self.has_not_read(before) || self.has_not_read(after) {
             return Err(not_read());
         }
+        crate::cancel::point();
         attempt(|| self.graphs().behaviour().judge_step(ix, before, after))
     }
 
@@ -77,6 +78,7 @@ impl Judge {
         if self.has_not_read(view) {
             return Err(not_read());
         }
+        crate::cancel::point();
         attempt(|| self.graphs().behaviour().judge(condition_ix, view))
     }
 

@@ -75,6 +75,7 @@ impl NodeGraphs {
     }
 
     fn caught(&self, call: &NodeCall, run: impl FnOnce() -> Result<CallResult, String>) -> CallResult {
+        crate::cancel::point();
         let interrupted = self.crash_within(call.node, call.event);
         let event = interrupted.map_or(call.event, |(begun, _)| begun);
         let _running = running::enter(self.running_key, call.node, event.handler());

@@ -11,7 +11,7 @@ use super::super::liveness::{self, Graph, Watch};
 use super::super::method::Method;
 use super::super::progress::Phase;
 use super::super::retrace::{Target, retrace, with_step};
-use super::Search;
+use super::{OVERTIME, Search};
 use crate::system::{Explain, Fairness, PropertySet, ShowsIn};
 
 /// The results of the analysis that follows a complete search.
@@ -53,7 +53,7 @@ impl<'a> Search<'a> {
         if ended == Ended::Complete && self.system.is_quotient() {
             evaluate_everywhere(self.system, &self.space.levels, self.asked_of_graph());
         }
-        if let Err(Unconfirmed { doubt, has_sound_paths }) = confirm(self.system, &self.settings.limits, self.progress)
+        if let Err(Unconfirmed { doubt, has_sound_paths }) = confirm(self.system, &self.limits_of_confirmation(), self.progress)
         {
             let findings = if has_sound_paths { self.confirmed_findings() } else { vec![None; cards.len()] };
             self.statistics.elapsed_us = self.elapsed_us();
@@ -70,7 +70,7 @@ impl<'a> Search<'a> {
         let mut findings = self.findings(self.settings.paths);
         let mut analysis = Analysis::default();
         let graph_cut = match ended {
-            Ended::Complete => self.analyse(&mut findings, &mut analysis).err(),
+            Ended::Complete => self.in_time(|search| search.analyse(&mut findings, &mut analysis)).unwrap_or_else(Err).err(),
             Ended::Stopped | Ended::Cut(_) => None,
         };
         let Analysis { mut pending, standstill, second } = analysis;
@@ -88,6 +88,21 @@ impl<'a> Search<'a> {
         let mut decisions = Decisions::new(first, findings);
         second.into_iter().for_each(|second| decisions.add(second));
         decisions
+    }
+
+    /// A violation would be lost without the confirmation, so that then gets the limit on time afresh.
+    fn limits_of_confirmation(&self) -> Limits {
+        let limits = self.settings.limits;
+        let unfound = self.without_finding();
+        let mut cards = self.system.properties().iter().enumerate();
+        let time = if cards.any(|(ix, card)| !card.kind.is_witness() && !unfound.contains(ix)) {
+            limits.time
+        } else if self.progress.interrupted() {
+            Some(OVERTIME)
+        } else {
+            limits.time.map(|limit| limit.saturating_sub(self.started.elapsed()).max(OVERTIME.min(limit)))
+        };
+        Limits { time, ..limits }
     }
 
     fn into_run(self, ended: Ended, answers: PropertySet) -> SearchRun {

@@ -5,11 +5,11 @@
 use super::super::exploration::{Finding, Paths, StopReason};
 use super::super::liveness;
 use super::super::progress::Phase;
-use super::Search;
+use super::{OVERTIME, Search};
 use super::looks::Looks;
 use crate::system::{IDLE_STATES_MAX, PropertySet, ShowsIn};
 
-/// After the limit on time, the last looks may take this fraction of it.
+/// After the limit on time, the last looks may take this fraction of it, up to [`OVERTIME`].
 const OVERTIME_DIVISOR: u32 = 4;
 
 impl Search<'_> {
@@ -18,7 +18,7 @@ impl Search<'_> {
         if self.found_enough() || !self.looks.as_mut().is_some_and(|looks| looks.is_due(&self.statistics.widths)) {
             return Ok(());
         }
-        let looked = self.look(self.space.levels.len(), self.unfound());
+        let looked = self.in_time(|search| search.look(search.space.levels.len(), search.unfound()))?;
         self.progress.phase(if self.wanted == PropertySet::ALL { Phase::Search } else { Phase::MissedMessages });
         // The search itself may still fit.
         looked.or_else(|reason| if reason == StopReason::Memory { Ok(()) } else { Err(reason) })
@@ -31,11 +31,12 @@ impl Search<'_> {
         if reason == StopReason::Interrupted || open.is_empty() {
             return;
         }
-        self.time_limit = self.time_limit.map(|limit| limit + limit / OVERTIME_DIVISOR);
+        self.time_limit = self.time_limit.map(|limit| limit + OVERTIME.min(limit / OVERTIME_DIVISOR));
         let (mut looks, widths) = (Looks::of_first_search(), self.statistics.widths.clone());
         for level_count in 1..=widths.len() {
             let is_due = looks.is_due(&widths[..level_count]) || level_count == widths.len();
-            if is_due && self.look(level_count, open.intersection(self.unfound())).is_err() {
+            let open = open.intersection(self.unfound());
+            if is_due && self.in_time(|search| search.look(level_count, open)) != Ok(Ok(())) {
                 return;
             }
         }

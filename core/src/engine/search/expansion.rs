@@ -19,7 +19,7 @@ impl Search<'_> {
     pub(super) fn expand(&mut self, depth: usize) -> Result<Vec<Block>, Halt> {
         let Statistics { generated, actions, ruled_out, .. } = self.statistics;
         let subtotals = self.subtotals;
-        let outcome = self.expand_rounds(depth);
+        let outcome = self.in_time(|search| search.expand_rounds(depth)).unwrap_or_else(|reason| Err(reason.into()));
         if outcome.is_err() {
             self.subtotals = subtotals;
             self.statistics = Statistics { generated, actions, ruled_out, ..std::mem::take(&mut self.statistics) };

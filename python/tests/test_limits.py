@@ -1,0 +1,78 @@
+"""A limit on time and a signal end every search within a level, and within the steps of one state."""
+
+import signal
+import subprocess
+
+from support import Case
+
+# While the file `slow` exists, the steps of the second state take far longer than any test may.
+MODEL = """
+    import os
+    import select
+
+    class Picker(Node):
+        seed = 0
+
+        def start(self):
+            self.choose(self.begin, [1, 2])
+
+        def begin(self, seed):
+            self.seed = seed
+            self.choose(self.pick, range(3, 600))
+
+        def pick(self, seed):
+            work("handler")
+            self.seed = seed
+
+    def work(where):
+        if where == slow and os.access("slow", os.F_OK):
+            os.utime("slow", (0, 0))
+            select.select([], [], [], tenths / 10)
+
+    slow = param("slow", "handler", choices=["handler", "property"])
+    tenths = param("tenths", 2)
+    picker = Picker.one()
+
+    @sometimes
+    def begun():
+        return picker.seed == 2
+
+    @always
+    def small():
+        if picker.seed > 2:
+            work("property")
+        return picker.seed < 599
+"""
+
+
+class Limits(Case):
+    def setUp(self):
+        super().setUp()
+        self.model(MODEL)
+        self.slow = self.write("slow", "")
+
+    def assert_resumes(self, check):
+        self.slow.unlink()
+        resumed = self.report(f"{check} --resume saved", 1)
+        self.assertEqual(resumed["statistics"]["widths"], [1, 2, 597])
+        self.slow.touch()
+
+    def test_the_limit_on_time_ends_each_search(self):
+        for search in ["auto", "reduced", "commuting", "walks"]:
+            with self.subTest(search):
+                self.quorate(f"check model.py --search {search} --max-time 1s", 3, "the limit on time was reached")
+
+    def test_a_level_that_was_not_evaluated_is_not_reported_as_clear(self):
+        check = "check model.py -p slow=property"
+        self.quorate(f"{check} --max-time 3s --checkpoint saved", 3, "no violation in the first 1 step")
+        self.assert_resumes(check)
+
+    def test_a_signal_keeps_the_results_and_a_checkpoint(self):
+        for number, check in [(signal.SIGINT, "check model.py"), (signal.SIGTERM, "check model.py -p tenths=700")]:
+            with self.subTest(check):
+                process = self.start(f"{check} --checkpoint saved", stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
+                self.wait_until(lambda: self.slow.stat().st_mtime == 0)
+                process.send_signal(number)
+                self.assertEqual(process.wait(60), 130)
+                self.assertIn("reachable in 1 step", process.stdout.read())
+                self.assert_resumes(check)
