@@ -20,7 +20,7 @@ use crate::system::{Delivery, PropertySet, Word};
 /// The properties of a round, by what it must keep for them.
 #[derive(Clone, Copy)]
 pub(super) struct Scope {
-    /// The invariants and witnesses.
+    /// The invariants and witnesses, and the liveness properties, which are violated wherever their code panics.
     pub(super) in_states: PropertySet,
     /// The step properties, and the liveness properties that need each change of their readings.
     pub(super) watched: PropertySet,

@@ -19,8 +19,8 @@ pub(super) enum Ending {
     Holds,
     /// The graph may lack a change of what the property reads.
     Unwatched,
-    /// Its condition panics in some state.
-    Panics,
+    /// Its condition panics at the end of this path.
+    Panics { stem: Vec<EdgeIx> },
     /// A path that may violate it, and the cycle that then repeats.
     Suspect {
         stem: Vec<EdgeIx>,
@@ -65,8 +65,10 @@ impl<'e, 'r, 'a> Ends<'e, 'r, 'a> {
             outcomes.push(self.round.model.evaluate(property_ix, self.round.stored.state(state)));
             self.poll()?;
         }
+        if let Some(state) = outcomes.iter().position(|outcome| outcome.panics) {
+            return Ok(Ending::Panics { stem: self.round.stored.path_to(state as StateIx) });
+        }
         match kind {
-            _ if outcomes.iter().any(|outcome| outcome.panics) => Ok(Ending::Panics),
             PropertyKind::AlwaysPossible => self.trap(property_ix, false),
             _ => self.fair_run(property_ix, &outcomes, is_watched),
         }

@@ -1,4 +1,5 @@
-//! Whether a step keeps every finding of the invariants and witnesses, whatever the other nodes show.
+//! Whether a step keeps every finding of the invariants and witnesses, and every panic of a goal, whatever the other
+//! nodes show.
 
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
@@ -8,24 +9,27 @@ use super::futures::Poll;
 use super::graphs::{Graphs, SlotId, Step, StepId};
 use super::guards::Guard;
 use crate::engine::StopReason;
-use crate::system::PropertySet;
+use crate::system::{PropertySet, ShowsIn};
 
 /// With more combinations of the other nodes' readings, a step counts as harmful.
 const SCENES_MAX: usize = 5_000;
+
+type Readings = [u32; 2];
 
 /// A change of what one property reads of one node.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct Change {
     property_ix: usize,
     node: usize,
-    readings: [u32; 2],
+    /// Before and after: what its condition and its trigger read.
+ readings: [Readings; 2],
 }
 
 pub(super) struct Harmless {
-    /// The invariants and witnesses that read nodes.
+    /// The properties that the full search evaluates in every state.
     properties: PropertySet,
     /// By property and node: a slot for each reading.
-    samples: IndexMap<(usize, usize), IndexMap<u32, SlotId, FxBuildHasher>, FxBuildHasher>,
+    samples: IndexMap<(usize, usize), IndexMap<Readings, SlotId, FxBuildHasher>, FxBuildHasher>,
     /// How many of the reached slots are in the samples.
     sampled_count: usize,
     /// For each change: a step that makes it, and if it is harmless, the number of scenes that were compared.
@@ -46,7 +50,7 @@ impl Harmless {
         let Step { from, to, changes, .. } = *graphs.step(step);
         let changed = changes.intersection(self.properties);
         let is_harmless = |property_ix: usize| {
-            let readings = [from, to].map(|slot| graphs.slot(slot).readings[property_ix][0]);
+            let readings = [from, to].map(|slot| graphs.slot(slot).readings[property_ix]);
             let change = Change { property_ix, node: graphs.slot(from).node, readings };
             if let Some((_, compared)) = self.changes.get(&change) {
                 return compared.is_some();
@@ -90,7 +94,7 @@ impl Harmless {
         for &number in &graphs.reached()[self.sampled_count..] {
             let slot = graphs.slot(number);
             for ix in self.properties.iter() {
-                self.samples.entry((ix, slot.node)).or_default().entry(slot.readings[ix][0]).or_insert(number);
+                self.samples.entry((ix, slot.node)).or_default().entry(slot.readings[ix]).or_insert(number);
             }
         }
         self.sampled_count = graphs.reached().len();
@@ -111,6 +115,8 @@ impl Harmless {
         let samples: Vec<_> = (0..graphs.node_count()).map(|node| &self.samples[&(property_ix, node)]).collect();
         // The property does not read the history, so the first one will do.
         let mut scene = Scene::from_elem(graphs.nodes().start().0[samples.len()], samples.len() + 1);
+        // That a goal is missing in one state is no finding.
+        let is_safety = conditions.kind(property_ix).shows_in() == ShowsIn::State;
         (0..count).all(|mut number| {
             for (other, samples) in samples.iter().enumerate().filter(|(other, _)| *other != node) {
                 scene[other] = samples[number % samples.len()];
@@ -119,9 +125,10 @@ impl Harmless {
             scene[node] = from;
             let before = conditions.evaluate(graphs, property_ix, &scene);
             scene[node] = to;
-            !before.finds && !before.panics || {
+            let had_finding = is_safety && before.finds;
+ !had_finding && !before.panics || {
                 let after = conditions.evaluate(graphs, property_ix, &scene);
-                after.finds >= before.finds && after.panics >= before.panics
+                after.finds >= had_finding && after.panics >= before.panics
             }
         })
     }

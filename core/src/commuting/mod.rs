@@ -38,7 +38,8 @@
 //! in each fully expanded state. So the search follows each finite run to its end, but for the added keys.
 //!
 //! - *Invariants and witnesses* (`harmless`). A key never turns a state with a finding into one without, whatever the
-//!   other nodes show. *Step properties* do not see `T`.
+//!   other nodes show. That the code of a liveness property does not panic is such an invariant.
+//!   *Step properties* do not see `T`.
 //! - *Deadlocks and traps* (`ends`). The states from which only faults lead to a change, or to the goal, are closed under
 //!   keys. So the search reaches them, and has a component among them that only faults leave.
 //! - *Liveness* (`ends`). A complete run has a step of `T`, so no key is added, and the search follows a permutation of

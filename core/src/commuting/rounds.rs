@@ -198,7 +198,8 @@ impl<'p> Prover<'p> {
     fn scope(&self) -> Scope {
         let goals = self.open.filter(|ix| self.system.properties()[ix].kind.assumes_fairness()).without(self.watched);
         let watched = self.watched.intersection(self.open).union(self.that_show_in(ShowsIn::Step));
-        Scope { in_states: self.that_show_in(ShowsIn::State), watched, goals }
+        let in_states = self.that_show_in(ShowsIn::State).union(self.that_show_in(ShowsIn::Graph));
+ Scope { in_states, watched, goals }
     }
 
     fn learn(&mut self, model: &mut Model<'_>) -> Result<(), StopReason> {
@@ -294,7 +295,11 @@ impl<'p> Prover<'p> {
                 Ending::Holds if may_watch && is_vacuous() => again = again.with(ix),
                 Ending::Holds => {}
                 Ending::Unwatched => again = again.with(ix),
-                Ending::Panics => unproved = unproved.with(ix),
+                Ending::Panics { stem } => {
+ let run = Run::of_edges(self.system, round, &stem, &[]);
+ self.offer(ix, run.and_then(|run| run.until_panic(ix)));
+ unproved = unproved.with(ix);
+}
                 Ending::Suspect { stem, cycle } => {
                     let (declared, run) =
                         (self.system.properties()[ix].fairness, Run::of_edges(self.system, round, &stem, &cycle));

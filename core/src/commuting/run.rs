@@ -88,6 +88,15 @@ impl<'s> Run<'s> {
         self.path
     }
 
+    /// The run up to the first state in which the code of a property panics, if it has one.
+    pub(super) fn until_panic(self, property_ix: usize) -> Option<Path> {
+        let Self { system, mut path, .. } = self;
+        let length = path.states.iter().position(|state| system.panics(state, property_ix))?;
+        path.states.truncate(length + 1);
+        path.steps.truncate(length);
+        Some(path)
+    }
+
     /// The run up to the first finding of a safety property, if it has one.
     pub(super) fn until_finding(self, property_ix: usize) -> Option<Path> {
         let (Self { system, mut path, .. }, open) = (self, PropertySet::EMPTY.with(property_ix));

@@ -390,6 +390,10 @@ impl Protocol for Random {
             properties.push(Property::eventually_always(&format!("lasting-{end}"), "").by_nodes(Self::exact, is_there));
             properties.push(Property::no_deadlock(&format!("final-{end}"), "").by_nodes(Self::exact, is_there));
         }
+        // Its goal always holds, unless its code fails.
+        properties.push(Property::eventually("fragile", "").by_nodes(Self::coarse, |it, read| {
+            it.holds(11, read, 15).then(|| std::panic::resume_unwind(Box::new("the goal fails")))
+        }));
         properties
     }
 }
