@@ -54,7 +54,7 @@ pub(crate) fn for_each_index(count: usize, work: &(dyn Fn(usize) + Sync)) {
     let region = Region::current();
     (0..worker_count).into_par_iter().with_max_len(1).for_each(|_| {
         let indices = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed)).take_while(|ix| *ix < count);
- region.enter(|| indices.for_each(work));
+        region.enter(|| indices.for_each(work));
     });
 }
 

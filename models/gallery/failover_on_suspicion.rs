@@ -33,7 +33,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Assumption, Condition, Node, Property};
+use quorate::model::{Assumption, Condition, Environment, Hints, Node, Property};
 use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
@@ -82,6 +82,10 @@ quorate::protocol! {
             let condition =
                 Condition::by_nodes(state, |it: &Self, states| states[0].as_ref().and_then(|_| taken_over(it, states)));
             vec![Assumption::new("accurate-detection", about, condition)]
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default("each node decides on its own that the main node has failed", None)
         }
     }
 }

@@ -37,7 +37,7 @@
 //! Each step of a caller, each command and each reply, on a network that loses nothing. Each client wants the lock
 //! once. What is done under the lock is left out, and so is the length of sleeps: timers fire at any moment.
 
-use quorate::model::{Node, Property, PropertyBuilder, Role};
+use quorate::model::{Environment, Hints, Node, Property, PropertyBuilder, Role};
 use quorate::system::Evidence;
 use quorate::{Id, Out};
 use serde::Serialize;
@@ -88,6 +88,10 @@ quorate::protocol! {
 
     impl {
         const ALIASES: &'static [&'static str] = &["optimistic-article"];
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default("the version is written without any validation", None)
+        }
     }
 }
 

@@ -39,7 +39,7 @@ use std::borrow::Cow;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Facts, History, Property, Step};
+use quorate::model::{Environment, Facts, Hints, History, Property, Step};
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
@@ -98,6 +98,13 @@ quorate::protocol! {
                 let applied = me.iter().filter(|(_, acceptors)| majority(acceptors)).map(|(vote, _)| vote.value);
                 facts.extend(applied.map(|value| (step.node, value)));
             }
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "acceptors accept every proposal, whatever they have promised",
+                Some("-p proposers=1"),
+            )
         }
     }
 }

@@ -34,7 +34,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Facts, History, Property, Step};
+use quorate::model::{Environment, Facts, Hints, History, Property, Step};
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
@@ -87,6 +87,11 @@ quorate::protocol! {
                 }
                 _ => {}
             }
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default()
+                .violated_by_default("a proposer decides as soon as a majority has promised", Some("-p proposers=1"))
         }
     }
 }

@@ -48,7 +48,7 @@
 
 use std::collections::BTreeSet;
 
-use quorate::model::{Facts, History, Property, Role, Step};
+use quorate::model::{Environment, Facts, Hints, History, Property, Role, Step};
 use quorate::{Id, Out};
 use serde::Serialize;
 
@@ -127,6 +127,13 @@ quorate::protocol! {
                 }
                 _ => {}
             }
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "promises do not report votes, and acceptors do not check their promises",
+                Some("-p proposers=1"),
+            )
         }
     }
 }

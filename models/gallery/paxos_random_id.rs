@@ -46,7 +46,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use quorate::model::{Facts, History, Property, Step};
+use quorate::model::{Environment, Facts, Hints, History, Property, Step};
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
@@ -105,6 +105,13 @@ quorate::protocol! {
             {
                 facts.extend(after.confirms.values().map(|value| (step.node, *value)));
             }
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "random proposal ids that are never compared, and no quorum",
+                Some("-p proposers=1 -p receivers_store=true"),
+            )
         }
     }
 }

@@ -35,7 +35,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Facts, History, Node, Property, Step};
+use quorate::model::{Environment, Facts, Hints, History, Node, Property, Step};
 use quorate::system::Evidence;
 use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
@@ -104,6 +104,10 @@ quorate::protocol! {
             {
                 facts.push((step.node, *value));
             }
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default("a node votes for every candidate", Some("-p candidates=1"))
         }
     }
 }

@@ -35,7 +35,7 @@
 
 use std::borrow::Cow;
 
-use quorate::model::{Facts, History, Property, Step};
+use quorate::model::{Environment, Facts, Hints, History, Property, Step};
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
@@ -92,6 +92,11 @@ quorate::protocol! {
             {
                 facts.push((after.term, step.node));
             }
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default()
+                .violated_by_default("a candidate becomes leader if it receives no answer", Some("-p candidates=1"))
         }
     }
 }

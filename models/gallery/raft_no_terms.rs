@@ -35,7 +35,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Cause, Facts, History, Node, Property, Step};
+use quorate::model::{Cause, Environment, Facts, Hints, History, Node, Property, Step};
 use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
@@ -87,6 +87,13 @@ quorate::protocol! {
     impl {
         fn observe(&self, step: &Step<'_, RaftNode>, facts: &mut Facts<Fact>) {
             self.facts_of(step, facts);
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "without terms, a node votes for every candidate, and the winner's log replaces all others",
+                Some("-p candidates=1 -p entries=2"),
+            )
         }
     }
 }

@@ -42,7 +42,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Gather, Node, Property};
+use quorate::model::{Environment, Gather, Hints, Node, Property};
 use quorate::system::Evidence;
 use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
@@ -121,6 +121,13 @@ quorate::protocol! {
 
     impl {
         const ALIASES: &'static [&'static str] = &["three-phase-article"];
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "a participant that has waited too long for the last phase aborts",
+                Some("-p participants=1"),
+            )
+        }
     }
 }
 

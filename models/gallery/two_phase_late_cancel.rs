@@ -39,7 +39,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use quorate::model::{Gather, Node, Property};
+use quorate::model::{Environment, Gather, Hints, Node, Property};
 use quorate::system::Evidence;
 use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
@@ -102,6 +102,13 @@ quorate::protocol! {
 
     impl {
         const ALIASES: &'static [&'static str] = &["two-phase-sequence"];
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "a coordinator that finds a later transaction cancels its own while it commits",
+                Some("-p rule=before-commit"),
+            )
+        }
     }
 }
 

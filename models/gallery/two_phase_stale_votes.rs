@@ -50,7 +50,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
-use quorate::model::{Cause, Facts, Gather, History, Property, Step};
+use quorate::model::{Cause, Environment, Facts, Gather, Hints, History, Property, Step};
 use quorate::system::Evidence;
 use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
@@ -114,6 +114,11 @@ quorate::protocol! {
             {
                 facts.push((step.node, *local));
             }
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default()
+                .violated_by_default("the set of prepared participants is never emptied", Some("-p transactions=1"))
         }
     }
 }

@@ -40,7 +40,9 @@
 //! lock protects is left out: a client that believes it has the lock stands for it. `tries` is 2 by default, since two
 //! tries take every branch of `get_lock`.
 
-use quorate::model::{Assumption, Deviations, Facts, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step};
+use quorate::model::{
+    Assumption, Deviations, Environment, Facts, Hints, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step,
+};
 use quorate::{Id, Out, params};
 use serde::Serialize;
 use stateright::actor::model_timeout;
@@ -272,6 +274,11 @@ impl Protocol for ZookeeperBlindDelete {
             vec![properties::no_raise(), mutual_exclusion(), properties::no_wrong_delete(), properties::retry()];
         properties.extend([handover(), all_done(), properties::expiry(), properties::retries_end()]);
         properties
+    }
+
+    fn hints(_: &Self::Params, _: &Environment) -> Hints {
+        Hints::default()
+            .violated_by_default("a late `delete` removes another client's lock", Some("--assume timely-sessions"))
     }
 
     fn assumptions() -> Vec<Assumption<Self>> {

@@ -29,7 +29,7 @@
 //! [*BASE: An Acid Alternative*]: https://queue.acm.org/detail.cfm?id=1394128
 
 use quorate::Id;
-use quorate::model::{Deviations, Facts, History, Node, Property, Step, World};
+use quorate::model::{Deviations, Environment, Facts, Hints, History, Node, Property, Step, World};
 use quorate::system::Evidence;
 use serde::Serialize;
 
@@ -94,6 +94,13 @@ quorate::protocol! {
             if is_write(step) {
                 facts.push(());
             }
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "of two concurrent writes only the last one wins",
+                Some("-p writers=1 -p writes=2"),
+            )
         }
     }
 }

@@ -15,6 +15,7 @@
 use std::collections::BTreeSet;
 
 use quorate::Id;
+use quorate::model::{Environment, Hints};
 use quorate::system::Evidence;
 use quorate_stores::sql::{Database, Isolation, Reply, Row, Statement, Value, delete, select, update};
 
@@ -135,6 +136,15 @@ quorate::protocol! {
             (State::Postgres(before), State::Postgres(after)) => Some(after.sql.changes_since(&before.sql)),
             (_, State::Worker(Worker { step: Step::Run(pick) })) => Some(format!("runs job {}", pick.job)),
             (_, State::Worker(_)) => Some(String::new()),
+        }
+    }
+
+    impl {
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "the check is untimed, so a slow worker is taken for dead",
+                Some("--assume timely --property one-worker"),
+            )
         }
     }
 }

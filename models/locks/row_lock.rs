@@ -15,6 +15,7 @@
 use std::collections::BTreeSet;
 
 use quorate::Id;
+use quorate::model::{Environment, Hints};
 use quorate::short::Seen;
 use quorate::system::Evidence;
 use quorate_stores::sql::{Database, Reply, Row, Statement, select, update};
@@ -142,6 +143,15 @@ quorate::protocol! {
             (State::Client(before), State::Client(after)) => {
                 Some(after.held().filter(|_| before.held().is_none()).map_or("", |_| "holds the lock").to_owned())
             },
+        }
+    }
+
+    impl {
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "the check is untimed, so the deadline can pass while the holder works",
+                Some("--assume timely"),
+            )
         }
     }
 }

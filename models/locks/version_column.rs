@@ -16,6 +16,7 @@
 //! No guard says whether a `COMMIT` without a reply has happened. A *receipt* does: a row with a unique key that the
 //! same transaction inserts.
 
+use quorate::model::{Environment, Hints};
 use quorate::system::Evidence;
 use quorate_stores::sql::{self, Advisory, Database, Reply, Row, Statement, insert, select, update};
 
@@ -160,6 +161,16 @@ quorate::protocol! {
         note {
             (State::Postgres(before), State::Postgres(after)) => Some(after.sql.changes_since(&before.sql)),
             (State::Client(before), State::Client(after)) => Some(after.note(before).to_owned()),
+        }
+    }
+
+    impl {
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().off_unless(
+                params.clients * params.saves > params.seats,
+                &["no-write-skew"],
+                "-p rows=2 -p seats=1",
+            )
         }
     }
 }

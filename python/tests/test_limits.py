@@ -29,7 +29,7 @@ MODEL = """
             os.utime("slow", (0, 0))
             select.select([], [], [], tenths / 10)
 
-    slow = param("slow", "handler", choices=["handler", "property"])
+    slow = "property" if param("judge", False) else "handler"
     tenths = param("tenths", 2)
     picker = Picker.one()
 
@@ -63,7 +63,7 @@ class Limits(Case):
                 self.quorate(f"check model.py --search {search} --max-time 1s", 3, "the limit on time was reached")
 
     def test_a_level_that_was_not_evaluated_is_not_reported_as_clear(self):
-        check = "check model.py -p slow=property"
+        check = "check model.py -p judge=true"
         self.quorate(f"{check} --max-time 3s --checkpoint saved", 3, "no violation in the first 1 step")
         self.assert_resumes(check)
 

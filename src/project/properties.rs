@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::error::Error;
 use super::workspace::Workspace;
 use crate::cluster::{AssumptionCard, Entry, HANDLERS_BEHAVE, Instance, Roles};
-use crate::model::{Defaults, DeviationCard, NetworkKind, Parameter, ProtocolInfo, Reductions};
+use crate::model::{Defaults, DeviationCard, Hints, NetworkKind, Parameter, ProtocolInfo, Reductions};
 use crate::spec::{CheckRequest, named, suggestion};
 use crate::system::{Action, Explain, ObservableCard, PropertyCard};
 
@@ -148,6 +148,10 @@ impl Entry for SelectedProperties<'_> {
 
     fn not_explored(&self) -> Vec<&'static str> {
         self.entry.not_explored()
+    }
+
+    fn hints(&self, instance: &Instance) -> Hints {
+        self.entry.hints(instance)
     }
 
     fn is_fault(&self, action: &Action) -> bool {

@@ -52,6 +52,8 @@ pub use formats::markdown::page;
 pub(crate) use grid::sweeps_within;
 pub use mistakes::mistakes;
 pub(crate) use terminal::caveats::{notes, unused_fault_notes, warning_lines};
+#[cfg(feature = "commands")]
+pub(crate) use terminal::closing::closing_line;
 pub(crate) use terminal::detail::Layout;
 pub use terminal::detail::{Detail, counterexample};
 pub(crate) use terminal::failures::failure_report;

@@ -57,9 +57,16 @@ pub(super) fn numbers(outcome: &CheckOutcome) -> String {
     let counts = counts(first).unwrap_or_else(|| {
         format!("{}, {} generated, depth {depth}", counted(*distinct, "distinct state"), count(*generated))
     });
-    let others =
-        outcome.decisions.searches()[1..].iter().filter(|it| it.method != first.method).filter_map(self::counts);
-    let others: String = others.map(|counts| format!("  {counts}\n")).collect();
+    let line = |search: &SearchRun| {
+        let is_its = |ix: &usize| {
+            outcome.decisions.deciding(*ix).method == search.method
+                && !matches!(outcome.verdict(*ix), Verdict::Undecided(_))
+        };
+        let count = (0..outcome.properties.len()).filter(is_its).count();
+        Some(format!("  {}; decided {count} of the properties\n", self::counts(search)?))
+    };
+    let others = outcome.decisions.searches()[1..].iter().filter(|it| it.method != first.method);
+    let others: String = others.filter_map(line).collect();
     format!("  {counts}, {}, {}; {ended}\n{others}", elapsed(*elapsed_us), bytes(*peak_bytes))
 }
 

@@ -16,8 +16,8 @@ use super::search::{self, Hardware, Policy, RunOptions, search_with};
 use super::untested::Repetition;
 use crate::engine::{Allowance, Limits, Method, Paths, Progress, Statistics, StopReason, StopWhen};
 use crate::project::{CheckPlan, ModelOptions};
-use crate::{cancel, running};
 use crate::spec::{CheckRequest, Profile, Size};
+use crate::{cancel, running};
 
 /// The interval between tick events.
 const TICK: Duration = Duration::from_millis(100);
@@ -186,12 +186,15 @@ impl<'a> Runner<'a> {
             if self.finds_unused {
                 let (limits, started) = (self.limits(check.limits), Instant::now());
                 let repetition = Repetition { entry, threads: options.threads, limits, hardware, progress };
-                if cancel::within(deadline, || repetition.warn_of_unused(&mut checked)).is_err() || progress.interrupted() {
+                if cancel::within(deadline, || repetition.warn_of_unused(&mut checked)).is_err()
+                    || progress.interrupted()
+                {
                     checked.doubt_deviations();
                 }
                 if let CheckConclusion::Searched(outcome) = &mut checked.conclusion {
                     outcome.decisions.first_mut().statistics.elapsed_us += started.elapsed().as_micros() as u64;
                 }
+                checked.apply_hints(entry, job.named);
                 // A repetition that was stopped finds nothing.
                 checked.compare_with_not_tested(!progress.interrupted());
             }

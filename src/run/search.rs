@@ -229,7 +229,8 @@ pub(crate) fn search_with(
         if let (Some(path), true) = (path, is_read(property_ix)) {
             *trace = trace.take().map(|trace| {
                 let system = system_for(property_ix).0;
-                let analyse = || analysed_within(trace.clone(), system, path, Some(entry), NO_RETURN_STATES_MAX, &bounds);
+                let analyse =
+                    || analysed_within(trace.clone(), system, path, Some(entry), NO_RETURN_STATES_MAX, &bounds);
                 cancel::within(cancel::deadline(started, check.limits.time), analyse).unwrap_or(trace)
             });
         }

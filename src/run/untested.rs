@@ -25,6 +25,9 @@ impl CheckResult {
     /// Why a property that holds is not tested, if it is not.
     pub(crate) fn not_tested(&self, property_ix: usize) -> Option<String> {
         let outcome = self.outcome().filter(|outcome| outcome.verdict(property_ix) == Verdict::Holds)?;
+        if let Some(options) = self.options_for(property_ix) {
+            return Some(format!("it needs {options}"));
+        }
         self.warnings().iter().find_map(|warning| match warning.bare() {
             Warning::NotTested { property, reason } => {
                 (*property == outcome.properties[property_ix].name).then(|| reason.to_string())
@@ -94,6 +97,11 @@ impl CheckResult {
                 let property_ix = outcome.properties.iter().position(|card| card.name == property)?;
                 let is_empty = tests_nothing && !may_be_the_claim(reason, outcome.properties[property_ix].kind);
                 (are_selected || is_empty).then_some(Failure::Undecided { property_ix, cut: StopReason::Refused })
+            }
+            Warning::Off { property, .. } if are_selected || tests_nothing => {
+                let property_ix = outcome.properties.iter().position(|card| card.name == property)?;
+                let is_claim = !outcome.properties[property_ix].kind.is_witness();
+                is_claim.then_some(Failure::Undecided { property_ix, cut: StopReason::Refused })
             }
             _ => None,
         };

@@ -24,6 +24,12 @@ pub enum Warning {
         /// What it lacked.
         reason: Vacuity,
     },
+    /// A property is about a feature or a fault that is off.
+    #[doc(hidden)]
+    Off { property: String, options: String },
+    /// The defaults are violated on purpose. The protocol holds with `command`.
+    #[doc(hidden)]
+    Intended { reason: String, command: Option<String> },
     /// What the verdicts assume about real code, or what that code never does.
     OfCode {
         /// The note.
@@ -70,7 +76,8 @@ impl Warning {
     /// The keyword used in reports.
     pub fn word(&self) -> &'static str {
         match self {
-            Self::NotTested { .. } => "not-tested",
+            Self::NotTested { .. } | Self::Off { .. } => "not-tested",
+            Self::Intended { .. } => "intended",
             Self::OfCode { .. } => "code",
             Self::NeverActed { .. } => "never-acted",
             Self::UnusedAssumption { .. } => "unused-assumption",
@@ -94,6 +101,8 @@ impl Warning {
         matches!(
             self,
             Self::OfCode { .. }
+                | Self::Off { .. }
+                | Self::Intended { .. }
                 | Self::UnusedAssumption { .. }
                 | Self::Retransmission { .. }
                 | Self::NamedFacts
@@ -102,9 +111,9 @@ impl Warning {
         ) && self.lines().is_none()
     }
 
-    /// Whether the spec expects it.
+    /// Whether the spec or the protocol expects it.
     pub(crate) fn is_known(&self) -> bool {
-        matches!(self, Self::Known { .. })
+        matches!(self, Self::Known { .. } | Self::Off { .. })
     }
 
     /// The warning without the spec's reason.
@@ -115,9 +124,9 @@ impl Warning {
     /// The names in `not_tested` that make it known, if it has them all.
     pub(super) fn subjects(&self) -> &[String] {
         match self {
-            Self::NotTested { property: name, .. } | Self::UnusedAssumption { assumption: name } => {
-                std::slice::from_ref(name)
-            }
+            Self::NotTested { property: name, .. }
+            | Self::Off { property: name, .. }
+            | Self::UnusedAssumption { assumption: name } => std::slice::from_ref(name),
             Self::NeverActed { deviations } | Self::MayNotAct { deviations } => deviations,
             _ => &[],
         }
@@ -136,7 +145,9 @@ impl Warning {
     /// The affected property, if it is one alone.
     pub fn property(&self) -> Option<&str> {
         match self {
-            Self::NotTested { property, .. } | Self::Retransmission { property, .. } => Some(property),
+            Self::NotTested { property, .. } | Self::Off { property, .. } | Self::Retransmission { property, .. } => {
+                Some(property)
+            }
             Self::Known { warning, .. } => warning.property(),
             _ => None,
         }
@@ -147,6 +158,11 @@ impl fmt::Display for Warning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotTested { property, reason } => write!(f, "{property} is not tested: {reason}"),
+            Self::Off { property, options } => write!(f, "{property} is not tested: it needs {options}"),
+            Self::Intended { reason, command } => {
+                write!(f, "the defaults are violated on purpose: {reason}")?;
+                command.iter().try_for_each(|command| write!(f, ". This check holds: {command}"))
+            }
             Self::OfCode { sentence } => f.write_str(sentence),
             Self::NeverActed { deviations } => {
                 write!(f, "{} never acted: the run without it is the same", deviations.join(" and "))

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 use super::any::AnyCluster;
 use crate::behaviour::{Erase, Erased};
 use crate::model::{
-    Defaults, Deviation, DeviationCard, Deviations, Environment, LogInvariant, NetworkKind, ParamValue, Parameter,
-    Params, Protocol, ProtocolInfo, Reductions,
+    Defaults, Deviation, DeviationCard, Deviations, Environment, Hints, LogInvariant, NetworkKind, ParamValue,
+    Parameter, Params, Protocol, ProtocolInfo, Reductions,
 };
 use crate::system::{Action, Explain, ObservableCard, PropertyCard};
 
@@ -93,6 +93,12 @@ pub trait Entry: Sync {
     /// See [`Protocol::not_explored`].
     fn not_explored(&self) -> Vec<&'static str> {
         Vec::new()
+    }
+
+    /// See [`Protocol::hints`].
+    #[doc(hidden)]
+    fn hints(&self, _instance: &Instance) -> Hints {
+        Hints::default()
     }
 
     /// See [`Protocol::is_fault`].
@@ -338,6 +344,11 @@ impl<P: Protocol> Entry for [P; 0] {
             count(&mut roles, member.role);
         }
         Ok((protocol.network(), roles))
+    }
+
+    fn hints(&self, instance: &Instance) -> Hints {
+        let Ok(values) = values(&P::Params::schema(), instance) else { return Hints::default() };
+        P::hints(&P::Params::from_values(&values), &instance.environment)
     }
 
     fn defaults(&self, _: &Instance) -> Defaults {

@@ -20,7 +20,9 @@ pub(super) enum Ending {
     /// The graph may lack a change of what the property reads.
     Unwatched,
     /// Its condition panics at the end of this path.
-    Panics { stem: Vec<EdgeIx> },
+    Panics {
+        stem: Vec<EdgeIx>,
+    },
     /// A path that may violate it, and the cycle that then repeats.
     Suspect {
         stem: Vec<EdgeIx>,

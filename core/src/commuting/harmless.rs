@@ -22,7 +22,7 @@ struct Change {
     property_ix: usize,
     node: usize,
     /// Before and after: what its condition and its trigger read.
- readings: [Readings; 2],
+    readings: [Readings; 2],
 }
 
 pub(super) struct Harmless {
@@ -126,7 +126,7 @@ impl Harmless {
             let before = conditions.evaluate(graphs, property_ix, &scene);
             scene[node] = to;
             let had_finding = is_safety && before.finds;
- !had_finding && !before.panics || {
+            !had_finding && !before.panics || {
                 let after = conditions.evaluate(graphs, property_ix, &scene);
                 after.finds >= had_finding && after.panics >= before.panics
             }

@@ -160,7 +160,7 @@ impl<'p> Prover<'p> {
             let nodes = self.system.nodes().expect("the whole system has nodes");
             let nodes = nodes.events(self.open).expect("the whole system has events");
             let ended = crate::cancel::within(None, || self.run(&*nodes, inspect));
- self.proof.cut = ended.map_or_else(|cancelled| Some(cancelled.into()), Result::err);
+            self.proof.cut = ended.map_or_else(|cancelled| Some(cancelled.into()), Result::err);
             self.proof.has_skipped_facts |= nodes.has_skipped_facts();
         }
         self.proof
@@ -199,7 +199,7 @@ impl<'p> Prover<'p> {
         let goals = self.open.filter(|ix| self.system.properties()[ix].kind.assumes_fairness()).without(self.watched);
         let watched = self.watched.intersection(self.open).union(self.that_show_in(ShowsIn::Step));
         let in_states = self.that_show_in(ShowsIn::State).union(self.that_show_in(ShowsIn::Graph));
- Scope { in_states, watched, goals }
+        Scope { in_states, watched, goals }
     }
 
     fn learn(&mut self, model: &mut Model<'_>) -> Result<(), StopReason> {
@@ -296,10 +296,10 @@ impl<'p> Prover<'p> {
                 Ending::Holds => {}
                 Ending::Unwatched => again = again.with(ix),
                 Ending::Panics { stem } => {
- let run = Run::of_edges(self.system, round, &stem, &[]);
- self.offer(ix, run.and_then(|run| run.until_panic(ix)));
- unproved = unproved.with(ix);
-}
+                    let run = Run::of_edges(self.system, round, &stem, &[]);
+                    self.offer(ix, run.and_then(|run| run.until_panic(ix)));
+                    unproved = unproved.with(ix);
+                }
                 Ending::Suspect { stem, cycle } => {
                     let (declared, run) =
                         (self.system.properties()[ix].fairness, Run::of_edges(self.system, round, &stem, &cycle));

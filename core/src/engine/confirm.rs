@@ -56,13 +56,15 @@ pub(super) fn confirm(
         } else if limits.time.is_some_and(|limit| began.elapsed() > limit) {
             Some(if was_interrupted { StopReason::Interrupted } else { StopReason::Time })
         } else {
-            limits.memory_bytes.is_some_and(|limit| is_summed && system.table_bytes() as u64 > limit).then_some(StopReason::Memory)
+            limits
+                .memory_bytes
+                .is_some_and(|limit| is_summed && system.table_bytes() as u64 > limit)
+                .then_some(StopReason::Memory)
         }
     };
     let ended = OnceLock::new();
     let should_continue = || {
-        if let Some(cut) = cut(asked.fetch_add(1, Ordering::Relaxed).is_multiple_of(SUMMED_IN))
-        {
+        if let Some(cut) = cut(asked.fetch_add(1, Ordering::Relaxed).is_multiple_of(SUMMED_IN)) {
             ended.get_or_init(|| cut);
         }
         ended.get().is_none()

@@ -30,6 +30,7 @@ mod deviation;
 mod disk;
 pub(crate) mod encoding;
 mod environment;
+mod hints;
 mod history;
 mod log_invariant;
 mod observable;
@@ -54,6 +55,7 @@ pub use environment::{
 };
 #[doc(hidden)]
 pub use environment::{Defaults, FAULTS, Fault, FaultSetting};
+pub use hints::{Caution, Hints};
 pub use history::{Cause, Facts, History, Step};
 pub use log_invariant::LogInvariant;
 pub use observable::Measure;

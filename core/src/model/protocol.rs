@@ -5,6 +5,7 @@
 
 use stateright::actor::{Actor, Envelope, Id};
 
+use super::Hints;
 use super::{
     Cause, Defaults, Deviation, Deviations, Environment, Facts, History, LogInvariant, NetworkKind, Node, Params,
     ProtocolActor, Reductions, Renaming, Roster, Step, StoragePart,
@@ -206,6 +207,11 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// evaluated all the same.
     fn applies(&self, property: &str) -> bool {
         true
+    }
+
+    /// Which properties are about a feature or a fault that is off, and why the defaults are violated, if they are.
+    fn hints(params: &Self::Params, environment: &Environment) -> Hints {
+        Hints::default()
     }
 
     /// Assumptions that a check can make by name: runs that violate them are ignored. They are the same for every

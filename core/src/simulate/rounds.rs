@@ -72,7 +72,7 @@ impl<'a> WalkPlan<'a> {
     /// finding.
     pub(super) fn repeat(self, system: &dyn Explain, findings: &[(usize, u64)]) -> Option<Vec<Hit>> {
         let mut run = Run::new(system, self.within(Limits::default()));
- run.measure_length();
+        run.measure_length();
         let repeat = |&(property_ix, walk): &(usize, u64)| {
             let rng = WalkRng::of(self.settings.seed, walk);
             let course = run.context().walk(rng.clone());
@@ -181,7 +181,10 @@ impl<'a> Run<'a> {
             let walk = |ix| context.walk(WalkRng::of(self.settings.seed, self.settings.first_walk + ix));
             let round = parallel::map(0..count as usize, |ix| cancel::within(deadline, || walk(first + ix as u64)));
             for course in round {
-                let violated = match course { Ok(course) => self.record(course), Err(cancelled) => return stopped(cancelled), };
+                let violated = match course {
+                    Ok(course) => self.record(course),
+                    Err(cancelled) => return stopped(cancelled),
+                };
                 if violated && self.settings.stop_at_violation {
                     return Stopped::Violation;
                 }

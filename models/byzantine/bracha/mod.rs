@@ -41,7 +41,7 @@ mod properties;
 
 use std::collections::BTreeSet;
 
-use quorate::model::Gather;
+use quorate::model::{Environment, Gather, Hints};
 use serde::Serialize;
 
 pub use super::value::Value;
@@ -111,6 +111,16 @@ quorate::protocol! {
         }
         choice {
             Lie { said: Msg { kind, value }, voices } => "receives {kind:?} {value} from {voices} faulty",
+        }
+    }
+
+    impl {
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().off_unless(
+                !params.sender_lies || params.liars == 0,
+                &["validity", "termination"],
+                "-p sender_lies=false",
+            )
         }
     }
 }

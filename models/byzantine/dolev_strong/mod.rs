@@ -54,7 +54,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::fmt;
 
-use quorate::model::{Gather, WriteAhead};
+use quorate::model::{Environment, Gather, Hints, WriteAhead};
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
@@ -125,6 +125,12 @@ quorate::protocol! {
         }
         choice {
             chains => ("forged: {}", signed(chains)),
+        }
+    }
+
+    impl {
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().off_unless(!params.sender_lies || params.liars == 0, &["validity"], "-p sender_lies=false")
         }
     }
 }

@@ -45,7 +45,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use quorate::Id;
-use quorate::model::Gather;
+use quorate::model::{Environment, Gather, Hints};
 use serde::Serialize;
 
 pub use general::{General, GeneralState};
@@ -141,6 +141,16 @@ quorate::protocol! {
         }
         choice {
             orders => "a traitor says {orders:?}",
+        }
+    }
+
+    impl {
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().off_unless(
+                !params.commander_lies || params.traitors == 0,
+                &["ic2"],
+                "-p commander_lies=false",
+            )
         }
     }
 }

@@ -82,7 +82,7 @@ mod witnesses;
 use std::collections::BTreeSet;
 
 use quorate::Id;
-use quorate::model::{Gather, Node};
+use quorate::model::{Environment, Gather, Hints, Node};
 use quorate::stateright::actor::Envelope;
 
 pub use client::{Client, ClientState};
@@ -224,6 +224,17 @@ quorate::protocol! {
     impl {
         fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
             self.is_over(node, message)
+        }
+
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default()
+                .off_unless(params.checkpoints, &["stable-backed", "stable"], "-p checkpoints=true -p views=1")
+                .off_unless(params.clients > 0, &["answer-true", "answered"], "-p clients=2 -p views=1")
+                .off_unless(
+                    params.numbers > 1,
+                    &["executed-once", "skipped"],
+                    "-p numbers=2 -p first_liar=3 -p silent=true -p resends=false",
+                )
         }
     }
 }

@@ -57,7 +57,7 @@ mod rules;
 mod start;
 mod validator;
 
-use quorate::model::Node;
+use quorate::model::{Environment, Hints, Node};
 use quorate::{Envelope, Id};
 
 pub use member::{Liar, Member, State};
@@ -158,6 +158,14 @@ quorate::protocol! {
     impl {
         fn is_stale(&self, node: &Node<'_, Member>, message: &Envelope<Msg>) -> bool {
             node.storage.is_some_and(|me| me.is_past(message.msg, &self.params))
+        }
+
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().off_unless(
+                params.rounds > 1,
+                &["carried-over", "lock-changed"],
+                "-p rounds=2 -p start=one-lock",
+            )
         }
     }
 }

@@ -37,7 +37,7 @@
 
 mod race;
 
-use quorate::model::{Cause, Measure, Observable, Property, PropertyBuilder, World};
+use quorate::model::{Cause, Environment, Hints, Measure, Observable, Property, PropertyBuilder, World};
 use quorate::system::Evidence;
 use quorate::{Id, choice_param};
 
@@ -112,6 +112,13 @@ quorate::protocol! {
                 Cause::Choose(Next::Found(found)) => self.poisson(*found),
                 Cause::Start | Cause::Deliver { .. } | Cause::Timeout(()) | Cause::Crash | Cause::Restart => 1.0,
             }
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "an attacker that may mine any number of blocks can always catch up",
+                Some("-p attacker_blocks=5"),
+            )
         }
     }
 }

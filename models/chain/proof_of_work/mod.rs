@@ -45,7 +45,7 @@ mod node;
 mod properties;
 
 use quorate::Id;
-use quorate::model::{Assumption, Facts, Measure, Observable, Step};
+use quorate::model::{Assumption, Environment, Facts, Hints, Measure, Observable, Step};
 use serde::Serialize;
 
 pub use attacker::{Attacker, AttackerState};
@@ -133,6 +133,15 @@ quorate::protocol! {
 
         fn observables() -> Vec<Observable<Self>> {
             all_observables()
+        }
+
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default()
+                .violated_by_default(
+                    "blocks may be delayed without a bound, so two miners can each confirm their own chain",
+                    Some("--assume prompt-delivery --property common-prefix"),
+                )
+                .off_unless(params.forges, &["validity"], "-p forges=true -p attacker_blocks=1")
         }
     }
 }

@@ -80,7 +80,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
-use quorate::model::{Facts, Gather, Step};
+use quorate::model::{Environment, Facts, Gather, Hints, Step};
 use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
 use stateright::actor::model_timeout;
@@ -199,6 +199,20 @@ quorate::protocol! {
     impl {
         fn observe(&self, step: &Step<'_, ThreePhaseActor>, facts: &mut Facts<Fact>) {
             properties::observe(step, facts);
+        }
+
+        fn hints(_: &Self::Params, environment: &Environment) -> Hints {
+            Hints::default()
+                .off_unless(
+                    environment.crashes.total.allows_any(),
+                    &["commit-by-termination", "abort-by-termination"],
+                    "--crashes 1",
+                )
+                .off_unless(
+                    environment.crashes.total.bound().is_none_or(|most| most > 1),
+                    &["backup-crashes"],
+                    "--crashes 2",
+                )
         }
     }
 }

@@ -39,7 +39,7 @@ mod coordinator;
 mod participant;
 mod properties;
 
-use quorate::model::{Facts, Gather, SaveCompletion, Step};
+use quorate::model::{Environment, Facts, Gather, Hints, SaveCompletion, Step};
 use quorate::{Id, Rename};
 use serde::Serialize;
 
@@ -232,6 +232,20 @@ quorate::protocol! {
     impl {
         fn observe(&self, step: &Step<'_, TwoPhaseActor>, facts: &mut Facts<Fact>) {
             properties::observe(self.coordinator, step, facts);
+        }
+
+        fn hints(params: &Self::Params, environment: &Environment) -> Hints {
+            Hints::default()
+                .off_unless(
+                    environment.crashes.total.allows_any(),
+                    &["commit-after-restart", "prepared-alone"],
+                    "--crashes 1",
+                )
+                .off_unless(
+                    params.lost_work && environment.crashes.total.allows_any(),
+                    &["work-kept"],
+                    "-p lost_work=true --crashes 1",
+                )
         }
     }
 }

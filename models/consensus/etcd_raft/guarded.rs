@@ -2,7 +2,8 @@
 
 use quorate::Id;
 use quorate::model::{
-    self, Deviations, Facts, LogInvariant, ParamValue, Parameter, Property, Protocol, ProtocolInfo, Roster, Step,
+    self, Deviations, Environment, Facts, Hints, LogInvariant, ParamValue, Parameter, Property, Protocol, ProtocolInfo,
+    Roster, Step,
 };
 
 use super::Guards;
@@ -107,6 +108,20 @@ impl Protocol for GuardedEtcdRaft {
         let mut all = properties::all();
         all.push(Property::sometimes("guards-act", about).by_history(acted));
         all
+    }
+
+    fn hints(params: &Self::Params, _: &Environment) -> Hints {
+        Hints::default()
+            .off_unless(
+                params.sizes.elections > 1 || params.sizes.candidates > 1 || !params.sizes.bounded,
+                &["re-elected"],
+                "-p candidates=2 -p elections=2",
+            )
+            .off_unless(
+                params.sizes.changes > 0 || !params.sizes.bounded,
+                &["one-change-at-a-time", "change-applied"],
+                "-p members=1 -p changes=2",
+            )
     }
 
     quorate::labels! {

@@ -47,7 +47,8 @@ mod properties;
 mod server;
 
 use quorate::model::{
-    Deviations, Facts, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Roster, Step,
+    Deviations, Environment, Facts, Hints, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Roster,
+    Step,
 };
 use quorate::{Envelope, Id};
 
@@ -163,6 +164,10 @@ impl Protocol for LoglessReconfig {
 
     fn properties() -> Vec<Property<Self>> {
         properties::all()
+    }
+
+    fn hints(_: &Self::Params, _: &Environment) -> Hints {
+        Hints::default().large_by_default("--reduce stale-messages")
     }
 
     quorate::labels! {

@@ -53,7 +53,8 @@ mod stored;
 mod voting;
 
 use quorate::model::{
-    Deviations, Facts, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Roster, Step, Symmetry,
+    Deviations, Environment, Facts, Hints, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Roster,
+    Step, Symmetry,
 };
 use quorate::system::Linearization;
 use quorate::{Envelope, Id};
@@ -296,6 +297,17 @@ impl Protocol for MultiPaxos {
 
     fn properties() -> Vec<Property<Self>> {
         properties::all()
+    }
+
+    fn hints(params: &Self::Params, _: &Environment) -> Hints {
+        Hints::default().off_unless(
+            params.clients * params.operations > 1
+                || params.slots > 1
+                || params.rounds > 1
+                || params.start != Start::Empty,
+            &["hole-filled"],
+            "-p clients=2 -p resends=false",
+        )
     }
 
     quorate::labels! {

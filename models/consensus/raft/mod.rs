@@ -106,8 +106,8 @@ mod transfer;
 use std::collections::BTreeMap;
 
 use quorate::model::{
-    Cause, Deviations, Facts, LogInvariant, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Roster,
-    Step, Symmetry,
+    Cause, Deviations, Environment, Facts, Hints, LogInvariant, NetworkKind, Node, Property, Protocol, ProtocolInfo,
+    Reductions, Roster, Step, Symmetry,
 };
 use quorate::system::Linearization;
 use quorate::{Envelope, Id};
@@ -297,6 +297,29 @@ impl Protocol for Raft {
 
     fn properties() -> Vec<Property<Self>> {
         properties::all().into_iter().chain(extension_properties::all()).collect()
+    }
+
+    fn hints(params: &Self::Params, _: &Environment) -> Hints {
+        Hints::default()
+            .off_unless(
+                params.reads || params.follower_reads || params.leases > 0,
+                &["reads-current", "reads-answered", "answered"],
+                "-p reads=true",
+            )
+            .off_unless(params.clients, &["linearizable"], "-p clients=true")
+            .off_unless(properties::watches_first_leader(params), &["undisturbed"], "-p pre_vote=true -p start=leader")
+            .off_unless(
+                params.membership != Membership::Fixed || matches!(params.start, Start::Removed | Start::Begun),
+                &["steps-down", "change-committed", "change-undone", "leader-removed"],
+                "-p membership=single -p start=leader",
+            )
+            .off_unless(params.compaction, &["installed"], "-p compaction=true")
+            .off_unless(params.hints, &["match-accurate"], "-p hints=true")
+            .off_unless(params.check_quorum, &["in-contact"], "-p check_quorum=true")
+            .off_unless(params.sticky && params.pre_vote, &["leader-recognised"], "-p sticky=true -p pre_vote=true")
+            .off_unless(params.leases > 0, &["lease-exclusive"], "-p leases=1 -p sticky=true")
+            .off_unless(params.transfer, &["transfer-ready"], "-p transfer=true")
+            .off_unless(params.stored_config, &["config-current"], "-p stored_config=true")
     }
 
     fn applies(&self, property: &str) -> bool {

@@ -35,7 +35,7 @@ mod properties;
 mod server;
 
 use quorate::Id;
-use quorate::model::{Cause, Deviations, Property, Protocol, ProtocolInfo, Roster, Step};
+use quorate::model::{Cause, Deviations, Environment, Hints, Property, Protocol, ProtocolInfo, Roster, Step};
 
 pub use self::server::{Contact, Durable, Hears, Msg, Role, Server, ServerState, Timer};
 
@@ -132,6 +132,13 @@ impl Protocol for RaftTimers {
 
     fn properties() -> Vec<Property<Self>> {
         properties::all()
+    }
+
+    fn hints(_: &Self::Params, _: &Environment) -> Hints {
+        Hints::default().violated_by_default(
+            "the check is untimed, so a follower's election timer can fire during its leader's lease",
+            Some("--timing '{mode=\"timed\",delay=0}' --crashes '{total=1,in_flight=\"lost\"}'"),
+        )
     }
 
     quorate::labels! {

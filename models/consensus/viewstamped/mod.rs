@@ -90,8 +90,8 @@ mod view_change;
 
 use quorate::Id;
 use quorate::model::{
-    Cause, Deviations, Facts, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Retransmission, Roster,
-    Step, Symmetry,
+    Cause, Deviations, Environment, Facts, Hints, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions,
+    Retransmission, Roster, Step, Symmetry,
 };
 use quorate::stateright::actor::Envelope;
 use quorate::system::Linearization;
@@ -314,6 +314,14 @@ impl Protocol for Viewstamped {
 
     fn properties() -> Vec<Property<Self>> {
         properties::all()
+    }
+
+    fn hints(params: &Self::Params, environment: &Environment) -> Hints {
+        Hints::default().off_unless(environment.crashes.total.allows_any(), &["recovered"], "--crashes 1").off_unless(
+            params.state_transfer,
+            &["transferred"],
+            "-p state_transfer=true",
+        )
     }
 
     quorate::labels! {

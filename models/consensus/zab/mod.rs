@@ -90,8 +90,8 @@ mod stored;
 
 use quorate::Id;
 use quorate::model::{
-    Cause, Deviations, Facts, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions, Retransmission, Roster,
-    Step, Symmetry,
+    Cause, Deviations, Environment, Facts, Hints, NetworkKind, Node, Property, Protocol, ProtocolInfo, Reductions,
+    Retransmission, Roster, Step, Symmetry,
 };
 use quorate::stateright::actor::Envelope;
 use quorate::system::Linearization;
@@ -314,6 +314,25 @@ impl Protocol for Zab {
 
     fn properties() -> Vec<Property<Self>> {
         properties::all()
+    }
+
+    fn hints(params: &Self::Params, _: &Environment) -> Hints {
+        Hints::default()
+            .off_unless(
+                params.election == Method::Fast,
+                &["votes-not-behind", "elected-in-a-round", "joins-who-leads", "elected", "joined"],
+                "-p election=fast -p attempts=1",
+            )
+            .off_unless(
+                params.clients * params.operations > 1 || params.start != Start::Empty,
+                &["next-epoch-delivers"],
+                "-p operations=2",
+            )
+            .off_unless(
+                params.candidate_attempts > 1 || params.candidates > 2 || params.start != Start::Empty,
+                &["dropped"],
+                "-p start=fork",
+            )
     }
 
     quorate::labels! {

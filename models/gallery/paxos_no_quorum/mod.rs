@@ -70,7 +70,8 @@ mod acceptor;
 mod proposer;
 
 use quorate::model::{
-    Deviations, Facts, History, NoDeviation, Node, Property, Protocol, ProtocolInfo, Role, Roster, Step,
+    Deviations, Environment, Facts, Hints, History, NoDeviation, Node, Property, Protocol, ProtocolInfo, Role, Roster,
+    Step,
 };
 use quorate::system::Evidence;
 use quorate::{Id, Out};
@@ -324,6 +325,10 @@ impl Protocol for PaxosNoQuorum {
                 .by_history(|_, it: &Decisions<_>| it.indecision()),
             Property::sometimes("decided", "a value is decided").by_history(|_, it: &Decisions<_>| it.decision()),
         ]
+    }
+
+    fn hints(_: &Self::Params, _: &Environment) -> Hints {
+        Hints::default().violated_by_default("proposers never ask an acceptor, and acceptors compare nothing", None)
     }
 
     quorate::labels! {

@@ -61,7 +61,7 @@ mod message;
 mod proposer;
 
 use quorate::Id;
-use quorate::model::{Facts, History, Node, Property, Step};
+use quorate::model::{Environment, Facts, Hints, History, Node, Property, Step};
 use quorate::system::Evidence;
 use serde::Serialize;
 
@@ -138,6 +138,13 @@ quorate::protocol! {
             if is_decided && step.before != step.after {
                 facts.push((step.node, self.value(step.node.into())));
             }
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "acceptors compare a proposal number with a value, and never check their promise",
+                Some("-p values=large -p acceptors_learn=true"),
+            )
         }
     }
 }

@@ -70,7 +70,7 @@
 mod properties;
 mod server;
 
-use quorate::model::{Facts, Step};
+use quorate::model::{Environment, Facts, Hints, Step};
 
 pub use properties::{Fact, Ghost};
 pub use server::{ElectionTimeout, Msg, Role, Server, ServerState};
@@ -131,6 +131,12 @@ quorate::protocol! {
 
         fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<Fact>) {
             properties::observe(step, facts);
+        }
+
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default()
+                .off_unless(params.entries > 0, &["committed-stays"], "-p candidates=1 -p entries=2")
+                .off_unless(params.entries > 1, &["commits"], "-p candidates=1 -p entries=2")
         }
     }
 }

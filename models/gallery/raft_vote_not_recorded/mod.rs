@@ -90,7 +90,7 @@ mod properties;
 
 use std::borrow::Cow;
 
-use quorate::model::{Cause, Facts, History, Step};
+use quorate::model::{Cause, Environment, Facts, Hints, History, Step};
 use quorate::{Actor, Id, Out, choice_param};
 use serde::Serialize;
 
@@ -192,6 +192,13 @@ quorate::protocol! {
             {
                 facts.push((term, step.node));
             }
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "voters remember neither their vote nor the term, and followers never update the end of their log",
+                Some("-p candidates=1 --property election-safety"),
+            )
         }
     }
 }

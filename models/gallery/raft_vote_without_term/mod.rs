@@ -56,7 +56,7 @@
 mod server;
 
 use quorate::choice_param;
-use quorate::model::{Cause, Facts, History, Node, Property, Step};
+use quorate::model::{Cause, Environment, Facts, Hints, History, Node, Property, Step};
 use quorate::system::Evidence;
 
 pub use server::{ElectionTimeout, Msg, Request, Role, Server, ServerState};
@@ -129,6 +129,13 @@ quorate::protocol! {
 
         fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<<Elections as History>::Fact>) {
             self.facts_of(step, facts);
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "votes have no term, and the commit index can only decrease",
+                Some("-p grant_stores=true -p terms_compared=true --property election-safety"),
+            )
         }
     }
 }

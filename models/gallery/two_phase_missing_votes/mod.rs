@@ -58,7 +58,9 @@ mod properties;
 
 use std::borrow::Cow;
 
-use quorate::model::{Deviations, Facts, Gather, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step};
+use quorate::model::{
+    Deviations, Environment, Facts, Gather, Hints, NoDeviation, Property, Protocol, ProtocolInfo, Roster, Step,
+};
 use quorate::{Actor, Id, Out, params};
 use serde::Serialize;
 
@@ -211,6 +213,13 @@ impl Protocol for TwoPhaseMissingVotes {
 
     fn properties() -> Vec<Property<Self>> {
         properties::properties()
+    }
+
+    fn hints(_: &Self::Params, _: &Environment) -> Hints {
+        Hints::default().violated_by_default(
+            "participants that do not answer are not counted",
+            Some("-p r2_lost_calls=false --property commit-validity,success-is-true"),
+        )
     }
 
     quorate::labels! {

@@ -75,6 +75,7 @@ mod properties;
 
 use std::borrow::Cow;
 
+use quorate::model::{Environment, Hints};
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
@@ -144,6 +145,10 @@ quorate::protocol! {
 
     impl {
         const ALIASES: &'static [&'static str] = &["two-phase-zookeeper"];
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default("one node of a participant is request, vote and outcome at once", None)
+        }
     }
 }
 

@@ -43,7 +43,7 @@
 mod properties;
 mod server;
 
-use quorate::model::{Facts, Step};
+use quorate::model::{Environment, Facts, Hints, Step};
 
 pub use properties::{Fact, Ghost};
 pub use server::{Disk, Log, Msg, Request, Role, Server, ServerState, Session, Suspicion};
@@ -101,6 +101,13 @@ quorate::protocol! {
     impl {
         fn observe(&self, step: &Step<'_, Server>, facts: &mut Facts<Fact>) {
             properties::observe(step, self.params.servers, facts);
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "a new leader does not synchronise its log with a quorum",
+                Some("-p synchronises=true"),
+            )
         }
     }
 }

@@ -24,7 +24,7 @@ mod database;
 mod properties;
 
 use quorate::Id;
-use quorate::model::{Assumption, Facts, Step};
+use quorate::model::{Assumption, Environment, Facts, Hints, Step};
 
 pub use database::{Database, Entry, Items, Written};
 
@@ -100,6 +100,10 @@ quorate::protocol! {
 
         fn assumptions() -> Vec<Assumption<Self>> {
             vec![properties::informed_survives()]
+        }
+
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().off_unless(params.deletes, &["stays-deleted"], "-p deletes=true")
         }
     }
 }

@@ -31,7 +31,9 @@ mod population;
 
 use std::borrow::Cow;
 
-use quorate::model::{Cause, Deviations, Measure, Observable, Property, Protocol, ProtocolInfo, Roster, World};
+use quorate::model::{
+    Cause, Deviations, Environment, Hints, Measure, Observable, Property, Protocol, ProtocolInfo, Roster, World,
+};
 use quorate::system::Evidence;
 use quorate::{Actor, Id, Out, deviations, params};
 
@@ -166,6 +168,10 @@ impl Protocol for Epidemic {
                 move |_, all| found(all.contains(&true), "all sites know it"),
             ),
         ]
+    }
+
+    fn hints(_: &Self::Params, _: &Environment) -> Hints {
+        Hints::default().large_by_default("-p sites=5 -p measured=false")
     }
 
     fn observables() -> Vec<Observable<Self>> {

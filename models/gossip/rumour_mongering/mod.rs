@@ -25,7 +25,7 @@ mod properties;
 mod site;
 
 use quorate::Id;
-use quorate::model::{Cause, Facts, History, Step};
+use quorate::model::{Cause, Environment, Facts, Hints, History, Step};
 use serde::Serialize;
 
 pub use super::variant::{Direction, Interest, Response};
@@ -112,6 +112,13 @@ quorate::protocol! {
                 Cause::Choose(Pick::Stays) => self.params.k as f64 - 1.0,
                 _ => 1.0,
             }
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "all sites can lose interest before the last one has heard the rumour",
+                Some("-p backup=true"),
+            )
         }
     }
 }

@@ -35,6 +35,8 @@ mod member;
 mod properties;
 mod view;
 
+use quorate::model::{Environment, Hints};
+
 pub use member::{Member, MemberState, Msg, Says, Timer};
 pub use view::{Opinion, View};
 
@@ -107,6 +109,18 @@ quorate::protocol! {
             Timer::Period => "a protocol period begins",
             Timer::Unanswered => "no ack has arrived",
             Timer::Confirm(member) => "the suspicion of {member:?} expires",
+        }
+    }
+
+    impl {
+        fn hints(params: &Self::Params, environment: &Environment) -> Hints {
+            Hints::default()
+                .violated_by_default(
+                    "the check is untimed, so every timeout can fire before the answer arrives",
+                    Some("--timing '{mode=\"timed\",delay=1}' --property accuracy"),
+                )
+                .off_unless(params.joiners > 0, &["joined"], "-p joiners=1")
+                .off_unless(environment.crashes.total.allows_any(), &["completeness", "detection"], "--crashes 1")
         }
     }
 }

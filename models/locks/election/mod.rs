@@ -35,6 +35,7 @@ mod properties;
 mod store;
 
 use quorate::Id;
+use quorate::model::{Environment, Hints};
 
 pub use candidate::{Candidate, CandidateState, Phase};
 pub use member::{Member, State};
@@ -119,6 +120,15 @@ quorate::protocol! {
                 (Phase::Leader { .. }, _) => "gives up the leadership".to_owned(),
                 _ => String::new(),
             }),
+        }
+    }
+
+    impl {
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "the check is untimed, so a lease can expire before its leader notices",
+                Some("--timing '{mode=\"timed\",delay=0}'"),
+            )
         }
     }
 }

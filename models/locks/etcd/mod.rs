@@ -37,7 +37,7 @@ mod cluster;
 mod ledger;
 mod properties;
 
-use quorate::model::{Assumption, Facts, Step};
+use quorate::model::{Assumption, Environment, Facts, Hints, Step};
 use quorate::{Id, choice_param};
 use serde::Serialize;
 
@@ -186,6 +186,15 @@ quorate::protocol! {
 
         fn assumptions() -> Vec<Assumption<Self>> {
             vec![properties::holders_are_heard()]
+        }
+
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default()
+                .violated_by_default(
+                    "the check is untimed, so a lease can expire while its client holds the lock",
+                    Some("--assume holders-are-heard --property mutual-exclusion,in-order"),
+                )
+                .off_unless(params.answers, &["linearizable"], "-p answers=true")
         }
     }
 }

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use std::hash::{Hash, Hasher};
 
 use quorate::model::{
-    self, Assumption, Cause, Condition, Deviations, Facts, ParamValue, Parameter, Property, Protocol, ProtocolInfo,
-    Roster, Step, World,
+    self, Assumption, Cause, Condition, Deviations, Environment, Facts, Hints, ParamValue, Parameter, Property,
+    Protocol, ProtocolInfo, Roster, Step, World,
 };
 use quorate::system::Evidence;
 use serde::Serialize;
@@ -155,6 +155,16 @@ impl Protocol for ExpiringFailover {
 
     fn properties() -> Vec<Property<Self>> {
         properties::all()
+    }
+
+    fn hints(params: &Self::Params, _: &Environment) -> Hints {
+        Hints::default()
+            .violated_by_default(
+                "a primary that is up can be suspected, and a replica is then promoted beside it",
+                Some("-p suspects=false --property one-primary"),
+            )
+            .off_unless(params.sizes.answers, &["linearizable"], "-p answers=true")
+            .off_unless(params.sizes.min_replicas > 0, &["no-lone-grant"], "-p min_replicas=1")
     }
 
     fn assumptions() -> Vec<Assumption<Self>> {

@@ -29,6 +29,7 @@ mod server;
 mod watchdog;
 
 use quorate::Id;
+use quorate::model::{Environment, Hints};
 
 pub use client::{Client, ClientState, Phase};
 pub use member::{Member, State};
@@ -160,6 +161,18 @@ quorate::protocol! {
             if let State::Client(ClientState { waited: Some(waited), .. }) = state {
                 *waited = (*waited + 1).min(self.params.wait + 1);
             }
+        }
+
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default()
+                .violated_by_default(
+                    "the check is untimed, so a hold can expire before its watchdog renews it",
+                    Some("--timing '{mode=\"timed\",delay=0}'"),
+                )
+                .off_unless(params.readers > 1 || params.permits > 1, &["shared"], "-p permits=2")
+                .off_unless(params.nesting > 1, &["reentered"], "-p nesting=2")
+                .off_unless(params.wait > 0, &["bounded-wait"], "-p wait=2")
+                .off_unless(params.wait > 0 || params.interrupts, &["gave-up"], "-p wait=2")
         }
     }
 }

@@ -36,7 +36,7 @@ mod client;
 mod server;
 
 use quorate::Id;
-use quorate::model::{Cause, Facts, Property, Step};
+use quorate::model::{Cause, Environment, Facts, Hints, Property, Step};
 use quorate::system::Evidence;
 use serde::Serialize;
 
@@ -139,6 +139,15 @@ quorate::protocol! {
             if let State::Client(client) = state {
                 client.tick();
             }
+        }
+
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default()
+                .violated_by_default(
+                    "the check is untimed, so a lease can expire at the server before it does at its holder",
+                    Some("--timing '{mode=\"timed\",delay=1}' --property mutual-exclusion"),
+                )
+                .off_unless(params.resources > 1, &["whole-writes"], "-p resources=2")
         }
     }
 }

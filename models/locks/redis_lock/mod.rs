@@ -81,7 +81,7 @@ mod store;
 
 use std::collections::BTreeMap;
 
-use quorate::model::{Facts, Step};
+use quorate::model::{Environment, Facts, Hints, Step};
 use quorate::system::Evidence;
 use quorate::{Id, choice_param};
 use serde::Serialize;
@@ -299,6 +299,15 @@ quorate::protocol! {
                 State::Store(store) if self.params.ttl > 0 => store.tick(),
                 State::Store(_) | State::Resource(_) => {}
             }
+        }
+
+        fn hints(params: &Self::Params, environment: &Environment) -> Hints {
+            let is_calm = *environment == Environment { network: environment.network, ..Environment::default() };
+            let may_expire = params.expiry != Expiry::Timely || params.resends > 0 || !is_calm;
+            Hints::default()
+                .off_unless(params.answers, &["linearizable"], "-p answers=true")
+                .off_unless(params.renew > 0, &["no-wrong-extend"], "-p renew=1")
+                .off_unless(may_expire, &["expiry", "stale-write-refused"], "-p expiry=event")
         }
     }
 }

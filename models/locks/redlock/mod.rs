@@ -37,7 +37,7 @@ mod client;
 mod ledger;
 mod properties;
 
-use quorate::model::{Assumption, Facts, Node, Role, Step};
+use quorate::model::{Assumption, Environment, Facts, Hints, Node, Role, Step};
 use quorate::{Envelope, Id, Out, Rename};
 use serde::Serialize;
 
@@ -165,6 +165,17 @@ quorate::protocol! {
 
         fn assumptions() -> Vec<Assumption<Self>> {
             properties::assumptions()
+        }
+
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default()
+                .violated_by_default(
+                    "the check is untimed, so a key can expire while its owner holds the lock",
+                    Some("--assume ttl-outlasts-owners"),
+                )
+                .off_unless(params.writes, &["no-late-write", "no-stale-write"], "-p writes=true")
+                .off_unless(params.extensions > 0, &["extended"], "-p extensions=1")
+                .off_unless(params.clients > 2 || params.masters.is_multiple_of(2), &["split-vote"], "-p masters=2")
         }
     }
 }

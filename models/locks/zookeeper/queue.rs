@@ -15,7 +15,7 @@
 //! [`lease`](crate::locks::lease)); socket errors, which only suspend a connection sooner; waiting for Curator's
 //! `LOST`, which equals a longer `silence`; the loss of a message on an open connection, which TCP prevents.
 
-use quorate::model::{Assumption, Deviations, Facts, Node, Property, Step, World};
+use quorate::model::{Assumption, Deviations, Environment, Facts, Hints, Node, Property, Step, World};
 use quorate::{Id, Out};
 use serde::Serialize;
 use stateright::actor::model_timeout;
@@ -142,6 +142,13 @@ quorate::protocol! {
                 world.in_flight.iter().filter_map(|envelope| properties::call_of(&envelope.msg)).collect()
             };
             vec![properties::timely_sessions(), properties::patient_clients(calls)]
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "the check is untimed, so a session can expire while its client holds the lock",
+                Some("--assume timely-sessions --property mutual-exclusion,in-order"),
+            )
         }
     }
 }

@@ -25,7 +25,7 @@
 //! at once; see [`queue`](super::queue). Commands that are executed twice over one connection, which TCP prevents:
 //! where that happens (`duplicates = 1`) a second `delete` removes another client's node.
 
-use quorate::model::{Assumption, Deviations, Facts, Node, Property, Step, World};
+use quorate::model::{Assumption, Deviations, Environment, Facts, Hints, Node, Property, Step, World};
 use quorate::system::Evidence;
 use quorate::{Id, Out};
 use serde::Serialize;
@@ -119,6 +119,13 @@ quorate::protocol! {
                 world.in_flight.iter().filter_map(|envelope| properties::call_of(&envelope.msg)).collect()
             };
             vec![properties::timely_sessions(), properties::patient_clients(calls)]
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "the check is untimed, so a session can expire while its client holds the lock",
+                Some("--assume timely-sessions --property mutual-exclusion"),
+            )
         }
     }
 }

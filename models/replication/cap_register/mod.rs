@@ -30,7 +30,7 @@ mod properties;
 mod replica;
 
 use quorate::Id;
-use quorate::model::{CallFact, Facts, Operations, Step};
+use quorate::model::{CallFact, Environment, Facts, Hints, Operations, Step};
 
 use super::register::{Operation, Value};
 pub use message::{Copy, Msg, Timer, Version};
@@ -111,6 +111,15 @@ quorate::protocol! {
     impl {
         fn observe(&self, step: &Step<'_, Replica>, facts: &mut Facts<CallFact<Operation, Value>>) {
             properties::observe(&self.replica(step.node), step, facts);
+        }
+
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default()
+                .violated_by_default(
+                    "the check is untimed, so a replica cannot distinguish a slow peer from a partition",
+                    Some("--timing '{mode=\"timed\",delay=1}'"),
+                )
+                .off_unless(params.policy == Policy::Available, &["converges", "differ"], "-p policy=available")
         }
     }
 }

@@ -53,7 +53,7 @@ mod stored;
 mod writes;
 
 use quorate::Id;
-use quorate::model::{Assumption, CallFact, Cause, Facts, Operations, Step};
+use quorate::model::{Assumption, CallFact, Cause, Environment, Facts, Hints, Operations, Step};
 
 pub use client::Client;
 pub use member::{Member, State};
@@ -207,6 +207,12 @@ quorate::protocol! {
                     me.durable.log_epoch
                 )
             })
+        }
+
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default()
+                .violated_by_default("a failover can begin while the old primary is still up", Some("-p failovers=0"))
+                .off_unless(params.failovers > 0, &["failover"], "-p failovers=1")
         }
     }
 }

@@ -26,7 +26,7 @@
 mod code;
 mod member;
 
-use quorate::model::{Node, Property};
+use quorate::model::{Environment, Hints, Node, Property};
 use quorate::system::Evidence;
 
 pub use code::{Code, Frame};
@@ -93,6 +93,10 @@ quorate::protocol! {
                 false => (1..=self.params.flips).contains(&frame.distance(sent)),
             };
             Frame::all(code).filter(|frame| *frame != sent).filter(may_be).map(Msg::Frame).collect()
+        }
+
+        fn hints(_: &Self::Params, environment: &Environment) -> Hints {
+            Hints::default().off_unless(environment.corruptions.total.allows_any(), &["rejected"], "--corruptions 1")
         }
     }
 }

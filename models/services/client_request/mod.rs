@@ -33,7 +33,7 @@ mod message;
 mod properties;
 mod server;
 
-use quorate::model::Assumption;
+use quorate::model::{Assumption, Environment, Hints};
 
 pub use client::{Client, ClientState};
 pub use database::Database;
@@ -117,6 +117,10 @@ quorate::protocol! {
     impl {
         fn assumptions() -> Vec<Assumption<Self>> {
             properties::assumptions()
+        }
+
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().off_unless(params.requests > 1, &["in-order"], "-p requests=2")
         }
     }
 }

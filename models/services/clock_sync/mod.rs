@@ -33,6 +33,7 @@ mod member;
 mod properties;
 
 use quorate::Id;
+use quorate::model::{Environment, Hints};
 
 pub use estimate::{Estimate, Timestamps};
 pub use member::{ClientState, Member, Msg, State, Timer};
@@ -106,6 +107,14 @@ quorate::protocol! {
     impl {
         fn tick_clock(&self, _: Id, state: &mut State) {
             state.tick();
+        }
+
+        fn hints(_: &Self::Params, environment: &Environment) -> Hints {
+            Hints::default().off_unless(
+                environment.timing().is_some(),
+                &["asymmetric", "slowed"],
+                "--timing '{mode=\"timed\",delay=5}'",
+            )
         }
     }
 }

@@ -30,6 +30,7 @@ mod server;
 mod store;
 
 use quorate::Id;
+use quorate::model::{Environment, Hints};
 
 pub use member::{Member, State};
 pub use message::{Commands, Msg, Timer};
@@ -113,6 +114,13 @@ quorate::protocol! {
             if let State::Store(me) = state {
                 me.grow_older(self.params.window);
             }
+        }
+
+        fn hints(_: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().violated_by_default(
+                "the check is untimed, so the limiter's clock never advances",
+                Some("--timing '{mode=\"timed\",delay=0}'"),
+            )
         }
     }
 }

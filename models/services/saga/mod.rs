@@ -37,6 +37,8 @@ mod reader;
 mod saved;
 mod service;
 
+use quorate::model::{Environment, Hints};
+
 pub use member::{Member, State};
 pub use message::{Answer, Msg, Timer};
 pub use orchestrator::{Orchestrator, OrchestratorState};
@@ -131,6 +133,12 @@ quorate::protocol! {
         choice {
             true => "can execute the step",
             false => "cannot execute the step",
+        }
+    }
+
+    impl {
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            Hints::default().off_unless(params.readers > 0, &["isolation"], "-p readers=1")
         }
     }
 }

@@ -29,6 +29,8 @@ mod message;
 mod properties;
 mod registry;
 
+use quorate::model::{Environment, Hints};
+
 pub use client::{Client, ClientState};
 pub use member::{Member, State};
 pub use message::{Commands, Msg, Timer};
@@ -96,6 +98,17 @@ quorate::protocol! {
         action { Timer::Refresh }
         choice {
             instance => "calls {instance:?}",
+        }
+    }
+
+    impl {
+        fn hints(_: &Self::Params, environment: &Environment) -> Hints {
+            Hints::default()
+                .violated_by_default(
+                    "the check is untimed, so an entry can expire before its heartbeat arrives",
+                    Some("--timing '{mode=\"timed\",delay=1}'"),
+                )
+                .off_unless(environment.crashes.total.allows_any(), &["ended"], "--crashes 1")
         }
     }
 }

@@ -5,6 +5,7 @@
 //! | `binary` | the `quorate` binary, as it is installed |
 //! | `catalogue` | the rules that every shipped protocol is held to |
 //! | `conform` | the errors of `quorate conform` |
+//! | `defaults` | `quorate check PROTOCOL` answers in its last line, and its hints are true |
 //! | `explorer` | a run of Raft in a real browser |
 //! | `gallery` | the flawed protocols: their documented runs and their former names |
 //! | `incident_runs` | the run of an incident has the steps that its text speaks of |
@@ -34,6 +35,7 @@
 mod binary;
 mod catalogue;
 mod conform;
+mod defaults;
 mod explorer;
 mod gallery;
 mod incident_runs;

@@ -17,7 +17,9 @@ use crate::project::{CheckPlan, Error};
 use crate::report::Table;
 use crate::report::numbers::counted;
 use crate::run::share::Assignment;
-use crate::run::{EventListener, Followup, Job, RunEvent, Runner, against, causes, checkpoints, restrictions_of};
+use crate::run::{
+    EventListener, Followup, Job, RunEvent, Runner, against, causes, checkpoints, note_on_size, restrictions_of,
+};
 
 pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let mut selected = session.load(args.selection(), streams)?;
@@ -39,6 +41,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
         runner = runner.census_of_all();
     }
     for check in selected.checks.iter().filter(|_| is_ad_hoc) {
+        note_on_size(check, selected.entry(check)).iter().for_each(|sentence| streams.note(sentence));
         restrictions_of(check, selected.entry(check)).iter().for_each(|sentence| streams.note(sentence));
     }
     let mut jobs = Job::of_plan(&selected);

@@ -130,7 +130,11 @@ impl Report<'_> {
         let story = incident.map(|incident| story(&incident, run, layout)).unwrap_or_default();
         let has_stories = self.args.verbose || selected.is_some_and(|selected| selected.model.is_some());
         let text = report::followup::terminal::around(&text, account, layout, has_stories);
-        format!("{story}{text}{statistics}")
+        let closing = match run.checks {
+            [one] if selected.is_some_and(|selected| selected.model.is_some()) => report::closing_line(one),
+            _ => String::new(),
+        };
+        format!("{story}{text}{statistics}{closing}")
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::caveats::{footer, warnings};
 use super::census::after_limit;
+use super::closing::off_line;
 use super::detail::Layout;
 use crate::account::error_text;
 use crate::cluster::HANDLERS_BEHAVE;
@@ -58,12 +59,14 @@ fn listed(outcome: &CheckOutcome, layout: Layout<'_>) -> (Vec<usize>, Vec<usize>
 
 fn properties(checked: &CheckResult, outcome: &CheckOutcome, layout: Layout<'_>) -> String {
     let (rows, counted_ixs) = listed(outcome, layout);
+    let is_off = |ix: &usize| !layout.is_full() && checked.options_for(*ix).is_some();
+    let (off_ixs, rows): (Vec<_>, Vec<_>) = rows.into_iter().partition(is_off);
     let cards: Vec<_> = rows.iter().map(|ix| outcome.properties[*ix].clone()).collect();
     let width = cards.iter().map(|card| card.name.chars().count()).max().unwrap_or_default();
     let kind_width = kind_width(&cards);
     let line = |(ix, card): (usize, &PropertyCard)| {
         let verdict = outcome.verdict(ix);
-        let not_tested = checked.not_tested(ix);
+        let not_tested = checked.not_tested(ix).or_else(|| Some(format!("it needs {}", checked.options_for(ix)?)));
         let is_untested = not_tested.is_some();
         let style = match verdict {
             _ if is_untested => DOUBTFUL,
@@ -74,8 +77,10 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, layout: Layout<'_>)
         let more = match (verdict, outcome.steps(ix)) {
             (Verdict::Undecided(cut), _) => format!(": {}{}", undecided(outcome, cut), clear(outcome, ix)),
             (_, Some(steps)) => format!(" in {}", counted(u64::from(steps), "step")),
-            (Verdict::Unreachable, None) => ": other properties may hold vacuously".to_owned(),
-            (Verdict::Holds, None) => not_tested.map(|reason| format!(": {reason}")).unwrap_or_default(),
+            (Verdict::Unreachable, None) if !is_untested => ": other properties may hold vacuously".to_owned(),
+            (Verdict::Holds | Verdict::Unreachable, None) => {
+                not_tested.map(|reason| format!(": {reason}")).unwrap_or_default()
+            }
             (Verdict::Violated | Verdict::Reachable, None) => String::new(),
         };
         let kind = card.kind.word();
@@ -88,7 +93,9 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, layout: Layout<'_>)
         let is_news =
             |fairness: &Fairness| *fairness != Fairness::default() && !matches!(verdict, Verdict::Undecided(_));
         let fairness = checked.fairness(ix).filter(|fairness| layout.is_full() || is_news(fairness));
-        let more = more + origin(outcome, ix) + &assumed.unwrap_or_default();
+        // The counts of the searches say which has decided the other properties.
+        let origin = if layout.is_full() || verdict == Verdict::Violated { origin(outcome, ix) } else { "" };
+        let more = more + origin + &assumed.unwrap_or_default();
         format!(
             "  {:width$}  {}  {}{more}{}\n",
             card.name,
@@ -97,7 +104,9 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, layout: Layout<'_>)
             fairness.map(|fairness| paint(FAINT, format!("  ({fairness})"))).unwrap_or_default(),
         )
     };
-    rows.into_iter().zip(&cards).map(line).collect::<String>() + &super::undecided::lines(outcome, &counted_ixs)
+    rows.into_iter().zip(&cards).map(line).collect::<String>()
+        + &super::undecided::lines(outcome, &counted_ixs)
+        + &off_line(checked, outcome, &off_ixs)
 }
 
 /// Failures that invalidate all verdicts: audit findings, and a handler that hangs.

@@ -53,7 +53,8 @@ impl<'a> Search<'a> {
         if ended == Ended::Complete && self.system.is_quotient() {
             evaluate_everywhere(self.system, &self.space.levels, self.asked_of_graph());
         }
-        if let Err(Unconfirmed { doubt, has_sound_paths }) = confirm(self.system, &self.limits_of_confirmation(), self.progress)
+        if let Err(Unconfirmed { doubt, has_sound_paths }) =
+            confirm(self.system, &self.limits_of_confirmation(), self.progress)
         {
             let findings = if has_sound_paths { self.confirmed_findings() } else { vec![None; cards.len()] };
             self.statistics.elapsed_us = self.elapsed_us();
@@ -70,7 +71,9 @@ impl<'a> Search<'a> {
         let mut findings = self.findings(self.settings.paths);
         let mut analysis = Analysis::default();
         let graph_cut = match ended {
-            Ended::Complete => self.in_time(|search| search.analyse(&mut findings, &mut analysis)).unwrap_or_else(Err).err(),
+            Ended::Complete => {
+                self.in_time(|search| search.analyse(&mut findings, &mut analysis)).unwrap_or_else(Err).err()
+            }
             Ended::Stopped | Ended::Cut(_) => None,
         };
         let Analysis { mut pending, standstill, second } = analysis;

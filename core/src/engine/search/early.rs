@@ -5,8 +5,8 @@
 use super::super::exploration::{Finding, Paths, StopReason};
 use super::super::liveness;
 use super::super::progress::Phase;
-use super::{OVERTIME, Search};
 use super::looks::Looks;
+use super::{OVERTIME, Search};
 use crate::system::{IDLE_STATES_MAX, PropertySet, ShowsIn};
 
 /// After the limit on time, the last looks may take this fraction of it, up to [`OVERTIME`].

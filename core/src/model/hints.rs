@@ -1,0 +1,57 @@
+//! What a protocol says about the options of a check.
+
+/// Which properties an instance does not test, and what to expect of the defaults. See
+/// [`Protocol::hints`](super::Protocol::hints).
+///
+/// Options are written as on the command line. Quorate only prints them, and evaluates every property all the same, so
+/// a wrong hint never hides a violation.
+///
+/// ```
+/// # use quorate::model::Hints;
+/// # let leases = 0;
+/// let hints = Hints::default().off_unless(leases > 0, &["lease-exclusive"], "-p leases=1");
+/// assert_eq!(hints.options_for("lease-exclusive"), Some("-p leases=1"));
+/// ```
+#[derive(Clone, Debug, Default)]
+#[must_use]
+pub struct Hints {
+    /// Properties, with the options that test them.
+    off: Vec<(&'static [&'static str], &'static str)>,
+    caution: Option<Caution>,
+}
+
+/// Why a check without options does not pass.
+#[derive(Clone, Copy, Debug)]
+#[doc(hidden)]
+pub enum Caution {
+    Violated { reason: &'static str, remedy: Option<&'static str> },
+    Large { remedy: &'static str },
+}
+
+impl Hints {
+    /// Declares that some properties are about a feature or a fault, and whether that is on. `options` turn it on.
+    pub fn off_unless(mut self, is_on: bool, properties: &'static [&'static str], options: &'static str) -> Self {
+        self.off.extend((!is_on).then_some((properties, options)));
+        self
+    }
+
+    /// Declares why a check without options is violated, and the options under which it holds, if there are any.
+    pub fn violated_by_default(self, reason: &'static str, remedy: Option<&'static str>) -> Self {
+        Self { caution: Some(Caution::Violated { reason, remedy }), ..self }
+    }
+
+    /// Declares that a check without options takes long, and the options of a quick one.
+    pub fn large_by_default(self, remedy: &'static str) -> Self {
+        Self { caution: Some(Caution::Large { remedy }), ..self }
+    }
+
+    /// The options that test a property, if it is off.
+    pub fn options_for(&self, property: &str) -> Option<&'static str> {
+        self.off.iter().find(|(properties, _)| properties.contains(&property)).map(|(_, options)| *options)
+    }
+
+    #[doc(hidden)]
+    pub fn caution(&self) -> Option<Caution> {
+        self.caution
+    }
+}

@@ -1,0 +1,124 @@
+//! `quorate check PROTOCOL` answers in its last line, and the options that it suggests do what it says.
+
+use std::collections::BTreeMap;
+
+use quorate::cli::Session;
+use quorate::cluster::{Entry, Instance};
+use quorate::engine::{Paths, Settings, Silent, StopWhen, decide};
+use quorate::exit::Exit;
+use quorate::model::{Caution, Environment, Hints, Reductions};
+use quorate::spec::Expected;
+use quorate::system::PropertySet;
+use quorate_models::CATALOGUE;
+
+use crate::binary::{Empty, assert_check};
+use crate::library::{in_parallel, manifest};
+
+fn check(entry: &dyn Entry, options: &str, folder: &str) -> (Exit, String) {
+    let name = entry.card().name;
+    let folder = Empty::new(&format!("{folder}-{name}"));
+    let session = Session { folder: folder.0.clone(), ..Session::new(CATALOGUE) };
+    let command = format!("check {name} --threads 1 {options}").replace('\'', "");
+    let mut out = Vec::new();
+    let mut err = Vec::new();
+    let exit = session.run(command.split_whitespace(), &mut out, &mut err);
+    (exit, String::from_utf8([err, out].concat()).unwrap())
+}
+
+fn hints_of_defaults(entry: &dyn Entry) -> Hints {
+    let protocol = entry.card().name.to_owned();
+    let environment = Environment::default();
+    entry.hints(&Instance { protocol, params: Default::default(), deviations: Vec::new(), environment })
+}
+
+/// Fails with the mistakes of all protocols.
+fn for_each_protocol(mistakes_of: impl Fn(&dyn Entry) -> Vec<String> + Sync) {
+    let mistakes = in_parallel(CATALOGUE.to_vec(), mistakes_of).concat();
+    assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
+}
+
+#[test]
+fn each_protocol_holds_by_default_or_says_why_not_and_what_holds() {
+    for_each_protocol(|entry| {
+        let mut mistakes = Vec::new();
+        let mut expect = |options: &str, expected: Exit, answer: &str, parts: &[&str]| {
+            let (exit, text) = check(entry, options, "defaults");
+            let last = text.lines().last().unwrap();
+            let has_answer = last.starts_with("result: ") && last.contains(answer);
+            if exit != expected || !has_answer || !parts.iter().all(|part| text.contains(part)) {
+                mistakes.push(text);
+            }
+        };
+        let holding = match hints_of_defaults(entry).caution() {
+            None => Some(""),
+            Some(Caution::Violated { reason, remedy }) => {
+                expect("", Exit::Differs, " violated", &[reason, remedy.unwrap_or_default()]);
+                remedy
+            }
+            Some(Caution::Large { remedy }) => {
+                expect("--max-states 9", Exit::Undecided, "undecided, because the limit", &[remedy]);
+                Some(remedy)
+            }
+        };
+        holding.inspect(|options| expect(options, Exit::Expected, " in every run", &[]));
+        mistakes
+    });
+}
+
+#[test]
+fn the_suggested_options_turn_their_properties_on_and_reach_their_witnesses() {
+    for_each_protocol(|entry| {
+        let hints = hints_of_defaults(entry);
+        let mut by_options: BTreeMap<&str, Vec<_>> = BTreeMap::new();
+        for card in entry.properties() {
+            hints.options_for(&card.name).inspect(|options| by_options.entry(options).or_default().push(card));
+        }
+        let mut mistakes = Vec::new();
+        for (options, cards) in by_options {
+            let (_, text) = check(entry, &format!("{options} --max-depth 1 --output json"), "options");
+            let report: serde_json::Value = serde_json::from_str(&text[text.find('{').expect(&text)..]).unwrap();
+            let instance: Instance = serde_json::from_value(report["checks"][0]["instance"].clone()).unwrap();
+            for card in cards {
+                let is_on = entry.hints(&instance).options_for(&card.name).is_none();
+                if !is_on || card.kind.is_witness() && !reaches(entry, &instance, &card.name) {
+                    mistakes.push(format!("{} {options}: {} is not tested", instance.protocol, card.name));
+                }
+            }
+        }
+        mistakes
+    });
+}
+
+fn reaches(entry: &dyn Entry, instance: &Instance, witness: &str) -> bool {
+    let system = entry.build_for(&[witness.to_owned()], instance, Reductions::NONE).unwrap();
+    let stop_when = StopWhen::AllFound(PropertySet::EMPTY.with(0));
+    let settings = Settings { stop_when, paths: Paths::None, ..quorate_test_support::everything(1) };
+    decide(&*system, &settings, &Silent).findings()[0].is_some()
+}
+
+#[test]
+fn no_spec_expects_a_finding_of_a_property_that_is_off() {
+    for_each_protocol(|entry| {
+        let mut mistakes = Vec::new();
+        for check in manifest(entry).checks {
+            let hints = entry.hints(&check.instance);
+            let off = entry.properties().into_iter().filter(|card| hints.options_for(&card.name).is_some());
+            let found =
+                off.filter(|card| matches!(check.expected(card), Expected::Violated { .. } | Expected::Reachable));
+            mistakes.extend(found.map(|card| format!("{}, {}: {}", entry.card().name, check.name, card.name)));
+        }
+        mistakes
+    });
+}
+
+#[test]
+fn a_witness_that_is_on_or_named_must_be_reached() {
+    assert_check("two-phase-commit", 0, &["3 not tested: ", "--crashes 1 tests commit-after-restart, prepared-alone"]);
+    assert_check("two-phase-commit --property prepared-alone", 3, &["result: undecided"]);
+    assert_check(
+        "raft -p terms=1 --property lease-exclusive",
+        3,
+        &["-p leases=1 -p sticky=true tests lease-exclusive"],
+    );
+    assert_check("raft -p terms=1", 3, &["two-leaders are never reached"]);
+}

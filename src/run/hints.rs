@@ -1,0 +1,64 @@
+//! Applies the [hints](crate::model::Hints) of a protocol to a check.
+
+use super::checked::{CheckConclusion, CheckResult};
+use super::judge::Failure;
+use super::warning::Warning;
+use crate::cluster::Entry;
+use crate::engine::Verdict;
+use crate::model::Caution;
+use crate::program;
+use crate::spec::CheckRequest;
+
+/// What to say before a check without options that takes long.
+pub(crate) fn note_on_size(check: &CheckRequest, entry: &dyn Entry) -> Option<String> {
+    let Caution::Large { remedy } = caution(check, entry)? else { return None };
+    Some(format!("the default instance is very large; this check is quick: {}", command(entry, remedy)))
+}
+
+fn caution(check: &CheckRequest, entry: &dyn Entry) -> Option<Caution> {
+    check.telling_name().is_empty().then(|| entry.hints(&check.instance).caution())?
+}
+
+fn command(entry: &dyn Entry, options: &str) -> String {
+    format!("{} check {} {options}", program::name(), program::target(entry))
+}
+
+impl CheckResult {
+    /// Notes the properties that are off, and why the defaults are violated. A witness that is off is missed only if
+    /// a spec expects it, or if it is among the `named` properties.
+    pub(super) fn apply_hints(&mut self, entry: &dyn Entry, named: &[String]) {
+        let Self { check, conclusion: CheckConclusion::Searched(outcome) } = self else { return };
+        let hints = entry.hints(&check.instance);
+        for property_ix in 0..outcome.properties.len() {
+            let property = outcome.properties[property_ix].name.clone();
+            let Some(options) = hints.options_for(&property) else { continue };
+            match outcome.verdict(property_ix) {
+                Verdict::Holds => outcome.warnings.retain(|warning| warning.property() != Some(&property)),
+                Verdict::Unreachable if check.place.is_none() => {
+                    let missing = Failure::WitnessMissing { property_ix };
+                    outcome.failures.retain(|failure| *failure != missing || named.contains(&property));
+                }
+                _ => continue,
+            }
+            outcome.warnings.push(Warning::Off { property, options: options.to_owned() });
+        }
+        let is_violated = outcome.failures.iter().any(|failure| matches!(failure, Failure::Violated { .. }));
+        // The reason is about the first violation, which need not be that of a named property.
+        if is_violated
+            && named.is_empty()
+            && let Some(Caution::Violated { reason, remedy }) = caution(check, entry)
+        {
+            let command = remedy.map(|options| command(entry, options));
+            outcome.warnings.push(Warning::Intended { reason: reason.to_owned(), command });
+        }
+    }
+
+    /// The options that test a property, if it is off.
+    pub(crate) fn options_for(&self, property_ix: usize) -> Option<&str> {
+        let name = &self.outcome()?.properties[property_ix].name;
+        self.warnings().iter().find_map(|warning| match warning.bare() {
+            Warning::Off { property, options } if property == name => Some(options.as_str()),
+            _ => None,
+        })
+    }
+}
