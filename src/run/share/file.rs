@@ -19,9 +19,8 @@ use crate::run::walks::ReportOptions;
 use crate::spec::CheckRequest;
 use crate::text::visible::visible;
 
-const VERSION: &str = env!("CARGO_PKG_VERSION");
-/// The versions whose shares of `check` this one can merge.
-const READABLE: [&str; 2] = ["0.1.0", VERSION];
+/// The version of the format of reports. A share of any release can be merged if it has this one.
+const FORMAT_VERSION: u32 = 1;
 
 /// More runners than a CI system starts for one job.
 const SHARES_MAX: u16 = 1024;
@@ -123,26 +122,25 @@ impl Share {
     fn parse(text: &str) -> Result<(Self, String), String> {
         #[derive(Deserialize)]
         struct Report {
+            version: u32,
             quorate: String,
             share: Option<Json>,
         }
         let report: Report = serde_json::from_str(text).map_err(|error| format!("not a JSON report: {error}"))?;
         let share = report.share.ok_or("not the report of a share; write it with `--share K/N --output json=FILE`")?;
-        let other_version = || format!("written by quorate {}, but this is {VERSION}; use one version", report.quorate);
-        if !READABLE.contains(&report.quorate.as_str()) {
-            return Err(other_version());
+        if report.version != FORMAT_VERSION {
+            return Err(format!(
+                "version {} of the format of reports, but this program reads {FORMAT_VERSION}; merge it with quorate {}",
+                report.version, report.quorate
+            ));
         }
         let data = share["data"].as_str().filter(|data| share["crc32"] == crc32fast::hash(data.as_bytes()));
         let data = data.ok_or("the share is damaged: its checksum differs")?;
-        let different = |error| format!("the share is from a different build of quorate: {error}");
+        let different = |error| format!("the share cannot be read ({error}); merge it with quorate {}", report.quorate);
         let data: Json = serde_json::from_str(data).map_err(different)?;
         let data = crate::compat::shares::upgraded(data);
         let share: Self = serde_json::from_value(data).map_err(different)?;
-        match share.results {
-            // A walk is repeated from its seed, and another version takes other steps.
-            Results::Walks(_) if report.quorate != VERSION => Err(other_version()),
-            _ => Ok((share, report.quorate)),
-        }
+        Ok((share, report.quorate))
     }
 }
 

@@ -102,13 +102,10 @@ fn wrong_shares_are_refused() {
     let second = project.read("2.json");
     project.write("cut.json", &second[..second.len() / 2]);
     project.write("damaged.json", &second.replace("Complete", "Stopped"));
-    project.write("old.json", &second.replacen(env!("CARGO_PKG_VERSION"), "0.0.1", 1));
-    for file in ["2.json", "seed0.json"] {
-        project.write(&format!("released-{file}"), &project.read(file).replacen(env!("CARGO_PKG_VERSION"), "0.1.0", 1));
-    }
+    project.write("later.json", &second.replacen(r#""version": 1"#, r#""version": 2"#, 1));
+    project.write("released-2.json", &second.replacen(env!("CARGO_PKG_VERSION"), "0.1.0", 1));
     for (line, message) in [
         ("report merge 1.json released-2.json", "written by quorate 0.1.0, but 1.json by"),
-        ("report merge released-seed0.json", "written by quorate 0.1.0, but this is"),
         ("report merge 1.json", "missing shares: 2/2"),
         ("report merge 1.json 2.json 1.json", "1/2 is given twice"),
         ("report merge 1.json third.json", "share 2/3, but 1.json is share 1/2"),
@@ -118,7 +115,7 @@ fn wrong_shares_are_refused() {
         ("report merge whole.json", "not the report of a share"),
         ("report merge 1.json cut.json", "cut.json: not a JSON report"),
         ("report merge 1.json damaged.json", "checksum"),
-        ("report merge 1.json old.json", "quorate 0.0.1"),
+        ("report merge 1.json later.json", "version 2 of the format"),
         ("report merge 1.json 2.json --output json=1.json", "would overwrite"),
         ("check --partition 0/2", "from 1 to N"),
         ("check --partition 3/2", "from 1 to N"),
