@@ -1,4 +1,5 @@
-# A tag `v…` builds a wheel and an archive with the binary for each platform, and attaches them to a draft release.
+# A tag `v…` builds an archive with the binary for each platform, and attaches them to a draft release. All but Windows
+# also get a wheel: models in Python need a Unix system.
 name: release
 on:
   push:
@@ -25,8 +26,6 @@ jobs:
       QUORATE_ORIGIN: ${{ github.server_url }}/${{ github.repository }}#${{ github.sha }}
       TARGET: ${{ matrix.target }}
     steps:
-      # `models/specs` and `models/LICENSE` are links.
-      - run: git config --global core.symlinks true
       - uses: actions/checkout@v4
       - uses: actions/setup-python@v5
         with:
@@ -34,6 +33,7 @@ jobs:
       # On Linux the action builds as root, and looks for `--out` from the wrong folder when it restores the owner.
       - run: mkdir dist
       - uses: PyO3/maturin-action@v1
+        if: runner.os != 'Windows'
         with:
           working-directory: python
           target: ${{ matrix.target }}
@@ -41,6 +41,9 @@ jobs:
           manylinux: auto
           docker-options: -e QUORATE_ORIGIN
       - run: .ci/archive dist "$TARGET"
+        if: runner.os != 'Windows'
+      - run: cargo build --release --locked && .ci/archive dist "$TARGET" target/release/quorate.exe
+        if: runner.os == 'Windows'
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.target }}

@@ -8,10 +8,24 @@ type Hierarchy = [&'static str; 4];
 const V1: Hierarchy = ["/sys/fs/cgroup/memory", "memory.limit_in_bytes", "memory.usage_in_bytes", "total_"];
 const V2: Hierarchy = ["/sys/fs/cgroup", "memory.max", "memory.current", ""];
 
-/// The default memory limit for all searches: three quarters of the free memory, if that is known. The rest keeps the
-/// machine usable and covers underestimated tables.
-pub(super) fn memory_share() -> Option<u64> {
-    Some(free_bytes(&|file| std::fs::read_to_string(file).unwrap_or_default())? / 4 * 3)
+/// Stands for the free memory if the system does not report it.
+const ASSUMED_FREE_BYTES: u64 = 4 << 30;
+
+/// The default memory limit for all searches: three quarters of the free memory. The rest keeps the machine usable and
+/// covers underestimated tables.
+pub(super) fn memory_share() -> u64 {
+    share_of(&|file| std::fs::read_to_string(file).unwrap_or_default())
+}
+
+fn share_of(read: &dyn Fn(PathBuf) -> String) -> u64 {
+    let free = free_bytes(read);
+    #[cfg(not(target_os = "linux"))]
+    let free = free.or_else(|| {
+        let mut system = sysinfo::System::new();
+        system.refresh_memory();
+        Some(system.available_memory()).filter(|bytes| *bytes > 0)
+    });
+    free.unwrap_or(ASSUMED_FREE_BYTES) / 4 * 3
 }
 
 /// The least of the machine's free memory, and of what is left in each control group of the process and those above it.
@@ -53,6 +67,12 @@ mod tests {
         free_bytes(&|file| {
             all().find(|(name, _)| *name == file).map(|(_, text)| (*text).to_owned()).unwrap_or_default()
         })
+    }
+
+    #[test]
+    #[cfg(target_os = "linux")]
+    fn there_is_a_limit_without_proc() {
+        assert_eq!(share_of(&|_| String::new()), 3 << 30);
     }
 
     #[test]

@@ -70,7 +70,7 @@ impl Default for Runner<'_> {
             policy: Policy::PLAIN,
             finds_unused,
             requires_tests,
-            memory_bytes: memory_share(),
+            memory_bytes: Some(memory_share()),
             deadline,
             hardware,
             interrupt,
