@@ -58,3 +58,61 @@ class Searches(Case):
     def test_lamports_mutex_has_the_count_of_tlc(self):
         report = self.report("check lamport_mutex.py --assume clocks-bounded --search full")
         self.assertEqual(report["statistics"]["distinct"], 724_274)
+
+    def test_a_goal_that_fails_in_a_passing_state_is_reported(self):
+        text = """
+            class Worker(Node):
+                count = 0
+                async def run(self):
+                    await sleep()
+                    await sleep()
+                    self.count = None
+                    await sleep()
+                    self.count = 2
+            worker = Worker.one()
+            @eventually
+            def counted():
+                if worker.count is not None:
+                    return worker.count > 1
+        """
+        for search in ("full", "commuting"):
+            self.model(text)
+            self.quorate(f"check model.py --search {search}", 2, "cannot be checked")
+            self.model(text.replace("worker.count is not None", "True"))
+            self.quorate(f"check model.py --search {search}", 1, "TypeError")
+
+    def test_a_call_that_no_run_makes_is_no_coverage(self):
+        self.model("""
+            class Server(Node):
+                seen = set()
+                total = 0
+                def add(self):
+                    if self.sender in self.seen:
+                        self.total += 100
+                        return
+                    self.seen.add(self.sender)
+                    self.total += 1
+            class Client(Node):
+                async def run(self):
+                    await server.add()
+            server, clients = Server.one(), Client.many(param("clients", 3))
+            @always
+            def bounded():
+                assert server.total < 100
+        """)
+        warning = "model.py:7-8 never ran"
+        self.assertNotIn("that were tried", self.quorate("check model.py --search commuting", 0, warning))
+        self.quorate("check model.py --search commuting -p clients=10", 0, warning, "that were tried")
+
+    def test_the_commuting_search_takes_connections_that_no_fault_can_close(self):
+        self.model("""
+            class Client(Node):
+                async def run(self):
+                    await db.insert("visit", self.me)
+            db, clients = stores.Sql.one(), Client.many(2)
+            @no_deadlock
+            def all_there():
+                assert len(db.rows) == 2
+        """)
+        self.quorate("check model.py --search commuting", 0)
+        self.quorate("check model.py --search commuting --crashes 1", 2, "with connections and faults")

@@ -31,6 +31,7 @@ mod caveats;
 mod census;
 mod checked;
 pub(crate) mod checkpoints;
+mod coverage;
 mod hints;
 mod interrupt;
 mod judge;

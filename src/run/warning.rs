@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::coverage::{Unused, after_proof};
 use crate::auto::Decided;
 use crate::cluster::Entry;
 use crate::engine::{Decisions, Limits, Method, Paths, Progress, Settings, StopWhen, Verdict, decide};
@@ -61,6 +62,9 @@ pub enum Warning {
     },
     /// The model does something that is usually a mistake.
     Oversight(Oversight),
+    /// Lines that only the reduced or the commuting search has reached, perhaps in a call that no run makes.
+    #[doc(hidden)]
+    NotSeenToRun(Lines),
     /// What the model itself says about the verdicts.
     #[doc(hidden)]
     Declared(Caveat),
@@ -84,7 +88,7 @@ impl Warning {
             Self::Retransmission { .. } => "retransmission",
             Self::NamedFacts => "named-facts",
             Self::MayNotAct { .. } => "may-not-act",
-            Self::Oversight(Oversight::NeverRan(_)) => "never-ran",
+            Self::Oversight(Oversight::NeverRan(_)) | Self::NotSeenToRun(_) => "never-ran",
             Self::Oversight(Oversight::IgnoredDuration { .. }) => "ignored-duration",
             Self::Oversight(_) => "oversight",
             Self::Declared(caveat) => caveat.kind().word(),
@@ -134,7 +138,11 @@ impl Warning {
 
     /// The lines of the model that never ran, if it is about such.
     pub(crate) fn lines(&self) -> Option<&Lines> {
-        if let Self::Oversight(Oversight::NeverRan(lines)) = self { Some(lines) } else { None }
+        if let Self::Oversight(Oversight::NeverRan(lines)) | Self::NotSeenToRun(lines) = self {
+            Some(lines)
+        } else {
+            None
+        }
     }
 
     /// `note` or `warning`.
@@ -173,6 +181,13 @@ impl fmt::Display for Warning {
             Self::Retransmission { property, assumption } => write!(f, "{property} holds assuming that {assumption}"),
             Self::NamedFacts => f.write_str("the search recorded only the facts that `reads_fact` names"),
             Self::Oversight(oversight) => oversight.fmt(f),
+            Self::NotSeenToRun(lines) => {
+                write!(
+                    f,
+                    "{} (in the runs that were tried; --search full tries all)",
+                    Oversight::NeverRan(lines.clone())
+                )
+            }
             Self::Declared(caveat) => caveat.fmt(f),
             Self::Known { warning, reason } => write!(f, "{warning}; as the spec says, {reason}"),
             Self::Tested { name } => write!(f, "{name} is tested, although `not_tested` names it: remove it there"),
@@ -218,8 +233,12 @@ pub(super) fn warnings_of(
     }
     warnings.extend(searched.has_skipped_facts().then_some(Warning::NamedFacts));
     if is_proved(system.properties(), decisions) {
-        let unused = if decisions.has_seen_all() { system.unused() } else { searched.unused().to_vec() };
-        warnings.extend(unused.into_iter().map(Warning::Oversight));
+        let Unused { certain, unconfirmed } = match decisions.has_seen_all() {
+            true => Unused { certain: system.unused(), unconfirmed: Vec::new() },
+            false => after_proof(system, decisions, searched.unused(), progress),
+        };
+        warnings.extend(certain.into_iter().map(Warning::Oversight));
+        warnings.extend(unconfirmed.into_iter().map(Warning::NotSeenToRun));
     }
     warnings
 }
