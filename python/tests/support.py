@@ -13,7 +13,7 @@ import unittest
 from pathlib import Path
 
 PYTHON = Path(__file__).resolve().parent.parent
-QUORATE = str(Path(os.environ.get("QUORATE", PYTHON.parent / "target/release/quorate")).resolve())
+QUORATE = str(Path(os.environ.get("QUORATE", PYTHON.parent / "target/quick/quorate")).resolve())
 
 
 class Case(unittest.TestCase):

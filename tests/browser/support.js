@@ -10,7 +10,7 @@ import readline from "node:readline";
 import puppeteer from "puppeteer-core";
 
 export const ROOT = path.resolve(import.meta.dirname, "../..");
-const QUORATE = path.resolve(process.env.QUORATE ?? path.join(ROOT, "target/release/quorate"));
+const QUORATE = path.resolve(process.env.QUORATE ?? path.join(ROOT, "target/quick/quorate"));
 const WAIT = { timeout: 90_000, polling: 50 };
 
 export const launch = () => puppeteer.launch({
