@@ -6,9 +6,8 @@ fn needs_cli(what: &str) -> String {
 }
 
 pub(super) mod loading {
-    use std::path::PathBuf;
-
     use crate::cli::models::Wanted;
+    use crate::cli::watch::Stamps;
     use crate::cli::{Error, Session, Streams};
     use crate::exit::Exit;
 
@@ -16,7 +15,7 @@ pub(super) mod loading {
         session: &Session<'_>,
         models: &[Wanted],
         streams: &mut Streams<'_>,
-        _files: &mut dyn FnMut(Vec<PathBuf>),
+        _stamps: Option<&Stamps>,
         command: impl FnOnce(&Session<'_>, &mut Streams<'_>) -> Result<Exit, Error>,
     ) -> Result<Exit, Error> {
         match models.iter().find(|model| model.is_needed) {

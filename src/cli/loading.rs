@@ -1,12 +1,15 @@
 //! Adds the models in files to the catalogue of a command.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::{Duration, Instant};
 
+use super::client_files::{ClientFiles, FILES_MAX};
 use super::models::Wanted;
+use super::watch::Stamps;
 use super::{Error, Session, Streams};
 use crate::cluster::Entry;
 use crate::exit::Exit;
+use crate::external::activity::calls_if_idle;
 use crate::external::{Loader, Model, ProgramsEntry};
 use crate::project::models::{is_spec, protocol_name};
 use crate::project::profile::{MODEL_TIMEOUT, PYTHON};
@@ -16,12 +19,12 @@ use crate::spec::{self, Programs, Source};
 /// With fewer calls, a run is short even if they take all of its time.
 const MANY_CALLS: u64 = 20_000;
 
-/// Runs a command with these models in its catalogue. `files` receives the paths of their sources.
+/// Runs a command with these models in its catalogue. `stamps` receives the files that they depend on.
 pub(super) fn with_models(
     session: &Session<'_>,
     models: &[Wanted],
     streams: &mut Streams<'_>,
-    files: &mut dyn FnMut(Vec<PathBuf>),
+    stamps: Option<&Stamps>,
     command: impl FnOnce(&Session<'_>, &mut Streams<'_>) -> Result<Exit, Error>,
 ) -> Result<Exit, Error> {
     if models.is_empty() {
@@ -45,6 +48,13 @@ pub(super) fn with_models(
             let memory_bytes = session.runner().memory(limits.memory_bytes).allowance().memory_bytes;
             let (loader, path) = (loader.clone().within(limits.time, memory_bytes), session.folder.join(path));
             let model = programs.as_ref().map_or_else(|| loader.load(&path), |it| loader.load_programs(&path, it))?;
+            if let Some(stamps) = stamps.filter(|_| programs.is_some()) {
+                let files = ClientFiles::of(&path, calls_if_idle);
+                if files.is_partial() {
+                    streams.note(&format!("only the {} files nearest to {file} are followed", count(FILES_MAX as u64)));
+                }
+                stamps.clients().push(files);
+            }
             let entry = model.entry().inspect_err(|_| is_cut = model.is_cut())?;
             Ok(match programs {
                 Some(_) => (model, Box::new(ProgramsEntry::new(entry, &file))),
@@ -62,7 +72,9 @@ pub(super) fn with_models(
             Err(error) => streams.note(&format!("{file} is not loaded: {error}")),
         }
     }
-    files(loaded.iter().flat_map(|(model, _)| model.inputs()).collect());
+    if let Some(stamps) = stamps {
+        stamps.add(loaded.iter().flat_map(|(model, _)| model.inputs()).collect());
+    }
     let entries = loaded.iter().map(|(_, entry)| &**entry);
     let catalogue: Vec<&dyn Entry> = entries.chain(session.catalogue.iter().copied()).collect();
     let exit = command(&session.with(&catalogue, &session.interrupted), streams);

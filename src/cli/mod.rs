@@ -27,6 +27,8 @@ mod args;
 mod assert;
 mod base;
 mod bounded;
+#[cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only that feature loads programs"))]
+mod client_files;
 mod commands;
 mod hardware;
 #[cfg(feature = "cli")]

@@ -16,6 +16,7 @@
 //! | `stores` | the requests of a child to the models of servers |
 //! | `wire` | requests and answers |
 
+pub(crate) mod activity;
 #[cfg(feature = "cli")]
 mod edits;
 mod launch;

@@ -5,6 +5,7 @@ use std::time::Instant;
 
 use serde_json::Value as Json;
 
+use super::activity::RunningCall;
 use super::launch::Launcher;
 use super::process::{Failure, Process};
 use super::stores;
@@ -124,6 +125,7 @@ impl Pool {
     pub(super) fn call(&self, request: &Term) -> Result<Term, CallError> {
         let is_of_property = request.get("op") == Some(&"judge".into());
         let (request, started) = (request.to_json() + "\n", Instant::now());
+        let _running = RunningCall::begin();
         let answer = self.ask(&request)?;
         if let Some(again) = (!self.repeats).then(|| self.ask(&request)).transpose()?.filter(|again| *again != answer) {
             let [one, other] = [answer, again].map(|answer| excerpt(&answer.to_json()));

@@ -45,7 +45,7 @@ pub(super) fn explore(
                 &|| stamps.are_current(),
             )
         };
-        let served = with_models(session, named.models(), streams, &mut |all| stamps.add(all), |session, streams| {
+        let served = with_models(session, named.models(), streams, Some(&stamps), |session, streams| {
             // The page has the code of its trace, and reports a step that is no longer possible.
             let is_shown = listening.is_some() && args.target.as_deref().is_some_and(is_run);
             let bare = Opened { code: String::new(), contents: Offered::of(session.catalogue) };

@@ -41,7 +41,7 @@ pub(super) fn run(
             })
         }
         Some(Command::Explore(args)) => explore::explore(session, &|| Named::by(session, &cli), args, streams),
-        _ => with_models(session, Named::by(session, &cli).models(), streams, &mut drop, |session, streams| {
+        _ => with_models(session, Named::by(session, &cli).models(), streams, None, |session, streams| {
             dispatch(session, cli, command, streams)
         }),
     }
