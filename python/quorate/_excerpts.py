@@ -12,6 +12,7 @@ from functools import cache
 from ._context import context, own_places
 from ._frames import Frame
 from ._probes import FUNCTIONS, blocks, numbers, reached
+from ._show import variables
 from ._steps import Agenda
 
 TYPE_CHECKING = False
@@ -31,12 +32,16 @@ class Recording:
         self._frames: list[Frame] = []
         self._resumed: list[Place] = []
         self._failed: list[Place] = []
+        self._variables: dict[Place, dict[str, Any]] = {}
+        """By the first line of a function: its variables when the step last left it."""
 
     def tracer(self, frame: Any, event: str, _: object) -> Any:
         if frame.f_code.co_filename not in context.files or event == "call" and _is_in_guard(frame):
             return None
         if event == "line":
             self._seen.setdefault((frame.f_code.co_filename, frame.f_lineno), len(self._seen))
+        elif event == "return" and not frame.f_code.co_name.startswith("<"):
+            self._variables[frame.f_code.co_filename, frame.f_code.co_firstlineno] = dict(frame.f_locals)
         elif event == "call" and frame.f_back.f_code is Frame.resume.__code__:
             resumed, block = (frame.f_back.f_locals[name] for name in ("self", "block"))
             if all(resumed is not other for other in self._frames):
@@ -64,7 +69,8 @@ class Recording:
                     text = "\n".join(lines[span[0] - 1 : span[-1]])
                     turn = min((self._seen[path, n] for n in span if (path, n) in self._seen), default=0)
                     excerpt = {"file": context.files[path], "name": name, "line": span[0], "text": text}
-                    found.append((turn, {**excerpt, **marked}))
+                    own = self._variables.get((path, function.lineno)) or self._variables.get((path, span[0]), {})
+                    found.append((turn, {**excerpt, **marked, "locals": variables(own.items())}))
         return [excerpt for _, excerpt in sorted(found, key=lambda pair: pair[0])]
 
     def _ran(self, body: list[Any], path: str) -> Iterator[int]:
@@ -75,7 +81,9 @@ class Recording:
             is_reached = is_reached if probe is None else probe in reached
             inner = blocks(statement)
             header = range(statement.lineno, _header_end(statement, inner) + 1)
-            if is_reached and any((path, line) in self._seen for line in header):
+            # The probe of a loop is before its first turn, which may have been in an earlier step.
+            is_loop = isinstance(statement, ast.While | ast.For | ast.AsyncFor)
+            if (is_reached or is_loop) and any((path, line) in self._seen for line in header):
                 yield from header
             for _, block in inner:
                 yield from self._ran(block, path)

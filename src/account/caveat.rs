@@ -102,6 +102,18 @@ pub(crate) fn caveats(checked: &CheckResult) -> Vec<Caveat> {
     distinct
 }
 
+/// The caveats of a search that began after a step. Code that never ran is none: it may run on other paths.
+#[cfg(feature = "explorer")]
+pub(crate) fn onward_caveats(system: &dyn crate::system::Explain, check: &CheckRequest) -> Vec<Caveat> {
+    let omissions = system.omissions(false);
+    let mut declared = std::collections::BTreeSet::from_iter(omissions.raised.into_iter().map(|it| it.unconfirmed()));
+    declared.extend(system.declarations().into_iter().flat_map(|it| it.caveats()));
+    let declared = declared.into_iter().map(|it| Caveat::of_warning(&Warning::Declared(it)));
+    let settings = settings(check).chain(omissions.notes).map(|it| Caveat::note(Origin::Setting, "setting", it));
+    let omitted = omissions.not_explored.iter().map(|phrase| format!("not explored: {phrase}"));
+    declared.chain(settings).chain(omitted.map(|it| Caveat::note(Origin::NotExplored, "not-explored", it))).collect()
+}
+
 /// What the verdicts of this check rest on, unlike those of most checks.
 fn settings(check: &CheckRequest) -> impl Iterator<Item = String> {
     let environment = &check.instance.environment;

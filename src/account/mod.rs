@@ -21,6 +21,8 @@ mod shared;
 mod whole;
 
 pub(crate) use cause::{Cause, deviations};
+#[cfg(feature = "explorer")]
+pub(crate) use caveat::onward_caveats;
 pub(crate) use caveat::{Caveat, Origin, STALE_MESSAGES, SYMMETRY, caveats};
 pub(crate) use change::{ChangeAccount, diff};
 pub(crate) use finding::{Finding, open_command};

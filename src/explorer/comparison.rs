@@ -7,8 +7,8 @@ use super::runs::{Run, Runs};
 use crate::cluster::Instance;
 use crate::engine::{Ending, Path};
 use crate::report::viewer::ContrastView;
-use crate::system::{Explain, Snapshot, Successors};
-use crate::trace::{Code, Written, contrast_of, steps};
+use crate::system::{Explain, Successors};
+use crate::trace::{Code, Contrast, Labels, Written};
 
 #[derive(Debug, Serialize)]
 pub(super) struct Comparison {
@@ -24,18 +24,12 @@ pub(super) fn compare(runs: &Runs<'_>, run: &Run, with: &str) -> Result<Comparis
     let with: Vec<String> = with.split(',').filter(|name| !name.is_empty()).map(str::to_owned).collect();
     let instance = Instance { deviations: with.clone(), ..run.instance.clone() };
     let other = runs.system(&instance)?;
-    let contrast = divergence(run, &*other);
     let path = same_steps(&*run.system, &run.path, &*other);
+    let labels = Labels::compared(&*run.system, &run.path, &run.instance, (&*other, &path));
+    let contrast = ContrastView::of(&labels.contrast_in_full().unwrap_or(Contrast::Never));
     let step_count = path.steps.len();
     let code = Code::of(&*other, &path, &instance, &run.wanted).text();
     Ok(Comparison { with, contrast, code, step_count })
-}
-
-/// Where the schedule of `run` diverges in `other`.
-fn divergence(run: &Run, other: &dyn Explain) -> ContrastView {
-    let snapshots: Vec<Snapshot> = run.path.states.iter().map(|state| run.system.snapshot(state)).collect();
-    let taken = steps(&*run.system, &run.path, &snapshots, &run.instance);
-    ContrastView::of(&contrast_of(other, &snapshots[0], &taken, run.instance.environment.keeps_delivered()))
 }
 
 /// Replays the actions of `path` in `other`, up to the first that is disabled.

@@ -7,7 +7,7 @@ use crate::report::traces::{Retold, TRACE_FORMATS, all_options, page_run};
 use crate::report::viewer::{Explanation, Export, OfflineRun, Page, PageRun, Sources, svg};
 use crate::spec::suggestion;
 use crate::system::Snapshot;
-use crate::trace::{Trace, setting, test_source};
+use crate::trace::{Trace, test_source};
 
 /// The run in the format with this name.
 pub(super) fn export(runs: &Runs<'_>, run: &Run, name: &str) -> Result<Response, HttpError> {
@@ -37,7 +37,7 @@ fn export_trace(runs: &Runs<'_>, run: &Run, trace: &Trace, name: &str) -> Result
 
 /// Exports any other run.
 fn export_steps(runs: &Runs<'_>, run: &Run, name: &str) -> Result<(&'static str, String), HttpError> {
-    let (view, title) = (run.view(runs.labels(run)), setting(&run.instance));
+    let (view, title) = (run.view(runs.labels(run)), runs.labels(run).setting(&run.instance));
     let exports = vec![
         Export { name: "svg", extension: "svg", text: svg(&view.diagram, &title) },
         Export { name: "code", extension: "q1", text: format!("{}\n", view.code) },

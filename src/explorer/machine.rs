@@ -30,9 +30,13 @@ pub(super) struct Machine {
     is_complete: bool,
 }
 
-pub(super) fn machine(system: &dyn Explain, path: &Path, node: usize) -> Result<Machine, HttpError> {
+pub(super) fn machine(system: &dyn Explain, path: &Path, lane: usize) -> Result<Machine, HttpError> {
     let nodes = system.snapshot(&path.states[0]).nodes;
+    let lanes = system.declarations().map(|it| it.lanes()).unwrap_or_default();
+    let node = lanes.get(lane).map_or(Some(lane), |lane| nodes.iter().position(|node| node.name == lane.name));
+    let node = node.ok_or_else(|| HttpError::bad("the state of a program is unknown"))?;
     let name = &nodes.get(node).ok_or_else(|| HttpError::bad(format!("there are only {} nodes", nodes.len())))?.name;
+    let with_internals = system.declarations().filter(|it| it.has_internals());
     let mut of_node: IndexSet<Option<Value>> = IndexSet::new();
     let mut number = |state: &[Word]| of_node.insert_full(displayed(system, state).nodes.swap_remove(node).state).0;
     let mut seen: IndexSet<Box<[Word]>> = path.states.iter().cloned().collect();
@@ -55,7 +59,9 @@ pub(super) fn machine(system: &dyn Explain, path: &Path, node: usize) -> Result<
                 largest = largest.max(numbers[at]);
             }
             if numbers[at] != from {
-                edges.insert((from, numbers[at], event(&action)));
+                let label =
+                    with_internals.map(|it| it.label(&state, index).unwrap_or_else(|| action.kind().word().to_owned()));
+                edges.insert((from, numbers[at], label.unwrap_or_else(|| event(&action))));
             }
         }
         expanded += 1;
@@ -78,10 +84,6 @@ fn event(action: &Action) -> String {
 fn name(value: &Value) -> Option<String> {
     let (Value::Variant { name: own, .. } | Value::Record { name: own, .. }) = value else { return None };
     let inner = match value {
-        // The answer to a call in Python.
-        Value::Variant { payload: Payload::Fields(fields), .. } if own == "Return" => {
-            fields.iter().find(|(field, _)| field == "call").map(|(_, call)| format!("{call} returns"))
-        }
         Value::Variant { payload: Payload::Values(values), .. } if matches!(values[..], [Value::Variant { .. }]) => {
             name(&values[0])
         }

@@ -136,7 +136,7 @@ impl<'c> Runs<'c> {
         let astray = run.astray.as_ref().map(|astray| ImpossibleStep {
             step: astray.step,
             words: format!("The protocol has changed: step {} of this run is no longer possible", astray.step),
-            possible: astray.enabled.iter().map(ToString::to_string).collect(),
+            possible: astray.enabled.iter().map(|action| self.labels(run).text(action)).collect(),
         });
         RunReply { view, explanation, sources, incidents, declared, wanted: run.wanted.clone(), astray }
     }

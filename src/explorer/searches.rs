@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::onward::{Future, Onward};
 use super::response::HttpError;
 use super::runs::Runs;
+use crate::account::{Caveat, caveats, onward_caveats};
 use crate::cluster::{Entry, Instance};
 use crate::engine::{Decisions, Ended, Limits, Path, Paths, Progress, Settings, Statistics, StopWhen, Verdict};
 use crate::model::Reductions;
@@ -95,6 +96,7 @@ pub(super) struct Status {
     /// Why it ended.
     ended: Option<String>,
     verdicts: Vec<PropertyResult>,
+    caveats: Vec<Caveat>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -236,7 +238,7 @@ impl Search {
             match &checked.conclusion {
                 CheckConclusion::Searched(outcome) => {
                     let verdicts = (0..outcome.properties.len()).map(|ix| result(runs, &checked, outcome, ix));
-                    Status::finished(&outcome.decisions, verdicts.collect())
+                    Status { caveats: caveats(&checked), ..Status::finished(&outcome.decisions, verdicts.collect()) }
                 }
                 other => Status::failed(&other.error().map_or_else(|| NOT_BEGUN.to_owned(), |(_, reason)| reason)),
             }
@@ -268,7 +270,7 @@ impl Search {
             }
             let claims = (0..cards.len()).filter(|ix| !cards[*ix].kind.is_witness());
             let verdicts = claims.map(|ix| onward_result(system, &check.instance, ix, onward.future(&decisions, ix)));
-            Status::finished(&decisions, verdicts.collect())
+            Status { caveats: onward_caveats(system, check), ..Status::finished(&decisions, verdicts.collect()) }
         });
     }
 

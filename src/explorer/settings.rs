@@ -80,7 +80,7 @@ pub(super) fn reconfigure(runs: &Runs<'_>, run: &Run, instance: &str) -> Result<
     let blocked = run.path.steps.get(step_count).zip(path.states.last()).map(|(index, state)| {
         let action = run.system.action(&run.path.states[step_count], *index).written();
         let reason = why_disabled(&*system, state, &instance, &action);
-        let action = runs.labels(run).action(&action);
+        let action = runs.labels(run).text(&action);
         format!("Step {} ({action}) is not possible. {reason}.", step_count + 1)
     });
     Ok(Reconfigured { code: Code::of(&*system, &path, &instance, &run.wanted).text(), step_count, blocked })

@@ -2,9 +2,12 @@
 
 import { after, test } from "node:test";
 import { Session, launch } from "./support.js";
+import account from "./account.js";
 import editing from "./editing.js";
 import histories from "./histories.js";
+import layout from "./layout.js";
 import nodes from "./nodes.js";
+import programs from "./programs.js";
 import source from "./source.js";
 import start from "./start.js";
 import whatIf from "./what-if.js";
@@ -12,7 +15,7 @@ import whatIf from "./what-if.js";
 const browser = await launch();
 after(() => browser.close());
 
-for (const [name, body] of [editing, source, nodes, whatIf, start, histories].flatMap(Object.entries)) {
+for (const [name, body] of [editing, source, nodes, whatIf, start, histories, account, layout, programs].flatMap(Object.entries)) {
   test(name, async () => {
     const session = await Session.start(browser);
     try {

@@ -36,7 +36,7 @@ export default {
     await s.expect(".changed[data-field='sql.show[1]']", "seats 1 → 0");
     assert.doesNotMatch((await s.texts(".right .nodes, .right .state")).join(), /await:|live|Return|Execute/);
     // The API has one task for each client.
-    assert.deepEqual((await s.texts("[data-waits=api] div")).map((wait) => wait.split("(")[0]), ["15: db.get", "19: db.update"]);
+    assert.deepEqual((await s.texts("[data-waits=api] .wait")).map((wait) => /db\.\w+/.exec(wait)[0]).sort(), ["db.get", "db.update"]);
     await s.expect("[data-waits=client1]", "api.book()");
   },
 
@@ -66,7 +66,7 @@ def never_done():
       ["put leader worker with lease worker", "keys[leader] {value: worker, created: 2"],
       ["SET lock", "data[lock] worker"],
       ["UPDATE", "show[1].seats 1 → 0"],
-      ["run wakes", "sleep(1)"],
+      ["run wakes", "waits in line [10] → []"],
     ]) {
       await s.select(step);
       await s.expect(".state .change", change);
@@ -74,6 +74,40 @@ def never_done():
     }
     await s.expect("[data-field='etcd.keys[leader]']", "version 1");
     assert.doesNotMatch((await s.texts(".why"))[0], /itself allows/);
+  },
+
+  async "a database shows who holds a row and who waits, and a task its variables"(s) {
+    s.write("bank.py", `from quorate import Node, always, stores
+
+class Teller(Node):
+    async def run(self):
+        first, second = (1, 2) if self.me.index == 0 else (2, 1)
+        async with db.transaction() as tx:
+            row = await tx.get("account", first, for_update=True)
+            await tx.update("account", first, cents=row["cents"] - 1)
+            await tx.delete("account", second)
+        return {first}
+
+tellers = Teller.many(2)
+db = stores.Sql.one(rows={("account", n): {"cents": 10 * n, "owner": "ann"} for n in (1, 2)})
+`);
+    await s.serve("explore bank.py");
+    await s.select("waits for");
+    assert.deepEqual(await s.texts(".held td"), [
+      "teller0", "read committed", "account[1]", "account[1] cents=9", "teller1",
+      "teller1", "read committed", "account[2]", "account[2] cents=19", "",
+    ]);
+    await s.expect("[data-field='sql.account[1]']", "cents 10");
+    await s.expect("[data-waits=teller1] .variable", "first = 2");
+    // No state has this variable, since the task does not read it again.
+    await s.select("'cents': 20");
+    await s.expect(".code .variable", "row = {'cents': 20, 'id': 2, 'owner': 'ann'}");
+  },
+
+  async "the lanes of Redlock name the holder of each key"(s) {
+    await s.serve("explore redlock");
+    await s.expect(".phase-name", "client1");
+    assert.ok(!(await s.texts(".phase-name")).includes("expires"));
   },
 
   async "a flag of a task is its phase, and the lane of Redis names the holder of its lock"(s) {

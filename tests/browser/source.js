@@ -62,6 +62,31 @@ export default {
       ["await sleep()", "try:", "self.lookup()", "self.done += 10", "await sleep()", 'value = {}["missing"]']);
   },
 
+  async "the head of a loop has run in each step that begins a turn, and in no other"(s) {
+    s.write("turns.py", `from quorate import *
+
+class Worker(Node):
+    turns = 0
+
+    async def run(self):
+        while self.turns < 5:
+            await sleep()
+            self.turns += 1
+            if self.turns == 2:
+                break
+            await sleep()
+        assert False
+
+worker = Worker.one()
+`);
+    await s.serve("explore turns.py");
+    for (const [step, hasRun] of [[1, false], [2, true], [3, false]]) {
+      await s.click(`#step-${step}`);
+      await s.expect(".code h2", `step ${step}`);
+      assert.equal((await lines(s, "ran")).includes("while self.turns < 5:"), hasRun, `step ${step}`);
+    }
+  },
+
   async "an offline page has the source, as text"(s) {
     s.write("counter.py", s.example("counter.py").replace(/(def write.*)/, "$1  # </script><img src=x>"));
     assert.equal(s.run("check counter.py --output html=page.html").status, 1);

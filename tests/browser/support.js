@@ -43,6 +43,7 @@ export class Session {
   }
 
   write(name, text) {
+    fs.mkdirSync(path.dirname(path.join(this.folder, name)), { recursive: true });
     fs.writeFileSync(path.join(this.folder, name), text);
   }
 
@@ -57,12 +58,18 @@ export class Session {
     return spawnSync(QUORATE, command.split(" "), { cwd: this.folder, encoding: "utf8" });
   }
 
+  /** Starts a command that runs until the session is closed. */
+  spawn(command) {
+    const child = spawn(QUORATE, command.split(" "), { cwd: this.folder });
+    this.#children.push(child);
+    return child;
+  }
+
   /** Starts a command that serves the explorer, and opens the address that it prints. */
   async serve(command) {
-    const child = spawn(QUORATE, command.split(" "), { cwd: this.folder });
+    const child = this.spawn(command);
     let errors = "";
     child.stderr.on("data", (text) => { errors += text; });
-    this.#children.push(child);
     for await (const line of readline.createInterface(child.stdout)) {
       if (line.startsWith("http://")) return this.page.goto(line);
     }

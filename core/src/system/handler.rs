@@ -48,4 +48,6 @@ pub struct Excerpt {
     pub waits: Vec<u32>,
     /// The line at which the step has failed, if it has.
     pub fails: Vec<u32>,
+    /// The name and the value of each variable when the step leaves the function.
+    pub locals: Vec<(String, String)>,
 }

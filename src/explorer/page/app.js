@@ -8,30 +8,33 @@ import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { html, equal, prose } from "quorate/words";
 import { useFetched, useListener } from "quorate/hooks";
 import { offline, source } from "quorate/source";
-import { Calls, isHistory } from "quorate/calls";
-import { Code } from "quorate/code";
+import { Calls, isHistory } from "quorate/panels/calls";
+import { Code } from "quorate/panels/code";
 import { Objection, renewed, useRevision } from "quorate/following";
-import { MachineDialog } from "quorate/machine";
-import { Nodes } from "quorate/nodes";
-import { Original, withFork } from "quorate/original";
-import { Outcome, proofOf } from "quorate/outcome";
+import { MachineDialog } from "quorate/dialogs/machine";
+import { Nodes } from "quorate/panels/nodes";
+import { Original, withFork } from "quorate/diagram/original";
+import { Outcome, isPlain, proofOf } from "quorate/outcome";
 import { incidentOf } from "quorate/stories";
-import { Diagram } from "quorate/diagram";
-import { Compare, Export, Help, Share } from "quorate/dialogs";
-import { Find, findSteps } from "quorate/find";
+import { Diagram } from "quorate/diagram/diagram";
+import { Compare, Export, Help, Share } from "quorate/dialogs/dialogs";
+import { Find, findSteps } from "quorate/diagram/find";
 import { Header } from "quorate/header";
-import { Legend } from "quorate/marks";
-import { Forks, Next, Properties } from "quorate/panels";
-import { Check, NO_VIOLATION, OPENING_SEARCH, Searching, bestResult, useSearch } from "quorate/search";
-import { Settings } from "quorate/settings";
+import { Legend } from "quorate/diagram/marks";
+import { Forks, Next, Properties } from "quorate/panels/panels";
+import { Check, NO_VIOLATION, OPENING_SEARCH, Searching, bestResult, useSearch } from "quorate/dialogs/search";
+import { Settings } from "quorate/dialogs/settings";
+import { Splitter } from "quorate/panels/splitter";
 import { Library, Report } from "quorate/start";
-import { StatePanel } from "quorate/state";
-import { Timeline } from "quorate/timeline";
-import { Why } from "quorate/why";
+import { StatePanel } from "quorate/panels/state";
+import { Timeline } from "quorate/panels/timeline";
+import { Why } from "quorate/panels/why";
 
 const DIALOGS = {
   check: Check, compare: Compare, export: Export, help: Help, machine: MachineDialog, settings: Settings, share: Share,
 };
+/** A low window has room for only one of these panels. */
+const DETAILS = { state: "State", properties: "Properties", next: "Next" };
 const PINS_MAX = 6;
 /** While a key is held down, the enabled actions of the steps in between are not requested. */
 const OPTIONS_DELAY_MS = 60;
@@ -160,6 +163,7 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
   const [query, setQuery] = useState("");
   const [dialog, setDialog] = useState(null);
   const [machineLane, setMachineLane] = useState(0);
+  const [detail, setDetail] = useState("next");
   const [busy, setBusy] = useState(false);
   const key = `${edition} ${run.code}`;
   const options = useFetched(() => source.options(run.code, row), `${key}@${row}`, fail, OPTIONS_DELAY_MS);
@@ -215,6 +219,12 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
 
   const by = (steps) => () => move((at) => at + steps);
   const shows = (name, isAvailable = true) => () => isAvailable && setDialog(name);
+  const focusIn = (name, selector) => () => {
+    setDetail(name);
+    // A hidden element takes no focus, so this cannot wait for the next render.
+    document.querySelector(".details")?.setAttribute("data-shown", name);
+    focus(selector)();
+  };
   useKeys({
     ArrowDown: by(1), j: by(1), ArrowUp: by(-1), k: by(-1),
     PageDown: by(10), PageUp: by(-10), End: by(Infinity), Home: by(-Infinity),
@@ -223,7 +233,7 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
     l: () => move((at) => run.diagram.loop_to ?? at),
     u: navigation.undo,
     n: () => source.canCheck && searchFromHere(), m: () => drawMachine(run.diagram.events[row - 1]?.lane ?? 0),
-    f: focus(".next li button:enabled"), g: focus(".find input"), "/": focus(".state .filter"),
+    f: focusIn("next", ".next li button:enabled"), g: focus(".find input"), "/": focusIn("state", ".state .filter"),
     a: toggle("auto"), c: toggle("local"), p: toggle("causes"), d: toggle("changedOnly"),
     s: shows("share"), e: shows("export"), "?": shows("help"),
     x: shows("compare", source.isLive), o: shows("settings", source.isLive), r: shows("check", source.canCheck),
@@ -241,7 +251,9 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
       dismiss=${() => setDismissed(latest.limits)} />`}
     <main class=${isHistory(run) ? "grid history" : "grid"}>
       <div class="middle">
-        <${Why} ...${{ ...step, cause, chosen, search }} incident=${incidentOf(run, navigation.check)} />
+        <${Why} ...${{ ...step, cause, chosen, search }} incident=${incidentOf(run, navigation.check)}
+          account=${(hasOutcome ? latest : search)?.status ?? run.check} />
+        <${Splitter} name="the evidence" />
         ${run.calls.length > 0 && html`<${Calls} ...${step} />`}
         <div class="runs">
           <section class="panel diagram" aria-label="Space-time diagram">
@@ -258,14 +270,18 @@ function RunPage({ navigation, searches, alert, fail, edition }) {
             <${Forks} run=${run} forks=${forks} open=${open} />
             <${Legend} diagram=${run.diagram} />
           </section>
-          ${original && html`<${Original} run=${run} original=${original} at=${origin.at} open=${open} />`}
+          ${original && html`<${Splitter} name="the fork" isVertical />
+            <${Original} run=${run} original=${original} at=${origin.at} open=${open} />`}
         </div>
         <${Timeline} ...${{ ...step, chosen, pins, togglePin }} />
       </div>
-      ${!isHistory(run) && html`<div class="right">
+      ${!isHistory(run) && html`<${Splitter} name="the run" isVertical /><div class="right">
         <${Nodes} ...${step} draw=${drawMachine} />
+        <${Splitter} name="Nodes" />
         <${Code} ...${step} diverges=${cause?.diverges} />
-        <div class="details">
+        <div class="details" data-shown=${detail}>
+          <nav class="tabs" aria-label="Panels">${Object.entries(DETAILS).map(([name, title]) => html`
+            <button type="button" aria-pressed=${name === detail} onClick=${() => setDetail(name)}>${title}</button>`)}</nav>
           <${StatePanel} ...${{ ...step, pins, togglePin }} changedOnly=${view.changedOnly}
             setChangedOnly=${(changedOnly) => setView({ ...view, changedOnly })} />
           <${Properties} ...${step} search=${search} chosen=${chosen} choose=${(name) => setChoice({ run, name })} />
@@ -291,7 +307,7 @@ function Page() {
   // Nothing on the page may pass for a result of the file as it is now.
   if (revision?.error) return html`<${Objection} revision=${revision} />`;
   const isProof = run && searches.search?.limits.from === undefined && equal(searches.search?.instance, run.instance)
-    && notice?.startsWith(NO_VIOLATION) && proofOf(run, searches.search);
+    && notice?.startsWith(NO_VIOLATION) && proofOf(run, searches.search) && isPlain(searches.search);
   const alert = html`<${Objection} revision=${revision} />
   ${notice && html`<p class=${isProof ? "alert good" : "alert"} role="alert">
     <span>${prose(notice)}</span>

@@ -1,18 +1,14 @@
 // What a step changes. The state panel in both modes and the step search read this.
 
 import { equal, nameOf, notation, partsOf, variantOf } from "quorate/words";
-import { waitsOf } from "quorate/tasks";
 
 /** The state after a step, with its parts read from the pool. */
 export function stateAt(run, row) {
   const state = run.states[Math.min(row, run.states.length - 1)];
   const read = (index) => run.pool[index];
-  return { ...state, nodes: state.nodes.map(read), network: state.network.map(read), history: read(state.history) };
+  const nodes = state.nodes.map(read).map(({ labels, ...node }) => ({ ...node, ...labels }));
+  return { ...state, nodes, network: state.network.map(read), history: read(state.history) };
 }
-
-/** Whether a value is how Python's library encodes an answer or a command of a store. Its label says it all. */
-export const isEncoding = (run, value) =>
-  Boolean(run.sources?.is_traced) && /^(Return|Execute|ExecuteBlocking|EndSession)$/.test(nameOf(value));
 
 /** Pairs the parts of two values as [name, before, after]. Lists are aligned at both ends. */
 function pairParts(before, after) {
@@ -62,11 +58,11 @@ const statusOf = (node) => (node.state === undefined ? "down" : node.paused ? "p
 const isEmpty = (value) => value === undefined || value === null || partsOf(value)?.length === 0;
 const isShown = (tree) => !isEmpty(tree.before) || !isEmpty(tree.after);
 
-/** A node after a step. In Python its timers and choices encode tasks, so they read as their labels. */
+/** A node after a step. Timers and choices that belong to a library read as their labels. */
 function shownNode(run, row, lane) {
   const node = run.pool[run.states[row].nodes[lane]];
-  const awaits = waitsOf(run)[row]?.[lane].map(({ text }) => text);
-  return { ...node, ...(run.sources?.is_traced && node.labels), status: statusOf(node), awaits };
+  const lines = node.tasks?.map(({ line }) => line) ?? [];
+  return { ...node, ...node.labels, status: statusOf(node), "waits in line": lines };
 }
 
 function nodeSection(run, row, lane) {
@@ -77,8 +73,8 @@ function nodeSection(run, row, lane) {
   let baseline = row - 1;
   while (restarts && baseline > 0 && at(baseline).state === undefined) baseline -= 1;
   // Most stores save each change at once, which would show it twice.
-  const repeats = [was, is].every((node) => node.is_store && equal(node.state, node.storage));
-  const parts = [...(repeats ? [] : ["storage"]), "awaits", "timers", "ticks", "clock", "choices"];
+  const repeats = [was, is].every((node) => node.kind === "store" && equal(node.state, node.storage));
+  const parts = [...(repeats ? [] : ["storage"]), "waits in line", "timers", "ticks", "clock", "choices"];
   const trees = [
     compare(was.status, is.status, "status"),
     compare(at(baseline).state, is.state, "state"),
@@ -94,7 +90,7 @@ function networkSection(run, row) {
   const tree = (index, before, after) => {
     const { from, to, message, label } = run.pool[index];
     const node = compare(before ? message : undefined, after ? message : undefined, `${from} → ${to}`);
-    return { ...node, label, isEncoded: isEncoding(run, message) };
+    return { ...node, label, isEncoded: run.explanation?.has_internals };
   };
   const present = is.network.map((index) => {
     const at = gone.indexOf(index);

@@ -1,7 +1,7 @@
 // The states of a run's nodes as named fields, and the field that is each node's phase.
 // @ts-check
 
-import { equal, nameOf, notation, variantOf } from "quorate/words";
+import { bareKey, equal, nameOf, notation, variantOf } from "quorate/words";
 
 /**
  * The nodes of one role.
@@ -10,13 +10,12 @@ import { equal, nameOf, notation, variantOf } from "quorate/words";
  * @property {string[]} names All fields that occur in the run.
  * @property {Set<string>} telling The fields that change in the run, or differ between the nodes.
  * @property {(state: Value | undefined) => Map<string, Value>} read
+ * @property {(state: Value | undefined) => boolean} isFailure Whether a node of the run has this state after a panic.
  * @property {string | null} phaseField
  * @property {(state: Value | undefined) => string} phaseOf Empty if there is none.
  * @property {string[]} phases In the order of their first occurrence.
  */
 
-const PHASE_NAMES = /^(role|phase|status|state|mode|stage|step|pc)$/;
-const HOLDER_NAMES = /lock|holder|owner|leader|primary/i;
 const FIELD_NAME = /^[a-z_]+$/;
 /** A record with a longer text becomes several fields. */
 const RECORD_CHARS = 34;
@@ -56,7 +55,7 @@ function topOf(state, isRole) {
 function leavesOf(record, isSplit, path = []) {
   return Object.entries(record).flatMap(([key, value]) => {
     const inner = [...path, key];
-    const maySplit = inner.length < DEPTH_MAX && FIELD_NAME.test(key) && !["data", "keys"].includes(path.at(-1) ?? "");
+    const maySplit = inner.length < DEPTH_MAX && FIELD_NAME.test(key);
     if (maySplit && isSplit(inner, value) && (value === null || isRecord(value))) return leavesOf(value ?? {}, isSplit, inner);
     return [/** @type {[string[], Value]} */ ([inner, value])];
   });
@@ -69,8 +68,8 @@ export const brief = (text) => text.replace(/(?<!^)\b\p{Lu}\w* (?=\{)|\b[a-z_]+:
 function shortName(path, isOptional) {
   const [parent, last] = [path[path.length - 2], path[path.length - 1]];
   if (ROW_KEY.test(last)) return last.replace(ROW_KEY, "$1[$2]");
-  if (!parent) return last;
-  if (!FIELD_NAME.test(last) || ["data", "keys"].includes(parent)) return `${parent}[${brief(last.replace(/^\[(.*)\]$/, "$1"))}]`;
+  if (!parent) return bareKey(last);
+  if (!FIELD_NAME.test(last)) return `${parent}[${brief(last.replace(/^\[(.*)\]$/, "$1"))}]`;
   return isOptional ? `${parent}.${last}` : last;
 }
 
@@ -104,27 +103,27 @@ function readerOf(states) {
 
 /**
  * The fields that make up the phase, and the word for each of their values. `docs/counterexamples.md` has the rules.
- * @type {(names: string[], valuesOf: (name: string) => Value[], nodes: string[])
+ * @type {(names: string[], valuesOf: (name: string) => Value[], nodes: string[], isStore: boolean)
  *   => { fields: string[], wordOf(value: Value | undefined, name: string): string }}
  */
-function phaseRule(names, valuesOf, nodes) {
-  /** @type {(name: string, pattern: RegExp, least: number) => boolean} */
-  const hasWords = (name, pattern, least) => {
-    const words = new Set(valuesOf(name).filter((value) => value !== null).map(nameOf));
-    return words.size >= least && words.size <= PHASES_MAX
-      && [...words].every((word) => pattern.test(word) && !nodes.includes(word));
-  };
-  const symbolic = names.find((name) => PHASE_NAMES.test(name) && hasWords(name, /./, 2))
-    ?? names.find((name) => !name.endsWith("]") && hasWords(name, /^\p{Lu}/u, 2))
-    ?? names.find((name) => PHASE_NAMES.test(name) && hasWords(name, /./, 1));
-  const holder = (/** @type {Value | undefined} */ value) => notation(value).split(/\W+/).find((word) => nodes.includes(word)) ?? "";
-  if (symbolic) return { fields: [symbolic], wordOf: (value) => (HOLDER_NAMES.test(symbolic) && holder(value)) || nameOf(value) };
-  /** @type {(name: string, wordOf: (value: Value) => unknown) => boolean} */
-  const varies = (name, wordOf) => new Set(valuesOf(name).map(wordOf)).size > 1;
-  const flags = names.filter((name) =>
-    valuesOf(name).every((value) => typeof value === "boolean" || value === null) && varies(name, Boolean));
+function phaseRule(names, valuesOf, nodes, isStore) {
+  /** @type {(name: string, wordOf: (value: Value) => unknown) => number} */
+  const variety = (name, wordOf) => new Set(valuesOf(name).map(wordOf)).size;
+  /** @type {(value: Value | undefined) => string[]} */
+  const nodesIn = (value) => (value && typeof value === "object" ? Object.values(value).flatMap(nodesIn) : nodes.filter((node) => node === value));
+  const holder = (/** @type {Value | undefined} */ value) => nodesIn(value)[0] ?? "";
+  const isWord = (/** @type {Value} */ value) => /^\p{L}/u.test(nameOf(value)) && !nodes.includes(nameOf(value));
+  const own = names.filter((name) => !isStore && !name.endsWith("]"));
+  const [symbolic] = own
+    .filter((name) => valuesOf(name).every(isWord) && variety(name, nameOf) > 1 && variety(name, nameOf) <= PHASES_MAX)
+    .sort((a, b) => variety(b, nameOf) - variety(a, nameOf));
+  if (symbolic) return { fields: [symbolic], wordOf: nameOf };
+  // A flag that is sometimes absent describes an optional value, and not the node.
+  const flags = own.filter((name) => valuesOf(name).every((value) => typeof value === "boolean") && variety(name, Boolean) > 1);
   if (flags.length) return { fields: flags, wordOf: (value, name) => (value ? name : "") };
-  return { fields: names.filter((name) => HOLDER_NAMES.test(name) && varies(name, holder)).slice(0, 1), wordOf: holder };
+  const isHeld = (/** @type {string} */ name) => variety(name, holder) > 1
+    && valuesOf(name).every((value) => !equal(value, []) && new Set(nodesIn(value)).size <= 1);
+  return { fields: names.filter(isHeld).slice(0, 1), wordOf: holder };
 }
 
 /** @type {(run: Run, lanes: number[]) => Group} */
@@ -133,7 +132,10 @@ function groupOf(run, lanes) {
   const nodes = [...indices].map((index) => /** @type {NodeState} */ (run.pool[index]));
   const states = nodes.flatMap(({ state }) => (state === undefined ? [] : [state]));
   // A node whose handler has failed has the message in place of its state.
-  const sound = states.some((state) => typeof state === "object") ? states.filter((state) => !isFailure(state)) : states;
+  const failures = nodes.filter(({ panic }) => panic !== undefined);
+  /** @type {Group["isFailure"]} */
+  const isFailure = (state) => failures.some((node) => equal(node.state, state));
+  const sound = states.filter((state) => !isFailure(state));
   const read = readerOf(sound);
   const records = sound.map(read);
   // The bookkeeping of a library shows as an empty record.
@@ -141,21 +143,18 @@ function groupOf(run, lanes) {
   /** @type {(name: string) => Value[]} */
   const valuesOf = (name) => records.map((record) => record.get(name) ?? null);
   const telling = new Set(names.filter((name) => records.some((one) => !equal(one.get(name), records[0].get(name)))));
-  const { fields, wordOf } = phaseRule(names, valuesOf, run.nodes);
+  const { fields, wordOf } = phaseRule(names, valuesOf, run.nodes, nodes[0].kind === "store");
   /** @type {Group["phaseOf"]} */
   const phaseOf = (state) => {
     const record = read(isFailure(state) ? undefined : state);
     return fields.map((name) => wordOf(record.get(name), name)).filter(Boolean).join(", ");
   };
   const phases = [...new Set(sound.map(phaseOf))];
-  return { lanes, names, telling, read, phaseField: fields.length === 1 ? fields[0] : null, phaseOf, phases };
+  return { lanes, names, telling, read, isFailure, phaseField: fields.length === 1 ? fields[0] : null, phaseOf, phases };
 }
 
-/** @type {(state: Value | undefined) => boolean} */
-export const isFailure = (state) => typeof state === "string" && /\s/.test(state);
-
 /**
- * The nodes by role. `server0` and `server1` have one, and so do nodes with the same fields.
+ * The nodes by role. Each store stands alone, since its fields are its keys.
  * @type {(run: Run) => Group[]}
  */
 export function groupsOf(run) {
@@ -163,9 +162,8 @@ export function groupsOf(run) {
   if (known) return known;
   /** @type {(lane: number) => string} */
   const roleOf = (lane) => {
-    const { name, state, is_store: isStore } = nodeAt(run, 0, lane);
-    const keys = isRecord(state) ? Object.keys(state).join() : variantOf(state);
-    return /\d$/.test(name) || !keys || isStore ? name.replace(/\d+$/, "") : ` ${keys}`;
+    const { name, kind, role } = nodeAt(run, 0, lane);
+    return `${kind} ${kind === "store" ? name : role}`;
   };
   const groups = [...Map.groupBy(run.nodes.keys(), roleOf).values()].map((lanes) => groupOf(run, lanes));
   cache.set(run, groups);

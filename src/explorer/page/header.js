@@ -2,21 +2,13 @@
 
 import { useEffect, useState } from "preact/hooks";
 import { html, plural } from "quorate/words";
+import { withStorage } from "quorate/hooks";
 import { source } from "quorate/source";
-import { proofOf } from "quorate/outcome";
-import { isRunning } from "quorate/search";
+import { isPlain, proofOf } from "quorate/outcome";
+import { isRunning } from "quorate/dialogs/search";
 
 /** By theme: its icon, and the theme that a click selects. */
 const THEMES = { auto: ["◐", "light"], light: ["☀", "dark"], dark: ["☾", "auto"] };
-
-/** A page that was opened from a file may have no storage. */
-function withStorage(use) {
-  try {
-    return use(localStorage);
-  } catch {
-    return null;
-  }
-}
 
 document.documentElement.dataset.theme = withStorage((storage) => storage.getItem("quorate-theme")) ?? "auto";
 
@@ -48,6 +40,7 @@ function Verdict({ run, search }) {
   const violated = goal?.outcome === "violated" ? goal : diagram.flags.find((flag) => !flag.witness);
   if (violated) return html`<span class="verdict bad">violated <b>${violated.property}</b></span>`;
   const proof = proofOf(run, search);
+  if (proof && !isPlain(search)) return html`<span class="verdict warned">⚠ ${proof}</span>`;
   if (proof) return html`<span class="verdict proved">✓ ${proof}</span>`;
   if (goal) return html`<span class="verdict seen">reached <b>${goal.property}</b></span>`;
   return html`<span class="verdict open">No violation in this run</span>`;
@@ -57,7 +50,7 @@ export function Header({ run, search, setDialog, home }) {
   const { instance, explanation } = run;
   const status = search?.status;
   const scope = status?.done ? `${plural(status.distinct, "state")}, ${status.ended}` : "Single run, not a full check";
-  const summary = `${plural(run.steps.length, "step")} · ${scope} · ${run.setting}`;
+  const summary = `${plural(run.steps.length, "step")} · ${run.setting} · ${scope}`;
   const about = new Map(explanation?.deviations);
   const button = (dialog, text, title, style) => html`
     <button type="button" class=${style} title=${title} onClick=${() => setDialog(dialog)}>${text}</button>`;

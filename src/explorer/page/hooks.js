@@ -1,4 +1,4 @@
-// Hooks for requests and for events of the window.
+// Hooks for requests and for events of the window, and the browser's storage.
 
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 
@@ -26,4 +26,13 @@ export function useListener(type, listener) {
     window.addEventListener(type, listen);
     return () => window.removeEventListener(type, listen);
   }, [type]);
+}
+
+/** A page that was opened from a file may have no storage. */
+export function withStorage(use) {
+  try {
+    return use(localStorage);
+  } catch {
+    return null;
+  }
 }

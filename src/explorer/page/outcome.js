@@ -2,6 +2,7 @@
 // @ts-check
 
 import { html, plural } from "quorate/words";
+import { warningsOf } from "quorate/panels/caveats";
 
 /** The property that every protocol has. It is listed only if it is violated. */
 export const HANDLERS_BEHAVE = "handlers-behave";
@@ -11,6 +12,9 @@ export const verdictOf = (search, name) => search?.status?.verdicts.find(({ prop
 
 /** @type {(verdict: Verdict | undefined) => boolean} */
 export const isProved = (verdict) => verdict?.verdict === "holds" && !verdict.not_tested;
+
+/** Whether what a search has proved may be green. @type {(search: Search | null) => boolean} */
+export const isPlain = (search) => warningsOf(search?.status).length === 0;
 
 /**
  * In words, the claims of the run's protocol if a search has proved them all. Empty otherwise.
@@ -23,7 +27,8 @@ export function proofOf(run, search) {
   const proved = verdicts.filter(isProved).length;
   if (hasFailed || !proved || !verdicts.every((one) => one?.verdict === "holds")) return "";
   if (proved < claims.length) return `${proved} of ${claims.length} properties hold, the rest is not tested`;
-  return proved === 1 ? `${claims[0].name} holds` : `all ${proved} properties hold`;
+  const proof = proved === 1 ? `${claims[0].name} holds` : `all ${proved} properties hold`;
+  return isPlain(search) ? proof : `${proof}, with ${plural(warningsOf(search?.status).length, "warning")}`;
 }
 
 /** @type {(run: Run, search: Search) => [string, string]} */
@@ -35,7 +40,7 @@ function toneAndText(run, search) {
   const scope = `${plural(status.distinct, "state")}, ${status.ended}`;
   if (status.verdicts.some(({ verdict }) => verdict === "violated")) return ["bad", `A violation ${where} (${scope}):`];
   const proof = proofOf(run, search);
-  if (proof) return ["good", `${where[0].toUpperCase()}${where.slice(1)}, ${proof} (${scope}).`];
+  if (proof) return [isPlain(search) ? "good" : "warned", `${where[0].toUpperCase()}${where.slice(1)}, ${proof} (${scope}).`];
   const names = (/** @type {string} */ word) => status.verdicts
     .filter(({ property, verdict }) => verdict === word && property !== HANDLERS_BEHAVE).map(({ property }) => property);
   const [held, open] = [names("holds"), names("undecided")];

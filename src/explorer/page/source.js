@@ -1,7 +1,5 @@
 // Where the page gets its data: from the server, or from the page itself if it is an offline file.
 
-import { machineWithStores, withStores } from "quorate/stores";
-
 const embedded = document.getElementById("runs");
 
 /** The data of an offline page; null if there is a server. */
@@ -24,9 +22,9 @@ const server = {
   canExport: () => true,
   library: () => json("library"),
   revision: () => json("revision"),
-  machine: (code, node) => json("machine", { code, node }).then(machineWithStores),
-  run: (code) => json("run", { code }).then(withStores),
-  fork: (code, at, take) => json("run", { code, at, take }).then(withStores),
+  machine: (code, node) => json("machine", { code, node }),
+  run: (code) => json("run", { code }),
+  fork: (code, at, take) => json("run", { code, at, take }),
   options: (code, at) => json("options", { code, at }),
   insight: (code) => json("insight", { code }),
   compare: (code, variant) => json("compare", { code, with: variant }),
@@ -70,7 +68,8 @@ const file = {
   canExport: (code, format) => Boolean(embeddedExport(code, format === "png" ? "svg" : format)),
   async run(code) {
     const { telling, explanation, sources } = embeddedRun(code);
-    return withStores({ ...telling, explanation, sources });
+    const check = offline.checks.find(({ runs }) => runs?.some((index) => offline.runs[index].telling === telling));
+    return { ...telling, explanation, sources, check };
   },
   options: async (code, at) => embeddedRun(code).options[at],
   insight: async () => null,

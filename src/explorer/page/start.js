@@ -4,8 +4,9 @@ import { useState } from "preact/hooks";
 import { html, plural, prose } from "quorate/words";
 import { useFetched } from "quorate/hooks";
 import { offline, source } from "quorate/source";
+import { Caveats, warningsOf } from "quorate/panels/caveats";
 import { Famous, Incidents } from "quorate/stories";
-import { CopyField } from "quorate/dialogs";
+import { CopyField } from "quorate/dialogs/dialogs";
 
 /** The checks that are listed until the user asks for all. */
 const CHECKS_SHOWN = 12;
@@ -91,13 +92,14 @@ export function Library({ fail }) {
 function ReportRow({ check }) {
   const [first, ...others] = (check.runs ?? []).map((index) => offline.runs[index]);
   const cause = !check.expected && first?.explanation?.cause;
-  return html`<li class=${check.expected ? "good" : "bad"}>
+  return html`<li class=${!check.expected ? "bad" : warningsOf(check).length ? "warned" : "good"}>
     <b>${check.status ?? (check.expected ? "ok" : "FAILED")}</b>
     ${first ? html`
       <a class="cover" href=${`#${first.telling.code}`}>${check.title}</a>` : html`<span>${check.title}</span>`}
     ${others.map(({ telling }) => html`<a class="breaks" href=${`#${telling.code}`}>also ${telling.goal.property}</a>`)}
     <p>${check.words}</p>
     ${cause && html`<p>${first.telling.goal.evidence}.${cause.brief && prose(` Cause: ${cause.brief}`)}</p>`}
+    <${Caveats} of=${check} />
     ${check.commands?.map((command) => html`<${CopyField} label="Open with" text=${command} />`)}
   </li>`;
 }
@@ -106,12 +108,14 @@ export function Report() {
   const [field, matches] = useFilter("Find a check");
   const { title, checks, runs } = offline;
   const failed = checks.filter((check) => !check.expected).length;
+  const warned = checks.filter((check) => warningsOf(check).length).length;
+  const summary = [failed && `${failed} did not pass`, warned && `${warned} with warnings`].filter(Boolean).join(", ");
   const linked = new Set(checks.flatMap((check) => check.runs ?? []));
   return html`<main class="start">
     <header>
       <h1>${title}</h1>
       ${checks.length > 0 && html`
-        <p>${plural(checks.length, "check")}: ${failed ? `${failed} did not pass` : "all ok"}</p>${field}`}
+        <p>${plural(checks.length, "check")}: ${summary || "all ok"}</p>${field}`}
     </header>
     <ul class="checks">
       ${runs.filter((_, index) => !linked.has(index)).map((run) => html`

@@ -6,11 +6,18 @@ type Fields = { [name: string]: Value };
 type View = import("preact").ComponentChildren;
 
 interface Instance { protocol: string; deviations: string[]; environment: Fields }
-interface NodeState { name: string; state?: Value; storage?: Value; paused?: boolean; is_store?: boolean }
+type Variable = [name: string, value: string];
+interface Task { name: string; file: string; line: number; text: string; locals: Variable[] }
+interface NodeState {
+  name: string; kind: "role" | "store" | "client"; role: string; command?: string; state?: Value; storage?: Value;
+  paused?: boolean; panic?: string; tasks?: Task[]; tables?: { title: string; columns: string[]; rows: string[][] }[];
+}
+interface Caveat { level: "warning" | "note"; sentence: string; run?: string[] }
 interface Step { kind: string; action: { message?: Value; timer?: Value; choice?: Value } }
 interface Call { client: string; turn: number; operation: Value; answer: Value; invoked: number; returned: number | null }
 interface Excerpt {
   file: string; name: string; line: number; text: string; ran: number[]; resumes: number[]; waits: number[]; fails: number[];
+  locals: Variable[];
 }
 interface Incident {
   name: string; protocol: string; url: string; bug: string; fix: string; differs?: string;
@@ -29,18 +36,19 @@ interface Run {
   calls: Call[];
   orders: { from: number; to: number; order: [number, number][]; whole: boolean }[];
   diagram: {
-    events: { kind: string; lane: number | null }[];
+    events: { kind: string; lane: number | null; label: string }[];
     arrows: { sent: number; ends: number | null }[];
     flags: { row: number; property: string; witness: boolean }[];
   };
-  sources?: { excerpts: Excerpt[]; starts: number[][]; rows: number[][]; is_traced: boolean; deviations: Excerpt[] };
+  sources?: { excerpts: Excerpt[]; rows: number[][]; is_traced: boolean; deviations: Excerpt[] };
+  explanation?: { has_internals: boolean };
   incidents?: Incident[];
   declared?: Fields | null;
   astray?: unknown;
 }
 
 interface Verdict { property: string; verdict: string; steps: number | null; code: string | null; not_tested: string | null }
-interface Status { done: boolean; distinct: number; ended: string | null; verdicts: Verdict[] }
+interface Status { done: boolean; distinct: number; ended: string | null; verdicts: Verdict[]; caveats: Caveat[] }
 interface Search { limits: { from?: number; afterEdit?: boolean }; status?: Status; error?: string }
 interface Revision { id: string; error: string | null; follows: boolean; outdated: string | null }
 interface Machine { states: Value[][]; edges: [number, number, string][]; expanded: number; is_complete: boolean }
@@ -52,6 +60,7 @@ interface Grid { lanes: number[]; laneWidth: number; x(lane: number): number; y(
 declare module "quorate/words" {
   export function html(strings: TemplateStringsArray, ...values: unknown[]): View;
   export function variantOf(value: unknown): string | null;
+  export function bareKey(name: string): string;
   export function nameOf(value: unknown): string;
   export function notation(value: Value | undefined): string;
   export function cut(text: string, limit: number): string;
@@ -62,12 +71,13 @@ declare module "quorate/words" {
 }
 declare module "quorate/hooks" {
   export function useFetched<T>(load: () => Promise<T>, key: unknown, fail: (error: Error) => void): T | undefined;
+  export function withStorage<T>(use: (storage: Storage) => T): T | null;
   export function useListener(type: string, listener: () => void): void;
 }
-declare module "quorate/labels" {
+declare module "quorate/diagram/labels" {
   export function headline(run: Run, row: number): { who: string; what: string; note: string };
 }
-declare module "quorate/dialogs" {
+declare module "quorate/dialogs/dialogs" {
   export function Dialog(props: { title: string; close(): void; wide?: boolean }): View;
 }
 declare module "quorate/source" {

@@ -11,11 +11,13 @@ const isObject = (value) => value !== null && typeof value === "object" && !Arra
 export function variantOf(value) {
   if (!isObject(value)) return null;
   const names = Object.keys(value);
-  return names.length === 1 && /^\p{Lu}/u.test(names[0]) ? names[0] : null;
+  return names.length === 1 && /^\p{Lu}[^[]*$/u.test(names[0]) ? names[0] : null;
 }
 
-// With `await`, a model in Python matches an answer to its call.
-const fields = (object) => Object.entries(object).filter(([name]) => name !== "await").map(([name, value]) => `${name}: ${notation(value)}`).join(", ");
+/** The key of a map, without the brackets that tell it from a field. */
+export const bareKey = (name) => name.replace(/^\[(\p{L}.*)\]$/u, "$1");
+
+const fields = (object) => Object.entries(object).map(([name, value]) => `${bareKey(name)}: ${notation(value)}`).join(", ");
 
 /** A value on one line, as the command line prints it. */
 export function notation(value) {

@@ -46,13 +46,12 @@ pub(super) fn show_as_history(calls: &[Call], events: &mut [Event], sentences: V
         (is_invoked != returns).then_some(if returns { "return" } else { "invoke" })
     };
     let client = |row| calls.iter().find(|call| call.invoked == row || call.returned == Some(row));
-    if events.iter().zip(1..).any(|(event, row)| event.kind == "choose" || !event.is_local || kind(row).is_none()) {
+    if events.iter().zip(1..).any(|(event, row)| event.kind != "local" || !event.is_local || kind(row).is_none()) {
         return;
     }
     for ((event, sentence), row) in events.iter_mut().zip(sentences).zip(1..) {
         let (Some(kind), Some(call)) = (kind(row), client(row)) else { continue };
         event.kind = kind;
-        event.label = event.label.trim_start_matches("timeout: ").to_owned();
         *sentence = format!("{}: {}", call.client, event.label);
     }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::words::cut;
+use super::words::{cut, kind};
 use crate::sort::Arrange;
 use crate::system::{Action, ActionKind, Cut, InFlight, Meaning, Snapshot, StepKind, Value};
 use crate::trace::{Labels, Part, Step};
@@ -21,7 +21,7 @@ pub struct Diagram {
     pub lanes: Vec<String>,
     /// What happens in each row, by row from 1.
     pub events: Vec<Event>,
-    /// Messages, in the order of their ends; then cut links.
+    /// Requests; then messages, in the order of their ends; then cut links.
     pub arrows: Vec<Arrow>,
     /// Intervals in which a node is down or paused.
     pub spans: Vec<Span>,
@@ -75,7 +75,8 @@ pub struct Arrow {
     /// The row in which it ends; `None` while it is in flight.
     pub ends: Option<usize>,
     /// How it ends: `deliver`, `drop`, `duplicate`, `corrupt`, `lost` in a crash or partition, or `fly` if it does not.
-    /// The kind `cut` is no message, but a link that a partition cuts in this row.
+    /// The kind `cut` is no message, but a link that a partition cuts in this row. A `request` is sent and
+    /// answered in one row.
     pub kind: &'static str,
     /// The message, truncated.
     pub label: String,
@@ -120,7 +121,7 @@ impl Diagram {
         loop_to: Option<usize>,
         labels: &Labels,
     ) -> Self {
-        let lanes: Vec<String> = states[0].nodes.iter().map(|node| node.name.clone()).collect();
+        let lanes: Vec<String> = labels.lanes().iter().map(|lane| lane.name.clone()).collect();
         let mut drawing =
             Drawing { diagram: Self { lanes, loop_to, ..Self::default() }, labels, last: BTreeMap::new() };
         for (ix, step) in steps.iter().enumerate() {
@@ -157,7 +158,14 @@ impl Drawing<'_> {
     }
 
     fn event(&mut self, row: usize, step: &Step, causes: &[usize]) {
-        let lane = step.action.place().and_then(|name| self.lane(name));
+        let action = self.labels.action(&step.action);
+        let meaning = self.labels.meaning(&step.action);
+        // A request and its answer are one step of the client, so its arrow stays in this row.
+        let request = action.message().filter(|_| step.action.message().is_none());
+        let lane = request.map(|(from, ..)| from).or(action.place()).and_then(|name| self.lane(name));
+        if let Some((from, to, _)) = request {
+            self.arrow((from, to), (row, Some(row)), "request", None);
+        }
         let mut after: Vec<usize> = causes.iter().map(|cause| cause + 1).collect();
         if let Some(lane) = lane {
             after.extend(self.last.insert(lane, row));
@@ -166,20 +174,22 @@ impl Drawing<'_> {
         after.dedup();
         let is_own = matches!(step.action.kind(), ActionKind::Timeout | ActionKind::Choose);
         let owner = step.action.place();
-        let (kind, text) = match self.labels.action(&step.action) {
-            Action::Timeout { timer, .. } if self.labels.meaning(&step.action) == Some(Meaning::Action) => {
-                ("local", timer.to_string())
+        let is_declared = meaning.is_some_and(|meaning| meaning != Meaning::Timeout);
+        let text = match &action {
+            Action::Timeout { timer: text, .. } | Action::Choose { choice: text, .. } if is_declared => {
+                text.to_string()
             }
-            action if StepKind::of(&step.action) == StepKind::FailSave => ("failed-save", label(&action)),
-            action => (action.kind().word(), label(&action)),
+            action => label(action),
         };
+        let is_failed_save = StepKind::of(&step.action) == StepKind::FailSave;
+        let kind = if is_failed_save { "failed-save" } else { kind(&step.action, self.labels) };
         self.diagram.events.push(Event {
             kind,
             lane,
             label: cut(&text, LABEL_CHARS),
             note: cut(self.labels.note(row - 1), LABEL_CHARS),
             saves: step.changes.iter().any(|change| change.part == Part::Storage && change.node.as_deref() == owner),
-            is_local: is_own && step.sent.is_empty(),
+            is_local: is_own && request.is_none() && step.sent.is_empty(),
             after,
         });
     }
@@ -230,11 +240,12 @@ impl Drawing<'_> {
     }
 
     fn spans(&mut self, states: &[Snapshot]) {
-        for lane in 0..self.diagram.lanes.len() {
+        for (ix, node) in states[0].nodes.iter().enumerate() {
+            let Some(lane) = self.lane(&node.name) else { continue };
             for what in ["down", "paused"] {
                 let is = |state: &Snapshot| match what {
-                    "down" => state.nodes[lane].state.is_none(),
-                    _ => state.nodes[lane].paused,
+                    "down" => state.nodes[ix].state.is_none(),
+                    _ => state.nodes[ix].paused,
                 };
                 let times = intervals(states, is);
                 self.diagram.spans.extend(times.into_iter().map(|(from, to)| Span { lane, from, to, what }));

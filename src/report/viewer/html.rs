@@ -10,7 +10,7 @@ use super::assets::{ASSETS, framed, import_map, sha256_base64};
 use super::{Options, RunView, Sources};
 use crate::account::{Cause, Caveat, deviations};
 use crate::cluster::{Entry, Instance};
-use crate::trace::{Labels, Trace};
+use crate::trace::{Labels, Trace, standstill};
 
 /// The start of the element that holds the data of a page.
 pub(crate) const PAGE_DATA_TAG: &str = "<script type=\"application/json\" id=\"runs\">";
@@ -70,6 +70,10 @@ pub(crate) struct Explanation {
     refusal: Option<String>,
     /// The name and the description of each deviation of the run.
     deviations: Vec<(&'static str, &'static str)>,
+    /// In a run that never ends: the values that the property has read, and where tasks wait. Each has a heading.
+    standstill: Vec<(&'static str, String)>,
+    /// Whether messages and timers belong to a library, so that readers get only their labels.
+    has_internals: bool,
     /// The notes on the start.
     start: Vec<String>,
     /// The title of the protocol, and what its model contains.
@@ -81,6 +85,8 @@ impl Explanation {
         Self {
             cause: trace.and_then(|trace| Cause::of(trace, labels, entry.as_slice())),
             refusal: labels.refusal().map(ToString::to_string),
+            standstill: trace.map(|trace| standstill(trace, labels)).unwrap_or_default(),
+            has_internals: labels.has_internals(),
             start: labels.start_notes(),
             deviations: deviations(instance, entry),
             protocol: entry.map(|entry| (entry.card().title, entry.card().modelled)),

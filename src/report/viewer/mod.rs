@@ -5,6 +5,7 @@
 //! | file | contains |
 //! |---|---|
 //! | `run_view` | the data of a run |
+//! | `nodes` | the lanes of a state, with their tasks and tables |
 //! | `findings` | violations, witnesses and linearizations |
 //! | `diagram`, `svg` | the space-time diagram, on a grid and as a file |
 //! | `options` | enabled and disabled actions |
@@ -21,6 +22,7 @@ mod crates;
 mod diagram;
 mod findings;
 mod html;
+mod nodes;
 mod options;
 mod run_view;
 mod rust;
@@ -38,10 +40,10 @@ pub use findings::{Found, OrderTold, PropertyTold};
 pub(crate) use html::PAGE_DATA_TAG;
 pub use html::{CheckLine, Export, Offline, OfflineRun, html};
 pub(crate) use html::{Explanation, Page, PageCheck, PageRun};
+#[cfg(feature = "explorer")]
+pub(crate) use nodes::displayed;
 pub(crate) use options::labelled_options;
 pub use options::{Impossible, Options, Possible, options};
-#[cfg(feature = "explorer")]
-pub(crate) use run_view::displayed;
 pub use run_view::{ChangeView, ContrastView, Goal, RunView, StateView, StepView, TELLING_VERSION};
 pub(crate) use sources::Sources;
 pub use svg::svg;

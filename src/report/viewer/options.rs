@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::words::cut;
+use super::words::{cut, kind};
 use crate::model::{Budget, ChoiceKey, Environment, NetworkKind};
-use crate::system::{Action, ActionKind, Cut, Explain, InFlight, NodeSnapshot, Snapshot, Successors, Word};
+use crate::system::{Action, ActionKind, Cut, Explain, InFlight, Meaning, NodeSnapshot, Snapshot, Successors, Word};
 use crate::trace::{Labels, Written};
 
 /// The most disabled actions that are listed.
@@ -68,11 +68,13 @@ pub(crate) fn labelled_options(
     system.successors(state, &mut successors);
     let possible = (0..successors.len()).map(|index| {
         let action = system.action(state, index).written();
-        let (kind, text) = (action.kind(), labels.action(&action).subject());
-        Possible { index, kind: kind.word(), fault: successors.kind(index).is_fault(), action, text }
+        let text = labels.action(&action).subject();
+        let fault = successors.kind(index).is_fault() || labels.meaning(&action) == Some(Meaning::Fault);
+        Possible { index, kind: kind(&action, labels), fault, action, text }
     });
     let possible: Vec<Possible> = possible.collect();
-    let taken: BTreeSet<(&str, String)> = possible.iter().map(|one| (one.kind, one.text.clone())).collect();
+    let taken: BTreeSet<(&str, String)> =
+        possible.iter().map(|one| (one.action.kind().word(), one.text.clone())).collect();
     let snapshot = system.snapshot(state).written();
     let rules = Rules { snapshot: &snapshot, environment, labels, ruled_out: successors.all_ruled_out().is_some() };
     let mut impossible: Vec<Impossible> = Vec::new();
@@ -83,6 +85,10 @@ pub(crate) fn labelled_options(
         }
     }
     impossible.dedup();
+    // A model with faults of its own has no use for those of the environment.
+    if system.declarations().is_some_and(|it| it.setting().is_some()) {
+        impossible.clear();
+    }
     Options { possible, impossible }
 }
 

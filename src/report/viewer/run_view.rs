@@ -5,18 +5,18 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 
 use super::calls::{Call, add_calls, show_as_history};
 use super::diagram::Diagram;
 use super::findings::{OrderTold, PropertyTold, flags, orders, properties};
-use super::words::sentence;
+use super::nodes::{NodeView, displayed};
+use super::words::{kind, sentence};
 use crate::cluster::Instance;
 use crate::engine::Path;
-use crate::system::words::for_display;
-use crate::system::{Action, Explain, InFlight, NodeSnapshot, Payload, PropertyKind, Snapshot, Value, Word};
+use crate::system::{Action, Explain, InFlight, PropertyKind, Snapshot};
 use crate::trace::{
-    Change, Contrast, Ending, Labels, NoReturn, Outcome, Part, Step, Trace, Written, causes_of, setting, steps,
+    Change, Contrast, Ending, Labels, NoReturn, Outcome, Part, Step, Trace, Written, causes_of, shown_snapshot, steps,
 };
 
 /// The version of the document.
@@ -37,7 +37,7 @@ pub struct RunView {
     pub code: String,
     /// The property that it violates or witnesses.
     pub goal: Option<Goal>,
-    /// Names of the nodes.
+    /// Names of the lanes: the nodes, and the clients of a check of programs.
     pub nodes: Vec<String>,
     /// The steps.
     pub steps: Vec<StepView>,
@@ -149,13 +149,14 @@ impl RunView {
         code: String,
         labels: &Labels,
     ) -> Self {
-        let snapshots: Vec<Snapshot> = path.states.iter().map(|state| system.snapshot(state)).collect();
+        let snapshots: Vec<Snapshot> = path.states.iter().map(|state| shown_snapshot(system, state)).collect();
         let taken = steps(system, path, &snapshots, instance);
         let (mut calls, mut pool, mut states) = (Vec::new(), Pool::default(), Vec::new());
         for (row, state) in path.states.iter().enumerate() {
             let snapshot = displayed(system, state);
             add_calls(&mut calls, row, &snapshot.history);
-            states.push(pool.state(snapshot, labels));
+            let nodes = labels.lanes().iter().map(|lane| NodeView::of(lane, system, state, &snapshot, labels));
+            states.push(pool.state(&Vec::from_iter(nodes), snapshot, labels));
         }
         let snapshots: Vec<Snapshot> = snapshots.written();
         let keeps_delivered = instance.environment.keeps_delivered();
@@ -174,10 +175,10 @@ impl RunView {
             version: TELLING_VERSION,
             quorate: env!("CARGO_PKG_VERSION"),
             instance: instance.clone(),
-            setting: setting(instance),
+            setting: labels.setting(instance),
             code,
             goal: None,
-            nodes: snapshots[0].nodes.iter().map(|node| node.name.clone()).collect(),
+            nodes: diagram.lanes.clone(),
             diagram,
             calls,
             orders: orders(system, path),
@@ -222,8 +223,8 @@ impl ContrastView {
 
 fn describe_step(step_ix: usize, step: Step, labels: &Labels) -> StepView {
     StepView {
-        kind: step.action.kind().word(),
-        fault: labels.kind(step_ix, &step.action).is_fault(),
+        kind: kind(&step.action, labels),
+        fault: labels.is_fault(step_ix, &step.action),
         subject: labels.action(&step.action).subject(),
         sentence: sentence(&step, labels),
         changes: step.changes.into_iter().map(describe_change).collect(),
@@ -261,26 +262,6 @@ impl Pool {
         place
     }
 
-    /// A node with timers or choices also gets their labels.
-    fn node(&mut self, node: &NodeSnapshot, labels: &Labels) -> usize {
-        let place = self.put(node);
-        let label = |action: Action| match labels.action(&action) {
-            Action::Timeout { timer: label, .. } | Action::Choose { choice: label, .. } => Some(label.to_string()),
-            _ => None,
-        };
-        let timer = |timer: &Value| label(Action::Timeout { node: node.name.clone(), timer: timer.clone().written() });
-        let option = |key: &String, option: &Value| {
-            label(Action::Choose { node: node.name.clone(), key: key.clone(), choice: option.clone().written() })
-        };
-        if self.values[place].get("labels").is_none() && node.timers.len() + node.choices.len() > 0 {
-            let timers: Vec<_> = node.timers.iter().filter_map(timer).collect();
-            let options = node.choices.iter().flat_map(|(key, options)| options.iter().map(move |one| (key, one)));
-            let choices: Vec<_> = options.filter_map(|(key, one)| option(key, one)).collect();
-            self.values[place]["labels"] = json!({ "timers": timers, "choices": choices });
-        }
-        place
-    }
-
     fn message(&mut self, message: &InFlight, labels: &Labels) -> usize {
         let place = self.put(message);
         if self.values[place].get("label").is_none() {
@@ -289,43 +270,14 @@ impl Pool {
         place
     }
 
-    fn state(&mut self, snapshot: Snapshot, labels: &Labels) -> StateView {
+    fn state(&mut self, nodes: &[NodeView], snapshot: Snapshot, labels: &Labels) -> StateView {
         StateView {
-            nodes: snapshot.nodes.iter().map(|node| self.node(node, labels)).collect(),
+            nodes: nodes.iter().map(|node| self.put(node)).collect(),
             network: snapshot.network.iter().map(|message| self.message(message, labels)).collect(),
             ticks: snapshot.ticks,
             sides: snapshot.sides,
             history: self.put(&snapshot.history),
             budgets: snapshot.budgets,
         }
-    }
-}
-
-/// A state in the form that the page shows.
-pub(crate) fn displayed(system: &dyn Explain, state: &[Word]) -> Snapshot {
-    let mut snapshot = for_display(|| system.snapshot(state));
-    let values = snapshot.nodes.iter_mut().flat_map(|node| [&mut node.state, &mut node.storage]).flatten();
-    values.chain([&mut snapshot.history]).for_each(name_keys);
-    snapshot
-}
-
-/// Turns the keys of maps into names. Other maps become lists of pairs in JSON, which the page compares by position.
-fn name_keys(value: &mut Value) {
-    if let Value::Map(entries) = value {
-        entries.iter_mut().for_each(|(key, value)| {
-            let name = key.to_string();
-            // An object with one such key would be taken for a variant.
-            *key = Value::Name(if name.starts_with(char::is_uppercase) { format!("[{name}]") } else { name });
-            name_keys(value);
-        });
-    }
-    match value {
-        Value::Seq(values) | Value::Tuple(values) | Value::Variant { payload: Payload::Values(values), .. } => {
-            values.iter_mut().for_each(name_keys);
-        }
-        Value::Record { fields, .. } | Value::Variant { payload: Payload::Fields(fields), .. } => {
-            fields.iter_mut().for_each(|(_, value)| name_keys(value));
-        }
-        _ => {}
     }
 }

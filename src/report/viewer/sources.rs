@@ -18,9 +18,7 @@ const TOOLKIT: [&str; 3] = ["quorate", "quorate_core", "quorate_tokio"];
 pub(crate) struct Sources {
     /// Each occurs once.
     excerpts: Vec<Excerpt>,
-    /// By node: its start, as indices into `excerpts`.
-    starts: Vec<Vec<usize>>,
-    /// The same by row. Row 0 has all starts.
+    /// By row: indices into `excerpts`. Row 0 has the starts of all nodes.
     rows: Vec<Vec<usize>>,
     /// Whether the excerpts say which lines have run. Those of Rust do not.
     is_traced: bool,
@@ -33,8 +31,8 @@ impl Sources {
         let Some(labeller) = system.labeller() else { return Self::default() };
         let (mut sources, mut compiled) = (Self::default(), BTreeMap::new());
         let starts = labeller.start_handlers(&path.states[0]).into_iter();
-        sources.starts = starts.map(|handler| sources.add(handler, &mut compiled)).collect();
-        sources.rows.push(sources.starts.iter().flatten().copied().collect::<IndexSet<_>>().into_iter().collect());
+        let starts: IndexSet<usize> = starts.flat_map(|handler| sources.add(handler, &mut compiled)).collect();
+        sources.rows.push(starts.into_iter().collect());
         for (states, index) in path.states.windows(2).zip(&path.steps) {
             let handler = labeller.handler(&system.action(&states[0], *index), &states[0], &states[1]);
             let row = sources.add(handler, &mut compiled);

@@ -245,7 +245,7 @@ fn mark(kind: &str, x: usize, y: usize) -> String {
         "timeout" => format!("<g {at}><circle class=\"node\" r=\"7\"/><path class=\"node\" d=\"M0 -4V0L3 2\"/></g>"),
         "local" => format!("<circle {at} class=\"node\" r=\"5\"/>"),
         "choose" => format!("<path {at} class=\"node\" d=\"M0 -7L7 0L0 7L-7 0z\"/>"),
-        "crash" | "lose-save" | "tear-save" => {
+        "crash" | "fault" | "lose-save" | "tear-save" => {
             format!(
                 "<g {at}><rect class=\"badtip\" x=\"-8\" y=\"-8\" width=\"16\" height=\"16\" rx=\"3\"/><path class=\"node\" d=\"M-4 -4l8 8m0 -8l-8 8\"/></g>"
             )

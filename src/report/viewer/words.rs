@@ -12,10 +12,21 @@ pub(super) fn cut(text: &str, chars_max: usize) -> String {
     flat.chars().take(chars_max - 1).chain(['…']).collect()
 }
 
+/// What a step is: what the model declares, or else the kind of its action.
+pub(super) fn kind(action: &Action, labels: &Labels) -> &'static str {
+    match labels.meaning(action) {
+        Some(Meaning::Fault) => "fault",
+        Some(meaning) => meaning.word(),
+        None => action.kind().word(),
+    }
+}
+
 /// The step in one sentence.
 pub(super) fn sentence(step: &Step, labels: &Labels) -> String {
     let action = labels.action(&step.action);
+    let is_declared = labels.meaning(&step.action).is_some_and(|meaning| meaning != Meaning::Timeout);
     let what = match &action {
+        Action::Deliver { from, to, message } if is_declared => format!("{from} to {to}: {message}"),
         Action::Deliver { from, to, message } => format!("{to} receives {message} from {from}"),
         Action::Duplicate { from, to, message } => {
             format!("{to} receives {message} from {from}, and a copy stays in flight")
@@ -24,16 +35,12 @@ pub(super) fn sentence(step: &Step, labels: &Labels) -> String {
         Action::Corrupt { from, to, message, arrives } => {
             format!("{message} from {from} reaches {to} as {arrives}")
         }
-        Action::Timeout { node, timer } if labels.meaning(&step.action) == Some(Meaning::Action) => {
-            format!("{node}: {timer}")
+        Action::Timeout { node, timer: label } | Action::Choose { node, choice: label, .. } if is_declared => {
+            format!("{node}: {label}")
         }
         Action::Timeout { node, timer } => format!("a timer of {node} fires: {timer}"),
         Action::Choose { node, choice, .. } if StepKind::of(&step.action) == StepKind::FailSave => {
             format!("a save of {node} returns an error: {choice}")
-        }
-        // Byzantine models let the receiver choose a forged message under this key.
-        Action::Choose { node, key, choice } if key == "is told" => {
-            format!("{node} receives {choice} from a faulty replica")
         }
         Action::Choose { node, key, choice } if key.is_empty() => format!("{node} chooses: {choice}"),
         Action::Choose { node, key, choice } => format!("{node} chooses {key} = {choice}"),

@@ -130,6 +130,8 @@ fn part(
     let Some(mut here) = initial(system, start) else {
         return Some(Contrast::AtStart);
     };
+    // A deviation may only record a fact, such as a commit. That counts if the nodes never behave differently.
+    let mut in_history = None;
     for (ix, recorded) in steps.iter().enumerate() {
         if !bounds.allow(system, 0) {
             return None;
@@ -141,7 +143,13 @@ fn part(
         };
         let mut taken: Vec<_> = taking(system, &here, &recorded.action).into_iter().map(with_effects).collect();
         match taken.iter().position(|(there, _)| unobserved(there) == unobserved(recorded)) {
-            Some(same) => here = taken.swap_remove(same).1,
+            Some(same) => {
+                let (there, next) = taken.swap_remove(same);
+                if in_history.is_none() && json(&there) != json(recorded) {
+                    in_history = Some(Contrast::Otherwise { step: ix + 1, there });
+                }
+                here = next;
+            }
             None if taken.is_empty() => {
                 let mut successors = Successors::default();
                 system.successors(&here, &mut successors);
@@ -152,5 +160,5 @@ fn part(
             None => return Some(Contrast::Otherwise { step: ix + 1, there: taken.swap_remove(0).0 }),
         }
     }
-    Some(Contrast::Never)
+    Some(in_history.unwrap_or(Contrast::Never))
 }

@@ -1,8 +1,8 @@
 //! The effects of a step in words, by importance.
 //!
 //! A step changes several fields, and most are bookkeeping. The ranking prefers a field that the correct protocol
-//! treats differently, that the property reads, that loses data, and that changes rarely. The history is never
-//! an effect: it only records what the nodes do.
+//! treats differently, that the property reads, that loses data, and that changes rarely. The history only
+//! records what the nodes do, so it is an effect only if a deviation changes nothing else.
 
 use indexmap::IndexMap;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -63,6 +63,8 @@ pub(super) struct Ranking {
     pub(super) panics: FxHashMap<Value, String>,
     /// The fields that the correct protocol treats differently.
     pub(super) deviating: FxHashSet<String>,
+    /// Whether changes of the history are effects.
+    pub(super) has_history: bool,
 }
 
 impl Ranking {
@@ -80,7 +82,8 @@ impl Ranking {
     /// The effects of a step, the most important first.
     pub(super) fn effects(&self, step: &Step, label: &dyn Fn(Labelled, &str, &Value) -> String) -> Vec<Effect> {
         let mut groups: IndexMap<_, Vec<&Change>> = IndexMap::new();
-        for change in step.changes.iter().filter(|change| !matches!(change.part, Part::Up | Part::History)) {
+        let is_effect = |part| part != Part::Up && (part != Part::History || self.has_history);
+        for change in step.changes.iter().filter(|change| is_effect(change.part)) {
             let timer = change.before.as_ref().or(change.after.as_ref()).filter(|_| change.part == Part::Timers);
             groups.entry((change.part, field(change), timer, change.after.is_none())).or_default().push(change);
         }
@@ -116,7 +119,7 @@ impl Ranking {
     /// The changes of one field: all of them removals, or none.
     fn of_field(&self, changes: &[&Change], label: &dyn Fn(Labelled, &Value) -> String) -> Effect {
         let (first, field) = (changes[0], field(changes[0]));
-        let is_data = matches!(first.part, Part::State | Part::Storage);
+        let is_data = matches!(first.part, Part::State | Part::Storage | Part::History);
         let removes = is_data && changes.iter().all(|one| one.after.is_none() && one.path.ends_with(']'));
         let words = |change: &Change, chars_max| match change.after.as_ref().and_then(|state| self.panics.get(state)) {
             Some(message) => (Verb::Panics, Phrase::new("panics with", message, "")),
@@ -141,6 +144,7 @@ impl Ranking {
         let rarity = 12 / self.counts.get(field).unwrap_or(&1);
         let weight = match first.part {
             Part::State => 3 + 8 * signs + rarity,
+            Part::History if self.deviating.contains(field) => 3 + 8 * signs + rarity,
             Part::Storage => 2,
             _ => 0,
         };

@@ -17,7 +17,7 @@ use crate::system::{
     Action, ActionKind, Explain, Grounds, Labelled, Lane, Meaning, NodeSnapshot, ShownTask, Snapshot, StepKind,
     Successors, Value,
 };
-use crate::trace::analysis::contrast::{follow, path_of};
+use crate::trace::analysis::contrast::{contrast_of, follow, path_of};
 use crate::trace::record::{part_changes, step_between};
 use crate::trace::{Bounds, Change, Contrast, Ending, Part, Step, Trace, Written, contrast, setting, steps};
 
@@ -77,6 +77,24 @@ impl Labels {
         Self { contrast: trace.contrast.clone(), ..Self::default() }.with_trace(trace, Some(system))
     }
 
+    /// The labels of a path, with the contrast to the same schedule in another variant.
+    #[doc(hidden)]
+    pub fn compared(system: &dyn Explain, path: &Path, instance: &Instance, other: (&dyn Explain, &Path)) -> Self {
+        let states: Vec<Snapshot> = path.states.iter().map(|state| system.snapshot(state)).collect();
+        let taken = steps(system, path, &states, instance);
+        let (other, same_steps) = other;
+        let mut contrast = contrast_of(other, &states[0], &taken, instance.environment.keeps_delivered());
+        let mut labels = Self::of_path(system, path, instance);
+        if let Contrast::Otherwise { step, there } = &mut contrast
+            && labels.has_internals
+            && let Some(shown) = labels.record(other, same_steps, instance).1.into_iter().nth(*step - 1)
+        {
+            *there = shown;
+        }
+        labels.captions.learn(other.labeller().as_deref());
+        Self { contrast: Some(contrast), ..labels }
+    }
+
     /// The labels of any path.
     pub fn of_path(system: &dyn Explain, path: &Path, instance: &Instance) -> Self {
         Self::default().with_path(system, path, instance, None)
@@ -131,6 +149,12 @@ impl Labels {
     #[doc(hidden)]
     pub fn waits(&self) -> &[(String, ShownTask)] {
         &self.end.waits
+    }
+
+    /// Whether messages and timers belong to a library, so that readers get only their labels.
+    #[doc(hidden)]
+    pub fn has_internals(&self) -> bool {
+        self.has_internals
     }
 
     /// The participants, from left to right.
@@ -257,6 +281,7 @@ impl Labels {
         if let Some(Contrast::Otherwise { step, there }) = &self.contrast
             && let Some(here) = step.checked_sub(1).and_then(|ix| steps.get(ix))
         {
+            self.ranking.has_history = self.only(here, there).is_empty() && self.only(there, here).is_empty();
             let differing = [self.only(here, there), self.only(there, here)].into_iter().flatten();
             self.ranking.deviating = differing.map(|effect| effect.field).filter(|field| !field.is_empty()).collect();
         }
@@ -447,7 +472,7 @@ impl Labels {
     }
 
     /// The most important effect that only `actual` has, and the one that `correct` has in its place. One of them is
-    /// absent if the other has no counterpart. Both are absent if the steps differ only in the history.
+    /// absent if the other has no counterpart.
     pub fn difference(&self, actual: &Step, correct: &Step) -> [Option<String>; 2] {
         self.differing_phrases(actual, correct).map(|phrase| Some(phrase?.to_string()))
     }

@@ -10,6 +10,8 @@ const MARKS = {
   deliver: ["dot", "delivery", () => html`<circle r="5.2" />`],
   timeout: ["timer", "timeout", () => html`<circle r="7.5" /><path d="M0 -4.5V0L3.2 2.2" />`],
   local: ["choice", "local step", () => html`<circle r="5.2" />`],
+  request: ["dot", "request", () => html`<circle r="5.2" />`],
+  fault: ["crash", "fault", crash],
   invoke: ["choice", "call", () => html`<circle r="5.2" />`],
   return: ["dot", "return", () => html`<circle r="5.2" />`],
   choose: ["choice", "choice", () => html`<path d="M0 -7.5L7.5 0L0 7.5L-7.5 0z" />`],

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { html, plural, prose } from "quorate/words";
 import { useFetched } from "quorate/hooks";
 import { source } from "quorate/source";
-import { Dialog } from "quorate/dialogs";
+import { Dialog } from "quorate/dialogs/dialogs";
 
 function Select({ name, options, value }) {
   return html`<select name=${name}>${options.map((option) => html`

@@ -6,12 +6,12 @@
 import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import { html, equal } from "quorate/words";
 import { useListener } from "quorate/hooks";
-import { Arrow } from "quorate/arrows";
-import { groupsOf } from "quorate/fields";
-import { Phases, phaseAt } from "quorate/phases";
-import { causalPast, foldsOf, linesOf } from "quorate/folding";
-import { headline } from "quorate/labels";
-import { Mark } from "quorate/marks";
+import { Arrow } from "quorate/diagram/arrows";
+import { groupsOf, nodeAt } from "quorate/fields";
+import { Phases, phaseAt } from "quorate/diagram/phases";
+import { causalPast, foldsOf, linesOf } from "quorate/diagram/folding";
+import { headline } from "quorate/diagram/labels";
+import { Mark } from "quorate/diagram/marks";
 
 // In pixels.
 const LINE = 36;
@@ -115,7 +115,7 @@ function LaneHeads({ run, row, grid, toggleLane, minWidth }) {
   const height = `${(isSlanted ? longest / 2 + 24 : 28) + (hasPhases ? 14 : 0)}px`;
   return html`<div class=${`lanes ${isSlanted ? "slanted" : ""} ${hasPhases ? "phased" : ""}`} style=${{ height, minWidth }}>
     ${grid.lanes.map((lane) => html`
-      <button key=${lane} type="button" class="lane-head" title=${`Hide ${names[lane]}`}
+      <button key=${lane} type="button" class="lane-head" title=${[nodeAt(run, 0, lane).command, `Hide ${names[lane]}`].filter(Boolean).join("\n")}
         style=${{ left: `${grid.x(lane)}px` }} onClick=${() => toggleLane(lane)}>${names[lane]}</button>`)}
     ${hasPhases && grid.lanes.map((lane) => html`
       <span class=${`lane-phase tone-${phases[lane].tone}`} title=${phases[lane].name}

@@ -60,8 +60,9 @@ export function foldsOf(run, cause, { auto, local }) {
   const keys = keyRows(run, cause);
   const isLong = auto && events.length > SHORT_RUN;
   const relevant = isLong && relevantRows(run, keys);
-  const shape = ({ kind, action }) =>
-    [kind, action.from, action.to, action.node, nameOf(action.message ?? action.timer)];
+  const shape = ({ kind, action, subject }) => (run.explanation?.has_internals || kind === "request"
+    ? [kind, subject]
+    : [kind, action.from, action.to, action.node, nameOf(action.message ?? action.timer)]);
   const shapes = ["start", ...run.steps.map((step) => shape(step).join())];
   const stretch = (from, least, test, label) => {
     let end = from;

@@ -5,7 +5,7 @@ import { html, after, plural, prose } from "quorate/words";
 import { useFetched } from "quorate/hooks";
 import { source } from "quorate/source";
 import { compare, differences, stateAt } from "quorate/changes";
-import { Value } from "quorate/state";
+import { Value } from "quorate/panels/state";
 
 /** A modal dialog. Escape and a click on the backdrop close it. */
 export function Dialog({ title, close, children, wide }) {

@@ -1,8 +1,9 @@
 // The panel above the diagram: the evidence, the property and the cause.
 
 import { html, cut, prose } from "quorate/words";
-import { isHistory } from "quorate/calls";
-import { isProved, verdictOf } from "quorate/outcome";
+import { isHistory } from "quorate/panels/calls";
+import { Caveats } from "quorate/panels/caveats";
+import { isPlain, isProved, verdictOf } from "quorate/outcome";
 import { Story } from "quorate/stories";
 
 const KINDS = {
@@ -35,23 +36,24 @@ function Cause({ cause, select }) {
     ${link("Correct protocol diverges at step", cause.diverges)}${link("Unavoidable after step", cause.unavoidable)}`;
 }
 
-export function Why({ run, cause, search, incident, row, chosen, select }) {
+export function Why({ run, cause, search, account, incident, row, chosen, select }) {
   const property = run.properties.find((one) => one.name === chosen);
-  if (!property) return null;
+  if (!property) return html`<section class="panel why" aria-label="Why"><${Caveats} of=${account} /></section>`;
   const isGoal = run.goal?.property === chosen;
   const found = property.by_graph ? [] : property.found;
   const finding = isGoal ? run.goal : found.find((one) => one.from <= row && row <= one.to) ?? found[0];
   const isPending = property.by_graph && property.found.at(-1)?.to === run.steps.length;
   const holds = isProved(verdictOf(search, chosen));
-  const tone = holds ? "proved" : !finding ? "open" : property.witness ? "seen" : "bad";
-  const nothing = holds ? `${chosen} holds in every run.` : `Not ${property.witness ? "reached" : "violated"} in this run.`;
-  const isEndless = isGoal && (run.ending || run.goal.kind === "no-deadlock") && !run.explanation?.refusal
-    && !/forever/.test(finding.evidence);
+  const tone = holds ? (isPlain(search) ? "proved" : "warned") : !finding ? "open" : property.witness ? "seen" : "bad";
+  const proof = isPlain(search) ? `${chosen} holds in every run.` : `${chosen} holds, but the check has warnings.`;
+  const nothing = holds ? proof : `Not ${property.witness ? "reached" : "violated"} in this run.`;
+  const isEndless = isGoal && (run.ending || run.goal.kind === "no-deadlock") && !run.explanation?.refusal;
   const fact = (name, content) => html`<dt>${name}</dt><dd>${content}</dd>`;
   const kind = KINDS[property.kind] ?? property.kind;
   return html`<section class=${`panel why ${tone}`} aria-label="Why">
-    <p class="evidence">${finding?.evidence ?? nothing}${isEndless && (run.goal.kind === "eventually-always"
-      && run.ending?.kind === "loop" ? ", again and again forever" : ", forever")}</p>
+    <p class="evidence">${finding?.evidence ?? nothing}${isEndless && html` <span class="tag warn">
+      ${run.goal.kind === "eventually-always" && run.ending?.kind === "loop" ? "again and again forever" : "forever"}
+    </span>`}</p>
     <dl>
       ${incident && html`<${Story} incident=${incident} />`}
       ${fact("Property", html`<b>${chosen}</b> (${kind})${property.about && ": "}${prose(property.about)}`)}
@@ -60,6 +62,8 @@ export function Why({ run, cause, search, incident, row, chosen, select }) {
       ${isGoal && cause?.brief && !isHistory(run) && fact("Cause", html`<${Cause} cause=${cause} select=${select} />`)}
       ${!isGoal && isPending && !holds && fact("Pending", prose(`${property.found.at(-1).evidence}. ${FAIRNESS_HINT}`))}
       ${isGoal && run.ending && fact("Then", html`<${Ending} run=${run} />`)}
+      ${isGoal && run.explanation?.standstill.map(([word, text]) => fact(word, html`<code>${text}</code>`))}
     </dl>
+    <${Caveats} of=${account} />
   </section>`;
 }

@@ -5,8 +5,8 @@ import { useState } from "preact/hooks";
 import { cut, html, nameOf, notation, plural } from "quorate/words";
 import { useFetched } from "quorate/hooks";
 import { source } from "quorate/source";
-import { Dialog } from "quorate/dialogs";
-import { groupWith, isFailure, nodeAt } from "quorate/fields";
+import { Dialog } from "quorate/dialogs/dialogs";
+import { groupWith, nodeAt } from "quorate/fields";
 
 /** @typedef {{ from: string, to: string, events: Set<string>, rows: number[] }} Edge */
 /** @typedef {[number, number]} Point */
@@ -36,7 +36,9 @@ function edgesOf(run, lane, machine, valueOf) {
   run.steps.forEach(({ kind, action }, at) => {
     const taken = edge(valueOf(nodeAt(run, at, lane).state), valueOf(nodeAt(run, at + 1, lane).state));
     taken?.rows.push(at + 1);
-    if (!machine) taken?.events.add(nameOf(action.message ?? action.timer ?? action.choice) || kind);
+    if (!machine) taken?.events.add((run.explanation?.has_internals
+      ? run.diagram.events[at].label
+      : nameOf(action.message ?? action.timer ?? action.choice)) || kind);
   });
   const values = machine?.states.map(([state]) => valueOf(state)) ?? [];
   machine?.edges.forEach(([from, to, event]) => edge(values[from], values[to])?.events.add(event));
@@ -107,7 +109,7 @@ export function MachineDialog({ run, row, lane: first, select, close }) {
   const by = field || (hasPhase ? "" : [...group.telling, ...group.names][0]);
   /** @type {(state: Value | undefined) => string} */
   const valueOf = (state) => {
-    if (state === undefined || isFailure(state)) return state === undefined ? "down" : "failed";
+    if (state === undefined || group.isFailure(state)) return state === undefined ? "down" : "failed";
     const value = group.read(state).get(by);
     return by ? nameOf(value) || notation(value) : group.phaseOf(state) || "no flag";
   };

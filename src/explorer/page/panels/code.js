@@ -3,6 +3,8 @@
 
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { html } from "quorate/words";
+import { Splitter } from "quorate/panels/splitter";
+import { Variables } from "quorate/panels/tasks";
 
 const PYTHON = "and|as|assert|async|await|break|class|continue|def|del|elif|else|except|finally|for|if|in|is|lambda|not"
   + "|or|pass|raise|return|try|while|with|yield|match|case|None|True|False";
@@ -20,7 +22,7 @@ const coloured = (text, pattern) => text.split(pattern)
 
 /** @param {{ excerpt: Excerpt, isTraced: boolean, isDeviation?: boolean }} props */
 function Listing({ excerpt, isTraced, isDeviation }) {
-  const { file, name, line: first, text, ran, resumes, waits, fails } = excerpt;
+  const { file, name, line: first, text, ran, resumes, waits, fails, locals } = excerpt;
   if (!file) return html`<p class="hint">The handler belongs to <code>${name}</code>, whose source was not found.</p>`;
   const lines = text.split("\n");
   const indent = Math.min(...lines.filter((line) => line.trim()).map((line) => line.search(/\S/)));
@@ -46,6 +48,7 @@ function Listing({ excerpt, isTraced, isDeviation }) {
   return html`<figure class=${isDeviation ? "consults" : "handler"}>
     <figcaption>
       <b>${name}</b>${isDeviation && " consults the deviation"} <span class="place">${file}:${first}</span>
+      <${Variables} locals=${locals} />
     </figcaption>
     <ol>${lines.map(render)}</ol>
   </figure>`;
@@ -69,7 +72,9 @@ export function Code({ run, row, diverges }) {
   useLayoutEffect(() => {
     const line = /** @type {HTMLElement | null | undefined} */ (ref.current?.querySelector(".fails")
       ?? ref.current?.querySelector("figure:first-of-type .ran"));
-    ref.current?.scrollTo(0, line && line.offsetTop > ref.current.clientHeight - 80 ? line.offsetTop - 70 : 0);
+    // The caption stays at the top, and covers what is scrolled beneath it.
+    const covered = (line?.closest("figure")?.querySelector("figcaption")?.offsetHeight ?? 0) + 17;
+    ref.current?.scrollTo(0, line && line.offsetTop > ref.current.clientHeight - 80 ? line.offsetTop - covered : 0);
   }, [run, row, diverges]);
   if (!run.sources?.excerpts.length) return null;
   const { excerpts, rows, is_traced: isTraced, deviations } = run.sources;
@@ -85,5 +90,5 @@ export function Code({ run, row, diverges }) {
       ${note && html`<p class="hint">${note}</p>`}
       ${row === diverges ? [uses, handlers] : [handlers, uses]}
     </div>
-  </section>`;
+  </section><${Splitter} name="Source" />`;
 }

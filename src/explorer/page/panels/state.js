@@ -2,7 +2,7 @@
 
 import { useState } from "preact/hooks";
 import { html, after, cut, headOf, notation, partsOf } from "quorate/words";
-import { childPath, compare, differences, isEncoding, sections } from "quorate/changes";
+import { childPath, compare, differences, sections } from "quorate/changes";
 
 const MARKS = { A: "added", M: "modified", D: "deleted" };
 /** Unchanged values that a section shows. */
@@ -84,7 +84,7 @@ export function StatePanel({ run, row, changedOnly, setChangedOnly, pins, toggle
   const parts = sections(run, row).map((section) => renderSection(section, options)).filter(Boolean);
   const empty = row === 0 ? "Choose “all” to see the initial state." : "This step changes nothing.";
   const { message, timer, choice } = run.steps[row - 1]?.action ?? {};
-  const input = message ?? (run.sources?.is_traced ? null : timer ?? choice ?? null);
+  const input = run.explanation?.has_internals ? null : message ?? timer ?? choice ?? null;
   return html`<section class="panel state" aria-label=${`State ${after(row)}`}>
     <header>
       <h2>State <small>${after(row)}</small></h2>
@@ -96,7 +96,7 @@ export function StatePanel({ run, row, changedOnly, setChangedOnly, pins, toggle
     <input class="filter" type="search" placeholder="Filter by node, field or value" aria-label="Filter the state"
       value=${filter} onInput=${(event) => setFilter(event.currentTarget.value)} />
     <div class=${`scroll ${changedOnly ? "changes" : "whole"}`} tabindex="0" aria-label="State">
-      ${input !== null && !filter && !isEncoding(run, input) && html`<details class="input">
+      ${input !== null && !filter && html`<details class="input">
         <summary>Full value of step ${row}</summary><code>${notation(input)}</code>
       </details>`}
       ${parts.length ? parts : html`<p class="hint">${filter ? "No match." : empty}</p>`}

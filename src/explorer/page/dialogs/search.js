@@ -4,7 +4,9 @@ import { useRef, useState } from "preact/hooks";
 import { html, cut, plural } from "quorate/words";
 import { useListener } from "quorate/hooks";
 import { source } from "quorate/source";
-import { Dialog } from "quorate/dialogs";
+import { Caveats } from "quorate/panels/caveats";
+import { isPlain } from "quorate/outcome";
+import { Dialog } from "quorate/dialogs/dialogs";
 
 const VERDICTS = ["violated", "undecided", "unreachable", "holds", "reachable"];
 
@@ -99,12 +101,13 @@ export function Check({ run, open, close, search, start, stop }) {
     </div>
     ${search?.error ? html`
       <p class="wrong" role="alert">${search.error}</p>` : search && html`<${Progress} search=${search} />`}
-    <table class="verdicts"><tbody>${verdicts.map(({ property, verdict, code, steps, words }) => html`
+    <table class=${isPlain(search) ? "verdicts plain" : "verdicts"}><tbody>${verdicts.map(({ property, verdict, code, steps, words }) => html`
       <tr key=${property} class=${verdict}>
         <td>${code ? html`
           <button type="button" class="link" onClick=${() => open(code)}>${property}</button>` : property}</td>
         <td class="verdict">${verdict}${steps !== null && ` in ${plural(steps, "step")}`}</td>
         <td>${cut(words, 160)}</td>
       </tr>`)}</tbody></table>
+    <${Caveats} of=${search?.status} />
   <//>`;
 }

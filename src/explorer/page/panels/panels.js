@@ -2,11 +2,12 @@
 
 import { html, after, cut, equal, prose } from "quorate/words";
 import { source } from "quorate/source";
-import { HANDLERS_BEHAVE, isProved, verdictOf } from "quorate/outcome";
+import { HANDLERS_BEHAVE, isPlain, isProved, verdictOf } from "quorate/outcome";
 
 /** The status of a property after a step, as [sign, tone, text]. */
-function statusOf(property, row, run, verdict) {
-  if (isProved(verdict)) return ["✓", "proved", "holds"];
+function statusOf(property, row, run, search) {
+  const verdict = verdictOf(search, property.name);
+  if (isProved(verdict)) return isPlain(search) ? ["✓", "proved", "holds"] : ["⚠", "warned", "holds"];
   if (verdict?.not_tested) return ["•", "open", "not tested"];
   const current = property.found.find((one) => one.from <= row && row <= one.to);
   const first = property.found[0];
@@ -28,7 +29,7 @@ export function Properties({ run, row, search, chosen, choose, select }) {
     return witness ? 3 : found.length && !isLiveness ? 1 : 2;
   };
   const item = (property) => {
-    const [sign, tone, text] = statusOf(property, row, run, verdictOf(search, property.name));
+    const [sign, tone, text] = statusOf(property, row, run, search);
     const click = () => {
       const finding = property.found.find((one) => one.from >= row) ?? property.found[0];
       choose(property.name);

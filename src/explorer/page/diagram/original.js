@@ -2,7 +2,7 @@
 // @ts-check
 
 import { equal, html } from "quorate/words";
-import { headline } from "quorate/labels";
+import { headline } from "quorate/diagram/labels";
 
 /** @typedef {{ parent: string, code: string, at: number, title: string, isExtended?: boolean }} Fork */
 

@@ -1,11 +1,11 @@
 // All nodes side by side after a step, with what the step has changed.
 // @ts-check
 
-import { useState } from "preact/hooks";
-import { after, cut, equal, html, nameOf, notation } from "quorate/words";
-import { brief, groupsOf, isFailure, isRecord, nodeAt } from "quorate/fields";
-import { phaseAt } from "quorate/phases";
-import { waitsOf } from "quorate/tasks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
+import { after, bareKey, cut, equal, html, nameOf, notation } from "quorate/words";
+import { brief, groupsOf, isRecord, nodeAt } from "quorate/fields";
+import { phaseAt } from "quorate/diagram/phases";
+import { Tables, Tasks } from "quorate/panels/tasks";
 
 /** @typedef {import("quorate/fields").Group} Group */
 
@@ -60,7 +60,7 @@ function Plain({ was, is }) {
 function Columns({ was, is }) {
   return html`<span class="items">${Object.keys({ ...is, ...was }).map((name) => html`
     <span class=${equal(was[name], is[name]) ? "column" : "column added"}>
-      <i>${name}</i> <${Plain} was=${was[name]} is=${is[name]} />
+      <i>${bareKey(name)}</i> <${Plain} was=${was[name]} is=${is[name]} />
     </span>`)}</span>`;
 }
 
@@ -70,8 +70,8 @@ function Columns({ was, is }) {
  */
 function fieldsAround(run, row, lane, group) {
   return [row - 1, row].map((at) => {
-    const { state, storage } = nodeAt(run, at, lane);
-    return group.read(isFailure(state) ? undefined : state === undefined ? storage : state);
+    const { state, storage, panic } = nodeAt(run, at, lane);
+    return group.read(panic !== undefined ? undefined : state === undefined ? storage : state);
   });
 }
 
@@ -89,21 +89,13 @@ function Cell({ run, row, lane, group, name, fields }) {
     title=${equal(was, is) ? notation(is) : `${notation(was)} → ${notation(is)}`}>${content}</td>`;
 }
 
-/** The lines at which the tasks of a node wait. @param {{ run: Run, row: number, lane: number }} props */
-function Waits({ run, row, lane }) {
-  const [was, is] = [Math.max(0, row - 1), row].map((at) => waitsOf(run)[at][lane]);
-  return html`<td class=${equal(was, is) ? "waiting-at" : "waiting-at changed"} data-waits=${run.nodes[lane]}>
-    ${is.length ? is.map(({ place, text }) => html`<div title=${`${place}\n${text}`}>${cut(text, 30)}</div>`) : "—"}
-  </td>`;
-}
-
 /** @param {{ run: Run, row: number, lane: number, draw(lane: number): void }} props */
 function Name({ run, row, lane, draw }) {
-  const { name, state, paused } = nodeAt(run, row, lane);
-  const status = state === undefined ? "down" : isFailure(state) ? "failed" : paused && "paused";
+  const { name, state, paused, panic, kind } = nodeAt(run, row, lane);
+  const status = state === undefined ? "down" : panic !== undefined ? "failed" : paused && "paused";
   const isActing = run.diagram.events[row - 1]?.lane === lane;
   return html`<button type="button" class=${isActing ? "node acting" : "node"} title="Draw its state machine"
-    onClick=${() => draw(lane)}>${name}${status && html` <span class="tag bad">${status}</span>`}</button>`;
+    disabled=${kind === "client"} onClick=${() => draw(lane)}>${name}${status && html` <span class="tag bad">${status}</span>`}</button>`;
 }
 
 /**
@@ -123,25 +115,22 @@ function Table({ run, row, group, names, draw }) {
   const cell = (at, name) => html`<${Cell} ...${{ run, row, group, name }} lane=${group.lanes[at]} fields=${fields[at]} />`;
   const head = (/** @type {string} */ name) => heading(name, fields.flat().map((record) => record.get(name)), fields.length > 1);
   const node = (/** @type {number} */ lane) => html`<${Name} ...${{ run, row, lane, draw }} />`;
-  const hasTasks = waitsOf(run).some((byLane) => group.lanes.some((lane) => byLane[lane].length > 0));
-  const waits = (/** @type {number} */ lane) => html`<${Waits} ...${{ run, row, lane }} />`;
   if (group.lanes.length === 1) {
     const present = names.filter((name) => fields[0].some((record) => record.has(name)));
     return html`<table>
       <thead><tr><th colspan="2">${node(group.lanes[0])}</th></tr></thead>
       <tbody>
         ${present.map((name) => html`<tr><th scope="row">${head(name)}</th>${cell(0, name)}</tr>`)}
-        ${hasTasks && html`<tr><th scope="row">awaits</th>${waits(group.lanes[0])}</tr>`}
-        ${!hasTasks && present.length === 0 && html`<tr><td class="none">empty</td></tr>`}
+        ${present.length === 0 && html`<tr><td class="none">empty</td></tr>`}
       </tbody>
     </table>`;
   }
   return html`<table>
     <thead><tr>
-      <td></td>${names.map((name) => html`<th scope="col">${head(name)}</th>`)}${hasTasks && html`<th>awaits</th>`}
+      <td></td>${names.map((name) => html`<th scope="col">${head(name)}</th>`)}
     </tr></thead>
     <tbody>${group.lanes.map((lane, at) => html`
-      <tr><th scope="row">${node(lane)}</th>${names.map((name) => cell(at, name))}${hasTasks && waits(lane)}</tr>`)}</tbody>
+      <tr><th scope="row">${node(lane)}</th>${names.map((name) => cell(at, name))}</tr>`)}</tbody>
   </table>`;
 }
 
@@ -155,6 +144,15 @@ export function Nodes({ run, row, draw }) {
     const names = group.names.filter(isShown);
     return { group, names: names.toSorted((a, b) => Number(b === group.phaseField) - Number(a === group.phaseField)) };
   });
+  // A node without fields is listed among the tasks, so that it has a place too.
+  const listed = tables.flatMap(({ group, names }) => group.lanes.filter((lane) => names.length === 0 || nodeAt(run, row, lane).tasks));
+  const ref = useRef(/** @type {HTMLElement | null} */ (null));
+  useLayoutEffect(() => {
+    const cell = ref.current?.querySelector(".changed")?.getBoundingClientRect();
+    const view = ref.current?.getBoundingClientRect();
+    // `scrollIntoView` would also scroll a narrow page away from the diagram.
+    if (cell && view) ref.current?.scrollBy(0, Math.min(cell.top - view.top - 24, Math.max(0, cell.bottom - view.bottom + 4)));
+  }, [run, row]);
   const hidden = tables.reduce((sum, { group, names }) => sum + group.names.length - names.length, 0);
   return html`<section class="panel nodes" aria-label=${`All nodes ${after(row)}`}>
     <header>
@@ -162,8 +160,11 @@ export function Nodes({ run, row, draw }) {
       ${(hidden > 0 || showsAll) && html`<button type="button" class="quiet" aria-pressed=${showsAll}
         onClick=${() => setShowsAll(!showsAll)}>Constant fields</button>`}
     </header>
-    <div class="scroll" tabindex="0">
-      ${tables.map((table) => html`<${Table} ...${{ run, row, draw, ...table }} />`)}
+    <div class="scroll" tabindex="0" ref=${ref}>
+      ${tables.filter(({ names }) => names.length > 0).map((table) => html`<${Table} ...${{ run, row, draw, ...table }} />`)}
+      ${run.nodes.map((_, lane) => html`<${Tables} ...${{ run, row, lane }} />`)}
+      <${Tasks} run=${run} row=${row} lanes=${listed}
+        heading=${(/** @type {number} */ lane) => html`<${Name} ...${{ run, row, lane, draw }} />`} />
     </div>
   </section>`;
 }

@@ -1,0 +1,20 @@
+// What limits the verdicts of a check, and how they differ from those of a base.
+// @ts-check
+
+import { html, prose } from "quorate/words";
+
+/** @type {(of: { caveats?: Caveat[] } | null | undefined) => Caveat[]} */
+export const warningsOf = (of) => of?.caveats?.filter(({ level }) => level === "warning") ?? [];
+
+/** Warnings come first. @param {{ of: { caveats?: Caveat[], changes?: string[][] } | undefined }} props */
+export function Caveats({ of }) {
+  const caveats = [...new Set([...warningsOf(of), ...of?.caveats ?? []])];
+  const changes = of?.changes ?? [];
+  return caveats.length + changes.length > 0 && html`<ul class="caveats">
+    ${changes.map(([title, ...lines]) => html`<li><strong>${title}</strong><pre>${lines.join("\n")}</pre></li>`)}
+    ${caveats.map(({ level, sentence, run }) => html`<li class=${level}>
+      ${level === "warning" && html`<strong>Warning: </strong>`}${prose(sentence)}
+      ${run && html`<details><summary>A run that shows it</summary><pre>${run.join("\n")}</pre></details>`}
+    </li>`)}
+  </ul>`;
+}
