@@ -18,11 +18,27 @@ pub(super) struct Served<T: Store> {
 
 impl<T: Store + Default> Default for Served<T> {
     fn default() -> Self {
-        Self { store: T::default(), timers: BTreeMap::new(), unread: BTreeMap::new() }
+        Self::new(T::default())
     }
 }
 
 impl<T: Store> Served<T> {
+    pub(super) fn new(store: T) -> Self {
+        Self { store, timers: BTreeMap::new(), unread: BTreeMap::new() }
+    }
+
+    /// Takes all that the session has not read.
+    pub(super) fn read(&mut self, session: Session) -> Vec<T::Reply> {
+        self.unread.remove(&session).unwrap_or_default()
+    }
+
+    /// Fires a timer early.
+    pub(super) fn expire(&mut self, timer: &Expiry) {
+        self.timers.remove(timer);
+        let effects = self.store.expire(timer);
+        self.apply(effects);
+    }
+
     /// Returns the first reply that the session has not read.
     pub(super) fn ask(&mut self, session: Session, request: &T::Request) -> Option<T::Reply> {
         let effects = self.store.serve(session, request);
@@ -42,15 +58,13 @@ impl<T: Store> Served<T> {
     pub(super) fn disconnect(&mut self, session: Session) -> Vec<T::Reply> {
         let effects = self.store.disconnect(session);
         self.apply(effects);
-        self.unread.remove(&session).unwrap_or_default()
+        self.read(session)
     }
 
     pub(super) fn tick(&mut self) {
         self.timers.values_mut().for_each(|left| *left = left.saturating_sub(1));
         while let Some(due) = self.timers.iter().find_map(|(timer, left)| (*left == 0).then(|| timer.clone())) {
-            self.timers.remove(&due);
-            let effects = self.store.expire(&due);
-            self.apply(effects);
+            self.expire(&due);
         }
     }
 

@@ -9,7 +9,7 @@
 //! | `python` | the stores for models in Python; needs the feature of that name |
 //! | `reports` | how reports find the labels of a store in a protocol that has none |
 //! | [`redis`] | the requests that the library's locks send to Redis, with small states |
-//! | [`server`] | what all stores have in common, and Redis, etcd and a queue with any keys and values |
+//! | [`server`] | what all stores have in common, and Redis, etcd, ZooKeeper and a queue with any keys and values |
 //! | [`etcd`], [`zookeeper`] | the requests that the library's locks send to these, with small states |
 //! | [`sql`], [`objects`] | PostgreSQL, and an object store |
 //! | `text`, `plain` | parts of labels; states as terms |

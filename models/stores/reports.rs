@@ -27,6 +27,7 @@ macro_rules! texts {
 
 texts!(sql::Statement, sql::Reply, server::Expiry, server::redis::Request, server::redis::Reply);
 texts!(server::etcd::Request, server::etcd::Reply, server::queue::Request, server::queue::Reply);
+texts!(server::zookeeper::Request, server::zookeeper::Reply);
 texts!(redis::Command, redis::Reply, redis::Request, redis::Answer, redis::Expire);
 texts!(etcd::Request, etcd::Answer, etcd::LeaseOver);
 
@@ -50,7 +51,7 @@ macro_rules! stores {
     )*};
 }
 
-stores!(server::etcd::Etcd, server::queue::Queue, redis::RedisStore, etcd::Keys);
+stores!(server::etcd::Etcd, server::queue::Queue, server::zookeeper::ZooKeeper, redis::RedisStore, etcd::Keys);
 
 impl Serialize for sql::Database {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
@@ -59,7 +60,18 @@ impl Serialize for sql::Database {
     }
 }
 
-/// A database in the explorer: its committed rows, its advisory locks, and the sessions that wait.
+#[derive(Serialize)]
+struct ShownSession<Lock, Write> {
+    status: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    locks: Vec<Lock>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    uncommitted: Vec<Write>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    waits_for: Option<quorate::Id>,
+}
+
+/// A database in the explorer: its committed rows, its advisory locks, and its open transactions.
 fn rows<S: Serializer>(database: &sql::Database, to: S) -> Result<S::Ok, S::Error> {
     let mut map = to.serialize_map(None)?;
     for (table, row) in database.committed() {
@@ -68,9 +80,18 @@ fn rows<S: Serializer>(database: &sql::Database, to: S) -> Result<S::Ok, S::Erro
     for (key, session) in database.holders() {
         map.serialize_entry(&("advisory_lock", key), &session.client())?;
     }
-    let waits: Vec<_> = database.waits().map(|(session, blocker)| (session.client(), blocker.client())).collect();
-    if !waits.is_empty() {
-        map.serialize_entry("waits_for", &waits)?;
+    for activity in database.activity() {
+        let name = match activity.session.number() {
+            0 => "session".to_owned(),
+            number => format!("session_{number}"),
+        };
+        let shown = ShownSession {
+            status: activity.status,
+            locks: activity.locks,
+            uncommitted: activity.writes,
+            waits_for: activity.blocker.map(sql::Session::client),
+        };
+        map.serialize_entry(&(name, activity.session.client()), &shown)?;
     }
     map.end()
 }

@@ -34,6 +34,10 @@ pub(crate) fn shown(term: &quorate::dynamic::Term) -> String {
         // An instance of a class is a record with one field, which has the name of the class.
         Term::Record { fields, .. } if fields.len() == 1 => match fields[0].1.fields() {
             [] => fields[0].0.to_owned(),
+            [("node", node), ("number", number), ("restarts", restarts)] if fields[0].0 == "UniqueToken" => {
+                let life = if *restarts == Term::Int(0) { String::new() } else { shown(restarts) + "." };
+                format!("{}#{life}{}", shown(node), shown(number))
+            }
             inner => {
                 let inner = inner.iter().map(|(name, value)| format!("{name}={}", shown(value)));
                 format!("{}({})", fields[0].0, inner.collect::<Vec<_>>().join(", "))

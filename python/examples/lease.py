@@ -2,7 +2,7 @@
 
 from contextlib import suppress
 
-from quorate import Node, always, deviation, eventually, sleep, stores, timeout, timing
+from quorate import Node, always, deviation, eventually, sleep, stores, timeout, timing, unique_token
 
 NO_DEADLINE = deviation("no-deadline", breaks="one-at-a-time", about="The work may outlast the lease.")
 
@@ -13,14 +13,15 @@ class Worker(Node):
     working = done = False
 
     async def run(self):
-        while not await redis.set("lock", self.me, nx=True, ex=10):
+        token = unique_token()
+        while not await redis.set("lock", token, nx=True, ex=10):
             await sleep(10)
         self.working = True
         with suppress(TimeoutError):
             async with timeout(None if NO_DEADLINE else 5):
                 await sleep(0, at_most=15)
         self.working = False
-        await redis.compare_and_delete("lock", self.me)
+        await redis.compare_and_delete("lock", token)
         self.done = True
 
 

@@ -6,8 +6,9 @@ A role is a class. Its class attributes are the state of a node, and its methods
 The checker has this package inside it, and runs that copy. An installed copy serves editors and type checkers.
 """
 
+from ._ambient import now, now_ms, unique_token
 from ._context import ModelError
-from ._declare import deviation, network, param
+from ._declare import deviation, faults, network, param
 from ._environment import connect, pool, timing
 from ._history import Calls, History, Sequential, linearizable
 from ._nodes import Node, Ref, action, corrupts, durable, label, task
@@ -68,6 +69,7 @@ __all__ = [
     "durable",
     "eventually",
     "eventually_always",
+    "faults",
     "gather",
     "in_flight",
     "label",
@@ -75,6 +77,8 @@ __all__ = [
     "linearizable",
     "network",
     "no_deadlock",
+    "now",
+    "now_ms",
     "param",
     "pool",
     "quorum",
@@ -87,6 +91,7 @@ __all__ = [
     "task",
     "timeout",
     "timing",
+    "unique_token",
     "until",
     "wait_for",
 ]

@@ -24,6 +24,9 @@ class Settings:
         """The longest delay of a message. None if time is not modelled."""
         self.tick_ms: int | None = None
         self.is_tick_inferred = False
+        self.horizon_ms: int | None = None
+        """Up to when the clock can be read."""
+        self.has_tokens = False
         self.timeouts: int | str = 1
         self.has_timeouts = False
         self.late = 2
@@ -34,6 +37,10 @@ class Settings:
 
     def network(self) -> str:
         return str(chosen.get("network") or declared.get("network", "unordered"))
+
+    def last_tick(self) -> int:
+        """The first tick after the horizon, at which the clocks stop. 0 without clocks."""
+        return self.horizon_ms // self.tick_ms + 1 if self.horizon_ms is not None and self.tick_ms else 0
 
     def is_pool(self, one: Any, other: Any) -> bool:
         return _pair(one, other) in self.pools
@@ -57,19 +64,29 @@ def note_duration(ms: int) -> None:
 
 
 def timing(
-    delay: float | None = None, timeouts: int | Literal["unlimited"] = 1, late: int = 2, *, tick: float | None = None
+    delay: float | None = None,
+    timeouts: int | Literal["unlimited"] = 1,
+    late: int = 2,
+    *,
+    tick: float | None = None,
+    horizon: float | None = None,
 ) -> None:
     """The model's bounds on time. Options of the command line override the first two.
 
     With `delay`, the check is timed: durations count, and a message takes at most this many seconds. The `tick` is by
     default the greatest common divisor of all durations. Otherwise `timeouts` says how often in a run a call may time
     out although its answer could still come. A node sends no call to a peer that has more than `late` abandoned ones.
+
+    `horizon` is the number of seconds up to which `now()` can be read.
     """
     only_while_loading("`timing`")
     if timeouts != "unlimited" and not _is_count(timeouts) or not _is_count(late):
         refuse('`timeouts` and `late` are whole numbers from 0; `timeouts` may also be "unlimited"')
     if tick is not None and (delay is None or not milliseconds(tick)):
         refuse("`tick` must be above 0, and needs timed mode: add `delay=`")
+    if horizon is not None and delay is None:
+        refuse("`horizon` needs timed mode: add `delay=`")
+    settings.horizon_ms = None if horizon is None else milliseconds(horizon)
     settings.delay_ms = None if delay is None else milliseconds(delay)
     settings.tick_ms = None if tick is None else milliseconds(tick)
     settings.timeouts, settings.late = timeouts, late
@@ -137,6 +154,15 @@ def _asymmetries() -> list[str]:
     return found
 
 
+def _connection(pair: tuple[str, str]) -> dict[str, Any]:
+    connection: dict[str, Any] = {"between": list(pair), "notice": NOTICE}
+    stores = {node._role_name: node._role for node in context.nodes if node._role._is_store and node._role_name in pair}
+    if len(stores) == 1 and pair[0] != pair[1]:
+        ((name, role),) = stores.items()
+        connection.update(server=name, ordered=role._is_ordered)
+    return connection
+
+
 def describe(callers: list[str]) -> dict[str, Any]:
     """The keys of the description, once the model has loaded. `callers` are the roles that may await other nodes."""
     clients = [node for node in context.nodes if not node._role._is_store]
@@ -144,7 +170,7 @@ def describe(callers: list[str]) -> dict[str, Any]:
         settings.connections.update(_pair(store, it) for it in clients if store._role._is_connected)
         settings.pools.update(_pair(store, it) for it in clients if store._role._is_pool)
     keys: dict[str, Any] = {
-        "connections": [{"between": list(pair), "notice": NOTICE} for pair in sorted(settings.connections)],
+        "connections": [_connection(pair) for pair in sorted(settings.connections)],
         "pools": [list(pair) for pair in sorted(settings.pools)],
         "asymmetries": _asymmetries(),
         "counts_restarts": callers,
@@ -155,6 +181,10 @@ def describe(callers: list[str]) -> dict[str, Any]:
         keys["not_explored"] = [
             f"further calls to a node that has over {settings.late} abandoned ones (`timing(late=)`)"
         ]
+    settings.has_tokens = mentions.uses("unique_token")
+    if settings.has_tokens:
+        makers = [node._role_name for node in context.nodes if node._role._has_own_code()]
+        keys.update(counts_restarts=list(dict.fromkeys(makers)), counts_all_restarts=True)
     omissions = dict.fromkeys(
         line for node in context.nodes if node._role._is_store for line in node._role._omissions()
     )
@@ -163,5 +193,6 @@ def describe(callers: list[str]) -> dict[str, Any]:
         settings.is_tick_inferred = settings.tick_ms is None
         settings.tick_ms = settings.tick_ms or _tick_ms()
         keys["timing"] = {"tick_ms": settings.tick_ms, "delay_ms": settings.delay_ms, "choices": "at-once"}
+        keys["timing"]["last_tick"] = settings.last_tick()
     keys = {key: value for key, value in keys.items() if value}
     return {**keys, "timeouts": settings.timeouts} if settings.has_timeouts else keys

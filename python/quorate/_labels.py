@@ -18,14 +18,21 @@ if TYPE_CHECKING:
     Json = dict[str, Any]
 
 _EVENTS = {"Resume": "continues", "Timeout": "times out", "Wake": "wakes"}
-_NAMES = {RETURN: "answer", "Resume": "turn of a task", "Timeout": "deadline", "Wake": "sleep"}
+_NAMES = {
+    RETURN: "answer",
+    "Resume": "turn of a task",
+    "Timeout": "deadline",
+    "Wake": "sleep",
+    "Disconnected": "closed connection",
+}
 """What diagnoses call the messages, timers and fields of the library."""
 _STORE_NAMES = {
     "Execute": "command",
     "ExecuteBlocking": "blocking command",
     "EndSession": "end of a session",
-    "Disconnected": "closed connection",
+    "MissPings": "missed pings",
     "Expiry": "time to live",
+    "Disconnected": "closed connection",
     "Fsync": "fsync",
     "live": "sessions",
 }
@@ -40,6 +47,8 @@ def label(request: Json) -> Json:
     ((tag, fields),) = request["value"].items()
     if tag == RETURN and "call" in fields and "end" not in fields:
         text = _answer(fields, _roles(request.get("from")))
+    elif "~for_client" in fields:
+        text = fields["text"]
     elif tag == RETURN or "~task" in fields:
         text = _event(tag, fields)
     else:
@@ -76,7 +85,7 @@ def _roles(node: int | None) -> list[Any]:
 def _event(tag: str, fields: Json) -> str:
     if "end" in fields:
         outcome, is_stored = SAVE_ENDS[fields["end"]]
-        return f"save {outcome}, {'stored' if is_stored else 'not stored'}"
+        return f"save {outcome}, {'written' if is_stored else 'not written'}"
     key = name, sender, number = key_of(fields)
     task = name + (f" {number + 1}" if number else "") + (f" for {sender}" if sender else "")
     if tag == RETURN:

@@ -22,6 +22,8 @@ class Mentions:
         """Those that it calls."""
         self.attributes: set[tuple[str, str]] = set()
         """Each `owner.attribute`. The owner is "" unless it is a variable."""
+        self.keywords: set[str] = set()
+        """The names of its keyword arguments."""
         self.durations: list[tuple[str, Any, int]] = []
         """The file of each argument that is a duration, its syntax tree, and its unit in milliseconds."""
         self.waiting_loops: list[tuple[str, int, set[str]]] = []

@@ -21,7 +21,8 @@ if TYPE_CHECKING:
 
 SAVE_ENDS = (("done", True), ("failed", False), ("in-doubt", False), ("in-doubt", True))
 """How a save that can fail ends, and whether the value is stored."""
-_NOT_PLAIN = 0x04 | 0x08 | 0x20  # The flags of code with `*args`, `**kwargs` or `yield`.
+_ANY_KEYWORDS = 0x08
+_NOT_PLAIN = 0x04 | _ANY_KEYWORDS | 0x20  # The flags of code with `*args`, `**kwargs` or `yield`.
 
 labels: dict[Any, str] = {}
 corruptions: dict[Any, Any] = {}
@@ -162,11 +163,24 @@ class local:  # noqa: N801
         self.__wrapped__, self.__doc__ = function, function.__doc__
 
     def __get__(self, instance: Any, owner: Any = None) -> Any:
-        return self if instance is None else partial(_call_local, instance, self.__wrapped__)
+        return self if instance is None else partial(call_checked, instance, self.__wrapped__)
 
 
-def _call_local(instance: Any, function: Any, /, *args: Any, **named: Any) -> Any:
-    return function(instance, *args, **named)
+def call_checked(instance: Any, function: Any, /, *args: Any, **named: Any) -> Any:
+    """Arguments that do not fit may be right for the real client, so they are no violation."""
+    try:
+        return function(instance, *args, **named)
+    except TypeError as error:
+        if error.__traceback__ and error.__traceback__.tb_next:
+            raise
+        names = parameters(function)[1]
+        lacked = [f"lacks the option `{name}`{suggestion(name, names)}" for name in named if name not in names]
+        problem = (
+            lacked[0]
+            if lacked and not function.__code__.co_flags & _ANY_KEYWORDS
+            else f"does not take these arguments: {error}"
+        )
+        refuse(f"the model's `{function.__name__}({', '.join(names)})` {problem}")
 
 
 def _call(to: Ref, name: str, /, *args: Any, **named: Any) -> Call:
@@ -247,6 +261,8 @@ class Node(Record):
     """Whether it is a server of the library. A call to one needs `await` or `send`."""
     _is_connected: ClassVar[bool] = False
     """Whether it has a connection with each node that is no store."""
+    _is_ordered: ClassVar[bool] = False
+    """Whether its connections keep the order of messages on any network."""
     _is_pool: ClassVar[bool] = False
     _blocking: ClassVar[tuple[str, ...]] = ()
     """The handlers that are meant to hold their answer back."""
@@ -277,6 +293,11 @@ class Node(Record):
     def _unknown(cls, name: str) -> str:
         """The end of the message about a handler that does not exist."""
         return suggestion(name, [*cls._methods, *(it for it in dir(cls) if type(getattr(cls, it)) is local)])
+
+    @classmethod
+    def _has_own_code(cls) -> bool:
+        """False for a store as the library has it."""
+        return not cls._is_store or any(not it.__module__.startswith("quorate.") for it in cls._methods.values())
 
     @property
     def peers(self) -> list[Ref]:

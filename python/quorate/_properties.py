@@ -12,7 +12,7 @@ from ._history import Recorder, kinds
 from ._nodes import RETURN, Durable, Ref
 from ._reach import Reach, place
 from ._rewrite import asserting, returning
-from ._values import decode
+from ._values import decode, decode_field
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -206,7 +206,7 @@ class Scene:
         if part == "disk" and type(kind._fields[name]) is not Durable:
             refuse(f"`{name}` is not durable, so it is never saved; declare it as `durable(first_value)`")
         self.require(part in self.request[end]["nodes"][subject._id], "saved")
-        return decode(self.get(end, ("nodes", subject._id, part, name), kind._first[name]))
+        return decode_field(kind, name, self.get(end, ("nodes", subject._id, part, name), kind._first[name]))
 
     def require(self, is_given: bool, name: str) -> None:
         if not is_given:

@@ -28,7 +28,15 @@ _LEAVES = (ast.Name, ast.Constant, ast.FunctionDef, ast.AsyncFunctionDef, ast.Cl
 _DURATIONS = {"sleep": (0, 1000), "timeout": (0, 1000), "wait_for": (1, 1000)}
 """Functions with a duration: the place of the first such argument, and its unit in milliseconds."""
 _DURATIONS |= {"expire": (1, 1000), "grant": (0, 1000), "pexpire": (1, 1), "receive": (0, 1000)}
-_UNITS = {"ms": 1, "px": 1, **dict.fromkeys(("at_most", "ex", "seconds", "timeout", "ttl", "visibility"), 1000)}
+_DURATIONS |= {"blmove": (2, 1000), "blpop": (1, 1000), "brpop": (1, 1000)}
+_ONE_DURATION = {"psetex": (1, 1), "set": (2, 1000), "setex": (1, 1000)}
+"""Functions whose further arguments are no durations."""
+_UNITS = {
+    "ms": 1,
+    "time_ms": 1,
+    "px": 1,
+    **dict.fromkeys(("at_most", "ex", "seconds", "timeout", "ttl", "visibility"), 1000),
+}
 """The same for keyword arguments."""
 _LOCAL_WAITS = ("choose", "sleep", "until")
 
@@ -131,8 +139,10 @@ class _Rewriter(ast.NodeTransformer):
         self.generic_visit(node)
         name = getattr(node.func, "id", None) or getattr(node.func, "attr", "")
         self.mentions.called.add(getattr(node.func, "id", ""))
-        first, unit = _DURATIONS.get(name, (len(node.args), 0))
-        found = [(it, unit) for it in node.args[first:]]
+        self.mentions.keywords.update(it.arg for it in node.keywords if it.arg)
+        first, unit = _DURATIONS.get(name) or _ONE_DURATION.get(name, (len(node.args), 0))
+        found = [(it, unit) for it in node.args[first : first + 1 if name in _ONE_DURATION else None]]
+        found += [(it.value, unit) for it in node.keywords if it.arg == "time"]
         found += [(it.value, _UNITS[it.arg]) for it in node.keywords if it.arg in _UNITS]
         self.mentions.durations += [(self.path, *duration) for duration in found]
         if name == "isinstance" and node.args:

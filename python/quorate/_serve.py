@@ -8,7 +8,7 @@ import signal
 import sys
 
 from . import _steps
-from ._context import HANDLER, LOADING, OTHER, PROPERTY, ModelError, context, own_places, refuse, source_line
+from ._context import HANDLER, LOADING, OTHER, PROPERTY, Cut, ModelError, context, own_places, refuse, source_line
 from ._declare import chosen
 from ._history import comparable, kinds
 from ._labels import declarations
@@ -203,6 +203,11 @@ class _Server:
         """Runs a call at least twice, and in each order of the sets and dicts that it iterates over."""
         try:
             first = self.run(request, _first_order)
+        except Cut as bound:
+            if request["op"] == "tick":
+                refuse("`on_tick`, `until` and guards cannot read the clock; use `sleep` or a timer")
+            state = request.get("state") or context.nodes[request["node"]]._role._first
+            return {"state": state, "effects": [["caveat", "bound-reached", str(bound)], ["cut"]]}
         except _Endless:
             self.locate(request)
             raise

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from enum import Enum
 
+from ._ambient import UniqueToken
 from ._context import context
 from ._frames import Frame
 from ._nodes import Node, Ref
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
 _VALUE_CHARS_MAX = 400
 _DEPTH_MAX = 4
 """A variable may contain itself."""
-_PLAIN = (type(None), int, float, str, bytes, range, Ref, Enum, BaseException)
+_PLAIN = (type(None), UniqueToken, int, float, str, bytes, range, Ref, Enum, BaseException)
 _FURTHER_PARTS = {"redis": {"ttl": "ttl_ms"}, "etcd": {"leases": "leases", "revision": "revision"}}
 """By kind of store: what it keeps besides its contents, and the name that readers see."""
 
@@ -129,7 +130,7 @@ def _contents(store: Any) -> Json:
     if store.stored is None:
         return {}
     name = store._shown_as["stored"]
-    further = {shown: encode(store.stored[part]) for part, shown in _FURTHER_PARTS.get(store._kind, {}).items()}
+    further = {shown: encode(store._contents[part]) for part, shown in _FURTHER_PARTS.get(store._kind, {}).items()}
     return {name: encode(getattr(store, name)), **further}
 
 

@@ -32,7 +32,8 @@ TASKS = "~tasks"
 def step(request: Json) -> Json:
     op, me = request["op"], context.nodes[request["node"]]
     state = request.get("state") or request.get("disk") or {}
-    if op == "tick" and me._role.on_tick is Node.on_tick:
+    has_clock = settings.last_tick() and me._role._has_own_code()
+    if op == "tick" and me._role.on_tick is Node.on_tick and not has_clock:
         return {"state": state, "effects": []}
     running.node = node = restore(me._role, state)
     object.__setattr__(node, "me", me)
@@ -43,17 +44,27 @@ def step(request: Json) -> Json:
     running.loop = loop = Reader(node, state[TASKS]).read() if TASKS in state else Loop()
     agenda = Agenda(node, loop, is_start=op == "start")
     if op == "start":
+        loop.ticks = request.get("ticks", 0) if has_clock else 0
         _start(node, loop, request.get("restarts", 0))
     elif op == "tick":
+        loop.ticks = min(loop.ticks + 1, settings.last_tick())
         context.function = node.on_tick
         node.on_tick()
     else:
-        _handle(node, loop, op, request["value"], agenda)
+        client = loop.clients.get(node.sender)
+        callbacks = node.sender._role._receive(client, node, request["value"]) if client else ()
+        for value in (request["value"], *callbacks):
+            _handle(node, loop, op, value, agenda)
+    if me._role._is_store:
+        node._end_step()
     if loop.calls.held:
         loop.calls.transmit("0", loop.restarts)
     agenda.update()
     if op == "tick" and context.effects:
-        refuse("`on_tick` may only change fields that no `until` and no guard reads; use `sleep` or a timer")
+        refuse(
+            "`on_tick` may only change fields that no `until` and no guard reads, and those cannot wait for `now()`; "
+            "use `sleep` or a timer"
+        )
     return {"state": _state(node, loop), "effects": _effects()}
 
 
@@ -73,6 +84,8 @@ def _start(node: Any, loop: Loop, restarts: int) -> None:
 
 def _handle(node: Any, loop: Loop, op: str, value: Json, agenda: Agenda) -> None:
     ((tag, fields),) = value.items()
+    if "~for_client" in fields:  # The client library of a store has handled it.
+        return
     if tag == RETURN and op == "message":
         loop.on_answer(node.sender, fields)
     elif tag == RETURN and "end" in fields:

@@ -54,6 +54,10 @@ class Opaque:
         return "..."
 
 
+class Encoded(Opaque):
+    """A value that stays JSON until something needs it. A store passes its contents on without reading them."""
+
+
 def _same(one: Any, other: Any) -> bool:
     """Equality of JSON, in which true is not 1."""
     if type(one) is not type(other) or one != other:
@@ -166,6 +170,8 @@ def encode(value: Any, seen: set[int] | None = None) -> Any:
         return value if -(2**63) <= value < 2**63 else refuse("a number has more than 64 bits")
     if isinstance(value, NodeId):
         return {"#node": value._id}
+    if kind is Encoded:
+        return value.json
     if kind is tuple:
         return {"#tuple": [encode(item, seen) for item in value]}
     if kind is FrozenSet or kind is frozenset:
@@ -331,6 +337,8 @@ class Record:
     """The same, encoded once the model has loaded."""
     _methods: ClassVar[dict[str, Any]]
     """The model's public methods."""
+    _encoded_field: ClassVar[str | None] = None
+    """The field that is not decoded."""
 
     def __init_subclass__(cls) -> None:
         own = [base for base in reversed(cls.__mro__[:-1]) if not base.__module__.startswith("quorate._")]
@@ -353,13 +361,17 @@ class Record:
         self.__dict__[name] = value
 
 
+def decode_field(kind: Any, name: str, value: Any) -> Any:
+    return Encoded(value) if name == kind._encoded_field and value is not None else decode(value)
+
+
 def restore(kind: Any, state: dict[str, Any]) -> Any:
     """An instance of a `Record`. Fields that `state` lacks have their first values."""
     record = object.__new__(kind)
     fields = record.__dict__
     for name, first in kind._first.items():
         value = state.get(name, first)
-        fields[name] = value if type(value) in _SCALARS else decode(value)
+        fields[name] = value if type(value) in _SCALARS else decode_field(kind, name, value)
     return record
 
 

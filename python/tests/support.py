@@ -68,3 +68,18 @@ class Case(unittest.TestCase):
         while not is_done():
             self.assertLess(time.monotonic(), deadline)
             time.sleep(0.02)
+
+
+class StoreCase(Case):
+    def script(self, store, body, head="", tail=""):
+        """A model whose one client runs `body` against `store`, and must reach its end."""
+        self.model(
+            f"from contextlib import suppress\nfrom quorate import stores\n{textwrap.dedent(head)}\n"
+            "async def fails(call, kind):\n"
+            "    try:\n        await call\n    except kind:\n        return True\n"
+            "class Client(Node):\n    done = False\n    async def run(self):\n"
+            f"{textwrap.indent(textwrap.dedent(body), ' ' * 8)}\n"
+            "        self.done = True\n"
+            f"store, client = {store}, Client.one()\n"
+            f"@no_deadlock\ndef ends():\n    return client.done\n{tail}\n"
+        )

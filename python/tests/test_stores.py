@@ -1,8 +1,6 @@
 """The clients of `quorate.stores`. `quorate conform` compares the stores behind them with real servers."""
 
-import textwrap
-
-from support import Case
+from support import Case, StoreCase
 
 
 class Example(Case):
@@ -15,20 +13,7 @@ class Example(Case):
             self.quorate(f"check increment.py -p way={way}", 0)
 
 
-class Stores(Case):
-    def script(self, store, body, head=""):
-        """A model whose one client runs `body` against `store`, and must reach its end."""
-        self.model(
-            f"from quorate import stores\n{textwrap.dedent(head)}\n"
-            "async def fails(call, kind):\n"
-            "    try:\n        await call\n    except kind:\n        return True\n"
-            "class Client(Node):\n    done = False\n    async def run(self):\n"
-            f"{textwrap.indent(textwrap.dedent(body), ' ' * 8)}\n"
-            "        self.done = True\n"
-            f"store, client = {store}, Client.one()\n"
-            "@no_deadlock\ndef ends():\n    return client.done\n"
-        )
-
+class Stores(StoreCase):
     def test_redis_keeps_types_and_raises_its_errors(self):
         self.script(
             'stores.Redis.one(data={"list": [1, 2], "hash": {"a": 1}})',
@@ -55,7 +40,7 @@ class Stores(Case):
     def test_what_a_model_lacks_cannot_be_checked(self):
         for store, call, text in (
             ("Redis", 'execute_command("ZADD", "k", 1, "a")', "lacks the command `ZADD`"),
-            ("Redis", 'blpop("k")', "blpop"),
+            ("Redis", 'xread("k")', "xread"),
             ("Redis", 'set("k", [1])', "use a tuple"),
             ("Sql", 'insert("t", None)', "generated keys"),
             ("Sql", 'select("t", limit=-1)', "out of range"),

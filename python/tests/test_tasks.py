@@ -313,7 +313,7 @@ class Tasks(Case):
         self.copy("examples/lease.py")
         self.copy("examples/version.py")
         self.quorate("check lease.py", HOLDS, "ticks of 5000 ms")
-        self.quorate("check lease.py --deviation no-deadline", VIOLATED, "SET lock worker0 NX EX 10")
+        self.quorate("check lease.py --deviation no-deadline", VIOLATED, "SET lock worker0#1 NX EX 10")
         self.quorate("check version.py", HOLDS)
         self.quorate("check version.py --deviation no-version", VIOLATED, "both clients have the last seat")
 

@@ -6,6 +6,7 @@ use super::contents::Offered;
 use crate::cluster::{Entry, Instance};
 use crate::model::Environment;
 use crate::program::{Famous, famous};
+pub(super) use crate::spec::declared_environment;
 use crate::spec::{Expected, Incident};
 use crate::trace::{Code, setting};
 
@@ -155,10 +156,4 @@ fn default_instance(entry: &dyn Entry, deviations: Vec<String>) -> Result<Instan
         environment: Environment::default(),
     };
     Ok(Instance { environment: declared_environment(entry, &plain)?, ..plain })
-}
-
-/// The environment of a check that says nothing about it.
-pub(super) fn declared_environment(entry: &dyn Entry, instance: &Instance) -> Result<Environment, String> {
-    let (network, _) = entry.shape(instance)?;
-    Ok(entry.defaults(instance).applied_to(Environment { network, ..Environment::default() }))
 }

@@ -18,6 +18,7 @@ macro_rules! modules {
 /// that name is used.
 const LIBRARY: &[(&str, &str)] = &modules![
     "__init__",
+    "_ambient",
     "_context",
     "_declare",
     "_environment",
@@ -62,9 +63,11 @@ const LIBRARY: &[(&str, &str)] = &modules![
     "stores/_node",
     "stores/_queue",
     "stores/_redis",
+    "stores/_released",
     "stores/_session",
     "stores/_source",
-    "stores/_sql"
+    "stores/_sql",
+    "stores/_zookeeper"
 ];
 
 /// Reads [`LIBRARY`] from the first line of the input, and runs it.

@@ -270,6 +270,12 @@ impl Handlers for Instance {
         self.restart(node, disk, 0)
     }
 
+    fn restart_at(&self, node: usize, disk: Option<&Term>, restarts: u32, ticks: u32) -> Result<Outcome, String> {
+        let (op, mut fields) = start_request(node, disk, restarts);
+        fields.extend((ticks > 0).then(|| ("ticks", Term::Int(ticks.into()))));
+        self.step((op, fields))
+    }
+
     fn restart(&self, node: usize, disk: Option<&Term>, restarts: u32) -> Result<Outcome, String> {
         self.step(start_request(node, disk, restarts))
     }

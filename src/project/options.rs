@@ -62,8 +62,10 @@ impl ModelOptions {
             .set("network", (usual != Some(environment.network)).then(|| word(&environment.network)))
             .set("no_op", unless_default(&environment.no_op))
             .set("time", time(&environment.time, &defaults.time));
+        let declared = spec::declared_environment(entry, &check.instance).ok();
         let set = |options: Self, fault: &Fault| {
-            options.set(&format!("faults.{}", fault.key), budget(*fault, environment, &defaults))
+            let turned_off = || budget(*fault, declared.as_ref()?, &defaults).map(|_| "0".to_owned());
+            options.set(&format!("faults.{}", fault.key), budget(*fault, environment, &defaults).or_else(turned_off))
         };
         FAULTS.iter().fold(options, set).set("fairness", fairness(check.fairness)).set("reduce", reduce)
     }

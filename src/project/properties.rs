@@ -162,6 +162,10 @@ impl Entry for SelectedProperties<'_> {
         self.entry.observables()
     }
 
+    fn default_faults(&self, instance: &Instance) -> Option<String> {
+        self.entry.default_faults(instance)
+    }
+
     fn defaults(&self, instance: &Instance) -> Defaults {
         self.entry.defaults(instance)
     }

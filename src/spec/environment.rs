@@ -2,9 +2,10 @@
 
 use std::sync::LazyLock;
 
-use super::instance::Shape;
-use super::nearest;
+use super::instance::{Shape, default_faults};
 use super::reader::{Form, Node, Reader, Section, Words};
+use super::{Mistake, Source, nearest};
+use crate::cluster::{Entry, Instance};
 use crate::model::{
     Budget, Choosing, Clocks, Crashes, Defaults, Delay, Environment, FAULTS, FaultOptions, FaultSetting,
     InFlightAcrossSides, InFlightAtCrash, Losses, NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing,
@@ -57,9 +58,47 @@ pub(super) fn read(reader: &mut Reader, check: &Section<'_>, shape: Option<&Shap
     if let Some(no_op) = check.get("no_op").and_then(|node| reader.word(node, "value of `no_op`:", NO_OPS)) {
         environment.no_op = no_op;
     }
-    let Some(faults) = check.get("faults").and_then(|node| reader.section(node, &FAULT_KEYS)) else {
-        return environment;
-    };
+    match with_default_faults(environment.clone(), shape.and_then(|shape| shape.faults.as_ref()), roles) {
+        Ok(with_defaults) => environment = with_defaults,
+        Err(Mistake { wrong, expected, .. }) => reader.wrong(&check.span, wrong, expected),
+    }
+    with_faults(environment, reader, check.get("faults"), roles)
+}
+
+/// The environment of a check that says nothing about it.
+pub(crate) fn declared_environment(entry: &dyn Entry, instance: &Instance) -> Result<Environment, String> {
+    let (network, roles) = entry.shape(instance)?;
+    let roles: Vec<_> = roles.into_iter().map(|(role, _)| role).collect();
+    let environment = entry.defaults(instance).applied_to(Environment { network, ..Environment::default() });
+    with_default_faults(environment, default_faults(entry, instance).as_ref(), Some(&roles))
+        .map_err(|mistake| format!("{}; {}", mistake.wrong, mistake.expected))
+}
+
+/// A model's own table has no place in the spec, so another reader collects its mistakes.
+fn with_default_faults(
+    environment: Environment,
+    faults: Option<&Node>,
+    roles: Option<&[&'static str]>,
+) -> Result<Environment, Mistake> {
+    let read = Reader::new(Source::file("", "")).and_then(|(mut reader, _)| {
+        let environment = with_faults(environment, &mut reader, faults, roles);
+        reader.finish(Some(environment))
+    });
+    read.map_err(|mut all| {
+        let first = all.mistakes.swap_remove(0);
+        let near = first.nearest.as_ref().map(|near| format!("; did you mean `{near}`?")).unwrap_or_default();
+        Mistake { wrong: format!("in the model's default faults: {}{near}", first.wrong), ..first }
+    })
+}
+
+/// Replaces each fault that the table names, with all its options.
+fn with_faults(
+    mut environment: Environment,
+    reader: &mut Reader,
+    faults: Option<&Node>,
+    roles: Option<&[&'static str]>,
+) -> Environment {
+    let Some(faults) = faults.and_then(|node| reader.section(node, &FAULT_KEYS)) else { return environment };
     for fault in FAULTS {
         let Some(node) = faults.get(fault.key) else { continue };
         fault.change(&mut environment, |setting| match setting {
@@ -71,10 +110,14 @@ pub(super) fn read(reader: &mut Reader, check: &Section<'_>, shape: Option<&Shap
             FaultSetting::Partitions(setting) => *setting = partitions(reader, node, roles),
         });
     }
-    let points = faults.get("crashes").and_then(|node| node.entry("within_steps"));
-    let points = points.and_then(|node| reader.word(node, "value of `within_steps`:", WITHIN_STEPS));
-    let of_partitions = |key| faults.get("partitions")?.entry(key);
-    environment.with_crashes_within(points.unwrap_or_default()).with_fault_options(|options| {
+    if let Some(crashes) = faults.get("crashes") {
+        let points = crashes.entry("within_steps");
+        let points = points.and_then(|node| reader.word(node, "value of `within_steps`:", WITHIN_STEPS));
+        environment = environment.with_crashes_within(points.unwrap_or_default());
+    }
+    let Some(partitions) = faults.get("partitions") else { return environment };
+    let of_partitions = |key| partitions.entry(key);
+    environment.with_fault_options(|options| {
         options.one_way = of_partitions("one_way").and_then(|node| reader.flag(node)).unwrap_or_default();
         options.links = of_partitions("links").and_then(|node| ticks(reader, node, 1, u16::MAX.into()));
         options.cut = of_partitions("cut").map(|node| cut(reader, node)).unwrap_or_default();

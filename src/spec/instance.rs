@@ -76,7 +76,13 @@ fn listed(reader: &mut Reader, node: &Node, noun: &str, known: Option<&[&str]>) 
 pub(super) struct Shape {
     pub(super) network: NetworkKind,
     pub(super) defaults: Defaults,
+    /// The default faults.
+    pub(super) faults: Option<Node>,
     pub(super) roles: Vec<&'static str>,
+}
+
+pub(super) fn default_faults(entry: &dyn crate::cluster::Entry, instance: &Instance) -> Option<Node> {
+    Some(Node::of_json(&serde_json::from_str(&entry.default_faults(instance)?).unwrap_or_default()))
 }
 
 /// The shape for these parameters. Reports an error if they conflict.
@@ -96,7 +102,12 @@ pub(super) fn shape(
     match names.entry.shape(&instance) {
         Ok((network, roles)) => {
             let roles = roles.into_iter().map(|(role, _)| role).collect();
-            Some(Shape { network, defaults: names.entry.defaults(&instance), roles })
+            Some(Shape {
+                network,
+                defaults: names.entry.defaults(&instance),
+                faults: default_faults(names.entry, &instance),
+                roles,
+            })
         }
         Err(sentence) => {
             let span = check.get("params").map_or(&check.span, |node| &node.span);

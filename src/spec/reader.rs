@@ -19,6 +19,21 @@ pub(super) struct Node {
 }
 
 impl Node {
+    /// A value that is in no file.
+    pub(super) fn of_json(json: &serde_json::Value) -> Self {
+        use serde_json::Value as Json;
+        let entry = |(key, json): (&String, _)| Entry { key: key.clone(), key_span: 0..0, node: Self::of_json(json) };
+        let form = match json {
+            Json::Null => Form::Other("null"),
+            Json::Bool(flag) => Form::Flag(*flag),
+            Json::Number(number) => number.as_i64().map_or(Form::Other("a fraction"), Form::Whole),
+            Json::String(text) => Form::Text(text.clone()),
+            Json::Array(items) => Form::List(items.iter().map(Self::of_json).collect()),
+            Json::Object(members) => Form::Section(members.iter().map(entry).collect()),
+        };
+        Self { form, span: 0..0 }
+    }
+
     /// The values of a list, or else this value alone.
     pub(super) fn one_or_more(&self) -> &[Node] {
         if let Form::List(nodes) = &self.form { nodes } else { std::slice::from_ref(self) }

@@ -377,7 +377,14 @@ impl CheckScope<'_, '_> {
                     let bound = self.shape()?.defaults.timeouts.bound();
                     return Some(Operand::Number(bound.map_or(UNLIMITED, i64::from)));
                 }
-                FAULT_KEYS.contains(&fault).then_some(Operand::Number(0))
+                let faults = self.shape().and_then(|shape| shape.faults);
+                let given = faults.as_ref().and_then(|faults| faults.entry(fault));
+                let total = match given.map(|node| &node.entry("total").unwrap_or(node).form) {
+                    None => 0,
+                    Some(Form::Whole(total)) => *total,
+                    Some(_) => UNLIMITED,
+                };
+                FAULT_KEYS.contains(&fault).then_some(Operand::Number(total))
             }
             None if path == "network" => {
                 let network = serde_json::to_value(self.shape().map(|it| it.network).unwrap_or_default()).ok()?;

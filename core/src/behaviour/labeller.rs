@@ -5,7 +5,7 @@
 
 use rustc_hash::FxHashMap;
 
-use super::{Behaviour, Command, Input, Kind, NodeView, Reads, Reason, StepView};
+use super::{Behaviour, Boot, Command, Input, Kind, NodeView, Reads, Reason, StepView};
 use crate::running::{caught, quietly};
 use crate::system::{Action, Caption, Evidence, Handler, Labelled, Labeller, NodeSnapshot, Value, Word};
 
@@ -74,8 +74,8 @@ impl Lookup<'_> {
             let commands = match reason {
                 Reason::Input(input) => self.behaviour.react(node, before.state?, input).commands,
                 Reason::Start => self.behaviour.start(node, before.storage).commands,
-                Reason::Restart(count) => {
-                    crate::running::starting(true, || self.behaviour.restart(node, before.storage, count)).commands
+                Reason::Restart(boot) => {
+                    crate::running::starting(true, || self.behaviour.restart(node, before.storage, boot)).commands
                 }
                 Reason::Crash => Vec::new(),
             };
@@ -96,7 +96,7 @@ impl Lookup<'_> {
             // A snapshot does not show the number of a restart.
             Action::Restart { node } => {
                 let is_counted = self.behaviour.outline().counting_restarts.contains(&self.node(node)?);
-                return Some(vec![Reason::Restart(is_counted.into())]);
+                return Some(vec![Reason::Restart(Boot { restarts: is_counted.into(), ticks: 0 })]);
             }
             Action::Crash { .. } | Action::LoseSave { .. } | Action::LoseSaves { .. } | Action::TearSave { .. } => {
                 return Some(vec![Reason::Crash]);

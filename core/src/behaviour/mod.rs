@@ -76,13 +76,22 @@ pub(crate) struct Reaction {
     pub(crate) commands: Vec<Command>,
 }
 
+/// What a node finds at a restart besides its storage.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Boot {
+    /// How often it has crashed, if it [counts](Outline::counting_restarts) that.
+    pub(crate) restarts: u32,
+    /// Its clock, up to the [last tick](Outline::last_tick).
+    pub(crate) ticks: u32,
+}
+
 /// Why a node takes a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Reason {
     /// The cluster starts.
     Start,
     /// The node comes back after a crash. The number is that of the restart, or 0 if the node does not count them.
-    Restart(u32),
+    Restart(Boot),
     /// The node crashes.
     Crash,
     /// Something happens to the node while it is up.
@@ -145,7 +154,7 @@ pub(crate) trait Behaviour: Send + Sync {
     /// Runs `on_start`.
     fn start(&self, node: usize, storage: Option<u32>) -> Reaction;
     /// Like [`start`](Self::start), for a node that [counts](Outline::counting_restarts) its restarts.
-    fn restart(&self, node: usize, storage: Option<u32>, _restarts: u32) -> Reaction {
+    fn restart(&self, node: usize, storage: Option<u32>, _boot: Boot) -> Reaction {
         self.start(node, storage)
     }
     /// Runs the handler for an input.

@@ -46,12 +46,22 @@ pub(crate) struct Outline {
     pub(crate) storage_parts: Vec<&'static str>,
     /// The pairs of nodes that have a connection, the lower id first.
     pub(crate) connections: Vec<(usize, usize)>,
+    /// The connections with a server: each is that, and its client.
+    pub(crate) servers: Vec<(usize, usize)>,
+    /// The connections that keep the order of their messages on any network.
+    pub(crate) ordered: Vec<(usize, usize)>,
     /// The pairs of nodes whose messages keep no order, the lower id first.
     pub(crate) pools: Vec<(usize, usize)>,
     /// Whether timers may wait for answers.
     pub(crate) awaits_answers: bool,
     /// The nodes that learn the number of each restart.
     pub(crate) counting_restarts: Vec<usize>,
+    /// Whether no number of a restart comes twice.
+    pub(crate) counts_all_restarts: bool,
+    /// The length of a tick that the code assumes, if it reads clocks.
+    pub(crate) clock_tick_ms: Option<u32>,
+    /// The tick at which those clocks stop.
+    pub(crate) last_tick: u32,
     /// The reductions that the protocol supports.
     pub(crate) reductions: Reductions,
     /// Groups of interchangeable members; `None` if the instance declares no symmetry.
@@ -108,6 +118,20 @@ pub(crate) enum Declaration<'a> {
     AwaitsAnswers,
     #[cfg(feature = "dynamic")]
     CountsRestarts(usize),
+    #[cfg(feature = "dynamic")]
+    CountsAllRestarts,
+    #[cfg(feature = "dynamic")]
+    Server {
+        server: usize,
+        client: usize,
+    },
+    #[cfg(feature = "dynamic")]
+    Ordered(usize, usize),
+    #[cfg(feature = "dynamic")]
+    Clock {
+        tick_ms: u32,
+        last_tick: u32,
+    },
     Groups(&'a [Vec<Id>]),
     #[cfg_attr(not(feature = "dynamic"), allow(dead_code))]
     FallibleHistory,
@@ -144,6 +168,17 @@ impl Outline {
                 Declaration::AwaitsAnswers => outline.awaits_answers = true,
                 #[cfg(feature = "dynamic")]
                 Declaration::CountsRestarts(node) => outline.counting_restarts.push(node),
+                #[cfg(feature = "dynamic")]
+                Declaration::CountsAllRestarts => outline.counts_all_restarts = true,
+                #[cfg(feature = "dynamic")]
+                Declaration::Server { server, client } => outline.servers.push((server, client)),
+                #[cfg(feature = "dynamic")]
+                Declaration::Ordered(one, other) => outline.ordered.push((one, other)),
+                #[cfg(feature = "dynamic")]
+                Declaration::Clock { tick_ms, last_tick } => {
+                    outline.clock_tick_ms = Some(tick_ms);
+                    outline.last_tick = last_tick;
+                }
                 Declaration::FallibleHistory => outline.has_fallible_history = true,
                 Declaration::Groups(groups) => {
                     let of_group = |group: &Vec<Id>| group.iter().map(|id| usize::from(*id)).collect();

@@ -87,7 +87,7 @@ impl Search<'_> {
         let before = self.steps.words().state(node, word);
         let raised = |trigger: Trigger| match (trigger.input, trigger.kind) {
             (Some(input), _) => self.raised(node, Reason::Input(input), before.view()),
-            (None, ActionKind::Restart) => self.raised(node, Reason::Restart(before.restarts), before.view()),
+            (None, ActionKind::Restart) => self.raised(node, Reason::Restart(before.boot), before.view()),
             (None, _) => Vec::new(),
         };
         // A partition hides deliveries, which the same word allows in another state.

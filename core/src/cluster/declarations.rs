@@ -96,7 +96,7 @@ fn failure(steps: &Steps, before: Option<&[Word]>, state: &[Word]) -> Option<Gro
         Some(before) => {
             let step =
                 Stepper::new(steps).node_steps(before, node, &|_| true).into_iter().find(|it| *it.after == *state)?;
-            step.trigger.input.map_or(Reason::Restart(earlier.restarts), Reason::Input)
+            step.trigger.input.map_or(Reason::Restart(earlier.boot), Reason::Input)
         }
     };
     let Handler::Traced(excerpts) = steps.graphs().behaviour().handler(node, reason, earlier.view(), None)? else {

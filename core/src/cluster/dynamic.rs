@@ -162,6 +162,10 @@ impl Entry for DynamicEntry {
         self.declared.not_explored.iter().map(|phrase| name(phrase)).collect()
     }
 
+    fn default_faults(&self, instance: &Instance) -> Option<String> {
+        self.instance(instance).ok()?.code.description().0.faults.as_ref().map(ToString::to_string)
+    }
+
     fn defaults(&self, instance: &Instance) -> Defaults {
         self.instance(instance).map(|code| code.code.description().0.defaults()).unwrap_or_default()
     }

@@ -117,6 +117,11 @@ pub trait Entry: Sync {
     /// As [`build`](Self::build).
     fn shape(&self, instance: &Instance) -> Result<(NetworkKind, Roles), String>;
 
+    /// The faults with these parameters, when a check says nothing else: the table `faults` of a spec, as JSON.
+    fn default_faults(&self, _instance: &Instance) -> Option<String> {
+        None
+    }
+
     /// The time and the budget of early timeouts with these parameters, when a check says nothing else.
     #[doc(hidden)]
     fn defaults(&self, instance: &Instance) -> Defaults {

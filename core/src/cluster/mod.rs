@@ -129,6 +129,9 @@
 //! - Messages on a connection are never duplicated or corrupted, and a no-op delivery consumes them.
 //! - On an unordered network, and between two nodes with a [pool](crate::model::Protocol::has_pool), messages overtake
 //!   each other. None overtakes a notice, or is overtaken by one.
+//! - A dynamic protocol may declare one end a *server*. Its notice can overtake its messages, which are then lost. A
+//!   client that sends to it while it is down gets another notice. If that arrives first, what the client has sent is
+//!   lost; if the server restarts first, the notice is.
 //!
 //! # Timeouts
 //!

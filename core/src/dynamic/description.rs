@@ -38,6 +38,10 @@ pub(crate) struct Declared {
     pools: Vec<RolePair>,
     /// The roles whose nodes learn the number of each restart.
     pub(crate) counts_restarts: Vec<String>,
+    /// Whether no number of a restart comes twice, even with unlimited crashes.
+    pub(crate) counts_all_restarts: bool,
+    /// The default faults, as the table `faults` of a spec.
+    pub(crate) faults: Option<serde_json::Value>,
     /// Phrases for the bounds that the model itself sets.
     pub(crate) not_explored: Vec<String>,
     /// Code that treats symmetric nodes in an order. A symmetry that does not hold is reported with it.
@@ -204,6 +208,19 @@ impl Declared {
         self.connections.iter().find(|it| it.between.is(one, other)).map(|it| &it.notice)
     }
 
+    pub(crate) fn serves(&self, server: &str, client: &str) -> bool {
+        self.connections.iter().any(|it| it.between.is(server, client) && it.server.as_deref() == Some(server))
+    }
+
+    pub(crate) fn keeps_order(&self, one: &str, other: &str) -> bool {
+        self.connections.iter().any(|it| it.between.is(one, other) && it.ordered)
+    }
+
+    /// The length of a tick in milliseconds and the last tick, if nodes read their clocks.
+    pub(crate) fn clock(&self) -> Option<(u32, u32)> {
+        self.timing.as_ref().filter(|timing| timing.last_tick > 0).map(|timing| (timing.tick_ms, timing.last_tick))
+    }
+
     pub(crate) fn has_pool(&self, one: &str, other: &str) -> bool {
         self.pools.iter().any(|pair| pair.is(one, other))
     }
@@ -252,6 +269,11 @@ impl Declared {
         check_names("node", self.members().iter().map(|(_, name)| &**name).collect())?;
         self.timing.as_ref().map(DefaultTiming::timing).transpose()?;
         self.check_named_roles()?;
+        for Connection { between, server, .. } in &self.connections {
+            if let Some(server) = server.as_ref().filter(|it| (between.0[0] == **it) == (between.0[1] == **it)) {
+                return Err(format!("the `server` {server:?} must be exactly one of the roles in `between`"));
+            }
+        }
         for Parameter { name, domain, .. } in self.parameters() {
             if !domain.contains(&domain.default_value()) {
                 return Err(format!("the default of `{name}` is not {domain}"));

@@ -61,6 +61,7 @@ pub(crate) enum Call {
     Start {
         disk: Option<Term>,
         restarts: u32,
+        ticks: u32,
     },
     Handle {
         state: Term,
@@ -94,8 +95,8 @@ impl Memoised {
     pub(crate) fn step(&self, node: usize, call: Call) -> Result<Arc<Outcome>, Breakdown> {
         self.steps.get((node, call), &|(_, call)| {
             let outcome = attempt(|| match call {
-                Call::Start { disk, restarts: 0 } => self.code.start(node, disk.as_ref()),
-                Call::Start { disk, restarts } => self.code.restart(node, disk.as_ref(), *restarts),
+                Call::Start { disk, restarts: 0, ticks: 0 } => self.code.start(node, disk.as_ref()),
+                Call::Start { disk, restarts, ticks } => self.code.restart_at(node, disk.as_ref(), *restarts, *ticks),
                 Call::Handle { state, event } => self.code.handle(node, state, event),
             });
             outcome.map(Arc::new)

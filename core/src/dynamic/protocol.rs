@@ -46,6 +46,11 @@ pub trait Handlers: Send + Sync {
     /// Starts a node, or restarts it with what it has saved.
     fn start(&self, node: usize, disk: Option<&Term>) -> Result<Outcome, String>;
 
+    /// Like [`restart`](Self::restart). `ticks` is the node's clock, if the description has a `last_tick`.
+    fn restart_at(&self, node: usize, disk: Option<&Term>, restarts: u32, ticks: u32) -> Result<Outcome, String> {
+        self.restart(node, disk, restarts)
+    }
+
     /// Restarts a node whose role is in `counts_restarts`. `restarts` is 1 the first time.
     fn restart(&self, node: usize, disk: Option<&Term>, restarts: u32) -> Result<Outcome, String> {
         self.start(node, disk)

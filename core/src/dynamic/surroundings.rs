@@ -9,7 +9,10 @@ use crate::model::{Choosing, Delay, Timing};
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct DefaultTiming {
-    tick_ms: u32,
+    /// The tick at which the clocks that nodes read stop. 0 if they read none.
+    #[serde(default)]
+    pub(super) last_tick: u32,
+    pub(super) tick_ms: u32,
     /// The longest delay of a message.
     delay_ms: Option<u32>,
     #[serde(default)]
@@ -20,7 +23,7 @@ impl DefaultTiming {
     /// # Errors
     /// If the tick is 0, or too short for the delay.
     pub(super) fn timing(&self) -> Result<Timing, String> {
-        let Self { tick_ms, delay_ms, choices } = *self;
+        let Self { tick_ms, delay_ms, choices, .. } = *self;
         if tick_ms == 0 {
             return Err("`timing.tick_ms` must be at least 1".to_owned());
         }
@@ -40,6 +43,11 @@ impl DefaultTiming {
 pub(super) struct Connection {
     pub(super) between: RolePair,
     pub(super) notice: Term,
+    /// The role that is a server, if one is.
+    pub(super) server: Option<String>,
+    /// Whether its messages keep their order on any network.
+    #[serde(default)]
+    pub(super) ordered: bool,
 }
 
 /// The names of two roles, in any order.

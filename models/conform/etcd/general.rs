@@ -36,6 +36,8 @@ pub(super) enum Command {
         is_narrow: bool,
         lists: bool,
     },
+    /// Watches `/a/` from this revision.
+    WatchFrom(u8),
     /// Reads the events of the watch, and ends it.
     Events,
 }
@@ -93,6 +95,8 @@ pub(super) struct Run {
     leases: Vec<i64>,
     /// Equal revisions of the model and of the server. Other runs increase the latter too.
     revisions: BTreeSet<(u32, i64)>,
+    /// The revision of the server at the end of the last watch.
+    settled: i64,
     /// Its prefix, the keys that it has listed, and its events.
     watch: Option<(&'static str, Vec<Value>, Stream)>,
 }
@@ -248,6 +252,20 @@ impl Run {
         Ok(())
     }
 
+    fn watch_from(&mut self, distance: u8, cluster: &Cluster) -> io::Result<()> {
+        let (range, mut request) = self.range(PREFIXES[1]);
+        let known = self.revisions.iter().rev().take(usize::from(distance) + 1);
+        // The order in which leases have expired is unknown, and the last marker is in the server's history.
+        let (ours, theirs) = known.filter(|(_, theirs)| *theirs > self.settled).last().copied().unwrap_or_default();
+        request["start_revision"] = theirs.into();
+        let mut stream = cluster.connect()?.stream("watch", &json!({"create_request": request}))?;
+        stream.receive()?;
+        self.watch = Some((PREFIXES[1], Vec::new(), stream));
+        self.model.disconnect(session(1));
+        self.model.ask(session(1), &Request::WatchFrom(range, ours));
+        Ok(())
+    }
+
     /// Writes a marker and reads the events before it. Events arrive in order, so this needs no timeout.
     fn events(&mut self, prefix: &str, listed: &[Value], mut stream: Stream) -> io::Result<Replies> {
         let (marker, mut events) = (json!({"key": bytes(&self.key(&format!("{prefix}marker")))}), Vec::new());
@@ -256,7 +274,7 @@ impl Run {
         while !events.iter().any(is_marker) {
             events.extend_from_slice(list(&stream.receive()?["events"]));
         }
-        self.connection.call("kv/deleterange", &marker)?;
+        self.settled = integer(&self.connection.call("kv/deleterange", &marker)?["header"]["revision"]);
         let (mut ours, mut theirs) = (Seen::default(), Seen::default());
         listed.iter().for_each(|found| self.see_server(found, &mut theirs));
         for event in events.iter().take_while(|event| !is_marker(event)) {
@@ -299,8 +317,11 @@ impl Store for General {
             }
         };
         let mut commands: Vec<_> = (0..4 + random.below(6)).map(|_| command(random)).collect();
-        commands
-            .insert(random.below(4).into(), Command::Watch { is_narrow: random.one_in(2), lists: random.one_in(2) });
+        let (place, watch) = match random.one_in(3) {
+            true => (commands.len() - 1, Command::WatchFrom(random.below(3))),
+            false => (random.below(4).into(), Command::Watch { is_narrow: random.one_in(2), lists: random.one_in(2) }),
+        };
+        commands.insert(place, watch);
         commands.push(Command::Events);
         commands
     }
@@ -319,8 +340,16 @@ impl Store for General {
     }
 
     fn open(&mut self, prefix: String) -> io::Result<Run> {
-        let (model, leases, revisions, watch) = Default::default();
-        Ok(Run { prefix, connection: self.0.connect()?, model, leases, revisions, watch })
+        let model = Served::new(Etcd::with_history());
+        Ok(Run {
+            prefix,
+            connection: self.0.connect()?,
+            model,
+            leases: Vec::new(),
+            revisions: BTreeSet::new(),
+            settled: 0,
+            watch: None,
+        })
     }
 
     fn apply(&mut self, event: Event, runs: &mut [Run], clock: &mut Clock<'_>) -> io::Result<()> {
@@ -347,6 +376,7 @@ impl Store for General {
             Command::Watch { is_narrow, lists } => {
                 return run.watch(PREFIXES[usize::from(is_narrow)], lists, &self.0).map(|()| None);
             }
+            Command::WatchFrom(distance) => return run.watch_from(distance, &self.0).map(|()| None),
             Command::Events => {
                 return run
                     .watch

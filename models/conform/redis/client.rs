@@ -25,11 +25,19 @@ impl Connection {
 
     /// Sends inline commands, one on each line, and returns the last reply.
     pub(super) fn call(&mut self, commands: &str) -> io::Result<Resp> {
-        self.0.get_mut().write_all(format!("{commands}\n").as_bytes())?;
+        self.send(commands)?;
         commands.lines().try_fold(Resp::Nil, |_, _| read(&mut self.0))
     }
 
-    /// Waits for a message that was published.
+    pub(super) fn send(&mut self, commands: &str) -> io::Result<()> {
+        self.0.get_mut().write_all(format!("{commands}\n").as_bytes())
+    }
+
+    pub(super) fn id(&mut self) -> io::Result<i64> {
+        if let Resp::Integer(id) = self.require("CLIENT ID")? { Ok(id) } else { Err(io::Error::other("no client id")) }
+    }
+
+    /// Waits for a late reply, or a message that was published.
     pub(super) fn receive(&mut self) -> io::Result<Resp> {
         read(&mut self.0)
     }

@@ -13,7 +13,7 @@ use crate::conform::random::Random;
 use crate::conform::served::Served;
 use crate::conform::store::{Client, Replies, Store};
 use crate::stores::server::redis::{Redis, Reply, Request, WRITES};
-use crate::stores::server::{Session, Word};
+use crate::stores::server::{Expiry, Session, Word};
 
 /// `k` is a key or a channel, `v` a value, `n` a number, `e` an end of a list, and `t` a time to live.
 const TEMPLATES: &str = "DEL k k, EXISTS k k, PEXPIRE k t, PEXPIRE k t, PERSIST k, GET k, MGET k k, GETDEL k, SET k v, \
@@ -22,6 +22,9 @@ const TEMPLATES: &str = "DEL k k, EXISTS k k, PEXPIRE k t, PEXPIRE k t, PERSIST 
     HSETNX k v v, HINCRBY k v n, HDEL k v v, LPUSH k v v, RPUSH k v v v, RPUSH k v v, LPOP k, RPOP k, LMOVE k k e e, \
     LMOVE k k e e, LREM k n v, LREM k n v, LLEN k, LRANGE k n n, SADD k v v, SREM k v v, SISMEMBER k v, SCARD k, \
     PUBLISH k v, PUBLISH k v";
+const POPS: [&str; 4] = ["BLPOP k 0", "BLPOP k k 0", "BRPOP k k 600", "BLMOVE k k e e 0"];
+const AROUND_POPS: [&str; 8] =
+    ["LPUSH k v", "RPUSH k v", "RPUSH k v v", "DEL k", "DEL k k", "SET k v NX", "LMOVE k k e e", "LRANGE k 0 -1"];
 const KEYS: [&str; 3] = ["/a", "/b", "/c"];
 /// Stands for the time to live, which differs between the server and the model.
 const TTL: &str = "TTL";
@@ -37,6 +40,29 @@ pub(super) enum Command {
     Subscribe,
     /// It reads its messages, and disconnects.
     Messages,
+    /// A new client sends a command that may block.
+    Block(String),
+    /// Those clients time out if they still wait, and read their replies.
+    Unblock,
+}
+
+/// The commands that random runs have.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Mix {
+    Everything,
+    BlockingPops,
+}
+
+fn with_blocking_pops(random: &mut Random) -> Vec<Command> {
+    let one_of = |templates: &[&str], random: &mut Random| fill(random.pick(templates), random);
+    let command = |_| match random.below(10) {
+        0..4 => Command::Block(one_of(&POPS, random)),
+        4..7 => Command::Send(Client::A, one_of(&AROUND_POPS, random)),
+        7 => Command::Transaction(Client::A, vec![one_of(&POPS, random)]),
+        _ => Command::Transaction(Client::A, (0..3).map(|_| one_of(&AROUND_POPS, random)).collect()),
+    };
+    let lists = KEYS.map(|key| Command::Send(Client::A, format!("LRANGE {key} 0 -1")));
+    (0..12).map(command).chain([Command::Unblock]).chain(lists).collect()
 }
 
 fn fill(template: &str, random: &mut Random) -> String {
@@ -68,6 +94,15 @@ pub(super) struct Run {
     /// Indexed by client.
     connections: Vec<Connection>,
     subscriber: Option<Connection>,
+    blocked: Vec<BlockedClient>,
+}
+
+struct BlockedClient {
+    connection: Connection,
+    id: i64,
+    session: Session,
+    /// The model's reply, if it came at once.
+    reply: Option<Reply>,
 }
 
 fn subscriber() -> Session {
@@ -92,7 +127,7 @@ impl Run {
         let (mut connection, prefix) = (server.connect()?, &self.prefix);
         // The server reports an expiry when it notices it, and the model has reported it at the tick.
         connection.require(&self.words(&format!("EXISTS {}", KEYS.join(" ")), 0).join(" "))?;
-        let Resp::Integer(id) = connection.require("CLIENT ID")? else { return Err(io::Error::other("no client id")) };
+        let id = connection.id()?;
         connection.require(&format!("CLIENT TRACKING ON REDIRECT {id} BCAST PREFIX {prefix}/"))?;
         self.model.disconnect(subscriber());
         for (real, modelled) in [(INVALIDATIONS, WRITES), (&format!("{prefix}/a"), &format!("{prefix}/a"))] {
@@ -101,6 +136,30 @@ impl Run {
         }
         self.subscriber = Some(connection);
         Ok(())
+    }
+
+    fn block(&mut self, command: &str, general: &General) -> io::Result<()> {
+        let session = Session::new(Client::B.id(), self.blocked.len() as u8 + 1);
+        let reply = self.model.try_ask(session, &Request::Command(self.for_model(command)))?;
+        let mut connection = general.server.connect()?;
+        let id = connection.id()?;
+        // Redis executes what it has read before it replies, so the pop has begun when `PING` is answered.
+        connection.send(&format!("PING\n{}", self.words(command, general.ttl.as_millis()).join(" ")))?;
+        connection.receive()?;
+        self.blocked.push(BlockedClient { connection, id, session, reply });
+        Ok(())
+    }
+
+    fn unblock(&mut self) -> io::Result<Replies> {
+        let mut modelled = Vec::new();
+        let mut real = Vec::new();
+        for mut client in self.blocked.drain(..) {
+            self.connections[0].require(&format!("CLIENT UNBLOCK {} TIMEOUT", client.id))?;
+            real.push(rough(decode(client.connection.receive()?)));
+            self.model.expire(&Expiry::Pop(client.session));
+            modelled.extend(client.reply.into_iter().chain(self.model.disconnect(client.session)).map(rough));
+        }
+        Ok(Replies::new(&modelled, Ok(real)))
     }
 
     /// Messages arrive in order, so the reply to `PING` follows the last one.
@@ -142,12 +201,15 @@ fn rough(reply: Reply) -> Reply {
 }
 
 impl Store for General {
-    type Setup = ();
+    type Setup = Mix;
     type Event = Event;
     type Command = Command;
     type Run = Run;
 
-    fn commands((): (), random: &mut Random) -> Vec<Command> {
+    fn commands(mix: Mix, random: &mut Random) -> Vec<Command> {
+        if mix == Mix::BlockingPops {
+            return with_blocking_pops(random);
+        }
         let mut commands: Vec<_> = (0..4 + random.below(12))
             .map(|_| match (random.pick(&Client::ALL), random.below(12)) {
                 (client, 0 | 1) => Command::Send(client, fill(random.pick(&["WATCH k", "WATCH k", "UNWATCH"]), random)),
@@ -164,7 +226,7 @@ impl Store for General {
         Duration::from_secs(3) + Duration::from_millis(30) * runs
     }
 
-    fn start((): (), clock: &Clock<'_>) -> io::Result<Self> {
+    fn start(_: Mix, clock: &Clock<'_>) -> io::Result<Self> {
         Ok(Self {
             server: Server::start("appendonly yes\nappendfsync always", &[], clock)?,
             ttl: clock.ttl,
@@ -178,7 +240,7 @@ impl Store for General {
 
     fn open(&mut self, prefix: String) -> io::Result<Run> {
         let connections = vec![self.server.connect()?, self.server.connect()?];
-        Ok(Run { prefix, model: Served::default(), connections, subscriber: None })
+        Ok(Run { prefix, model: Served::default(), connections, subscriber: None, blocked: Vec::new() })
     }
 
     fn apply(&mut self, event: Event, runs: &mut [Run], clock: &mut Clock<'_>) -> io::Result<()> {
@@ -193,6 +255,7 @@ impl Store for General {
                 self.server.restart(clock)?;
                 for run in runs {
                     run.model.restart();
+                    run.blocked.clear();
                     (run.connections, run.subscriber) = (vec![self.server.connect()?, self.server.connect()?], None);
                 }
             }
@@ -208,11 +271,19 @@ impl Store for General {
                 let lines = format!("MULTI\n{}EXEC", all.iter().map(|one| line(one) + "\n").collect::<String>());
                 (*client, lines, Request::Transaction(all.iter().map(|one| run.for_model(one)).collect()))
             }
+            Command::Block(one) => return run.block(one, self).map(|()| None),
+            Command::Unblock => return run.unblock().map(Some),
             Command::Subscribe => return run.subscribe(&self.server).map(|()| None),
             Command::Messages => return run.subscriber.take().map(|connection| run.messages(connection)).transpose(),
         };
         // The model comes first: a trace may name any command, and the server gets only those that the model has.
         let modelled = run.model.try_ask(client.id().into(), &request)?.map(rough);
+        if modelled.is_none() {
+            return Err(io::Error::new(
+                io::ErrorKind::Unsupported,
+                format!("`{lines}` waits; use `block`, not `send`"),
+            ));
+        }
         let reply = run.connections[client as usize].call(&lines)?;
         Ok(Some(Replies::new(&modelled, Ok(Some(rough(decode(reply)))))))
     }

@@ -7,7 +7,7 @@ mod replicated;
 mod server;
 mod single;
 
-use self::general::General;
+use self::general::{General, Mix};
 use self::replicated::Event::{Failover, Restart, Resume, Stall};
 use self::replicated::Replica::{First, Second};
 use self::replicated::{Priorities, Replicated};
@@ -42,5 +42,6 @@ pub(super) static SCENARIOS: &[&dyn Scenario] = &[
         setup: Priorities::Equal,
         events: |_| vec![Stall(First), Failover { unreachable: Some(Second) }],
     },
-    &Plan::<General> { name: "general", setup: (), events: single::events },
+    &Plan::<General> { name: "general", setup: Mix::Everything, events: single::events },
+    &Plan::<General> { name: "blocking", setup: Mix::BlockingPops, events: |_| Vec::new() },
 ];

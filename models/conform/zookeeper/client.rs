@@ -11,19 +11,23 @@ use crate::conform::process::Port;
 pub(super) const OK: i32 = 0;
 pub(super) const NO_NODE: i32 = -101;
 pub(super) const BAD_VERSION: i32 = -103;
+pub(super) const NO_CHILDREN_FOR_EPHEMERALS: i32 = -108;
 pub(super) const NODE_EXISTS: i32 = -110;
+pub(super) const NOT_EMPTY: i32 = -111;
 pub(super) const SESSION_EXPIRED: i32 = -112;
 const XID_OF_EVENTS: i32 = -1;
 const ALL_PERMISSIONS: i32 = 31;
 
 #[derive(Clone, Copy)]
 pub(super) enum OpCode {
+    CloseSession = -11,
     Delete = 2,
     Exists = 3,
     GetData = 4,
     SetData = 5,
     GetChildren = 8,
     Ping = 11,
+    GetChildren2 = 12,
     Create2 = 15,
     SetWatches = 101,
 }
@@ -41,8 +45,8 @@ pub(super) struct Session {
     zxid: i64,
     /// The watches that have not fired, and whether each node existed.
     pub(super) watches: BTreeMap<String, bool>,
-    /// The paths of the watch events so far. The caller removes them.
-    pub(super) events: Vec<String>,
+    /// The paths and types of the watch events so far. The caller removes them.
+    pub(super) events: Vec<(String, i32)>,
 }
 
 impl Session {
@@ -109,9 +113,9 @@ impl Session {
                 self.zxid = self.zxid.max(zxid);
                 return Ok(if code == OK { Ok(reply) } else { Err(code) });
             }
-            let (_kind, _state, path) = (reply.int()?, reply.int()?, reply.string()?);
+            let (kind, _state, path) = (reply.int()?, reply.int()?, reply.string()?);
             self.watches.remove(&path);
-            self.events.push(path);
+            self.events.push((path, kind));
         }
     }
 }

@@ -41,7 +41,10 @@ pub(super) struct Reader(Cursor<Vec<u8>>);
 /// The fields of a node's `Stat` that the model has.
 pub(super) struct Stat {
     pub(super) czxid: i64,
+    pub(super) mzxid: i64,
     pub(super) version: i32,
+    pub(super) cversion: i32,
+    pub(super) child_count: i32,
     pub(super) ephemeral_owner: i64,
 }
 
@@ -72,9 +75,11 @@ impl Reader {
     }
 
     pub(super) fn stat(&mut self) -> io::Result<Stat> {
-        let (czxid, _mzxid, _ctime, _mtime) = (self.long()?, self.long()?, self.long()?, self.long()?);
-        let (version, _cversion, _aversion) = (self.int()?, self.int()?, self.int()?);
-        Ok(Stat { czxid, version, ephemeral_owner: self.long()? })
+        let (czxid, mzxid, _ctime, _mtime) = (self.long()?, self.long()?, self.long()?, self.long()?);
+        let (version, cversion, _aversion) = (self.int()?, self.int()?, self.int()?);
+        let ephemeral_owner = self.long()?;
+        let _data_length = self.int()?;
+        Ok(Stat { czxid, mzxid, version, cversion, child_count: self.int()?, ephemeral_owner })
     }
 }
 

@@ -83,7 +83,7 @@ impl Run {
         if let (Command::Exists { path, watch: true }, Ok(Reply::Exists { there, .. })) = (command, &reply) {
             session.watches.insert(self.paths[&path].clone(), *there);
         }
-        let events = session.events.drain(..).map(|path| self.model_path(&path)).collect();
+        let events = session.events.drain(..).map(|(path, _)| self.model_path(&path)).collect();
         if reply != Ok(Reply::SessionExpired) {
             self.clients[client as usize] = Some((session, call));
         }

@@ -1,14 +1,16 @@
 //! What a store needs to serve a model in Python.
 
+use quorate::Id;
 use quorate::dynamic::Term;
 
 use crate::plain::Plain;
-use crate::server::Store;
+use crate::server::{Effects, Session, Store};
 
 /// A value, or the name of an exception and its message.
 pub(super) type Outcome = Result<Term, (&'static str, String)>;
 
 /// The terms of a store. `None` stands for a term of another form.
+#[allow(unused_variables, reason = "the defaults ignore their arguments")]
 pub(super) trait Hosted: Store {
     /// `stored` is `null` at the first start, and `live` after each start.
     fn load(stored: &Term, live: &Term, request: &Term) -> Option<Self>;
@@ -20,9 +22,57 @@ pub(super) trait Hosted: Store {
 
     fn outcome(reply: Self::Reply) -> Outcome;
 
-    /// The first function and row whose result was missing.
-    fn needs(&self) -> Option<Term> {
-        None
+    /// Executes a command of a user's method. [`Self::end_script`] follows the last one.
+    fn serve_in_script(&mut self, session: Session, request: &Self::Request) -> Effects<Self::Reply> {
+        self.serve(session, request)
+    }
+
+    fn end_script(&mut self) -> Effects<Self::Reply> {
+        Effects::default()
+    }
+
+    /// Handles the loss of all connections of a client, after their sessions were closed.
+    fn lose(&mut self, client: Id) -> Effects<Self::Reply> {
+        Effects::default()
+    }
+
+    /// The functions and rows whose results were missing. Only the first is certainly needed.
+    fn needs(&self) -> Vec<Term> {
+        Vec::new()
+    }
+
+    /// What the action has sent that answers no call.
+    fn events(&self) -> Vec<Term> {
+        Vec::new()
+    }
+
+    /// Where the real server could have behaved differently in this action. `self` is the store after it.
+    fn caveats(&self, request: Option<&Self::Request>, replies: &[(Session, Self::Reply)]) -> Vec<Caveat> {
+        Vec::new()
+    }
+}
+
+/// A phrase for the verdict.
+#[derive(Clone, Copy)]
+pub(super) enum Caveat {
+    /// A run has reached a point at which the server has other outcomes.
+    Kinder(&'static str),
+    /// The command can also fail for a reason that the model lacks.
+    NotExplored(&'static str),
+}
+
+impl Caveat {
+    /// The caveats whose conditions hold.
+    pub(super) fn those<const N: usize>(all: [(bool, Self); N]) -> Vec<Self> {
+        all.into_iter().filter_map(|(applies, caveat)| applies.then_some(caveat)).collect()
+    }
+
+    /// Its kind in the model protocol, and its phrase.
+    pub(super) fn parts(self) -> [&'static str; 2] {
+        match self {
+            Self::Kinder(text) => ["kinder-store", text],
+            Self::NotExplored(text) => ["not-explored", text],
+        }
     }
 }
 
@@ -32,7 +82,7 @@ pub(super) fn or_default<T: Plain + Default>(term: &Term) -> Option<T> {
 }
 
 /// A dict of Python.
-pub(super) fn dict<const N: usize>(entries: [(&str, Term); N]) -> Term {
+pub(super) fn dict(entries: impl IntoIterator<Item = (&'static str, Term)>) -> Term {
     Term::map(entries.into_iter().map(|(key, value)| (key.into(), value)).collect())
 }
 

@@ -5,29 +5,36 @@ use std::collections::BTreeMap;
 use quorate::dynamic::Term;
 use quorate::model::Refusal;
 
-use super::hosted::{Hosted, Outcome, dict, item, or_default};
+use super::hosted::{Caveat, Hosted, Outcome, dict, item, or_default};
 use crate::objects::{self, Ask, Bucket, Condition, ETag};
 use crate::plain::{Plain, plain, tagged, tuple};
-use crate::server::Word;
 use crate::server::etcd::{self, Etcd, Relation, Target};
 use crate::server::queue::{self, Queue};
+use crate::server::{Session, Word};
 
 impl Hosted for Etcd {
     fn load(stored: &Term, live: &Term, _: &Term) -> Option<Self> {
+        let (watches, future_watches) = or_default(live)?;
         Some(Self {
             keys: or_default(item(stored, "keys"))?,
             revision: Option::read(item(stored, "revision"))?.unwrap_or(Self::default().revision),
             leases: or_default(item(stored, "leases"))?,
             granted: or_default(item(stored, "granted"))?,
-            watches: or_default(live)?,
+            history: Plain::read(item(stored, "history"))?,
+            watches,
+            future_watches,
         })
     }
 
     fn save(&self) -> (Term, Term) {
-        let (keys, revision, leases) = (self.keys.term(), self.revision.term(), self.leases.term());
-        let stored =
-            dict([("keys", keys), ("revision", revision), ("leases", leases), ("granted", self.granted.term())]);
-        (stored, self.watches.term())
+        let parts = [
+            ("keys", self.keys.term()),
+            ("revision", self.revision.term()),
+            ("leases", self.leases.term()),
+            ("granted", self.granted.term()),
+        ];
+        let history = self.history.as_ref().map(|history| ("history", history.term()));
+        (dict(parts.into_iter().chain(history)), (self.watches.term(), self.future_watches.term()).term())
     }
 
     fn request(command: &Term) -> Option<etcd::Request> {
@@ -43,6 +50,7 @@ impl Hosted for Etcd {
             ("KeepAlive", [lease]) => etcd::Request::KeepAlive(Plain::read(lease)?),
             ("Revoke", [lease]) => etcd::Request::Revoke(Plain::read(lease)?),
             ("Watch", [range]) => etcd::Request::Watch(Plain::read(range)?),
+            ("WatchFrom", [range, first]) => etcd::Request::WatchFrom(Plain::read(range)?, Plain::read(first)?),
             ("ListAndWatch", [range]) => etcd::Request::ListAndWatch(Plain::read(range)?),
             _ => return None,
         })
@@ -60,6 +68,11 @@ impl Hosted for Etcd {
                 tuple([key.term(), Term::Null, Term::Int(0), revision.term(), Term::Int(0), Term::Null])
             }
         })
+    }
+
+    fn caveats(&self, request: Option<&etcd::Request>, _: &[(Session, etcd::Reply)]) -> Vec<Caveat> {
+        let is_past = matches!(request, Some(etcd::Request::WatchFrom(_, first)) if (1..self.revision).contains(first));
+        Caveat::those([(is_past, Caveat::NotExplored("a watch of etcd that fails because its revision is compacted"))])
     }
 }
 
@@ -125,5 +138,16 @@ impl Hosted for Bucket<Word> {
             objects::Reply::PreconditionFailed => return Err(("PreconditionFailed", reply.to_string())),
             objects::Reply::Conflict | objects::Reply::InternalError => unreachable!("Python injects no such faults"),
         })
+    }
+
+    fn caveats(&self, request: Option<&Ask<Word>>, _: &[(Session, Self::Reply)]) -> Vec<Caveat> {
+        let is_conditional = match request {
+            Some(Ask::Put { condition, .. }) => *condition != Condition::Always,
+            other => matches!(other, Some(Ask::Delete { if_match: Some(_), .. })),
+        };
+        Caveat::those([(
+            is_conditional,
+            Caveat::NotExplored("a conditional write that S3 fails with the status 409 or 500"),
+        )])
     }
 }

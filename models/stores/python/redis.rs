@@ -3,10 +3,10 @@
 use quorate::dynamic::Term;
 use quorate::model::Refusal;
 
-use super::hosted::{Hosted, Outcome, dict, item, or_default};
+use super::hosted::{Caveat, Hosted, Outcome, dict, item, or_default};
 use crate::plain::{Plain, tagged};
-use crate::server::Word;
 use crate::server::redis::{Data, Redis, Reply, Request};
+use crate::server::{Effects, Session, Word};
 
 impl Plain for Data {
     fn term(&self) -> Term {
@@ -51,17 +51,33 @@ fn value(reply: Reply) -> Outcome {
     })
 }
 
+/// Whether a command names its key, or a member of that, by a number where the store has its text, or the reverse.
+fn has_twin(redis: &Redis, command: &[Word]) -> bool {
+    let [_, key, arguments @ ..] = command else { return false };
+    let are_twins = |one: &Word, other: &Word| one != other && one.bytes().is_some() && one.bytes() == other.bytes();
+    let is_named = |member: &Word| arguments.iter().any(|argument| are_twins(argument, member));
+    let has_member = match redis.keys.data.get(key) {
+        None | Some(Data::Text(_)) => false,
+        Some(Data::Hash(fields)) => {
+            fields.iter().any(|(field, _)| arguments.first().is_some_and(|it| are_twins(it, field)))
+        }
+        Some(Data::List(items)) => command[0].upper() == "LREM" && items.iter().any(is_named),
+        Some(Data::Set(members)) => members.iter().any(is_named),
+    };
+    has_member || redis.keys.data.keys().any(|other| are_twins(key, other))
+}
+
 impl Hosted for Redis {
     fn load(stored: &Term, live: &Term, _: &Term) -> Option<Self> {
         let mut redis = Self::default();
         (redis.keys.data, redis.keys.ttls_ms) = (or_default(item(stored, "data"))?, or_default(item(stored, "ttl"))?);
-        (redis.watches, redis.subscriptions) = or_default(live)?;
+        (redis.watches, redis.subscriptions, redis.blocked) = or_default(live)?;
         Some(redis)
     }
 
     fn save(&self) -> (Term, Term) {
         let stored = dict([("data", self.keys.data.term()), ("ttl", self.keys.ttls_ms.term())]);
-        (stored, (self.watches.term(), self.subscriptions.term()).term())
+        (stored, (self.watches.term(), self.subscriptions.term(), self.blocked.term()).term())
     }
 
     fn request(command: &Term) -> Option<Request> {
@@ -73,5 +89,28 @@ impl Hosted for Redis {
 
     fn outcome(reply: Reply) -> Outcome {
         value(reply)
+    }
+
+    /// The clients that wait in a pop must not see the lists in the middle of a script.
+    fn serve_in_script(&mut self, session: Session, request: &Request) -> Effects<Reply> {
+        let reply = self.run(&session, request, &mut Self::call_without_waiting);
+        self.announce(vec![(session, reply)].into())
+    }
+
+    fn end_script(&mut self) -> Effects<Reply> {
+        self.finish(None)
+    }
+
+    fn caveats(&self, request: Option<&Request>, _: &[(Session, Reply)]) -> Vec<Caveat> {
+        let commands = match request {
+            None => &[],
+            Some(Request::Command(command)) => std::slice::from_ref(command),
+            Some(Request::Transaction(all)) => &all[..],
+        };
+        let has_twins = commands.iter().any(|command| has_twin(self, command));
+        Caveat::those([(
+            has_twins,
+            Caveat::Kinder("Redis takes a number and its text, such as 1 and '1', for the same key or member"),
+        )])
     }
 }

@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 use quorate::dynamic::Term;
 use quorate::model::Refusal;
 
-use super::hosted::{Hosted, Outcome, or_default};
+use super::hosted::{Caveat, Hosted, Outcome, or_default};
 use crate::plain::{Plain, tagged};
 use crate::server::{Effects, Session, Store};
-use crate::sql::{Access, Change, Comparison, Database, Error, Reply, Row, Statement, UPDATES_KEY, Value, Verb};
+use crate::sql::{
+    Access, Change, Comparison, Database, Error, Isolation, Reply, Row, Statement, UPDATES_KEY, Value, Verb,
+};
 
 type Columns = BTreeMap<&'static str, Value>;
 
@@ -23,7 +25,7 @@ pub(super) struct Sql {
 struct Results {
     /// By function and row.
     known: BTreeMap<(Term, Term), Value>,
-    needs: Option<(Term, Term)>,
+    needs: Vec<(Term, Term)>,
 }
 
 impl Results {
@@ -31,7 +33,7 @@ impl Results {
     fn get(&mut self, function: Value, row: &Row) -> Value {
         let call = (function.term(), row_term(row));
         self.known.get(&call).copied().unwrap_or_else(|| {
-            self.needs.get_or_insert(call);
+            self.needs.push(call);
             Value::Null
         })
     }
@@ -39,6 +41,12 @@ impl Results {
 
 fn row_term(row: &Row) -> Term {
     row.columns().chain([("id", row.key())]).collect::<Columns>().term()
+}
+
+/// Answers the action `activity`.
+pub(super) fn activity(request: &Term) -> Option<Term> {
+    let sql = Sql::load(&request["stored"], &request["live"][0], request)?;
+    Some(Term::record([("activity", sql.database.activity().term())]))
 }
 
 impl Store for Sql {
@@ -74,7 +82,7 @@ impl Hosted for Sql {
             None => or_default::<BTreeMap<_, _>>(stored)?.into_iter().fold(Database::default(), with_row),
         };
         let known = or_default::<Vec<_>>(&request["results"])?.into_iter().collect();
-        Some(Self { database, functions: Results { known, needs: None } })
+        Some(Self { database, functions: Results { known, needs: Vec::new() } })
     }
 
     fn save(&self) -> (Term, Term) {
@@ -107,6 +115,7 @@ impl Hosted for Sql {
             Reply::Begun | Reply::Committed | Reply::RolledBack => return Ok(Term::Null),
             Reply::Rows(rows) => return Ok(Term::Tuple(rows.iter().map(row_term).collect())),
             Reply::Count(count) => return Ok(count.term()),
+            Reply::LargeCount(count) => return Ok(count.term()),
             Reply::Locked(flag) | Reply::Unlocked(flag) => return Ok(flag.term()),
             Reply::Error(error) => error,
         };
@@ -120,7 +129,44 @@ impl Hosted for Sql {
         Err((name, error.to_string()))
     }
 
-    fn needs(&self) -> Option<Term> {
-        self.functions.needs.as_ref().map(Plain::term)
+    fn needs(&self) -> Vec<Term> {
+        self.functions.needs.iter().map(Plain::term).collect()
+    }
+
+    /// These are the differences that the module `sql` lists.
+    fn caveats(&self, statement: Option<&Statement>, replies: &[(Session, Reply)]) -> Vec<Caveat> {
+        let verb = if let Some(Statement::Rows(access)) = statement { Some(access.verb) } else { None };
+        let any = |test: fn(&Reply) -> bool| replies.iter().any(|(_, reply)| test(reply));
+        let waits = || self.database.waits();
+        Caveat::those([
+            (
+                waits().any(|one| waits().any(|other| one.0 != other.0 && one.1 == other.1)),
+                Caveat::Kinder("statements that wait for one transaction continue in order; in PostgreSQL they race"),
+            ),
+            (
+                any(|reply| matches!(reply, Reply::Count(2..) | Reply::LargeCount(_))),
+                Caveat::Kinder("a statement writes its rows in the order of `id`; in PostgreSQL two such can deadlock"),
+            ),
+            (
+                any(|reply| *reply == Reply::Error(Error::Deadlock)),
+                Caveat::Kinder("a deadlock fails the statement that completes it; PostgreSQL may fail another"),
+            ),
+            (
+                verb == Some(Verb::InsertInSavepoint) && any(|reply| *reply == Reply::Count(0)),
+                Caveat::Kinder(
+                    "a transaction survives a duplicate key; if your insert has no savepoint, pass `savepoints=False`",
+                ),
+            ),
+            (
+                statement == Some(&Statement::Begin(Isolation::Serializable)),
+                Caveat::NotExplored(
+                    "serialization failures that come from PostgreSQL's locks on whole pages or tables",
+                ),
+            ),
+            (
+                any(|reply| matches!(reply, Reply::Rows(rows) if rows.len() > 1)),
+                Caveat::NotExplored("a `SELECT` without `ORDER BY id`"),
+            ),
+        ])
     }
 }

@@ -58,6 +58,14 @@ impl<R, N: PartialEq, C> Calls<R, N, C> {
         }
     }
 
+    /// Forgets the first waiting call that `is_it` selects. Returns its session, and whether that has a name.
+    pub fn withdraw(&mut self, is_it: impl Fn(&C) -> bool) -> Option<(Session, bool)> {
+        self.0.iter_mut().find_map(|(session, line)| {
+            line.calls.remove(line.calls.iter().position(&is_it)?);
+            Some((*session, line.name.is_some()))
+        })
+    }
+
     /// Forgets a session. Returns its calls.
     pub fn close(&mut self, session: Session) -> VecDeque<C> {
         self.0.remove(&session).map(|line| line.calls).unwrap_or_default()

@@ -3,7 +3,7 @@
 //! Source: etcd's API reference (KV, Watch, Lease). `quorate conform etcd` compares the model with the server.
 //! Requests are linearizable, and acknowledged writes survive a restart, which gives each lease its whole time again.
 //!
-//! Not modelled: reads and watches from an old revision, compaction, nested transactions, and elections. Revisions grow
+//! Not modelled: reads of an old revision, compaction, nested transactions, and elections. Revisions grow
 //! with each write, so a protocol that writes forever has infinitely many states.
 
 use std::cmp::Ordering;
@@ -117,6 +117,9 @@ pub enum Request {
     Watch(Range),
     /// The existing keys as puts, and then each later change: a read, and a watch from the next revision.
     ListAndWatch(Range),
+    /// `Watch` with `start_revision`: each change in this revision or a later one, where 0 stands for the next. The
+    /// store must [keep its history](Etcd::with_history).
+    WatchFrom(Range, u32),
 }
 
 impl From<Operation> for Request {
@@ -165,18 +168,46 @@ pub struct Etcd {
     /// How many leases each client was granted.
     pub(crate) granted: BTreeMap<Id, u8>,
     pub(crate) watches: BTreeSet<(Session, Range)>,
+    /// The watches that begin with a future revision, each with that revision.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) future_watches: BTreeSet<(Session, Range, u32)>,
+    /// All changes, oldest first, if they are kept.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) history: Option<Vec<Change>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
+pub(crate) struct Change {
+    key: Word,
+    revision: u32,
+    /// `None` for a deletion.
+    new: Option<KeyValue>,
+}
+
+impl Change {
+    fn event(&self) -> Reply {
+        self.new.clone().map_or_else(|| Reply::Deleted(self.key.clone(), self.revision), Reply::Put)
+    }
 }
 
 impl Default for Etcd {
     fn default() -> Self {
-        let (keys, leases, granted, watches) = Default::default();
-        Self { keys, revision: 1, leases, granted, watches }
+        Self {
+            keys: BTreeMap::new(),
+            revision: 1,
+            leases: BTreeMap::new(),
+            granted: BTreeMap::new(),
+            watches: BTreeSet::new(),
+            future_watches: BTreeSet::new(),
+            history: None,
+        }
     }
 }
 
 plain! {
     struct Lease { client, number }
     struct KeyValue { key, value, created, modified, version, lease }
+    struct Change { key, revision, new }
     enum Range { Key(key), Prefix(prefix) }
     enum Operation { Get(range), Put(key, value, lease), Delete(range) }
     enum Target { Value(value), Created(revision), Modified(revision), Version(count) }
@@ -184,6 +215,12 @@ plain! {
 }
 
 impl Etcd {
+    /// An empty store that keeps all changes, for [`Request::WatchFrom`]. It has more states: two orders of the same
+    /// writes never lead to the same one.
+    pub fn with_history() -> Self {
+        Self { history: Some(Vec::new()), ..Self::default() }
+    }
+
     /// The key, if it exists.
     pub fn get(&self, key: impl Into<Word>) -> Option<&KeyValue> {
         self.keys.get(&key.into())
@@ -221,14 +258,14 @@ impl Etcd {
                     let (created, version) = self.keys.get(key).map_or((modified, 0), |old| (old.created, old.version));
                     let (key, value, version) = (key.clone(), value.clone(), version + 1);
                     let new = KeyValue { key, value, created, modified, version, lease: *lease };
-                    self.write(&new.key, &Reply::Put(new.clone()), modified, effects);
+                    self.write(Change { key: new.key.clone(), revision: modified, new: Some(new.clone()) }, effects);
                     Vec::from_iter(self.keys.insert(new.key.clone(), new))
                 }
                 Operation::Delete(range) => {
                     let deleted: Vec<KeyValue> = self.range(range).cloned().collect();
                     for KeyValue { key, .. } in &deleted {
                         self.keys.remove(key);
-                        self.write(key, &Reply::Deleted(key.clone(), modified), modified, effects);
+                        self.write(Change { key: key.clone(), revision: modified, new: None }, effects);
                     }
                     deleted
                 }
@@ -237,10 +274,30 @@ impl Etcd {
         found
     }
 
-    fn write(&mut self, key: &Word, event: &Reply, revision: u32, effects: &mut Effects<Reply>) {
-        self.revision = revision;
-        let watchers = self.watches.iter().filter(|(_, range)| range.contains(key));
-        effects.replies.extend(watchers.map(|(session, _)| (*session, event.clone())));
+    fn write(&mut self, change: Change, effects: &mut Effects<Reply>) {
+        self.revision = change.revision;
+        let begun = self.future_watches.iter().filter(|(.., first)| *first <= change.revision);
+        self.watches.extend(begun.map(|(session, range, _)| (*session, range.clone())));
+        self.future_watches.retain(|(.., first)| *first > change.revision);
+        let watchers = self.watches.iter().filter(|(_, range)| range.contains(&change.key));
+        effects.replies.extend(watchers.map(|(session, _)| (*session, change.event())));
+        if let Some(history) = &mut self.history {
+            history.push(change);
+        }
+    }
+
+    fn watch_from(&mut self, session: Session, range: &Range, first: u32, effects: &mut Effects<Reply>) -> Reply {
+        let Some(history) = &self.history else {
+            Refusal::new("a watch from a revision needs the history; begin with `Etcd::with_history()`").raise()
+        };
+        let missed = history.iter().filter(|change| change.revision >= first && range.contains(&change.key));
+        effects.replies.extend(missed.map(|change| (session, change.event())));
+        if first > self.revision + 1 {
+            self.future_watches.insert((session, range.clone(), first));
+        } else {
+            self.watches.insert((session, range.clone()));
+        }
+        Reply::Done
     }
 
     fn keep_alive(&self, lease: Lease, effects: &mut Effects<Reply>) -> Reply {
@@ -305,7 +362,8 @@ impl Store for Etcd {
             }
             Request::KeepAlive(lease) => self.keep_alive(*lease, &mut effects),
             Request::Revoke(lease) => self.revoke(*lease, &mut effects),
-            Request::Watch(range) | Request::ListAndWatch(range) => {
+            Request::WatchFrom(range, first @ 1..) => self.watch_from(session, range, *first, &mut effects),
+            Request::Watch(range) | Request::WatchFrom(range, 0) | Request::ListAndWatch(range) => {
                 self.watches.insert((session, range.clone()));
                 let existing = self.range(range).filter(|_| matches!(request, Request::ListAndWatch(_)));
                 effects.replies.extend(existing.map(|found| (session, Reply::Put(found.clone()))));
@@ -319,6 +377,7 @@ impl Store for Etcd {
     /// The leases of the client live on.
     fn disconnect(&mut self, session: Session) -> Effects<Reply> {
         self.watches.retain(|(other, _)| *other != session);
+        self.future_watches.retain(|(other, ..)| *other != session);
         Effects::default()
     }
 
@@ -333,12 +392,14 @@ impl Store for Etcd {
     fn restart(&mut self) -> Effects<Reply> {
         let mut effects = Effects::default();
         self.watches.clear();
+        self.future_watches.clear();
         self.leases.keys().for_each(|lease| _ = self.keep_alive(*lease, &mut effects));
         effects
     }
 
     fn has_session(&self, session: Session) -> bool {
         self.watches.iter().any(|(other, _)| *other == session)
+            || self.future_watches.iter().any(|(other, ..)| *other == session)
     }
 
     fn changes_since(&self, before: &Self) -> String {

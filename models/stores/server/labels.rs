@@ -13,6 +13,8 @@ impl Display for Expiry {
             Self::Key(key) => write!(f, "{key} expires"),
             Self::Lease(lease) => write!(f, "lease {lease} expires"),
             Self::Visibility(number) => write!(f, "message {number} is visible again"),
+            Self::Pop(session) => write!(f, "the blocking pop of {:?} times out", session.client()),
+            Self::Session(session) => write!(f, "the session of {:?} expires", session.client()),
         }
     }
 }
@@ -106,6 +108,7 @@ impl Display for etcd::Request {
             Self::KeepAlive(lease) => write!(f, "keep lease {lease} alive"),
             Self::Revoke(lease) => write!(f, "revoke lease {lease}"),
             Self::Watch(range) => write!(f, "watch {range}"),
+            Self::WatchFrom(range, revision) => write!(f, "watch {range} from revision {revision}"),
             Self::ListAndWatch(range) => write!(f, "list and watch {range}"),
         }
     }

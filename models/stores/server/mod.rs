@@ -23,6 +23,7 @@ pub mod queue;
 pub mod redis;
 mod store;
 mod word;
+pub mod zookeeper;
 
 #[doc(hidden)]
 pub use self::calls::Calls;

@@ -57,10 +57,14 @@ pub enum Expiry {
     Lease(etcd::Lease),
     /// A message of a queue, which has this number, becomes visible again.
     Visibility(u32),
+    /// The blocking pop of a session of Redis times out.
+    Pop(Session),
+    /// A session of ZooKeeper expires.
+    Session(Session),
 }
 
 plain! {
-    enum Expiry { Key(key), Lease(lease), Visibility(number) }
+    enum Expiry { Key(key), Lease(lease), Visibility(number), Pop(session), Session(session) }
 }
 
 /// What a store does besides changing its state.

@@ -1,5 +1,6 @@
 //! Keys and values.
 
+use std::cmp::Ordering;
 use std::fmt::{self, Debug, Display, Formatter};
 
 use quorate::Id;
@@ -10,8 +11,22 @@ use serde::{Serialize, Serializer};
 use crate::objects::Content;
 
 /// A key or a value: any bytes, or the name of a node. A number is its decimal digits, as in Redis.
-#[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Word(Form);
+
+/// Words with bytes come first, in the order of their bytes.
+impl Ord for Word {
+    fn cmp(&self, other: &Self) -> Ordering {
+        let [one, other] = [self, other].map(|word| (word.bytes().is_none(), word.bytes(), &word.0));
+        one.cmp(&other)
+    }
+}
+
+impl PartialOrd for Word {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
 
 #[derive(Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 enum Form {

@@ -1,9 +1,10 @@
 //! Sessions, their transactions, and the statements that wait.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
+use super::activity::Activity;
 use super::advisory::AdvisoryLocks;
 use super::conflicts::Conflicts;
 use super::query::Functions;
@@ -100,11 +101,11 @@ impl Database {
 
     /// The committed row with this primary key.
     pub fn row(&self, table: &str, id: u8) -> Option<&Row> {
-        self.row_with_key(table, id.into())
+        self.rows(table).find(|row| row.key() == id.into())
     }
 
-    pub(crate) fn row_with_key(&self, table: &str, id: Value) -> Option<&Row> {
-        self.rows(table).find(|row| row.key() == id)
+    pub(crate) fn row_with_key(&self, table: &'static str, id: Value) -> Option<&Row> {
+        self.tables.committed_row(table, id)
     }
 
     /// The session that has an advisory lock.
@@ -138,6 +139,30 @@ impl Database {
 
     pub(crate) fn waits(&self) -> impl Iterator<Item = (Session, Session)> {
         self.waiting.iter().filter_map(|pending| Some((pending.session, pending.blocker?)))
+    }
+
+    pub(crate) fn activity(&self) -> Vec<Activity> {
+        let holders = self.holders().map(|(_, session)| session);
+        let sessions: BTreeSet<Session> = self.transactions.keys().copied().chain(holders).collect();
+        let of_session = |session| {
+            let advisory = self.holders().filter(|(_, holder)| *holder == session);
+            Activity {
+                session,
+                status: match self.transactions.get(&session) {
+                    None => "idle".to_owned(),
+                    Some(transaction) if transaction.phase == Phase::Failed => "failed".to_owned(),
+                    Some(transaction) => transaction.isolation.to_string().to_lowercase(),
+                },
+                locks: self
+                    .tables
+                    .locks_of(session)
+                    .chain(advisory.map(|(key, _)| ("advisory_lock", key.into())))
+                    .collect(),
+                writes: self.tables.writes_of(session).collect(),
+                blocker: self.blocker(session),
+            }
+        };
+        sessions.into_iter().map(of_session).collect()
     }
 
     fn run_all(&mut self, functions: &mut Functions<'_>) -> Vec<(Session, Reply)> {

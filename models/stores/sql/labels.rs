@@ -164,6 +164,7 @@ impl Display for Reply {
             Self::Rows(rows) => f.write_str(&joined(rows.iter().map(Row::to_string), " ")),
             Self::Count(1) => f.write_str("1 row"),
             Self::Count(count) => write!(f, "{count} rows"),
+            Self::LargeCount(count) => write!(f, "{count} rows"),
             Self::Locked(true) => f.write_str("locked"),
             Self::Locked(false) => f.write_str("the lock is taken"),
             Self::Unlocked(true) => f.write_str("unlocked"),

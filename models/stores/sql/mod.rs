@@ -52,6 +52,7 @@
 //! The only unique key of a table is its primary key `id`. Scans are in the order of `id`. Not modelled: joins, foreign
 //! keys, savepoints around anything but an insert, shared locks, table locks, timeouts, prepared transactions and replicas.
 
+mod activity;
 mod advisory;
 mod conflicts;
 mod database;

@@ -28,7 +28,7 @@ pub struct Access {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) changes: Vec<(&'static str, Change)>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) limit: Option<u8>,
+    pub(crate) limit: Option<u32>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
@@ -201,7 +201,7 @@ impl<V: Filtered> Query<V> {
 impl Query<Select> {
     /// `LIMIT count`.
     pub fn limit(mut self, count: u8) -> Self {
-        self.0.limit = Some(count);
+        self.0.limit = Some(count.into());
         self
     }
 

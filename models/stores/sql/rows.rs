@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
+use super::activity::Write;
 use super::conflicts::Conflicts;
 use super::query::{Access, Functions, Verb, Waiting};
 use super::statement::{Error, Isolation, Reply};
@@ -47,6 +48,12 @@ impl Version {
     }
 }
 
+/// The version of a row that a new transaction sees.
+fn current(versions: &[Version]) -> Option<&Row> {
+    let is_current = |version: &&Version| !version.created.is_open() && version.ended.is_none_or(Xid::is_open);
+    versions.iter().find(is_current).map(|version| &version.row)
+}
+
 /// How far a statement has come.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
 pub(super) struct Cursor {
@@ -62,8 +69,28 @@ impl Tables {
 
     /// The rows that a new transaction sees, with their tables.
     pub(super) fn committed(&self) -> impl Iterator<Item = (&'static str, &Row)> {
-        let is_current = |version: &&Version| !version.created.is_open() && version.ended.is_none_or(Xid::is_open);
-        self.0.iter().filter_map(move |((table, _), versions)| Some((*table, &versions.iter().find(is_current)?.row)))
+        self.0.iter().filter_map(|((table, _), versions)| Some((*table, current(versions)?)))
+    }
+
+    pub(super) fn committed_row(&self, table: &'static str, id: Value) -> Option<&Row> {
+        current(self.0.get(&(table, id))?)
+    }
+
+    /// The rows that a session has locked or written.
+    pub(super) fn locks_of(&self, session: Session) -> impl Iterator<Item = (&'static str, Value)> {
+        let is_held = move |version: &Version| [version.locked_by, version.writer()].contains(&Some(session));
+        self.0.iter().filter(move |(_, versions)| versions.iter().any(is_held)).map(|(key, _)| *key)
+    }
+
+    /// What a commit of the session would change.
+    pub(super) fn writes_of(&self, session: Session) -> impl Iterator<Item = Write> {
+        let own = Xid::Open(session);
+        self.0.iter().filter_map(move |(&(table, key), versions)| {
+            let old = versions.iter().find(|version| version.created != own && version.ended == Some(own));
+            let new = versions.iter().find(|version| version.created == own && version.ended.is_none());
+            let is_changed = |column: &_| old.is_none_or(|old| old.row.columns().all(|other| other != *column));
+            old.or(new).map(|_| (table, key, new.map(|new| new.row.columns().filter(is_changed).collect())))
+        })
     }
 
     pub(super) fn has_writes_of(&self, session: Session) -> bool {
@@ -98,7 +125,7 @@ impl Tables {
         let found = std::mem::take(&mut cursor.found);
         Ok(match access.verb {
             Verb::Select | Verb::SelectForUpdate(_) | Verb::UpdateReturning => Reply::Rows(found),
-            _ => Reply::Count(found.len().try_into().unwrap_or(u8::MAX)),
+            _ => found.len().try_into().map_or(Reply::LargeCount(found.len() as u32), Reply::Count),
         })
     }
 
@@ -142,7 +169,7 @@ struct Scan<'a, 'f> {
 
 impl Scan<'_, '_> {
     fn is_complete(&self, cursor: &Cursor) -> bool {
-        self.access.limit.is_some_and(|limit| cursor.found.len() >= limit.into())
+        self.access.limit.is_some_and(|limit| cursor.found.len() >= limit as usize)
     }
 
     /// Handles the versions of one key. A transaction sees two of them if it has inserted a key whose row another one

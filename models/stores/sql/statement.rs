@@ -89,6 +89,8 @@ pub enum Reply {
     Unlocked(bool),
     /// The statement has failed, and its transaction is rolled back.
     Error(Error),
+    /// Like [`Self::Count`], for more than 255 rows.
+    LargeCount(u32),
 }
 
 /// Why a statement fails.

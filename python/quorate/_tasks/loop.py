@@ -33,6 +33,12 @@ class Loop:
         self.tasks: dict[Key, Task] = {}
         self.calls = Calls()
         self.restarts = 0
+        self.ticks = 0
+        """Its clock, if the model has a horizon."""
+        self.tokens = 0
+        """How many unique tokens it has made since its last start."""
+        self.clients: dict[Any, Any] = {}
+        """By store: the state of its client library, if that has one."""
         self.closed_sessions = 0
         """The clients of the stores count them here, to name the next session."""
         self.choices: dict[str, Any] = {}
@@ -123,6 +129,8 @@ class Loop:
 
         That is the same as a late answer, and needs no step of its own, unless the network keeps the order.
         """
+        if sender in self.clients:
+            return bool(sender._role._has_callbacks(self.clients[sender]) or self.calls.open)
         if settings.network() != "fifo" or settings.is_pool(sender, running.node.me):
             return False
         return len(self.tasks) > 1 or bool(self.calls.open) or any(map(mentions.may_send, running.node._methods))

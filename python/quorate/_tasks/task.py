@@ -46,6 +46,8 @@ class Task(Future):
     """The cancellations that no timeout has turned into its `TimeoutError`."""
     deadlines: tuple[tuple[int, bool], ...] = ()
     """For each timeout around it, outermost first: `cancels` at its start, and whether it has expired."""
+    watches: tuple[Any, ...] = ()
+    """Its open `WATCH` on each Redis."""
     raised_at: Place | None = None
     """The name of the file and the line at which it has raised an exception that nothing has received yet."""
 

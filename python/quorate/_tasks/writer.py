@@ -41,7 +41,7 @@ _DICT_VIEWS = {type(getattr({}, name)()): name for name in ("keys", "values", "i
 _DICT_ITERATORS = {type(iter(getattr({}, name)())): name for name in ("keys", "values", "items")}
 _REDUCIBLE = ("builtins", "collections", "functools")
 """The modules whose objects say what they hold, as they do for `pickle`."""
-COUNTS = ("restarts", "closed_sessions", "choices", "action_counts")
+COUNTS = ("restarts", "ticks", "tokens", "clients", "closed_sessions", "choices", "action_counts")
 """The attributes of a loop that are plain values."""
 
 

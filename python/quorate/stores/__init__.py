@@ -1,4 +1,4 @@
-"""Servers as nodes: Redis, PostgreSQL, etcd, a queue and an object store. `docs/stores.md` describes them.
+"""Servers as nodes: Redis, PostgreSQL, etcd, ZooKeeper, a queue and an object store. `docs/stores.md` describes them.
 
 These are thin clients. The stores themselves are the Rust models that `quorate conform` compares with real servers.
 
@@ -7,14 +7,42 @@ step, like a script, and calls the others without `await`.
 """
 
 from ._bucket import Bucket, NoSuchKey, Object, PreconditionFailed
-from ._etcd import Etcd, KeyValue, LeaseNotFound
+from ._etcd import Etcd, KeyValue, LeaseNotFound, RangeResponse
 from ._queue import Queue
 from ._redis import Redis, ResponseError, WatchError
 from ._session import Stream
 from ._sql import DatabaseError, Deadlock, IntegrityError, LockNotAvailable, SerializationFailure, Sql, Transaction
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from ._zookeeper import (
+        BadVersionError,
+        ConnectionLoss,
+        NoChildrenForEphemeralsError,
+        NodeExistsError,
+        NoNodeError,
+        NotEmptyError,
+        SessionExpiredError,
+        WatchedEvent,
+        ZnodeStat,
+        ZooKeeper,
+        ZookeeperError,
+    )
+else:
+
+    def __getattr__(name):
+        """Each start compiles what it imports, so ZooKeeper waits for its first use."""
+        if name not in __all__:
+            raise AttributeError(f"module 'quorate.stores' has no attribute {name!r}")
+        from . import _zookeeper
+
+        return vars(_zookeeper)[name]
+
+
 __all__ = [
+    "BadVersionError",
     "Bucket",
+    "ConnectionLoss",
     "DatabaseError",
     "Deadlock",
     "Etcd",
@@ -22,15 +50,25 @@ __all__ = [
     "KeyValue",
     "LeaseNotFound",
     "LockNotAvailable",
+    "NoChildrenForEphemeralsError",
+    "NoNodeError",
     "NoSuchKey",
+    "NodeExistsError",
+    "NotEmptyError",
     "Object",
     "PreconditionFailed",
     "Queue",
+    "RangeResponse",
     "Redis",
     "ResponseError",
     "SerializationFailure",
+    "SessionExpiredError",
     "Sql",
     "Stream",
     "Transaction",
     "WatchError",
+    "WatchedEvent",
+    "ZnodeStat",
+    "ZooKeeper",
+    "ZookeeperError",
 ]

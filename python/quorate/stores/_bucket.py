@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 from .._context import refuse
 from .._nodes import local
 from .._values import known
-from ._node import Store, as_list, command, form
+from ._node import Store, as_list, command, form, missing_attribute
 
 
 @known
@@ -16,6 +16,8 @@ class Object(NamedTuple):
 
     content: Any
     etag: Any
+
+    __getattr__ = missing_attribute  # type: ignore[misc]
 
 
 @known
@@ -50,10 +52,18 @@ class Bucket(Store):
     def _configure(cls, objects: Any = None) -> dict[str, Any]:
         return {"_first_commands": [("Put", key, it, ("Always",)) for key, it in dict.items(objects or {})]}
 
+    @classmethod
+    def _label_answer(cls, name: str, value: Any, error: BaseException | None) -> str | None:
+        if name == "execute" and type(value) is Object:
+            return f"returns {value.content!r} with its tag"
+        if name == "execute" and type(value) is tuple:
+            return f"returns the tag of {value[1]!r}"
+        return super()._label_answer(name, value, error)
+
     @property
     def objects(self) -> dict[str, Any]:
         """The contents, by key."""
-        return self.stored  # type: ignore[no-any-return]
+        return self._contents  # type: ignore[no-any-return]
 
     @local
     def get(self, key: str) -> Object | None:

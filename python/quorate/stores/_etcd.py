@@ -1,4 +1,4 @@
-"""etcd, with the names of python-etcd3 where it has them."""
+"""etcd, with the names of python-etcd3 where it has them. A result is a `KeyValue`, not a value and its metadata."""
 
 from __future__ import annotations
 
@@ -6,16 +6,15 @@ from typing import Any, NamedTuple
 
 from .._context import refuse
 from .._environment import milliseconds
+from .._mentions import mentions
 from .._nodes import local
 from .._values import decode, encode, known
-from ._node import Store, as_is, command, form, only_remote
-from ._session import open_stream
+from ._node import Store, as_is, caveat, command, form, missing_attribute, only_remote
+from ._session import Stream, open_stream
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Iterable
-
-    from ._session import Stream
 
 _RELATIONS = {"==": "Equal", "!=": "NotEqual", "<": "Less", ">": "Greater"}
 _TARGETS = ("value", "created", "modified", "version")
@@ -31,6 +30,28 @@ class KeyValue(NamedTuple):
     modified: int
     version: int
     lease: Any
+
+    __getattr__ = missing_attribute  # type: ignore[misc]
+
+
+@known
+class ResponseHeader(NamedTuple):
+    """`revision` is that of the whole store."""
+
+    revision: int
+
+    __getattr__ = missing_attribute  # type: ignore[misc]
+
+
+@known
+class RangeResponse(NamedTuple):
+    """Keys, and when they were read. A watch from `header.revision + 1` misses no change."""
+
+    header: ResponseHeader
+    kvs: tuple[KeyValue, ...]
+    count: int  # type: ignore[assignment]
+
+    __getattr__ = missing_attribute  # type: ignore[misc]
 
 
 @known
@@ -56,6 +77,11 @@ def _only_key(reply: Any) -> KeyValue | None:
 @form
 def _found(reply: Any, oldest_first: bool) -> list[KeyValue]:
     return sorted(map(_event, reply[2][0]), key=lambda found: found.created * oldest_first)
+
+
+@form
+def _response(reply: Any) -> RangeResponse:
+    return RangeResponse(ResponseHeader(reply[1]), tuple(map(_event, reply[2][0])), len(reply[2][0]))
 
 
 @form
@@ -87,12 +113,34 @@ def _condition(*parts: Any) -> Any:
 
 
 def _txn(compare: Iterable[Any], success: Iterable[Any], failure: Iterable[Any] = ()) -> Any:
-    branches = [tuple([_operation(*it) for it in branch]) for branch in (success, failure)]
+    branches = [tuple([_operation(*it) for it in branch or ()]) for branch in (success, failure)]
     return "Txn", tuple([_condition(*it) for it in compare]), *branches
 
 
 def _unchanged(key: Any, revision: int | None) -> list[Any]:
     return [] if revision is None else [(key, "modified", "==", revision)]
+
+
+def _keeps_history() -> bool:
+    """The history multiplies the states, so only a model that can read it has one."""
+    return "start_revision" in mentions.keywords
+
+
+def _watch(prefix: Any, existing: bool, start_revision: int | None) -> Any:
+    if start_revision is None:
+        return "ListAndWatch" if existing else "Watch", ("Prefix", prefix)
+    if existing or not _keeps_history():
+        refuse("write `start_revision=` in the call, and leave out `existing`")
+    return "WatchFrom", ("Prefix", prefix), start_revision
+
+
+class _KeyStream(Stream):
+    """The events of `watch`, which in python-etcd3 are those of one key."""
+
+    def _received(self, event: Any) -> None:
+        _, (_, key), *_ = self.session.name[-1]
+        if type(key) is str and event.key != key:
+            caveat("warning", "`watch` has reported a longer key, unlike that of python-etcd3; use `watch_prefix`")
 
 
 class Etcd(Store):
@@ -115,9 +163,13 @@ class Etcd(Store):
         return encode((*[decode(cls._named(part)) for part in named], *value[len(named) :]))
 
     @property
+    def _first_stored(self) -> Any:  # type: ignore[override]
+        return {"history": ()} if _keeps_history() else None
+
+    @property
     def keys(self) -> dict[Any, KeyValue]:
         """The keys that exist."""
-        keys: dict[Any, Any] = decode(encode(self.stored["keys"]))
+        keys: dict[Any, Any] = decode(encode(self._contents["keys"]))
         for key, found in list(dict.items(keys)):
             keys[key] = _event(found)
         return keys
@@ -129,7 +181,17 @@ class Etcd(Store):
     @local
     def get_prefix(self, prefix: Any, oldest_first: bool = False) -> list[KeyValue]:
         """In the order of the keys, or of their creation."""
+        if oldest_first not in (True, False):
+            refuse(f"`oldest_first` is True or False, not {oldest_first!r}")
         return command(self, _found, _txn([], [("get_prefix", prefix)]), oldest_first)
+
+    @local
+    def get_response(self, key: Any) -> RangeResponse:
+        return command(self, _response, _txn([], [("get", key)]))
+
+    @local
+    def get_prefix_response(self, key_prefix: Any) -> RangeResponse:
+        return command(self, _response, _txn([], [("get_prefix", key_prefix)]))
 
     @local
     def put(self, key: Any, value: Any, lease: Any = None, if_modified: int | None = None) -> bool:
@@ -179,7 +241,19 @@ class Etcd(Store):
         return command(self, as_is, ("Revoke", lease))
 
     @local
-    def watch(self, prefix: Any, existing: bool = True) -> Awaitable[Stream]:
-        """A `KeyValue` for each key with this prefix that exists, unless `existing` is false, and for each change."""
-        request = "ListAndWatch" if existing else "Watch", ("Prefix", prefix)
-        return open_stream(only_remote(self, "watch"), request, _event)
+    def watch(
+        self, prefix: Any, existing: bool | None = None, *, start_revision: int | None = None
+    ) -> Awaitable[Stream]:
+        """Like `watch_prefix`. Without `start_revision`, the keys that exist come first, unless `existing` is false."""
+        if existing is None and start_revision is None:
+            existing = True
+            gap = "`watch` begins with the keys that exist, so missing an earlier put is not explored"
+            caveat("kinder-store", f"{gap}; pass `existing=False`, or True if your client lists them")
+        return open_stream(
+            only_remote(self, "watch"), _watch(prefix, bool(existing), start_revision), _event, _KeyStream
+        )
+
+    @local
+    def watch_prefix(self, key_prefix: Any, *, start_revision: int | None = None) -> Awaitable[Stream]:
+        """A `KeyValue` for each change from now on, or from this revision on."""
+        return open_stream(only_remote(self, "watch_prefix"), _watch(key_prefix, False, start_revision), _event)

@@ -9,10 +9,11 @@ from __future__ import annotations
 import json
 import re
 
-from .._context import PROPERTY, context, emit, refuse, suggestion
+from .._context import HANDLER, PROPERTY, context, emit, refuse, suggestion
+from .._environment import settings
 from .._nodes import Node, Ref, durable
 from .._tasks import answer, defer
-from .._values import Opaque, decode, encode, known_classes
+from .._values import Encoded, Opaque, decode, encode, known_classes
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -24,6 +25,7 @@ if TYPE_CHECKING:
     Form = TypeVar("Form", bound=Callable[..., Any])
 
 _ANSWERS_MAX = 50_000
+_REMEMBERED_CHARS_MAX = 10_000
 _answers: dict[str, str] = {}
 """By request. Each call of a handler is repeated, and many states of a node have the same store."""
 _to_json = json.JSONEncoder(check_circular=False, separators=(",", ":")).encode
@@ -59,52 +61,66 @@ def number(reply: Any) -> int:
 
 def _ask(kind: str, action: str, fields: Json) -> Json:
     request = _to_json({"store": kind, "action": action, **fields})
-    if request not in _answers:
-        if len(_answers) >= _ANSWERS_MAX:
-            _answers.clear()
-        _answers[request] = context.ask(request)
-    answered: Json = json.loads(_answers[request])
+    text = _answers.get(request) or context.ask(request)
+    if len(_answers) >= _ANSWERS_MAX:
+        _answers.clear()
+    if len(request) <= _REMEMBERED_CHARS_MAX:
+        _answers[request] = text
+    answered: Json = json.loads(text)
     return refuse(answered["refusal"]) if "refusal" in answered else answered
 
 
 def _with_names(value: Any) -> Any:
     """An encoded value with the name of each node in the place of its number, for a label."""
     if type(value) is dict:
-        return repr(decode(value)) if "#node" in value else {key: _with_names(item) for key, item in value.items()}
+        is_name = "#node" in value or "UniqueToken" in value
+        return repr(decode(value)) if is_name else {key: _with_names(item) for key, item in value.items()}
     return list(map(_with_names, value)) if type(value) is list else value
 
 
 def _run(kind: str, action: str, fields: Json) -> Json:
-    """Computes the functions of rows that the action needs, one at a time."""
+    """Computes the functions of rows that the action needs."""
     results: list[Any] = []
     while "needs" in (done := _ask(kind, action, {**fields, "results": results})):
-        (use, function, _), row = decode(done["needs"])
-        result = function(row)
-        results.append([done["needs"], encode(result) if use == "set" else bool(result) or None])
+        for place, need in enumerate(done["needs"]):
+            (use, function, _), row = decode(need)
+            try:
+                result = function(row)
+            except Exception:
+                # A `limit` or a lock may end the statement before it comes to a later row.
+                if place == 0:
+                    raise
+                break
+            results.append([need, encode(result) if use == "set" else bool(result) or None])
     return done
-
-
-def _result(caller: Any, outcome: Any) -> Any:
-    """A caller is whom to answer, the name of a form, and the further arguments of that."""
-    (_, name, *arguments), (error, value) = caller, outcome
-    if error is not None:
-        raise known_classes.get(error, ConnectionError)(value)
-    return forms[name](value, *arguments)
 
 
 def _replies(done: Json) -> Iterator[list[Any]]:
     return map(decode, done["replies"])
 
 
-def _pass_on(caller: Any, outcome: Any) -> None:
-    try:
-        value = _result(caller, outcome)
-    except Exception as error:
-        if known_classes.get(type(error).__name__) is not type(error) and type(error) is not ConnectionError:
-            raise
-        answer(caller[0], error=error)
-    else:
-        answer(caller[0], value)
+def caveat(kind: str, text: str) -> None:
+    """Adds a line to the verdict, if a run takes this step."""
+    if context.phase is HANDLER and ["caveat", kind, text] not in context.effects:
+        emit("caveat", kind, text)
+
+
+def missing_attribute(value: Any, name: str) -> Any:
+    """The `__getattr__` of a class that has only some attributes of the real client's."""
+    if name.startswith("_"):
+        raise AttributeError(name)
+    has = [it for it in dir(type(value)) if it[0] != "_" and it not in dir(tuple)]
+    refuse(f"the model's `{type(value).__name__}` lacks `{name}`; it has {', '.join(has)}")
+
+
+class _Script:
+    """The commands that a user's method has executed. Each step has a new object for its node."""
+
+    node: Any = None
+    length = 0
+
+
+_script = _Script()
 
 
 class Queued:
@@ -118,12 +134,8 @@ def command(on: Any, its_form: Callable[..., Result], request: Any, *arguments: 
     if type(on) is Queued:
         result = request, caller[1]
     elif context.phase is PROPERTY:
-        before = encode(on.stored)
-        fields = {"stored": before, "client": {"#node": 0}, "caller": encode(caller), "command": encode(request)}
-        done = _run(on._kind, "call", fields)
-        if before is not None and encode(decode(done["stored"])) != before or done["timers"] or not done["replies"]:
-            refuse("a property can only read a store")
-        result = _result(*next(_replies(done)))
+        fields = {"client": {"#node": 0}, "caller": encode(caller), "command": encode(request)}
+        result = on._result(*next(_replies(_run(on._kind, "read", {**fields, "stored": encode(on.stored)}))))
     elif type(on) is Ref:
         result = (on.execute_blocking if blocks else on.execute)(request, caller[1:])
     else:
@@ -149,12 +161,15 @@ class Store(Node):
 
     _is_store = True
     _blocking = ("execute_blocking",)
+    _encoded_field = "stored"
     _kind: ClassVar[str]
+    _first_stored: ClassVar[Any] = None
+    _method_caveat: ClassVar[str | None] = "a method runs several commands in one step, and the server has no scripts"
     _first_commands: ClassVar[Any] = ()
     _durability: ClassVar[str] = "always"
 
     def __init_subclass__(cls) -> None:
-        for name in vars(Store):
+        for name in () if cls.__module__.startswith("quorate.") else vars(Store):
             if name in vars(cls) and name[0] != "_" and name not in ("many", "one"):
                 refuse(f"rename `{name}` in `{cls.__name__}`: every store has that name; give first contents to `one`")
         super().__init_subclass__()
@@ -163,6 +178,15 @@ class Store(Node):
         if name.startswith("_"):
             raise AttributeError(name)
         self._unknown(name)
+
+    @property
+    def _contents(self) -> Any:
+        stored = self.stored
+        if type(stored) is Encoded:
+            stored = decode(stored.json)
+            if context.phase is HANDLER:
+                self.stored = stored
+        return stored
 
     @classmethod
     def _unknown(cls, name: str) -> str:
@@ -203,8 +227,13 @@ class Store(Node):
 
     @classmethod
     def _text(cls, what: str, value: Any) -> str:
-        label = _ask(cls._kind, "label", {what: cls._named(value)})["label"]
-        return re.sub(r"(?<=lease )Id\((\d+)\)", lambda found: repr(context.nodes[int(found[1])]), label)
+        has_session = what == "timer" and value[0] in ("Pop", "Session")
+        label = _ask(cls._kind, "label", {what: encode(value) if has_session else cls._named(value)})["label"]
+        return re.sub(
+            r"(?:(?<=lease )|(?<=pop of )|(?<=session of ))Id\((\d+)\)",
+            lambda found: repr(context.nodes[int(found[1])]),
+            label,
+        )
 
     @classmethod
     def _label(cls, name: str, arguments: Json) -> Any:
@@ -226,13 +255,18 @@ class Store(Node):
         return "done" if name == "end_session" else f"returns {value!r}"
 
     def start(self) -> None:
+        if self.sender is not None:
+            refuse("a store starts by itself; remove this call")
         is_first = self.stored is None
-        self._act("restart", {})
-        for request in self._first_commands if is_first else ():
-            self._execute_now(request, ("here", "as_is"))
+        if is_first:
+            self.stored = self._first_stored
+        self._act("restart", {"client": encode(self.me), "commands": encode(self._first_commands if is_first else ())})
         context.effects[:] = [it for it in context.effects if it[0] == "set_timer" and "Fsync" not in it[1]]
         if is_first:
             self._save()
+        elif not any(settings.is_connected(self.me, other) for other in context.nodes):
+            advice = f"`connect(clients, {self.me._role_name})` adds that"
+            caveat("kinder-store", f"its crash raises no `ConnectionError`, and calls wait for its restart; {advice}")
 
     def execute(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
         """The handler of all commands."""
@@ -255,17 +289,32 @@ class Store(Node):
         self._save()
 
     def _execute_now(self, request: Any, caller: Any) -> Any:
+        _script.length = _script.length + 1 if _script.node is self else 1
+        _script.node = self
         fields = {"client": encode(self.sender or self.me), "caller": encode(caller), "command": encode(request)}
-        for reply in self._act("call", fields):
-            return _result(*reply)
+        for reply in self._act("script", fields):
+            return self._result(*reply)
         refuse("a method of a store runs in one step, so it cannot wait for a lock or a message; do that in the client")
+
+    def _end_step(self) -> None:
+        if _script.node is self:
+            self._act("end_script", {})
+            if _script.length > 1 and self._method_caveat:
+                caveat("kinder-store", self._method_caveat)
+
+    def _withdraw(self, reply: Any) -> bool:
+        """Forgets the waiting call for which `defer` has returned `reply`. Whether there was one."""
+        before = self.live
+        self._act("withdraw", {"reply": encode(reply)})
+        return self.live is not before
 
     def _act(self, action: str, fields: Json) -> list[Any]:
         """Carries out an action. Returns the reply to a command of the running method."""
-        before = encode(self.stored)
-        done = _run(self._kind, action, {**fields, "stored": before, "live": self.live.json})
-        self.stored, self.live = decode(done["stored"]), Opaque(done["live"])
-        if encode(self.stored) != before:
+        done = _run(self._kind, action, {**fields, "stored": encode(self.stored), "live": self.live.json})
+        if "live" in done:
+            self.live = Opaque(done["live"])
+        if "stored" in done:
+            self.stored = Encoded(done["stored"])
             if self._durability == "always":
                 self._save()
             elif self._durability == "everysec":
@@ -279,11 +328,33 @@ class Store(Node):
                 self.set_timer(self.expiry, decode(timer), ms=(ms[0], ms[1]))
             else:
                 self.cancel_timer(self.expiry, decode(timer))
+        for kind, text in done["caveats"]:
+            caveat(kind, text)
+        for event in done["events"]:
+            self._notify(*decode(event))
         replies = list(_replies(done))
         for caller, outcome in replies:
             if caller[0] != "here":
-                _pass_on(caller, outcome)
+                self._pass_on(caller, outcome)
         return [reply for reply in replies if reply[0][0] == "here"]
+
+    @classmethod
+    def _result(cls, caller: Any, outcome: Any) -> Any:
+        """A caller is whom to answer, the name of a form, and the further arguments of that."""
+        (_, name, *arguments), (error, value) = caller, outcome
+        if error is not None:
+            raise known_classes.get(error, ConnectionError)(value)
+        return forms[name](value, *arguments)
+
+    def _pass_on(self, caller: Any, outcome: Any) -> None:
+        try:
+            value = self._result(caller, outcome)
+        except Exception as error:
+            if known_classes.get(type(error).__name__) is not type(error) and type(error) is not ConnectionError:
+                raise
+            answer(caller[0], error=error)
+        else:
+            answer(caller[0], value)
 
     def _save(self) -> None:
         """A step has one save, before all its replies, so that a crash cannot split a script."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from .._context import refuse
+from .._context import PROPERTY, context, refuse
 from .._environment import milliseconds, note_duration
 from .._nodes import local
 from ._node import Store, as_is, command, flag, number
@@ -12,6 +12,23 @@ if TYPE_CHECKING:
     from typing import Any
 
 _VISIBILITY = 30
+
+
+class _Messages(dict):  # type: ignore[type-arg]
+    """A property that took these for a list of bodies would hold by mistake."""
+
+    __slots__ = ()
+
+    def __contains__(self, wanted: object) -> bool:
+        return wanted in (dict.keys(self) if type(wanted) is int else dict.values(self))
+
+    def __eq__(self, other: object) -> bool:
+        if isinstance(other, list | tuple | set):
+            refuse("`messages` is a dict by number; compare `list(queue.messages.values())`")
+        return super().__eq__(other)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
 
 
 class Queue(Store):
@@ -35,8 +52,9 @@ class Queue(Store):
 
     @property
     def messages(self) -> dict[int, Any]:
-        """The bodies that are not acknowledged, by number."""
-        return self.stored["messages"]  # type: ignore[no-any-return]
+        """The bodies that are not acknowledged, by number. In a property, `in` also finds a body that is no number."""
+        messages: dict[int, Any] = self._contents["messages"]
+        return _Messages(sorted(dict.items(messages))) if context.phase is PROPERTY else messages
 
     @local
     def put(self, body: Any) -> int:

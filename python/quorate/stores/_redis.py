@@ -1,23 +1,38 @@
-"""Redis, with the names of redis-py."""
+"""Redis, with the names, arguments and results of redis-py. A method may lack the last parameters."""
 
 from __future__ import annotations
 
 from .._context import refuse, suggestion
-from .._environment import note_duration
+from .._environment import milliseconds, note_duration
 from .._nodes import label, local
 from .._order import items_of
+from .._tasks.waits import running
 from .._values import known
-from ._node import Queued, Store, as_is, as_list, command, flag, form, forms, number, only_remote
+from ._node import Queued, Store, as_is, as_list, caveat, command, flag, form, forms, number, only_remote
+from ._released import check_tests_for_none, formerly, with_nx_third
 from ._session import Session, ignored, open_stream
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Awaitable
+    from datetime import timedelta
     from typing import Any
 
     from ._session import Stream
 
+    Time = int | timedelta
+
 _DURABILITIES = ("none", "everysec", "always")
+_CONVERTED = ("HGETALL", "LRANGE", "MGET", "MSET", "PING", "PSETEX", "SET", "SETEX")
+"""The commands whose plain reply is not equal to what redis-py makes of it."""
+_INSTEAD = {
+    "eval": "write the script as a method of a subclass",
+    "lock": "use `set(name, unique_token(), nx=True, ex=...)` and `compare_and_delete`",
+    "pipeline": "use `watch` and `multi`",
+    "pubsub": "use `subscribe`",
+    "register_script": "write the script as a method of a subclass",
+    "transaction": "use `watch` and `multi`",
+}
 
 
 @known
@@ -33,6 +48,11 @@ class WatchError(Exception):
 @form
 def _is_set(reply: Any) -> bool:
     return reply is not None
+
+
+@form
+def _no_items(_: Any) -> list[Any]:
+    return []
 
 
 @form
@@ -52,6 +72,28 @@ def _results(reply: Any, *names: str) -> list[Any]:
     return [forms[name](each) for name, each in zip(names, reply, strict=True)]
 
 
+def _flat(mapping: dict[Any, Any]) -> list[Any]:
+    if not isinstance(mapping, dict):
+        refuse(f"`mapping` is a dict, not {mapping!r}")
+    return [word for pair in sorted(dict.items(mapping), key=repr) for word in pair]
+
+
+def _keys(keys: Any) -> list[Any]:
+    if type(keys) is tuple:
+        refuse("a tuple may be one key or several; pass a list of keys")
+    return keys if isinstance(keys, list) else [keys]
+
+
+def _whole(time: Any, units_per_second: int) -> Any:
+    return int(time.total_seconds() * units_per_second) if type(time).__module__ == "datetime" else time
+
+
+def _seconds(timeout: float | None) -> int | str:
+    """A message has no floats."""
+    ms = milliseconds(timeout or 0)
+    return str(ms / 1000) if ms % 1000 else ms // 1000
+
+
 def _creation(key: Any, value: Any) -> tuple[Any, ...]:
     if not isinstance(value, dict | list | set):
         return "SET", key, value
@@ -62,11 +104,39 @@ def _creation(key: Any, value: Any) -> tuple[Any, ...]:
     return ("RPUSH", key, *value) if isinstance(value, list) else ("SADD", key, *items_of(value))
 
 
+def _remember(store: Any, watch: tuple[Any, Session] | None) -> Any:
+    """Replaces the first keys and the session of this task's open `WATCH`. Returns the old ones."""
+    watches = dict(running.task.watches)
+    old = watches.pop(store, None)
+    running.task.watches = tuple(sorted({**watches, store: watch}.items() if watch else watches.items()))
+    return old
+
+
+def _watching(store: Any, names: Any) -> tuple[Session, str]:
+    """The session for a `WATCH`, and how that opens it."""
+    session = Session(store)
+    if old := _remember(store, (names, session)):
+        if old[0] != names and old[1].is_open:
+            _remember(store, old)
+            return old[1], "never"
+        old[1].is_replaced = True
+    return session, "again"
+
+
 class Redis(Store):
     """`Redis.one(data={"n": 0}, ttl={"n": 30_000}, durability="none")`. A value keeps its Python type."""
 
     _kind = "redis"
     _shown_as = {"stored": "data"}
+    _method_caveat = None
+
+    @classmethod
+    def _unknown(cls, name: str) -> str:
+        return (
+            refuse(f"the model of Redis lacks `{name}`; {_INSTEAD[name]}")
+            if name in _INSTEAD
+            else super()._unknown(name)
+        )
 
     @classmethod
     def _configure(cls, data: Any = None, ttl: Any = None, durability: str = "none") -> dict[str, Any]:
@@ -83,7 +153,7 @@ class Redis(Store):
     @property
     def data(self) -> dict[Any, Any]:
         """The keys with their values. A hash is a dict."""
-        return self.stored["data"]  # type: ignore[no-any-return]
+        return self._contents["data"]  # type: ignore[no-any-return]
 
     @local
     def execute_command(self, *words: Any) -> Any:
@@ -92,144 +162,234 @@ class Redis(Store):
             refuse("expected the name of a command; for sessions use `watch`, `multi` and `subscribe`")
         if words[0].upper() in ("TTL", "PTTL"):
             refuse("the model of Redis lacks the time that a key has left; wait for the whole time, or retry")
-        return command(self, as_is, words)
+        if words[0].upper() in _CONVERTED:
+            caveat("warning", f"`execute_command` returns the plain reply to {words[0]}, which redis-py converts")
+        return command(self, as_is, words, blocks=words[0].upper() in ("BLMOVE", "BLPOP", "BRPOP"))
 
     @local
-    def get(self, key: Any) -> Any:
-        return command(self, as_is, ("GET", key))
+    @formerly(key="name")
+    def get(self, name: Any) -> Any:
+        return command(self, as_is, ("GET", name))
 
     @local
-    def mget(self, *keys: Any) -> list[Any]:
-        return command(self, as_list, ("MGET", *keys))
+    def mget(self, keys: Any, *args: Any) -> list[Any]:
+        """`keys` is a list, or the first key."""
+        if type(keys) is tuple and not args:
+            caveat("warning", "`mget` has taken a tuple for one key, and redis-py takes it for several; pass a list")
+        names = *(keys if isinstance(keys, list) else [keys]), *args
+        return command(self, as_list, ("MGET", *names)) if names else command(self, _no_items, ("PING",))
 
     @local
-    def getdel(self, key: Any) -> Any:
-        return command(self, as_is, ("GETDEL", key))
+    def mset(self, mapping: dict[Any, Any]) -> bool:
+        return command(self, _is_set, ("MSET", *_flat(mapping)))
 
     @local
+    def getset(self, name: Any, value: Any) -> Any:
+        return command(self, as_is, ("GETSET", name, value))
+
+    @local
+    @formerly(key="name")
+    def getdel(self, name: Any) -> Any:
+        return command(self, as_is, ("GETDEL", name))
+
+    @local
+    @formerly(key="name")
+    @with_nx_third
     def set(
         self,
-        key: Any,
+        name: Any,
         value: Any,
+        ex: Time | None = None,
+        px: Time | None = None,
         nx: bool = False,
-        px: int | None = None,
-        *,
-        ex: int | None = None,
         xx: bool = False,
         keepttl: bool = False,
-    ) -> bool:
-        """Whether the key was set. `px` is a time to live in milliseconds, and `ex` one in seconds."""
-        flags = [name for name, is_given in (("NX", nx), ("XX", xx), ("KEEPTTL", keepttl)) if is_given]
-        times = [word for pair in (("PX", px), ("EX", ex)) if pair[1] is not None for word in pair]
-        return command(self, _is_set, ("SET", key, value, *flags, *times))
+        get: bool = False,
+    ) -> Any:
+        """Whether the key was set, or with `get` its old value. It lives `ex` seconds, or `px` milliseconds.
+
+        Where redis-py returns None for a key that it has not set, this returns False.
+        """
+        if (nx or xx) and not get:
+            check_tests_for_none()
+        flags = [word for word, is_given in (("NX", nx), ("XX", xx), ("KEEPTTL", keepttl), ("GET", get)) if is_given]
+        times = [
+            word for pair in (("PX", _whole(px, 1000)), ("EX", _whole(ex, 1))) if pair[1] is not None for word in pair
+        ]
+        return command(self, as_is if get else _is_set, ("SET", name, value, *flags, *times))
 
     @local
-    def setnx(self, key: Any, value: Any) -> bool:
-        return command(self, flag, ("SETNX", key, value))
+    def setex(self, name: Any, time: Time, value: Any) -> bool:
+        return command(self, _is_set, ("SETEX", name, _whole(time, 1), value))
 
     @local
-    def incr(self, key: Any, amount: int = 1) -> int:
-        return command(self, number, ("INCR", key) if amount == 1 else ("INCRBY", key, amount))
+    def psetex(self, name: Any, time_ms: Time, value: Any) -> bool:
+        return command(self, _is_set, ("PSETEX", name, _whole(time_ms, 1000), value))
 
     @local
-    def decr(self, key: Any, amount: int = 1) -> int:
-        return command(self, number, ("DECR", key) if amount == 1 else ("DECRBY", key, amount))
+    @formerly(key="name")
+    def setnx(self, name: Any, value: Any) -> bool:
+        return command(self, flag, ("SETNX", name, value))
 
     @local
-    def delete(self, *keys: Any) -> int:
-        return command(self, number, ("DEL", *keys))
+    @formerly(key="name")
+    def incr(self, name: Any, amount: int = 1) -> int:
+        return command(self, number, ("INCR", name) if amount == 1 else ("INCRBY", name, amount))
 
     @local
-    def exists(self, *keys: Any) -> int:
-        return command(self, number, ("EXISTS", *keys))
+    @formerly(key="name")
+    def decr(self, name: Any, amount: int = 1) -> int:
+        return command(self, number, ("DECR", name) if amount == 1 else ("DECRBY", name, amount))
+
+    incrby = incr
+    decrby = decr
 
     @local
-    def expire(self, key: Any, ex: int) -> bool:
-        return command(self, flag, ("EXPIRE", key, ex))
+    def unlink(self, *names: Any) -> int:
+        return command(self, number, ("UNLINK", *names))
 
     @local
-    def pexpire(self, key: Any, px: int) -> bool:
-        return command(self, flag, ("PEXPIRE", key, px))
+    def delete(self, *names: Any) -> int:
+        return command(self, number, ("DEL", *names))
 
     @local
-    def persist(self, key: Any) -> bool:
-        return command(self, flag, ("PERSIST", key))
+    def exists(self, *names: Any) -> int:
+        return command(self, number, ("EXISTS", *names))
 
     @local
-    def hget(self, key: Any, field: Any) -> Any:
-        return command(self, as_is, ("HGET", key, field))
+    @formerly(key="name", ex="time")
+    def expire(self, name: Any, time: Time) -> bool:
+        return command(self, flag, ("EXPIRE", name, _whole(time, 1)))
 
     @local
-    def hgetall(self, key: Any) -> dict[Any, Any]:
-        return command(self, _pairs, ("HGETALL", key))
+    @formerly(key="name", px="time")
+    def pexpire(self, name: Any, time: Time) -> bool:
+        return command(self, flag, ("PEXPIRE", name, _whole(time, 1000)))
 
     @local
-    def hset(self, key: Any, field: Any, value: Any) -> int:
-        return command(self, number, ("HSET", key, field, value))
+    @formerly(key="name")
+    def persist(self, name: Any) -> bool:
+        return command(self, flag, ("PERSIST", name))
 
     @local
-    def hsetnx(self, key: Any, field: Any, value: Any) -> bool:
-        return command(self, flag, ("HSETNX", key, field, value))
+    @formerly(key="name", field="key")
+    def hget(self, name: Any, key: Any) -> Any:
+        return command(self, as_is, ("HGET", name, key))
 
     @local
-    def hincrby(self, key: Any, field: Any, amount: int = 1) -> int:
-        return command(self, number, ("HINCRBY", key, field, amount))
+    @formerly(key="name")
+    def hgetall(self, name: Any) -> dict[Any, Any]:
+        return command(self, _pairs, ("HGETALL", name))
 
     @local
-    def hexists(self, key: Any, field: Any) -> bool:
-        return command(self, flag, ("HEXISTS", key, field))
+    @formerly(key="name", field="key")
+    def hset(
+        self,
+        name: Any,
+        key: Any = None,
+        value: Any = None,
+        mapping: dict[Any, Any] | None = None,
+        items: list[Any] | None = None,
+    ) -> int:
+        pair = () if key is None else (key, value)
+        return command(self, number, ("HSET", name, *(items or ()), *pair, *_flat(mapping or {})))
 
     @local
-    def hdel(self, key: Any, *fields: Any) -> int:
-        return command(self, number, ("HDEL", key, *fields))
+    def hlen(self, name: Any) -> int:
+        return command(self, number, ("HLEN", name))
 
     @local
-    def lpush(self, key: Any, *values: Any) -> int:
-        return command(self, number, ("LPUSH", key, *values))
+    @formerly(key="name", field="key")
+    def hsetnx(self, name: Any, key: Any, value: Any) -> bool:
+        return command(self, flag, ("HSETNX", name, key, value))
 
     @local
-    def rpush(self, key: Any, *values: Any) -> int:
-        return command(self, number, ("RPUSH", key, *values))
+    @formerly(key="name", field="key")
+    def hincrby(self, name: Any, key: Any, amount: int = 1) -> int:
+        return command(self, number, ("HINCRBY", name, key, amount))
 
     @local
-    def lpop(self, key: Any) -> Any:
-        return command(self, as_is, ("LPOP", key))
+    @formerly(key="name", field="key")
+    def hexists(self, name: Any, key: Any) -> bool:
+        return command(self, flag, ("HEXISTS", name, key))
 
     @local
-    def rpop(self, key: Any) -> Any:
-        return command(self, as_is, ("RPOP", key))
+    @formerly(key="name")
+    def hdel(self, name: Any, *keys: Any) -> int:
+        return command(self, number, ("HDEL", name, *keys))
 
     @local
-    def lmove(self, source: Any, destination: Any, src: str = "LEFT", dest: str = "RIGHT") -> Any:
-        return command(self, as_is, ("LMOVE", source, destination, src, dest))
+    @formerly(key="name")
+    def lpush(self, name: Any, *values: Any) -> int:
+        return command(self, number, ("LPUSH", name, *values))
 
     @local
-    def lrem(self, key: Any, count: int, value: Any) -> int:
-        return command(self, number, ("LREM", key, count, value))
+    @formerly(key="name")
+    def rpush(self, name: Any, *values: Any) -> int:
+        return command(self, number, ("RPUSH", name, *values))
 
     @local
-    def llen(self, key: Any) -> int:
-        return command(self, number, ("LLEN", key))
+    @formerly(key="name")
+    def lpop(self, name: Any) -> Any:
+        return command(self, as_is, ("LPOP", name))
 
     @local
-    def lrange(self, key: Any, start: int, end: int) -> list[Any]:
-        return command(self, as_list, ("LRANGE", key, start, end))
+    @formerly(key="name")
+    def rpop(self, name: Any) -> Any:
+        return command(self, as_is, ("RPOP", name))
 
     @local
-    def sadd(self, key: Any, *members: Any) -> int:
-        return command(self, number, ("SADD", key, *members))
+    @formerly(source="first_list", destination="second_list")
+    def lmove(self, first_list: Any, second_list: Any, src: str = "LEFT", dest: str = "RIGHT") -> Any:
+        return command(self, as_is, ("LMOVE", first_list, second_list, src, dest))
 
     @local
-    def srem(self, key: Any, *members: Any) -> int:
-        return command(self, number, ("SREM", key, *members))
+    def blpop(self, keys: Any, timeout: float | None = 0) -> Any:
+        """Waits for an item in a list, or in any of several. Returns its key and the item, or None after `timeout`."""
+        return command(self, as_is, ("BLPOP", *_keys(keys), _seconds(timeout)), blocks=True)
 
     @local
-    def sismember(self, key: Any, member: Any) -> bool:
-        return command(self, flag, ("SISMEMBER", key, member))
+    def brpop(self, keys: Any, timeout: float | None = 0) -> Any:
+        return command(self, as_is, ("BRPOP", *_keys(keys), _seconds(timeout)), blocks=True)
 
     @local
-    def scard(self, key: Any) -> int:
-        return command(self, number, ("SCARD", key))
+    def blmove(self, first_list: Any, second_list: Any, timeout: float, src: str = "LEFT", dest: str = "RIGHT") -> Any:
+        return command(self, as_is, ("BLMOVE", first_list, second_list, src, dest, _seconds(timeout)), blocks=True)
+
+    @local
+    @formerly(key="name")
+    def lrem(self, name: Any, count: int, value: Any) -> int:
+        return command(self, number, ("LREM", name, count, value))
+
+    @local
+    @formerly(key="name")
+    def llen(self, name: Any) -> int:
+        return command(self, number, ("LLEN", name))
+
+    @local
+    @formerly(key="name")
+    def lrange(self, name: Any, start: int, end: int) -> list[Any]:
+        return command(self, as_list, ("LRANGE", name, start, end))
+
+    @local
+    @formerly(key="name")
+    def sadd(self, name: Any, *values: Any) -> int:
+        return command(self, number, ("SADD", name, *values))
+
+    @local
+    @formerly(key="name")
+    def srem(self, name: Any, *values: Any) -> int:
+        return command(self, number, ("SREM", name, *values))
+
+    @local
+    @formerly(key="name", member="value")
+    def sismember(self, name: Any, value: Any) -> bool:
+        return command(self, flag, ("SISMEMBER", name, value))
+
+    @local
+    @formerly(key="name")
+    def scard(self, name: Any) -> int:
+        return command(self, number, ("SCARD", name))
 
     @local
     def publish(self, channel: Any, message: Any) -> int:
@@ -242,11 +402,21 @@ class Redis(Store):
         return open_stream(only_remote(self, "subscribe"), ("SUBSCRIBE", channel), _payload)
 
     @local
-    async def watch(self, *keys: Any) -> Session:
-        """`WATCH`, on a new connection. Pass the result to `multi`."""
-        session = Session(only_remote(self, "watch"))
-        await session.call(ignored, ("WATCH", *keys), opens="again")
+    async def watch(self, *names: Any) -> Session:
+        """`WATCH`. Pass the result to `multi`. Until then, a further call of this task adds its keys.
+
+        A call with the same keys as the first is the next attempt of a loop, and begins anew.
+        """
+        session, opens = _watching(only_remote(self, "watch"), names)
+        await session.call(ignored, ("WATCH", *names), opens=opens)
         return session
+
+    @local
+    async def unwatch(self) -> bool:
+        """Ends the `WATCH` of this task."""
+        if old := _remember(only_remote(self, "unwatch"), None):
+            await old[1].call(ignored, ("UNWATCH",), opens=None)
+        return True
 
     @local
     def multi(self, watch: Session | None, *calls: tuple[Any, ...]) -> Any:
@@ -256,15 +426,18 @@ class Redis(Store):
         """
         commands, names = [], []
         for name, *args in calls:
-            if name in ("multi", "subscribe", "watch") or type(vars(Redis).get(name)) is not local:
+            if name in ("multi", "subscribe", "unwatch", "watch") or type(vars(Redis).get(name)) is not local:
                 refuse(f"`{name}` is no command for a transaction{suggestion(name, vars(Redis))}; add a method instead")
-            words, its_form = vars(Redis)[name].__wrapped__(Queued(), *args)
+            words, its_form = vars(Redis)[name].__get__(Queued())(*args)
             commands.append(words)
             names.append(its_form)
         if watch is None:
             return command(self, _results, ("MULTI", *commands), *names)
         if type(watch) is not Session or watch.store is not self:
             refuse("the first argument of `multi` is what `watch` of this server has returned, or None")
+        if watch.is_replaced:
+            refuse("this task has watched the same keys again, which begins anew; pass the last result of `watch`")
+        _remember(self, None)
         return watch.call(_results, ("MULTI", *commands), *names)
 
     @label("DEL {key} if it is {value}")

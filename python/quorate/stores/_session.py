@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from .._context import refuse
+from .._nodes import local
 from .._tasks import CancelledError, send, shield, spawn
 from .._tasks.waits import current_loop, running
-from ._node import form
+from ._node import form, missing_attribute
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -20,6 +21,10 @@ def ignored(_: Any) -> None:
 
 class Session:
     """A connection of one task. A driver closes it if a call on it is abandoned, and never uses it again."""
+
+    is_replaced = False
+    """Whether its task has opened another in its place."""
+    __getattr__ = missing_attribute
 
     def __init__(self, store: Any, *purpose: Any) -> None:
         if running.task is None:
@@ -50,6 +55,8 @@ class Stream:
         self.session, self.form = session, its_form
         self.pending: Any = None
 
+    __getattr__ = missing_attribute
+
     def __aiter__(self) -> Stream:
         return self
 
@@ -64,8 +71,13 @@ class Stream:
             self.pending = None
             raise
         self.pending = None
+        self._received(event)
         return event
 
+    def _received(self, event: Any) -> None:
+        pass
+
+    @local
     async def close(self) -> None:
         """Ends the subscription or the watch."""
         self.session.is_open, self.pending = False, None
@@ -76,8 +88,8 @@ class Stream:
             raise
 
 
-async def open_stream(store: Any, request: Any, its_form: Callable[..., Any]) -> Stream:
+async def open_stream(store: Any, request: Any, its_form: Callable[..., Any], kind: type[Stream] = Stream) -> Stream:
     """A task that opens the same stream again ends the earlier one, so that a loop has finitely many states."""
     session = Session(store, request)
     await session.call(ignored, request, opens="again")
-    return Stream(session, its_form.__name__)
+    return kind(session, its_form.__name__)

@@ -5,11 +5,10 @@ from __future__ import annotations
 from functools import wraps
 from types import FunctionType
 
-from .._context import context, refuse, suggestion
-from .._mentions import mentions
+from .._context import PROPERTY, context, refuse, suggestion
 from .._nodes import actions, background, labels, local
-from .._values import known
-from ._node import Store, as_list, command, flag, form, number, only_remote
+from .._values import Encoded, decode, known
+from ._node import Store, as_list, caveat, command, flag, form, missing_attribute, number, only_remote
 from ._session import Session, ignored
 
 TYPE_CHECKING = False
@@ -22,6 +21,8 @@ if TYPE_CHECKING:
     Where = Row | Callable[[Row], Any] | None
 
 _LEVELS = {"read committed": "ReadCommitted", "repeatable read": "RepeatableRead", "serializable": "Serializable"}
+_indexes: list[tuple[Any, dict[Any, Any]]] = []
+"""The encoded rows that properties have read last, with each row by its key."""
 
 
 @known
@@ -76,6 +77,25 @@ def _rows(verb: Any, table: str, id: Any, where: Where = None, columns: Any = No
     return "Rows", verb, table, id, equal, test, values, computed, limit
 
 
+def _key(id: Any, where: Where) -> Any:
+    """The key of a write, or None for all rows. A None that is given may be a NULL, which matches no row."""
+    if id is None and where is None:
+        refuse("`id` is None, which in SQL matches no row; test for None first, or leave `id` out for all rows")
+    if id is None:
+        caveat("warning", "a write with `id=None` applies to all rows that match `where`; `id = NULL` would match none")
+    return None if id is ... else id
+
+
+def _index(rows: Encoded) -> dict[Any, Any]:
+    """A property may look up each row of a large table."""
+    for encoded, index in _indexes:
+        if encoded is rows.json:
+            return index
+    index = {decode(key): row for key, row in rows.json["#map"]}
+    _indexes[:] = [(rows.json, index), *_indexes[:7]]
+    return index
+
+
 def _select(for_update: bool, skip_locked: bool, nowait: bool) -> Any:
     if skip_locked + nowait > bool(for_update):
         refuse("`skip_locked` and `nowait` exclude each other, and need `for_update=True`")
@@ -118,6 +138,8 @@ class Statements:
         """The row with this primary key, or None."""
         if id is None:
             refuse("a primary key cannot be None")
+        if context.phase is PROPERTY:
+            return self.row(table, id)  # type: ignore[attr-defined, no-any-return]
         return _run(self, _only_row, _rows(_select(for_update, skip_locked, nowait), table, id))  # type: ignore[no-any-return]
 
     @local
@@ -146,16 +168,16 @@ class Statements:
         return _run(self, flag, _rows(("InsertOrNothing",), table, id, None, columns))
 
     @local
-    def update(self, table: str, /, id: Any = None, where: Where = None, **columns: Any) -> int:
+    def update(self, table: str, /, id: Any = ..., where: Where = None, **columns: Any) -> int:
         """The number of rows. A new value may be a function of the old row: `n=lambda row: row["n"] + 1`."""
         if not columns:
             refuse("an update needs a column to set, as in `update(table, id, state='done')`")
-        return _run(self, number, _rows(("Update",), table, id, where, columns))
+        return _run(self, number, _rows(("Update",), table, _key(id, where), where, columns))
 
     @local
-    def delete(self, table: str, id: Any = None, where: Where = None) -> int:
+    def delete(self, table: str, id: Any = ..., where: Where = None) -> int:
         """The number of rows."""
-        return _run(self, number, _rows(("Delete",), table, id, where))
+        return _run(self, number, _rows(("Delete",), table, _key(id, where), where))
 
 
 class Transaction(Statements):
@@ -164,6 +186,8 @@ class Transaction(Statements):
     def __init__(self, db: Any, level: str, savepoints: bool) -> None:
         self.db, self.level, self.savepoints = db, level, savepoints
         self.session: Session | None = None
+
+    __getattr__ = missing_attribute
 
     async def __aenter__(self) -> Transaction:
         self.session = Session(self.db)
@@ -178,10 +202,12 @@ class Transaction(Statements):
             await self.session.call(ignored, ("Rollback",), opens=None)
         self.session.is_open = False
 
+    @local
     def advisory_lock(self, key: int) -> bool:
         """`pg_advisory_xact_lock`, with a key from 0 to 255."""
         return _run(self, flag, ("Advisory", ("TransactionLock",), key))
 
+    @local
     def try_advisory_lock(self, key: int) -> bool:
         """The same without waiting. Whether the lock was taken."""
         return _run(self, flag, ("Advisory", ("TryTransactionLock",), key))
@@ -193,6 +219,7 @@ class Sql(Statements, Store):
     _kind = "sql"
     _shown_as = {"stored": "rows"}
     _is_connected = True
+    _method_caveat = "a method runs several statements in one step, so the races of a stored procedure are not explored"
 
     def __init_subclass__(cls) -> None:
         for name, method in list(vars(cls).items()):
@@ -202,19 +229,14 @@ class Sql(Statements, Store):
 
     @classmethod
     def _configure(cls, rows: Any = None) -> dict[str, Any]:
-        first = []
+        first = {}
         for key, row in dict.items(rows or {}):
             if type(key) is not tuple or len(key) != 2 or not isinstance(row, dict) or row.get("id", key[1]) != key[1]:
                 refuse(f"`rows` maps `(table, id)` to a dict of the other columns, and has {key!r}: {row!r}")
-            columns = {name: value for name, value in dict.items(row) if name != "id"}
-            first.append(_rows(("Insert",), key[0], key[1], None, columns))
-        return {"_first_commands": first}
-
-    @classmethod
-    def _omissions(cls) -> list[str]:
-        names = mentions.names | {name for _, name in mentions.attributes}
-        is_caught = {"insert", "transaction"} <= names and not names.isdisjoint(["DatabaseError", "IntegrityError"])
-        return ["a duplicate key that fails its transaction, unless that has `savepoints=False`"] * is_caught
+            if key[1] is None:
+                refuse("a primary key cannot be None")
+            first[key] = dict(dict.items(row))
+        return {"_first_stored": first}
 
     @classmethod
     def _for_label(cls, statement: Any) -> Any:
@@ -234,10 +256,12 @@ class Sql(Statements, Store):
     @property
     def rows(self) -> dict[tuple[str, Any], Row]:
         """The committed rows, by table and primary key."""
-        return self.stored  # type: ignore[no-any-return]
+        return self._contents  # type: ignore[no-any-return]
 
     def row(self, table: str, id: Any) -> Row | None:
         """The committed row with this primary key, or None."""
+        if context.phase is PROPERTY and type(rows := self.stored) is Encoded:
+            return decode(_index(rows).get((table, id)))  # type: ignore[no-any-return]
         return self.rows.get((table, id))
 
     @local

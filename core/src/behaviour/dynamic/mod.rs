@@ -18,7 +18,8 @@ use self::usage::Usage;
 use super::data::{AnyDatum, Data};
 use super::outline::{Declaration, Source};
 use super::{
-    Behaviour, Command, Declaring, Erased, Input, Kind, NodeView, Outline, Reaction, Reason, StepView, View, WorldView,
+    Behaviour, Boot, Command, Declaring, Erased, Input, Kind, NodeView, Outline, Reaction, Reason, StepView, View,
+    WorldView,
 };
 use crate::dynamic::memo::{Call, Memoised};
 use crate::dynamic::{Effect, Event, Outcome, Term, name};
@@ -130,8 +131,8 @@ impl Dynamic {
         }
     }
 
-    fn started(&self, node: usize, storage: Option<u32>, restarts: u32) -> Arc<Outcome> {
-        or_fail(self.code.step(node, Call::Start { disk: self.disk(storage).cloned(), restarts }))
+    fn started(&self, node: usize, storage: Option<u32>, Boot { restarts, ticks }: Boot) -> Arc<Outcome> {
+        or_fail(self.code.step(node, Call::Start { disk: self.disk(storage).cloned(), restarts, ticks }))
     }
 
     fn event(&self, input: Input) -> Event {
@@ -150,8 +151,8 @@ impl Dynamic {
     /// What the handler of a step did. A crash has no handler.
     fn outcome(&self, node: usize, reason: Reason, before: NodeView) -> Option<Arc<Outcome>> {
         match reason {
-            Reason::Start => Some(self.started(node, before.storage, 0)),
-            Reason::Restart(count) => Some(self.started(node, before.storage, count)),
+            Reason::Start => Some(self.started(node, before.storage, Boot::default())),
+            Reason::Restart(boot) => Some(self.started(node, before.storage, boot)),
             Reason::Input(input) => Some(self.handled(node, before.state?, Some(input))),
             Reason::Crash => None,
         }
@@ -239,6 +240,12 @@ impl Behaviour for Dynamic {
         if declared.timeouts.is_some() {
             add(Declaration::AwaitsAnswers);
         }
+        if declared.counts_all_restarts {
+            add(Declaration::CountsAllRestarts);
+        }
+        if let Some((tick_ms, last_tick)) = declared.clock() {
+            add(Declaration::Clock { tick_ms, last_tick });
+        }
         for (other, (role, _)) in self.members.iter().enumerate() {
             if declared.counts_restarts.iter().any(|counting| counting == role) {
                 add(Declaration::CountsRestarts(other));
@@ -246,6 +253,14 @@ impl Behaviour for Dynamic {
             for (one, (peer_role, _)) in self.members[..other].iter().enumerate() {
                 if declared.notice(role, peer_role).is_some() {
                     add(Declaration::Connection(one, other));
+                }
+                for (server, client) in [(one, other), (other, one)] {
+                    if declared.serves(self.members[server].0, self.members[client].0) {
+                        add(Declaration::Server { server, client });
+                    }
+                }
+                if declared.keeps_order(role, peer_role) {
+                    add(Declaration::Ordered(one, other));
                 }
                 if declared.has_pool(role, peer_role) {
                     add(Declaration::Pool(one, other));
@@ -259,11 +274,11 @@ impl Behaviour for Dynamic {
     }
 
     fn start(&self, node: usize, storage: Option<u32>) -> Reaction {
-        self.restart(node, storage, 0)
+        self.restart(node, storage, Boot::default())
     }
 
-    fn restart(&self, node: usize, storage: Option<u32>, restarts: u32) -> Reaction {
-        self.reaction(node, &self.started(node, storage, restarts))
+    fn restart(&self, node: usize, storage: Option<u32>, boot: Boot) -> Reaction {
+        self.reaction(node, &self.started(node, storage, boot))
     }
 
     fn closed(&self, node: usize, peer: usize) -> Option<u32> {
@@ -345,7 +360,11 @@ impl Behaviour for Dynamic {
         let code = &self.code.code;
         let excerpts = match reason {
             Reason::Start => code.source_of_start(node, None, 0),
-            Reason::Restart(count) => code.source_of_start(node, self.disk(before.storage), count),
+            Reason::Restart(Boot { restarts, ticks: 0 }) => {
+                code.source_of_start(node, self.disk(before.storage), restarts)
+            }
+            // Without the time, the start could take other lines.
+            Reason::Restart(_) => None,
             Reason::Input(input) => {
                 code.source_of_event(node, self.get(Kind::State, before.state?), &self.event(input))
             }

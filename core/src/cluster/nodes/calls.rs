@@ -130,7 +130,7 @@ impl NodeGraphs {
         };
         match call.event {
             NodeEvent::Start | NodeEvent::Restart => {
-                let start = || self.behaviour.restart(call.node, call.before.storage, call.before.restarts);
+                let start = || self.behaviour.restart(call.node, call.before.storage, call.before.boot);
                 after.life = handled(running::starting(call.event == NodeEvent::Restart, start));
             }
             NodeEvent::Deliver(_) | NodeEvent::Timeout(_) | NodeEvent::Choose(_) => {
@@ -256,6 +256,7 @@ impl NodeGraphs {
 
     fn tick_node(&self, node: usize, passing: Passing, after: &mut NodeState) {
         if passing.of_clock() {
+            after.boot.ticks = after.boot.ticks.saturating_add(1).min(self.behaviour.outline().last_tick);
             let timers = self.lists.timers(after).iter();
             let ticked: Timers = timers.map(|set| SetTimer { span: set.span.ticked(), ..*set }).collect();
             after.timers = self.lists.number_timers(&ticked);
@@ -302,7 +303,7 @@ impl NodeGraphs {
             NodeEvent::Crash | NodeEvent::LoseSave(_) | NodeEvent::Damage(_) | NodeEvent::Interrupted(_) => {
                 Some(Reason::Crash)
             }
-            NodeEvent::Restart => Some(Reason::Restart(call.before.restarts)),
+            NodeEvent::Restart => Some(Reason::Restart(call.before.boot)),
             NodeEvent::Pause | NodeEvent::Resume | NodeEvent::Tick(_) | NodeEvent::Unanswered(_) => None,
             NodeEvent::Deliver(_) | NodeEvent::Timeout(_) | NodeEvent::Choose(_) => self.input(call).map(Reason::Input),
         }

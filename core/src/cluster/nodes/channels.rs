@@ -16,6 +16,7 @@ struct Link {
     order: Order,
     /// Set if the two nodes have a connection.
     notice: Option<Notice>,
+    is_from_server: bool,
 }
 
 #[derive(Clone, Copy)]
@@ -31,7 +32,7 @@ impl Channels {
     /// origin.
     pub(super) fn new(behaviour: &dyn Behaviour, rules: &Rules, graphs: &[NodeGraph]) -> Self {
         let order = if rules.environment().network == NetworkKind::Fifo { Order::Kept } else { Order::Any };
-        let mut links = vec![vec![Link { order, notice: None }; graphs.len()]; graphs.len()];
+        let mut links = vec![vec![Link { order, notice: None, is_from_server: false }; graphs.len()]; graphs.len()];
         let both_ways = |&(one, other): &(usize, usize)| [(one, other), (other, one)];
         for (node, peer) in behaviour.outline().connections.iter().flat_map(both_ways) {
             links[node][peer].notice = behaviour.closed(node, peer).map(|value| {
@@ -42,6 +43,12 @@ impl Channels {
         for (node, peer) in behaviour.outline().pools.iter().flat_map(both_ways) {
             links[node][peer].order = Order::Any;
         }
+        for (node, peer) in behaviour.outline().ordered.iter().flat_map(both_ways) {
+            links[node][peer].order = Order::Kept;
+        }
+        for &(server, client) in &behaviour.outline().servers {
+            links[client][server].is_from_server = true;
+        }
         Self { links }
     }
 
@@ -50,6 +57,10 @@ impl Channels {
         let sender = sent.from as usize;
         let order = if self.is_notice(node, sent) { Order::Kept } else { self.links[node][sender].order };
         Channel { sender, order }
+    }
+
+    pub(crate) fn serves(&self, server: usize, client: usize) -> bool {
+        self.links[client][server].is_from_server
     }
 
     pub(crate) fn are_connected(&self, node: usize, peer: usize) -> bool {

@@ -92,8 +92,9 @@ impl NodeGraphs {
             choices: (!choices.is_empty()).then(|| options.collect()),
         });
         // A state without these parts keeps the sum that checkpoints have for it.
-        let is_plain = node.restarts == 0 && awaited.iter().all(|peers| peers.is_empty());
-        if is_plain { summed } else { sum(&(summed, node.restarts, awaited)) }
+        let is_plain = node.boot.restarts == 0 && awaited.iter().all(|peers| peers.is_empty());
+        let summed = if is_plain { summed } else { sum(&(summed, node.boot.restarts, awaited)) };
+        if node.boot.ticks == 0 { summed } else { sum(&(summed, node.boot.ticks)) }
     }
 
     /// The sum over all distinct states, messages, timers, choices, saves, facts and histories. It does not depend on

@@ -53,7 +53,7 @@ impl NodeGraphs {
             storage: stored(node.storage),
             loose_saves: self.lists.number_loose_saves(&loose_saves),
             unsynced: self.lists.number_unsynced(&unsynced),
-            restarts: node.restarts,
+            boot: node.boot,
             timers: self.lists.number_timers(&timers),
             choices: self.lists.number_choices(&choices),
         }

@@ -7,6 +7,7 @@ use super::NodeGraphs;
 use super::calls::NodeCall;
 use super::event::{Crash, NodeEvent};
 use super::state::NodeState;
+use crate::behaviour::Boot;
 use crate::behaviour::Command;
 use crate::model::Budget;
 use crate::system::StepKind;
@@ -100,10 +101,12 @@ impl NodeGraphs {
         };
         let restarts = match self.rules.environment().crashes.total {
             _ if !self.behaviour.outline().counting_restarts.contains(&node) => 0,
-            Budget::Unlimited => state.restarts % RESTARTS_MAX + 1,
-            Budget::AtMost(_) => state.restarts + 1,
+            Budget::Unlimited if !self.behaviour.outline().counts_all_restarts => {
+                state.boot.restarts % RESTARTS_MAX + 1
+            }
+            Budget::Unlimited | Budget::AtMost(_) => state.boot.restarts + 1,
         };
-        NodeState { restarts, ..down }
+        NodeState { boot: Boot { restarts, ..state.boot }, ..down }
     }
 
     /// What a torn save may leave, each storage once, and then what a power failure may.

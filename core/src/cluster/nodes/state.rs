@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use smallvec::SmallVec;
 
-use crate::behaviour::NodeView;
+use crate::behaviour::{Boot, NodeView};
 use crate::cluster::rules::Span;
 use crate::refusal::Breakdown;
 use crate::store::Interner;
@@ -25,8 +25,7 @@ pub(crate) struct NodeState {
     pub(crate) loose_saves: u32,
     /// The other storages that a power failure may leave.
     pub(crate) unsynced: u32,
-    /// How often the node has crashed, if it counts its restarts.
-    pub(crate) restarts: u32,
+    pub(crate) boot: Boot,
     /// The timers that are set.
     pub(crate) timers: u32,
     /// The choices that are open.
@@ -65,7 +64,7 @@ impl NodeState {
             storage,
             loose_saves: Lists::EMPTY,
             unsynced: Lists::EMPTY,
-            restarts: 0,
+            boot: Boot::default(),
             timers: Lists::EMPTY,
             choices: Lists::EMPTY,
         }

@@ -119,7 +119,7 @@ impl InboxRules {
     }
 
     /// Whether a flight has lasted long enough to arrive.
-    fn may_arrive(self, flight: u32) -> bool {
+    pub(crate) fn may_arrive(self, flight: u32) -> bool {
         left_of(flight) <= self.first_left() - self.delay.at_least
     }
 

@@ -58,6 +58,11 @@ impl Rules {
         if has_connections && environment.network == NetworkKind::Duplicating {
             return Err("this protocol has connections, which need the network `fifo` or `unordered`".to_owned());
         }
+        if let Some(ms) = outline.clock_tick_ms
+            && environment.timing().is_none_or(|timing| timing.tick_ms != ms)
+        {
+            return Err(format!("this model reads the clock, so it needs timed mode with its own tick of {ms} ms"));
+        }
         match reductions.stale_messages {
             true if outline.reductions.stale_messages => check_stale(environment, has_connections, has_timeouts)?,
             true => return Err("this protocol does not support `stale-messages`".to_owned()),

@@ -17,11 +17,67 @@ impl<'a> Connections<'a> {
         Self { words, graphs: words.graphs() }
     }
 
+    /// Applies what a step of `node` takes and sends on its connections.
+    ///
+    /// A request to a server that is down has two fates, so it waits for the server while a notice waits for the client.
+    /// Whichever comes first, the restart or the delivery of the notice, removes the other's part.
+    pub(super) fn carry(&self, node: usize, word: Word, step: &Move<'_>, nodes: &mut [Word]) {
+        let channels = self.graphs.channels();
+        if let Some(place) = step.place() {
+            self.take_notice(node, self.words.inbox(node, word), place, nodes);
+        } else if step.kind == StepKind::Restart {
+            for client in 0..nodes.len() {
+                if channels.serves(node, client) && self.has_messages_of(node, word, client) {
+                    nodes[client] = self.without_messages_of(client, nodes[client], node);
+                }
+            }
+        }
+        for (peer, bundle) in step.sends().filter(|(peer, _)| channels.are_connected(node, *peer)) {
+            let is_refused = channels.serves(peer, node) && self.words.state(peer, nodes[peer]).is_down();
+            if !self.is_closed(node, word, step, peer) || is_refused && self.has_messages_of(peer, nodes[peer], node) {
+                nodes[peer] = self.words.put(peer, nodes[peer], bundle);
+            }
+            if is_refused {
+                nodes[node] = self.with_notice(node, nodes[node], peer);
+            }
+        }
+    }
+
+    /// The places of the servers' notices that can overtake answers, as they do if a server dies before it has sent those.
+    pub(super) fn overtaking_notices(&self, node: usize, inbox: &[u32]) -> impl Iterator<Item = usize> {
+        let servers = self.graphs.behaviour().outline().servers.iter().filter(move |(_, client)| *client == node);
+        servers.filter_map(move |&(server, _)| {
+            let notice = self.graphs.channels().notice(node, server)?;
+            let place = inbox.iter().position(|flight| message_of(*flight) == notice)?;
+            let is_behind = self.graphs.sender(node, message_of(inbox[place.checked_sub(1)?])) == server;
+            (is_behind && self.words.rules().inbox().may_arrive(inbox[place])).then_some(place)
+        })
+    }
+
+    /// If the message at `place` is a server's notice, loses the answers before it and the requests that it refuses.
+    fn take_notice(&self, node: usize, inbox: &[u32], place: usize, nodes: &mut [Word]) {
+        let sender = |flight: &u32| self.graphs.sender(node, message_of(*flight));
+        let server = sender(&inbox[place]);
+        if !self.graphs.channels().serves(server, node) || !self.graphs.is_notice(node, message_of(inbox[place])) {
+            return;
+        }
+        let rest = self.words.inbox(node, nodes[node]).iter().enumerate();
+        let rest = rest.filter(|(at, flight)| *at >= place || sender(flight) != server).map(|(_, flight)| *flight);
+        nodes[node] = self.words.intern(node, self.words.state_number(node, nodes[node]), rest.collect());
+        if self.words.state(server, nodes[server]).is_down() {
+            nodes[server] = self.without_messages_of(server, nodes[server], node);
+        }
+    }
+
     /// Whether what a step of `node` sends to `peer` is discarded, because a notice from `peer` is on its way.
-    pub(super) fn is_closed(&self, node: usize, word: Word, step: &Move<'_>, peer: usize) -> bool {
-        let (notice, mut flights) =
-            (self.graphs.channels().notice(node, peer), self.words.inbox(node, word).iter().enumerate());
+    fn is_closed(&self, node: usize, word: Word, step: &Move<'_>, peer: usize) -> bool {
+        let notice = self.graphs.channels().notice(node, peer);
+        let mut flights = self.words.inbox(node, word).iter().enumerate();
         flights.any(|(place, flight)| Some(message_of(*flight)) == notice && Some(place) != step.place())
+    }
+
+    fn has_messages_of(&self, node: usize, word: Word, peer: usize) -> bool {
+        self.words.inbox(node, word).iter().any(|flight| self.graphs.sender(node, message_of(*flight)) == peer)
     }
 
     /// Closes the connections that a step of `node` from this word breaks.

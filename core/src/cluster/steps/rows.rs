@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use smallvec::SmallVec;
 
 use super::Steps;
+use super::connections::Connections;
 use super::moves::{Delivery, Moves, corruption};
 use crate::behaviour::Kind;
 use crate::cluster::nodes::{Effect, NodeEvent};
@@ -179,6 +180,8 @@ impl Steps {
             NetworkKind::Duplicating => !rules.environment().keeps_delivered(),
         };
         let deliverable = rules.inbox().deliverable(inbox, |message| graphs.channel(node, message));
+        let connections = Connections::of(self.words());
+        let deliverable = deliverable.chain(connections.overtaking_notices(node, inbox));
         let arriving = deliverable.filter(|place| arrives(message_of(inbox[*place])));
         for place in self.in_order(node, inbox, arriving.collect()) {
             let message = message_of(inbox[place]);

@@ -117,12 +117,9 @@ impl Steps {
         let (words, connections) = (self.words(), Connections::of(self.words()));
         let mut next = SmallVec::<[Word; 8]>::from_slice(&state[..self.rules().node_count()]);
         next[node] = step.word;
-        for (receiver, bundle) in step.sends() {
-            if self.graphs().channels().are_connected(node, receiver) {
-                if !connections.is_closed(node, state[node], step, receiver) {
-                    next[receiver] = words.put(receiver, next[receiver], bundle);
-                }
-            } else if split == WHOLE || !self.is_lost_between(split, node, receiver) {
+        connections.carry(node, state[node], step, &mut next);
+        for (receiver, bundle) in step.sends().filter(|(to, _)| !self.graphs().channels().are_connected(node, *to)) {
+            if split == WHOLE || !self.is_lost_between(split, node, receiver) {
                 next[receiver] = words.add(receiver, next[receiver], bundle);
             }
         }

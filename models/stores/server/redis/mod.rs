@@ -8,13 +8,14 @@
 //! | keys | `DEL`, `UNLINK`, `EXISTS`, `EXPIRE`, `PEXPIRE`, `PERSIST`, `TTL`, `PTTL` |
 //! | strings | `GET`, `MGET`, `GETDEL`, `SET`, `GETSET`, `SETNX`, `SETEX`, `PSETEX`, `MSET`, `INCR`, `DECR`, `INCRBY`, `DECRBY` |
 //! | hashes | `HGET`, `HEXISTS`, `HLEN`, `HGETALL`, `HSET`, `HSETNX`, `HINCRBY`, `HDEL` |
-//! | lists | `LPUSH`, `RPUSH`, `LPOP`, `RPOP`, `LMOVE`, `LREM`, `LLEN`, `LRANGE` |
+//! | lists | `LPUSH`, `RPUSH`, `LPOP`, `RPOP`, `LMOVE`, `LREM`, `LLEN`, `LRANGE`, `BLPOP`, `BRPOP`, `BLMOVE` |
 //! | sets | `SADD`, `SREM`, `SISMEMBER`, `SCARD` |
 //! | sessions | `PING`, `WATCH`, `UNWATCH`, `PUBLISH`, `SUBSCRIBE` |
 //!
 //! `TTL` and `PTTL` return the time that was set: a node cannot read how long its timer has run. For the same reason, a
 //! key expires at any moment within its time to live after a restart.
 
+mod blocking;
 mod keys;
 mod wire;
 
@@ -22,6 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::model::Refusal;
 
+use self::blocking::{Blocked, Pop, Waiter};
 pub(crate) use self::keys::{Data, Keys};
 #[doc(hidden)]
 pub use self::keys::{Executed, Problem};
@@ -39,6 +41,7 @@ pub struct Redis<S = Session> {
     pub(crate) keys: Keys,
     pub(crate) watches: BTreeMap<S, Watch>,
     pub(crate) subscriptions: BTreeSet<(S, Word)>,
+    pub(crate) blocked: Blocked<S>,
     /// The channels and payloads that the running request has published.
     published: Vec<(Word, Word)>,
 }
@@ -56,7 +59,13 @@ plain! {
 
 impl<S> Default for Redis<S> {
     fn default() -> Self {
-        Self { keys: Keys::default(), watches: BTreeMap::new(), subscriptions: BTreeSet::new(), published: Vec::new() }
+        Self {
+            keys: Keys::default(),
+            watches: BTreeMap::new(),
+            subscriptions: BTreeSet::new(),
+            blocked: Blocked::default(),
+            published: Vec::new(),
+        }
     }
 }
 
@@ -85,7 +94,7 @@ impl<S: Clone + Ord> Redis<S> {
         session: S,
         script: impl FnOnce(&mut dyn FnMut(&[Word]) -> Reply) -> Reply,
     ) -> Effects<Reply, S> {
-        let reply = script(&mut |command| Problem::into_reply(self.call(command)));
+        let reply = script(&mut |command| Problem::into_reply(self.call_without_waiting(command)));
         self.finish(Some((session, reply)))
     }
 
@@ -100,8 +109,14 @@ impl<S: Clone + Ord> Redis<S> {
                 self.published.push((channel.clone(), payload.clone()));
                 Ok(Reply::Number(self.subscribers(channel).count() as i64))
             }
-            _ => self.keys.execute(command),
+            _ => self.keys.execute(command).inspect(|_| self.blocked.note_ready(&self.keys)),
         }
+    }
+
+    /// Like [`Self::call`]. A blocking pop replies at once, as it does in a transaction or a script.
+    pub(crate) fn call_without_waiting(&mut self, command: &[Word]) -> Executed {
+        let Some(parsed) = Pop::parse(command) else { return self.call(command) };
+        parsed?.0.attempt(&mut self.keys).inspect(|_| self.blocked.note_ready(&self.keys))
     }
 
     /// Executes a request. `other` executes the commands that need no connection.
@@ -149,10 +164,20 @@ impl<S: Clone + Ord> Redis<S> {
         self.finish(None)
     }
 
-    /// Ends a step: informs watchers and subscribers, and updates the timers.
+    /// Ends a step: serves the clients that wait, informs watchers and subscribers, and updates the timers.
     #[doc(hidden)]
     pub fn finish(&mut self, reply: Option<(S, Reply)>) -> Effects<Reply, S> {
-        let (written, mut effects) = (std::mem::take(&mut self.keys.written), Effects::from(Vec::from_iter(reply)));
+        let mut effects = Effects::from(Vec::from_iter(reply));
+        while let Some((waiter, reply)) = self.blocked.serve_next(&mut self.keys) {
+            effects.replies.push((waiter.session, Problem::into_reply(reply)));
+            effects.timers.extend(waiter.timer.map(|timer| (timer, None)));
+        }
+        self.announce(effects)
+    }
+
+    /// Adds what follows from the writes and the messages so far.
+    pub(crate) fn announce(&mut self, mut effects: Effects<Reply, S>) -> Effects<Reply, S> {
+        let written = std::mem::take(&mut self.keys.written);
         self.watches.values_mut().for_each(|watch| watch.is_dirty |= !watch.keys.is_disjoint(&written));
         let invalidations = written.into_iter().map(|key| (WRITES.into(), key));
         for (channel, payload) in std::mem::take(&mut self.published).into_iter().chain(invalidations) {
@@ -196,6 +221,9 @@ impl Store for Redis {
 
     /// `SUBSCRIBE` has one reply for each channel, as in Redis.
     fn serve(&mut self, session: Session, request: &Request) -> Effects<Reply> {
+        if self.blocked.contains(&session) {
+            Refusal::new("the model of Redis lacks commands behind a blocking pop; use another session").raise();
+        }
         if let Request::Command(command) = request
             && let [name, channels @ ..] = &command[..]
             && name.upper() == "SUBSCRIBE"
@@ -211,18 +239,31 @@ impl Store for Redis {
         if self.channel_count(&session) > 0 {
             Refusal::new("the model of Redis lacks commands on a session that has subscribed; use another").raise();
         }
-        let reply = self.run(&session, request, &mut Self::call);
+        let reply = self.run(&session, request, &mut Self::call_without_waiting);
+        if let (Reply::Nil, Request::Command(command)) = (&reply, request)
+            && let Some(Ok((pop, ms))) = Pop::parse(command)
+        {
+            let timer = (ms > 0).then_some(Expiry::Pop(session));
+            let timers = timer.iter().map(|timer| (timer.clone(), Some(ms..=ms))).collect();
+            self.blocked.add(Waiter { session, pop, timer });
+            return Effects { timers, ..Effects::default() };
+        }
         self.finish(Some((session, reply)))
     }
 
     fn disconnect(&mut self, session: Session) -> Effects<Reply> {
         self.unwatch(&session);
         self.subscriptions.retain(|(other, _)| *other != session);
-        Effects::default()
+        let timer = self.blocked.remove(&session).and_then(|waiter| waiter.timer);
+        Effects { timers: Vec::from_iter(timer.map(|timer| (timer, None))), ..Effects::default() }
     }
 
     fn expire(&mut self, expiry: &Expiry) -> Effects<Reply> {
-        if let Expiry::Key(key) = expiry { self.expire_key(key) } else { Effects::default() }
+        match expiry {
+            Expiry::Key(key) => self.expire_key(key),
+            Expiry::Pop(session) => Vec::from_iter(self.blocked.remove(session).map(|_| (*session, Reply::Nil))).into(),
+            _ => Effects::default(),
+        }
     }
 
     /// Keeps the keys. How old they are depends on when the role has saved them.
@@ -234,7 +275,7 @@ impl Store for Redis {
     }
 
     fn has_session(&self, session: Session) -> bool {
-        self.watches.contains_key(&session) || self.channel_count(&session) > 0
+        self.watches.contains_key(&session) || self.channel_count(&session) > 0 || self.blocked.contains(&session)
     }
 
     fn changes_since(&self, before: &Self) -> String {

@@ -1,0 +1,174 @@
+//! Carries out one action on a store, and matches its replies with their callers.
+
+use quorate::Id;
+use quorate::dynamic::Term;
+use quorate::model::Refusal;
+
+use super::hosted::{Caveat, Hosted, Outcome, or_default};
+use crate::plain::{Plain, items, tuple};
+use crate::server::{Calls, Effects, Expiry, Session};
+
+fn list(items: impl IntoIterator<Item = Term>) -> Term {
+    Term::List(items.into_iter().collect())
+}
+
+fn encoded(outcome: Outcome) -> Term {
+    match outcome {
+        Ok(value) => tuple([Term::Null, value]),
+        Err((name, message)) => tuple([name.into(), message.term()]),
+    }
+}
+
+/// `None` if a field of the request has another form.
+pub(super) fn act<T: Hosted>(request: &Term) -> Option<Term> {
+    let action = String::read(&request["action"])?;
+    if action == "label" {
+        let timer = Expiry::read(&request["timer"]).map(|timer| timer.to_string());
+        let label = timer.or_else(|| Some(T::request(&request["command"])?.to_string()))?;
+        return Some(Term::record([("label", label.term())]));
+    }
+    let before = T::load(&request["stored"], &request["live"][0], request)?;
+    let calls = or_default(&request["live"][1])?;
+    let mut host = Host { store: before.clone(), calls, replies: vec![], timers: vec![], caveats: vec![] };
+    let client = Id::read(&request["client"]);
+    match action.as_str() {
+        "call" => host.call(client?, request, T::serve)?,
+        "script" | "read" => host.call(client?, request, T::serve_in_script)?,
+        "end_script" => host.apply(None, T::end_script),
+        "withdraw" => host.withdraw(&request["reply"]),
+        "close" => host.close(client?, Option::read(&request["session"])?.as_ref()),
+        "expire" => {
+            let timer = Expiry::read(&request["timer"])?;
+            host.apply(None, |store| store.expire(&timer));
+        }
+        "restart" => host.restart(client?, items(&request["commands"])?)?,
+        _ => return None,
+    }
+    let needs = host.store.needs();
+    if !needs.is_empty() {
+        return Some(Term::record([("needs", list(needs))]));
+    }
+    Some(if action == "read" { host.into_reading(request) } else { host.into_answer(request, &before) })
+}
+
+/// A store during one action.
+struct Host<T> {
+    store: T,
+    calls: Calls<Term, Term, Term>,
+    /// Each is a caller and its outcome.
+    replies: Vec<Term>,
+    /// Each is a timer, and the bounds of its time unless it is cancelled.
+    timers: Vec<Term>,
+    caveats: Vec<Caveat>,
+}
+
+impl<T: Hosted> Host<T> {
+    /// `opens` says what the command does with its session: `never` needs an open one, `once` a new one, `again`
+    /// replaces an open one, and `null` takes either.
+    fn call(
+        &mut self,
+        client: Id,
+        request: &Term,
+        serve: fn(&mut T, Session, &T::Request) -> Effects<T::Reply>,
+    ) -> Option<()> {
+        let name = Option::<Term>::read(&request["session"])?;
+        let caller = request["caller"].clone();
+        let open = name.as_ref().and_then(|name| self.calls.find(client, name));
+        match (Option::<String>::read(&request["opens"])?.as_deref(), open) {
+            (Some("never"), None) => {
+                self.fail(caller);
+                return Some(());
+            }
+            (Some("once"), Some(_)) => {
+                Refusal::new("a task begins a transaction inside another; pass the outer one, or spawn a task").raise()
+            }
+            (Some("again"), Some(_)) => self.close(client, name.as_ref()),
+            _ => {}
+        }
+        let session = self.calls.open(client, name).unwrap_or_else(|refusal| refusal.raise());
+        self.calls.wait(session, caller);
+        if request["command"] == Term::Null {
+            self.apply(None, |_| Effects::default());
+        } else {
+            let command = T::request(&request["command"])?;
+            self.apply(Some(&command), |store| serve(store, session, &command));
+        }
+        Some(())
+    }
+
+    fn restart(&mut self, own: Id, commands: &[Term]) -> Option<()> {
+        self.apply(None, T::restart);
+        for command in commands {
+            let command = T::request(command)?;
+            let mut effects = self.store.serve(own.into(), &command);
+            if let Some((_, error)) = effects.replies.drain(..).find_map(|(_, reply)| T::outcome(reply).err()) {
+                Refusal::new(format!("the first contents of the store are invalid: `{command}` fails: {error}"))
+                    .raise();
+            }
+            self.apply(None, |_| effects);
+        }
+        Some(())
+    }
+
+    /// A stream stays open without its call.
+    fn withdraw(&mut self, reply: &Term) {
+        if let Some((session, false)) =
+            self.calls.withdraw(|caller| items(caller).and_then(<[_]>::first) == Some(reply))
+        {
+            self.apply(None, |store| store.disconnect(session));
+        }
+    }
+
+    /// The calls of a client that has lost all its connections get no answer: it has died, or knows already.
+    fn close(&mut self, client: Id, name: Option<&Term>) {
+        let sessions = self.calls.of(client).filter(|(_, other)| name.is_none() || name == *other);
+        let mut all = Effects::default();
+        for session in sessions.map(|(session, _)| session).collect::<Vec<Session>>() {
+            self.calls.close(session).into_iter().filter(|_| name.is_some()).for_each(|caller| self.fail(caller));
+            let effects = self.store.disconnect(session);
+            all.replies.extend(effects.replies);
+            all.timers.extend(effects.timers);
+        }
+        self.apply(None, |_| all);
+        if name.is_none() {
+            self.apply(None, |store| store.lose(client));
+        }
+    }
+
+    fn fail(&mut self, caller: Term) {
+        self.replies.push(list([caller, encoded(Err(("ConnectionError", "the session is closed".to_owned())))]));
+    }
+
+    fn apply(&mut self, command: Option<&T::Request>, change: impl FnOnce(&mut T) -> Effects<T::Reply>) {
+        let effects = change(&mut self.store);
+        self.caveats.extend(self.store.caveats(command, &effects.replies));
+        let replies = effects.replies.into_iter().map(|(session, reply)| (session, encoded(T::outcome(reply))));
+        let answered = self.calls.settle(replies.collect(), |session| self.store.has_session(session));
+        self.replies.extend(answered.into_iter().map(|(caller, outcome)| list([caller, outcome])));
+        let ms = |ms: u64| Term::Int(ms.try_into().unwrap_or(i64::MAX));
+        for (timer, time) in effects.timers {
+            let bounds = time.into_iter().flat_map(|time| [ms(*time.start()), ms(*time.end())]);
+            self.timers.push(list(std::iter::once(timer.term()).chain(bounds)));
+        }
+    }
+
+    fn into_reading(self, request: &Term) -> Term {
+        let has_written = request["stored"] != Term::Null && self.store.save().0 != request["stored"];
+        if has_written || !self.timers.is_empty() || self.replies.is_empty() {
+            Refusal::new("a property can only read a store").raise();
+        }
+        Term::record([("replies", list(self.replies))])
+    }
+
+    fn into_answer(self, request: &Term, before: &T) -> Term {
+        let (stored, live) = self.store.save();
+        let state = [("stored", stored), ("live", tuple([live, self.calls.term()]))];
+        Term::record(state.into_iter().filter(|(key, part)| request[*key] != *part).chain([
+            ("events", list(self.store.events())),
+            ("replies", list(self.replies)),
+            ("timers", list(self.timers)),
+            ("changes", self.store.changes_since(before).term()),
+            ("caveats", list(self.caveats.iter().map(|caveat| list(caveat.parts().map(Term::from))))),
+        ]))
+    }
+}

@@ -1,0 +1,68 @@
+"""What a real program gets from its machine: unique values and the time."""
+
+from __future__ import annotations
+
+from ._context import HANDLER, Cut, context, refuse
+from ._environment import settings
+from ._tasks.waits import current_loop, running
+from ._values import known
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+
+@known
+class UniqueToken(tuple):  # type: ignore[type-arg]
+    """Stands for a random value such as a UUID. It can only be compared for equality."""
+
+    __slots__ = ()
+    _fields = ("node", "restarts", "number")
+    node = property(lambda self: self[0], doc="The node that has made it, for properties.")
+    restarts = property(lambda self: self[1])
+    number = property(lambda self: self[2])
+
+    def __repr__(self) -> str:
+        return f"{self.node}#{self.restarts}.{self.number}" if self.restarts else f"{self.node}#{self.number}"
+
+    def __lt__(self, other: Any) -> bool:
+        refuse("unique tokens have no order, like random values; use a counter of a store, or `sorted(key=str)`")
+
+    __le__ = __gt__ = __ge__ = __lt__
+
+
+def unique_token() -> UniqueToken:
+    """A value that no other call returns, on any node and after any crash. Symmetry renames it with its node.
+
+    A loop that takes a new one in each turn must be bounded.
+    """
+    loop = current_loop()
+    if not settings.has_tokens:
+        refuse("call `unique_token()` by its name, so that the check knows of it")
+    loop.tokens += 1
+    return UniqueToken((running.node.me, loop.restarts, loop.tokens))
+
+
+def now_ms() -> int:
+    """The milliseconds since the start of the run, on this node's clock. It runs on while the node is paused or down.
+
+    It needs `timing(delay=..., horizon=...)`. A run that reads it after the horizon is cut, and the verdict says so.
+    """
+    if context.phase is not HANDLER:
+        refuse("only a handler has a clock; keep what it has read in a field")
+    if settings.horizon_ms is None or settings.tick_ms is None:
+        refuse("the clock needs timed mode, and a time up to which it is read: `timing(delay=1, horizon=30)`")
+    ms: int = running.loop.ticks * settings.tick_ms
+    if ms > settings.horizon_ms:
+        bound = Cut(f"the clock is read after {settings.horizon_ms / 1000:g} s (`timing(horizon=)`)")
+        context.mistake = context.mistake or bound
+        raise bound
+    return ms
+
+
+def now() -> int:
+    """Like `now_ms`, in seconds."""
+    seconds, rest = divmod(now_ms(), 1000)
+    return (
+        refuse("the time is no whole number of seconds, and a state has no floats; use `now_ms()`") if rest else seconds
+    )

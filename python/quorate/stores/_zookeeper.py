@@ -1,0 +1,347 @@
+"""ZooKeeper, with the names, arguments and results of kazoo.
+
+Each node has one client for each ensemble. As in kazoo, it reconnects by itself, fires its watches when it loses the
+connection, and opens a new session after one has expired. The server prompts it to reconnect, so that it needs no task.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import Any, NamedTuple
+
+from .._context import PROPERTY, context, emit, refuse
+from .._environment import NOTICE, milliseconds, note_duration
+from .._nodes import Ref, action, durable, label, local, message
+from .._tasks import send
+from .._tasks.waits import current_loop, running
+from .._values import decode, encode, known
+from ._node import Store, command, form, missing_attribute, only_remote
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    Json = dict[str, Any]
+    Watcher = Callable[["WatchedEvent"], Any] | None
+
+ConnectionLoss = ConnectionError
+_NOTIFICATIONS = {"RECONNECT": "is reachable again", "CONNECTED": "session resumed", "LOST": "session expired"}
+
+
+@known
+class ZookeeperError(Exception):
+    """ZooKeeper has replied with an error."""
+
+
+@known
+class BadVersionError(ZookeeperError):
+    """The node has another version."""
+
+
+@known
+class NoChildrenForEphemeralsError(ZookeeperError):
+    """The parent is ephemeral."""
+
+
+@known
+class NodeExistsError(ZookeeperError):
+    """The node exists already."""
+
+
+@known
+class NoNodeError(ZookeeperError):
+    """The node is missing, or the parent of a new one."""
+
+
+@known
+class NotEmptyError(ZookeeperError):
+    """The node has children."""
+
+
+@known
+class SessionExpiredError(ZookeeperError):
+    """The session has expired. The next call opens a new one."""
+
+
+@known
+class ZnodeStat(NamedTuple):
+    """The metadata of a node. `ephemeralOwner` is the `session_id()` of its owner, or 0."""
+
+    czxid: int
+    mzxid: int
+    version: int
+    cversion: int
+    ephemeralOwner: Any  # noqa: N815
+    numChildren: int  # noqa: N815
+
+    __getattr__ = missing_attribute  # type: ignore[misc]
+
+
+@known
+class WatchedEvent(NamedTuple):
+    """`type` is "CREATED", "DELETED", "CHANGED" or "CHILD", or "NONE" when the connection is lost."""
+
+    type: str
+    state: str
+    path: str | None
+
+
+@form
+def _znode(reply: Any, part: str, *_: Any) -> Any:
+    """The further arguments are the session and the watch, for `_pass_on`."""
+    if part == "done":
+        return True
+    value, stat = reply
+    return value if part == "value" else (value, ZnodeStat(*stat)) if part == "both" else ZnodeStat(*stat)
+
+
+class _Client:
+    """What the library keeps in a node. A callback is the name of one of its methods."""
+
+    def __init__(self) -> None:
+        self.session_number = 0
+        self.state = "CONNECTED"
+        self.listeners: list[str] = []
+        self.watches: list[tuple[str, bool, str]] = []
+        """Each is a path, whether the watch is on its children, and a callback. They are sorted."""
+
+    def session_id(self) -> Any:
+        return running.node.me, running.loop.restarts, self.session_number
+
+    def enter(self, state: str) -> list[tuple[str, Any]]:
+        """Returns the callbacks that are due, each with its argument, as the next methods do."""
+        due = [(name, state) for name in self.listeners if state != self.state]
+        self.state = state
+        return due
+
+    def suspend(self) -> list[tuple[str, Any]]:
+        due = [(name, WatchedEvent("NONE", "CONNECTING", None)) for *_, name in self.watches]
+        self.watches = []
+        return self.enter("SUSPENDED") + due
+
+    def expire(self) -> list[tuple[str, Any]]:
+        self.session_number += 1
+        return self.suspend() + self.enter("LOST") + self.enter("CONNECTED")
+
+    def fire(self, kind: str, path: str) -> list[tuple[str, Any]]:
+        fired = [it for it in self.watches if it[0] == path and (kind == "DELETED" or it[1] == (kind == "CHILD"))]
+        self.watches = [it for it in self.watches if it not in fired]
+        return [(name, WatchedEvent(kind, "CONNECTED", path)) for *_, name in fired]
+
+
+def _client(store: Any, method: str) -> _Client:
+    client: _Client = current_loop().clients.setdefault(only_remote(store, method), _Client())
+    return client
+
+
+def _callback(method: Any) -> str:
+    ((tag, _),) = running.node._own_call(method, (None,)).items()
+    return str(running.node._handlers[tag].__name__)
+
+
+def _path(path: str, keeps_end: bool = False) -> str:
+    """kazoo adds the first slash, and removes the spare ones."""
+    if type(path) is not str:
+        refuse(f"a path of ZooKeeper is a string, not {path!r}")
+    names = [name for name in path.split("/") if name]
+    return "/" + "/".join([*names, ""] if keeps_end and path.endswith("/") else names)
+
+
+def _ancestors(path: str) -> list[str]:
+    """From the top, without the root."""
+    return [path[:place] for place, char in enumerate(path) if char == "/" and place]
+
+
+def _request(store: Any, part: str, request: Any, watch: Any = None) -> Any:
+    is_remote = type(store) is Ref and context.phase is not PROPERTY
+    session = _client(store, request[0]).session_id() if is_remote else None
+    return command(store, _znode, (session, request), part, session, watch)
+
+
+def _read(store: Any, part: str, name: str, path: str, watch: Watcher) -> Any:
+    if watch is None:
+        return _request(store, part, (name, _path(path), False))
+    only_remote(store, "watch")
+    return _request(store, part, (name, _path(path), True), (_path(path), name == "Children", _callback(watch)))
+
+
+async def _create_with_parents(store: Any, part: str, request: Any) -> Any:
+    while True:
+        with suppress(NoNodeError):
+            return await _request(store, part, request)
+        await store.ensure_path(request[1].rpartition("/")[0])
+
+
+class ZooKeeper(Store):
+    """`ZooKeeper.one(nodes={"/config": 1}, timeout=10, expiries=0)`.
+
+    A session expires `timeout` seconds after its client has lost the connection. `expiries` is how often one may also
+    expire at any moment, as it does in a long pause of its client.
+    """
+
+    expiries_left = durable(0)
+
+    _kind = "zookeeper"
+    _shown_as = {"stored": "nodes"}
+    _is_connected = _is_ordered = True
+
+    @classmethod
+    def _configure(cls, nodes: Any = None, timeout: float = 10, expiries: int = 0) -> Json:
+        if type(expiries) is not int or expiries < 0:
+            refuse(f"`expiries` is a whole number from 0, not {expiries!r}")
+        note_duration(milliseconds(timeout))
+        given = {_path(path): data for path, data in dict.items(nodes or {})}
+        first = {parent: "" for path in given for parent in _ancestors(path)} | given
+        return {
+            "_first_stored": {"timeout": milliseconds(timeout)},
+            "_first_commands": [(None, ("Create", path, first[path], (False, False))) for path in sorted(first)],
+            "expiries_left": durable(expiries),
+        }
+
+    @classmethod
+    def _omissions(cls) -> list[str]:
+        count = cls._fields["expiries_left"].first
+        sessions = f"more than {count} of the sessions" if count else "a session"
+        return [f"the expiry of {sessions} in a long pause or an unnoticed partition (`ZooKeeper.one(expiries=)`)"]
+
+    @property
+    def nodes(self) -> dict[str, Any]:
+        """The data of each node but the root, by path."""
+        return {path: data for path, (data, _) in sorted(dict.items(self._contents["nodes"])) if path != "/"}
+
+    @local
+    def create(
+        self,
+        path: str,
+        value: Any = "",
+        acl: None = None,
+        ephemeral: bool = False,
+        sequence: bool = False,
+        makepath: bool = False,
+        include_data: bool = False,
+    ) -> Any:
+        """The path of the new node, and with `include_data` its `ZnodeStat`. `sequence` appends ten digits."""
+        if acl is not None:
+            refuse("the model of ZooKeeper lacks access control; leave out `acl`")
+        if ephemeral or makepath:
+            only_remote(self, "ephemeral" if ephemeral else "makepath")
+        request = "Create", _path(path, sequence), value, (ephemeral, sequence)
+        return (_create_with_parents if makepath else _request)(self, "both" if include_data else "value", request)
+
+    @local
+    async def ensure_path(self, path: str) -> Any:
+        """Creates what is missing of the node and its parents. Returns True, or the path if it has created that."""
+        if await self.exists(path):
+            return True
+        with suppress(NodeExistsError):
+            return await self.create(path, makepath=True)
+        return True
+
+    @local
+    def delete(self, path: str, version: int = -1) -> Any:
+        return _request(self, "done", ("Delete", _path(path), None if version == -1 else version))
+
+    @local
+    def set(self, path: str, value: Any, version: int = -1) -> Any:
+        """The new `ZnodeStat`."""
+        return _request(self, "stat", ("Set", _path(path), value, None if version == -1 else version))
+
+    @local
+    def exists(self, path: str, watch: Watcher = None) -> Any:
+        """A `ZnodeStat`, or None. `watch` is a public method of the caller, which gets one `WatchedEvent`."""
+        return _read(self, "stat or none", "Exists", path, watch)
+
+    @local
+    def get(self, path: str, watch: Watcher = None) -> Any:
+        """The data and the `ZnodeStat`."""
+        return _read(self, "both", "Get", path, watch)
+
+    @local
+    def get_children(self, path: str, watch: Watcher = None, include_data: bool = False) -> Any:
+        """The names, unsorted. With `include_data`, also the `ZnodeStat` of the parent."""
+        return _read(self, "both" if include_data else "value", "Children", path, watch)
+
+    @local
+    def add_listener(self, listener: Callable[[str], Any]) -> None:
+        """`listener` is a public method of the caller, which gets "SUSPENDED", "LOST" and "CONNECTED". No `await`."""
+        client = _client(self, "add_listener")
+        client.listeners = sorted({*client.listeners, _callback(listener)})
+
+    @local
+    def session_id(self) -> Any:
+        """kazoo's `client_id[0]`. No `await`."""
+        return _client(self, "session_id").session_id()
+
+    @local
+    async def stop(self) -> None:
+        """Ends the session, without callbacks. The next call opens a new one."""
+        closing = _request(self, "done", ("Close",))
+        _client(self, "stop").expire()
+        with suppress(ConnectionError, SessionExpiredError):
+            await closing
+
+    def start(self) -> None:
+        if self.sender is not None:  # kazoo's `start`
+            return
+        is_restart = self.stored is not None
+        super().start()
+        for node in context.nodes if is_restart else ():
+            if not node._role._is_store:
+                self._notify((node,), "RECONNECT")
+
+    def disconnected(self) -> None:
+        super().disconnected()
+        self._notify((self.sender,), "RECONNECT")
+
+    def _live_sessions(self) -> list[Any]:
+        return [session for session, is_alive in dict.items(self._contents["sessions"]) if is_alive]
+
+    @action(when=lambda self: self.expiries_left and self._live_sessions())
+    @label("misses the pings of a client")
+    def miss_pings(self) -> None:
+        self.expiries_left -= 1
+        self._save()
+        self.choose(self.expiry, [("Session", session) for session in self._live_sessions()])
+
+    def _notify(self, session: Any, event: str, path: str | None = None) -> None:
+        text = _NOTIFICATIONS.get(event) or f"watch event: {path} {event}"
+        emit("send", session[0]._id, {"Notification": {"text": text, "~for_client": encode((session, event, path))}})
+
+    @classmethod
+    def _result(cls, caller: Any, outcome: Any) -> Any:
+        return None if (caller[2], outcome[0]) == ("stat or none", "NoNodeError") else super()._result(caller, outcome)
+
+    def _pass_on(self, caller: Any, outcome: Any) -> None:
+        reply, _, part, session, watch = caller
+        if outcome[0] == "SessionExpiredError":
+            self._notify(session, "LOST")
+        elif part == "resumed":
+            self._notify(session, "CONNECTED")
+        if reply is None:
+            return refuse("a read with a watch needs `await`") if watch else None
+        super()._pass_on(caller, outcome)
+        # A watch begins with its answer, so that an event before that does not use it up.
+        (answer,) = context.effects[-1][2].values()
+        if watch and "error" not in answer:
+            answer["~watch"] = encode((session, watch))
+
+    @classmethod
+    def _has_callbacks(cls, client: _Client) -> bool:
+        return bool(client.watches or client.listeners)
+
+    @classmethod
+    def _receive(cls, client: _Client, node: Any, value: Json) -> list[Json]:
+        """Runs in the client, before each message of the server. Returns the messages for its callbacks."""
+        (fields,) = value.values()
+        due = client.suspend() if value == NOTICE else []
+        if "~watch" in fields:
+            session, watch = decode(fields["~watch"])
+            if session == client.session_id():
+                client.watches = sorted({*client.watches, watch})
+        elif "~for_client" in fields:
+            session, event, path = decode(fields["~for_client"])
+            if event == "RECONNECT":
+                send(_request(node.sender, "resumed", ("Ping",)))
+            elif session == client.session_id():
+                due = client.fire(event, path) if path else client.expire() if event == "LOST" else client.enter(event)
+        return [message(name, node._methods[name], (argument,), {}) for name, argument in due]

@@ -1,0 +1,236 @@
+"""What a store does where its real client or server would: crashes, waiting, watches, refusals and caveats."""
+
+from support import StoreCase
+
+KINDER = "kinder than its server"
+
+
+def crash(role, more=""):
+    return f"""check model.py --crashes '{{total=1,of=["{role}"]{more}}}'"""
+
+
+class Crashes(StoreCase):
+    def test_a_server_can_die_between_a_commit_and_its_answer(self):
+        body = """
+            try:
+                async with store.transaction() as tx:
+                    await tx.insert("orders", 1)
+            except ConnectionError:
+                with suppress(ConnectionError):
+                    assert not await store.get("orders", 1), "it has committed"
+            """
+        self.script("stores.Sql.one()", body)
+        self.quorate(crash("sql"), 1, "it has committed")
+
+    def test_calls_fail_while_the_server_is_down(self):
+        call = 'await fails(store.get("t", 1), ConnectionError)'
+        self.script("stores.Sql.one()", f"assert not ({call} and {call} and {call})")
+        self.quorate(crash("sql"), 1)
+        self.quorate("check model.py --loss 1", 0)
+        self.script("stores.Sql.one()", f"{call}\n{call}")
+        self.quorate(crash("sql", ",restart=false"), 0)
+
+    def test_a_call_that_the_server_has_refused_has_no_effect(self):
+        body = """
+            while await fails(store.incr("n"), ConnectionError):
+                pass
+            with suppress(ConnectionError):
+                assert await store.get("n") <= MOST
+            """
+        tail = "connect(client, store)\n@eventually\ndef finishes():\n    return client.done"
+        self.script('stores.Redis.one(durability="always")', body, 'MOST = param("most", 2)', tail)
+        self.assertNotIn(KINDER, self.quorate(crash("redis"), 0))
+        self.quorate(crash("redis") + " -p most=1", 1)
+
+    def test_a_crash_without_connections_is_kinder(self):
+        self.script("stores.Redis.one()", 'await store.get("n")')
+        self.quorate(crash("redis"), 0, KINDER, "connect(clients, redis)")
+        self.assertNotIn(KINDER, self.quorate(crash("client"), 0))
+
+
+class Refusals(StoreCase):
+    def test_a_call_of_the_real_client_that_the_model_lacks_is_refused(self):
+        for store, body, text in (
+            ("Etcd", 'await store.watch("k", prev_kv=True)', "`prev_kv`"),
+            ("Etcd", 'await store.put("k", 1)\n(await store.get("k")).mod_revision', "lacks `mod_revision`"),
+            ("Redis", 'await store.lpop("k", 2)', "lpop(name)"),
+            ("Redis", 'await store.set("k", 1, exat=5)', "`exat`"),
+            ("Redis", "store.pipeline()", "use `watch` and `multi`"),
+            ("Redis", 'won = await store.set("k", 1, nx=True)\nassert won is not None', "test it with `not`"),
+            ("Sql", 'await store.delete("file", None)', "matches no row"),
+            ("Sql", "async with store.transaction() as tx:\n    await tx.commit()", "lacks `commit`"),
+            ("ZooKeeper", 'await store.delete("/a", recursive=True)', "`recursive`"),
+        ):
+            with self.subTest(body):
+                self.script(f"stores.{store}.one()", body)
+                self.quorate("check model.py", 2, "cannot be checked", text)
+
+
+class Caveats(StoreCase):
+    def test_the_verdict_names_what_a_run_has_used(self):
+        head = """
+            USES = param("uses", False)
+            class Db(stores.Sql):
+                def add_one(self):
+                    self.update("t", 1, n=self.get("t", 1)["n"] + 1)
+            async def acquire():
+                return await redis.set("lock", 1, nx=True)
+            etcd, redis = stores.Etcd.one(keys={"ab": 1}), stores.Redis.one(data={1: 1})
+            """
+        body = """
+            await store.update("t", 1, n=1)
+            if USES:
+                await store.add_one()
+                await store.update("t", n=0)
+                async with store.transaction("serializable") as tx:
+                    await fails(tx.insert("t", 1), stores.IntegrityError)
+                await anext(await etcd.watch("a"))
+                assert await acquire() is not None and not await redis.get("1")
+            """
+        self.script('Db.one(rows={("t", 1): {"n": 0}, ("t", 2): {"n": 0}})', body, head)
+        texts = ["stored procedure", "can deadlock", "whole pages", "savepoints=False", "existing=False"]
+        texts += ["`watch_prefix`", "None in redis-py", "1 and '1'", KINDER]
+        self.quorate("check model.py -p uses=true", 0, *texts)
+        printed = self.quorate("check model.py", 0)
+        self.assertEqual([text for text in texts if text in printed], [])
+
+
+class Redis(StoreCase):
+    def test_calls_of_the_release_keep_their_meaning(self):
+        body = """
+            assert await store.set("k", 1, True) and await store.set("k", 2, True, 5) is False
+            assert await store.hset(key="h", field="f", value=1) and await store.hget("h", field="f") == 1
+            assert await store.get(key="k") == 1 and await store.mget("k", "x") == [1, None]
+            assert await store.expire(key="k", ex=9) and await store.hget("h", key="f") == 1
+            """
+        self.script("stores.Redis.one()", body)
+        self.quorate("check model.py", 0)
+
+    def test_the_third_argument_of_set_is_a_time_to_live(self):
+        body = """
+            assert await store.set("k", 1, 3) and await store.set("k", 2, 3)
+            await sleep(4)
+            assert not await store.exists("k")
+            """
+        self.script("stores.Redis.one()", body, "timing(delay=0)")
+        self.quorate("check model.py", 0)
+
+    def test_a_second_watch_adds_its_keys(self):
+        body = """
+            await store.watch("n")
+            await store.incr("n")
+            assert await fails(store.multi(await store.watch("step"), ("get", "n")), stores.WatchError)
+            await store.watch("n")
+            await store.incr("n")
+            await store.unwatch()
+            assert await store.multi(await store.watch("step"), ("get", "n")) == [2]
+            """
+        self.script("stores.Redis.one()", body)
+        self.quorate("check model.py", 0)
+
+    def test_a_blocking_pop_waits_for_the_end_of_a_script_or_its_timeout(self):
+        head = """
+            timing(delay=0)
+            class Redis(stores.Redis):
+                def replace(self):
+                    self.rpush("a", 1)
+                    self.delete("a")
+                    self.rpush("b", 2)
+            """
+        body = """
+            assert await store.blpop("a", 0.5) is None
+            popping = spawn(store.blpop(["a", "b"]))
+            await sleep(1)
+            await store.replace()
+            assert await popping == ("b", 2) and not await store.exists("b")
+            """
+        self.script("Redis.one()", body, head)
+        self.quorate("check model.py", 0)
+        self.script("stores.Redis.one()", 'await store.blpop("a", 1)\nawait store.blpop("a")')
+        self.quorate("check model.py", 1, "the blocking pop of client times out", "BLPOP a 0")
+
+
+class Others(StoreCase):
+    def test_etcd_orders_keys_by_their_bytes_and_watches_from_a_revision(self):
+        body = """
+            read = await store.get_prefix_response("")
+            assert [found.key for found in read.kvs] == ["10", "9", "a"]
+            await store.delete("a")
+            past = await store.watch("a", start_revision=read.header.revision + 1)
+            future = await store.watch_prefix("a", start_revision=read.header.revision + 3)
+            await store.put("a", 2)
+            await store.put("a", 3)
+            assert [(await anext(stream)).value for stream in (past, past, future)] == [None, 2, 3]
+            """
+        self.script('stores.Etcd.one(keys={"10": 1, "9": 1, "a": 1})', body)
+        self.quorate("check model.py", 0)
+
+    def test_a_property_finds_a_body_in_the_queue(self):
+        tail = '@always\ndef no_poison():\n    assert "poison" not in store.messages'
+        self.script("stores.Queue.one()", 'await store.put("poison")', tail=tail)
+        self.quorate("check model.py", 1, "no-poison is violated")
+
+    def test_a_table_has_a_thousand_rows(self):
+        body = """
+            assert await store.update("t", where=lambda row: row["id"] > 0, n=lambda row: row["n"] + 1) == 999
+            assert len(await store.select("t", lambda row: 1 // (1 - row["n"]), limit=1)) == 1
+            """
+        tail = '@always\ndef small():\n    assert all(store.get("t", id)["n"] < 2 for id in range(1000))'
+        self.script('stores.Sql.one(rows={("t", id): {"n": 0} for id in range(1000)})', body, tail=tail)
+        self.quorate("check model.py", 0)
+
+
+class ZooKeeper(StoreCase):
+    def test_results_and_errors_are_those_of_kazoo(self):
+        body = """
+            await store.start()
+            assert await store.create("/a/b/n-", 1, ephemeral=True, sequence=True, makepath=True) == "/a/b/n-0000000000"
+            data, stat = await store.get("/a/b/n-0000000000")
+            assert data == 1 and stat.ephemeralOwner == store.session_id()
+            assert (await store.set("/c/d", 2, version=0)).version == 1
+            assert await fails(store.set("/c/d", 3, version=0), stores.BadVersionError)
+            assert await fails(store.delete("/c"), stores.NotEmptyError) and await store.exists("/x") is None
+            await store.stop()
+            assert await store.get_children("/a/b") == [] and await store.ensure_path("/a")
+            """
+        self.script('stores.ZooKeeper.one(nodes={"/c/d": 1})', body)
+        self.quorate("check model.py", 0)
+
+    def test_a_lock_survives_the_crash_of_its_holder_and_not_its_pause(self):
+        self.copy("examples/ephemeral.py")
+        self.quorate("check ephemeral.py", 0)
+        self.quorate("check ephemeral.py --crashes 0 --reduce symmetry --property one-at-a-time", 0)
+        self.quorate("check ephemeral.py --deviation persistent", 1, "all-finish is violated")
+        self.quorate(
+            "check ephemeral.py --crashes 0 -p expiries=1", 1, "one-at-a-time is violated", "session of worker"
+        )
+
+    def test_a_session_resumes_or_expires_after_a_lost_connection(self):
+        self.model("""
+            from contextlib import suppress
+            from quorate import stores
+            class Client(Node):
+                seen = ()
+                async def run(self):
+                    zk.add_listener(self.changed)
+                    with suppress(stores.ConnectionLoss, stores.SessionExpiredError):
+                        await zk.create("/a", ephemeral=True)
+                        await zk.exists("/a", watch=self.fired)
+                def changed(self, state):
+                    self.seen += (state,)
+                def fired(self, event):
+                    self.seen += (event.type,)
+            zk, client = stores.ZooKeeper.one(), Client.one()
+            @sometimes
+            def resumes():
+                return client.seen == ("SUSPENDED", "NONE", "CONNECTED") and "/a" in zk.nodes
+            @sometimes
+            def expires():
+                return client.seen == ("SUSPENDED", "NONE", "LOST", "CONNECTED")
+            @no_deadlock
+            def knows():
+                assert client.seen[-1:] in ((), ("CONNECTED",))
+                assert "NONE" not in client.seen or ("LOST" in client.seen) != bool(zk.exists("/a"))
+            """)
+        self.quorate("check model.py --partitions 1", 0)
+        self.quorate(crash("zookeeper"), 0)
