@@ -21,18 +21,61 @@ macro_rules! modules {
 
 /// The package `quorate_proxy`. Each module comes after those that it imports.
 const PROXY: &[(&str, &str)] = &modules![
-    "__init__", "check", "keeper", "clock", "door", "store", "resp", "redis", "pgwire", "pgtables", "postgres",
-    "server", "process", "tokens", "twins", "program", "world", "outcomes", "serve"
+    "__init__",
+    "check",
+    "text",
+    "host/__init__",
+    "host/keeper",
+    "host/clock",
+    "host/door",
+    "stores/__init__",
+    "stores/store",
+    "stores/server",
+    "stores/resp",
+    "stores/rediscommands",
+    "stores/rediskeys",
+    "stores/redis",
+    "stores/pgwire",
+    "stores/pglink",
+    "stores/sql",
+    "stores/pgtables",
+    "stores/pgcatalog",
+    "stores/postgres",
+    "clients/__init__",
+    "clients/command",
+    "clients/process",
+    "clients/tokens",
+    "clients/copy",
+    "clients/program",
+    "search/__init__",
+    "search/state",
+    "search/world",
+    "search/loops",
+    "search/moves",
+    "search/serial",
+    "search/wording",
+    "search/bijection",
+    "search/generated",
+    "search/differences",
+    "search/outcomes",
+    "setup",
+    "model",
+    "serve"
 ];
 /// Reads [`PROXY`] from the first line of the input, and runs it.
 const BOOT: &str = include_str!("../../python/quorate_proxy/boot.py");
-const CLOCK: &str = include_str!("../../python/quorate_proxy/clock.c");
+/// The source of the library that the proxy preloads into servers and clients.
+const PRELOADED: &str = concat!(
+    include_str!("../../python/quorate_proxy/host/base.c"),
+    include_str!("../../python/quorate_proxy/host/clock.c"),
+    include_str!("../../python/quorate_proxy/host/random.c")
+);
 
 impl Loader {
     /// Prepares to run the checks of programs in a spec.
     pub(crate) fn load_programs(&self, spec: &Path, checks: &[Programs]) -> Result<Model, String> {
         let limits = Limits { timeout: self.limits.timeout.max(TIMEOUT_MIN), ..self.limits.clone() };
-        let preamble = format!("{}\n{}\n", json!(PROXY), json!({ "checks": checks, "clock": CLOCK }));
+        let preamble = format!("{}\n{}\n", json!(PROXY), json!({ "checks": checks, "library": PRELOADED }));
         let launcher = Launcher::new(spec, None, limits)?;
         let launcher = launcher.of_programs(Programs::protocol(spec), self.python.as_deref(), BOOT, preamble)?;
         Ok(Model(Arc::new(Program::new(launcher))))

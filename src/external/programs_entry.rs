@@ -2,7 +2,7 @@
 
 use crate::cluster::{AssumptionCard, DynamicEntry, Entry, Instance, Roles};
 use crate::model::{DeviationCard, Environment, NetworkKind, Parameter, ProtocolInfo, Reductions};
-use crate::system::{Action, Explain, ObservableCard, PropertyCard, Value};
+use crate::system::{Explain, ObservableCard, PropertyCard};
 
 /// The path of their spec is no alias of it, since that word selects the checks.
 pub(crate) struct ProgramsEntry {
@@ -43,11 +43,6 @@ impl Entry for ProgramsEntry {
 
     fn not_explored(&self) -> Vec<&'static str> {
         vec!["other clients, other data, and branches that a client takes by chance"]
-    }
-
-    /// An ordinary step is a text, and a fault is the variant `Fault`.
-    fn is_fault(&self, action: &Action) -> bool {
-        matches!(action, Action::Choose { choice: Value::Variant { .. }, .. })
     }
 
     fn observables(&self) -> Vec<ObservableCard> {

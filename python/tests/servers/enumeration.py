@@ -2,7 +2,8 @@
 
 Usage: enumeration.py postgres|redis FIRST_SEED COUNT [FLAW]
 
-The enumeration runs every schedule, and merges and skips nothing. The clients are lists of requests, and not processes.
+The enumeration runs every schedule, and merges and skips nothing. The clients are lists of requests, and not processes,
+so it affords the locks, faults and third clients that `test_schedules.py` lacks.
 FLAW plants a mistake in the search, which the comparison must find: `tail` or `harmless`.
 """
 
@@ -15,14 +16,17 @@ from pathlib import Path
 PYTHON = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(PYTHON))
 
-from quorate_proxy import pgwire, resp, server  # noqa: E402
 from quorate_proxy.check import Check  # noqa: E402
-from quorate_proxy.keeper import kept  # noqa: E402
-from quorate_proxy.process import Call, End  # noqa: E402
-from quorate_proxy.program import History  # noqa: E402
-from quorate_proxy.serve import set_up  # noqa: E402
-from quorate_proxy.store import Request, Signal, Statement, digest  # noqa: E402
-from quorate_proxy.world import World  # noqa: E402
+from quorate_proxy.clients.command import End  # noqa: E402
+from quorate_proxy.clients.process import Call  # noqa: E402
+from quorate_proxy.clients.program import History  # noqa: E402
+from quorate_proxy.host.keeper import kept  # noqa: E402
+from quorate_proxy.search.moves import Moves  # noqa: E402
+from quorate_proxy.search.world import World  # noqa: E402
+from quorate_proxy.setup import set_up  # noqa: E402
+from quorate_proxy.stores import pgwire, resp, server  # noqa: E402
+from quorate_proxy.stores.store import Request, Signal, Statement  # noqa: E402
+from quorate_proxy.text import digest  # noqa: E402
 
 SCHEMA = """create table item (id serial primary key, name text unique, a int default 0, b int default 0);
     insert into item (name) values ('x'), ('y')"""
@@ -94,13 +98,14 @@ class Script:
             self.actions = [Request(greeting, pgwire.query(text), (Statement(text.encode(), ()),)) for text in texts]
         else:
             self.actions = [resp.RedisTalk().feed(resp.command(*text.split()))[1][0] for text in texts]
+        self.store = store
         self.actions.append(Signal.CLOSE)
 
     def after(self, parent, reply, now_ms):
         replies = [reply, *(it.reply for it in parent.past())][:-1] if parent else []
         is_over = len(replies) == len(self.actions) or parent and reply is None
-        act = End(0, repr(replies).encode()) if is_over else Call(0, self.actions[len(replies)])
-        return History(digest(replies), parent, reply, now_ms, act, ())
+        act = End(0, repr(replies).encode()) if is_over else Call(self.store, 0, self.actions[len(replies)])
+        return History(digest(replies), parent, reply, now_ms, act)
 
 
 class NoMerging(dict):
@@ -108,24 +113,28 @@ class NoMerging(dict):
         return state
 
 
-def outcomes(world, is_plain):
+def outcomes(site, clients, is_plain):
+    (name,) = site.stores
+    world = World(site)
+    world.programs = {(ix, 0): Script(name, texts) for ix, texts in enumerate(clients)}
+    possible = Moves(world)
     found, seen, count = set(), set(), 0
     if is_plain:
-        world.server._states = NoMerging()
+        world.servers[name]._states = NoMerging()
 
     def visit(state):
         nonlocal count
-        key = state.server.key, tuple(client.history and client.history.key for client in state.clients), state[2:]
+        key = state.key
         if not is_plain and key in seen:
             return
         seen.add(key)
         count += 1
-        moves = world.moves(state) if is_plain else world.necessary_moves(state)
+        moves = possible.all(state) if is_plain else possible.necessary(state)
         if not moves or state.is_final():
-            view = state.server.view
-            found.add(repr((view.tables, view.rest, [client.end() for client in state.clients], state.is_final())))
+            view = state.servers[name].view
+            found.add(repr((view.tables, view.sequences, [client.end() for client in state.clients], state.is_final())))
         for move in moves:
-            visit(world.step(state, move)[0])
+            visit(world.step(state, move))
 
     visit(world.start())
     return found, count
@@ -135,10 +144,11 @@ def plant(flaw, store):
     if flaw == "tail":
         after = server._after
 
-        def without_tail(old, event, reply, view):
-            new = after(old, event, reply, view)
+        def without_tail(*step):
+            new = after(*step)
+            view = new.view
             return dataclasses.replace(
-                new, key=digest(view.tables, view.rest, sorted(new.sessions.items()), view.waits)
+                new, key=digest(view.tables, view.sequences, sorted(new.sessions.items()), view.waits)
             )
 
         server._after = without_tail
@@ -149,17 +159,15 @@ def plant(flaw, store):
 def compare(folder):
     name, first, count, *flaws = sys.argv[1:]
     setup = f"psql --quiet --command {shlex.quote(SCHEMA)}" if name == "postgres" else None
-    check = Check("", name, [], setup, ticks_ms=[])
-    store, _ = set_up(check, folder, (PYTHON / "quorate_proxy/clock.c").read_text())
+    check = Check("", [name], [], setup, ticks_ms=[])
+    site = set_up(check, folder, "".join(it.read_text() for it in sorted(PYTHON.glob("quorate_proxy/host/*.c"))))
     for flaw in flaws:
-        plant(flaw, store)
+        plant(flaw, site.stores[name])
     totals, differences = [0, 0, 0], 0
     for seed in range(int(first), int(first) + int(count)):
         clients, faults = case(name, seed)
-        store.check = dataclasses.replace(check, clients=list(map(repr, clients)), **faults)
-        (plain, steps), (searched, states) = (
-            outcomes(World(store, [Script(name, texts) for texts in clients]), is_plain) for is_plain in (True, False)
-        )
+        site = site._replace(check=dataclasses.replace(check, clients=list(map(repr, clients)), **faults))
+        (plain, steps), (searched, states) = (outcomes(site, clients, is_plain) for is_plain in (True, False))
         totals = [total + more for total, more in zip(totals, (len(plain), steps, states), strict=True)]
         if plain != searched:
             differences += 1

@@ -1,6 +1,7 @@
-"""The parsers of the proxy, on seeded random input."""
+"""The parsers of the proxy and its comparison of outcomes, on seeded random input."""
 
 import contextlib
+import itertools
 import random
 import sys
 import unittest
@@ -9,9 +10,11 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from quorate_proxy.check import Refused  # noqa: E402
-from quorate_proxy.pgwire import Frame, PgTalk, bare, query, request_text  # noqa: E402
-from quorate_proxy.resp import RedisTalk, command  # noqa: E402
-from quorate_proxy.store import Request, Statement  # noqa: E402
+from quorate_proxy.search.bijection import Generated, has_bijection  # noqa: E402
+from quorate_proxy.stores.pgwire import Frame, PgTalk, handles, query, request_text, with_handles  # noqa: E402
+from quorate_proxy.stores.resp import RedisTalk, command  # noqa: E402
+from quorate_proxy.stores.sql import bare  # noqa: E402
+from quorate_proxy.stores.store import Request, Statement  # noqa: E402
 
 GREETING = Frame(b"", b"\0\3\0\0user\0quorate\0\0").encoded()
 
@@ -62,5 +65,26 @@ class Formats(unittest.TestCase):
                         self.assertIsInstance(request_text(request) if request.greeting else "", str)
 
     def test_words_in_strings_and_comments_are_no_statements(self):
-        text = b"""select 'a;drop', "now()", e'\\';copy', $f$;listen$f$ -- ;create\n; /* ;alter */ commit"""
+        text = b"""select 'a;drop', "now()", e'\\';copy', $f$;listen$f$ -- ;create\n; /* /* */ ;alter */ commit"""
         self.assertEqual(bare(Request(b"", b"", (Statement(text, ()),))), ["select ?, ?, ?, ?", "commit"])
+
+    def test_comment_ends_with_its_statement(self):
+        (request,) = greeted().feed(bound(b"set a = 1 -- why", [])[:-5] + bound(b"update t", []))[1]
+        self.assertEqual(bare(request), ["set a = 1", "update t"])
+
+    def test_renaming_a_statement_keeps_its_text_and_values(self):
+        (request,) = greeted().feed(bound(b"select $1", [b"x"]))[1]
+        (renamed,) = greeted().feed(with_handles(request, {b"": b"name"}).data)[1]
+        self.assertEqual((handles(renamed), renamed.statements), ([b"name"], request.statements))
+
+    def test_bijection_is_found_exactly_if_a_permutation_exists(self):
+        answers = []
+        for seed in range(200):
+            draw = random.Random(seed)
+            # All values of a permutation look alike, so refinement alone cannot decide.
+            one, other = (list(enumerate((draw.sample if seed % 2 else draw.choices)(range(5), k=5))) for _ in "ab")
+            exists = any(sorted((to[a], to[b]) for a, b in one) == other for to in itertools.permutations(range(5)))
+            texts = [[(Generated("id", a), "to", Generated("id", b)) for a, b in it] for it in (one, other)]
+            self.assertEqual(has_bijection(*texts), exists, seed)
+            answers.append(exists)
+        self.assertEqual(set(answers), {True, False})

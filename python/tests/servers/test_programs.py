@@ -1,5 +1,6 @@
 """Unmodified programs against real servers. `.ci/programs` installs what they need."""
 
+import contextlib
 import json
 import os
 import re
@@ -86,12 +87,12 @@ class Programs(Case):
 class Verdicts(Programs):
     def test_lost_update_has_a_step_for_each_statement_and_replays(self):
         self.spec([self.script("add()")] * 2)
-        steps = ["client1: select a from item where id = 1 (0)", "UPDATE 1; sets item[1] a=1"]
+        steps = ["client1 -> postgres: select a from item where id = 1 (0)", "UPDATE 1; sets item[1] a=1"]
         self.check(1, "item[1] is name=x, a=1, until=NULL instead of name=x, a=2", *steps)
         self.quorate("check app.toml --trace-dir runs --output junit=report.xml", 1)
         self.assertIn("select a from item", (self.folder / "report.xml").read_text())
         (trace,) = (self.folder / "runs").glob("*.json")
-        self.quorate(f"replay {trace} --load app.toml", 0, "confirmed", "no serial run ends like this")
+        self.quorate(f"replay {trace} --load app.toml", 0, "confirmed", "one row differs")
         self.script('run("update item set a = a + 1 where id = 1")')
         self.check(0, "2 hold", "not explored: races within one request", "branches that a client takes by chance")
 
@@ -112,7 +113,7 @@ class Verdicts(Programs):
         # Each takes the newest parent, which may be that of the other.
         newest = "insert into b (a, n) select id, {} from a order by id desc limit 1"
         self.spec([psql(f"insert into a (n) values ({n})", newest.format(n)) for n in "12"], schema=schema)
-        self.check(1, "no serial run ends like this")
+        self.check(1, "one row differs")
 
     def test_waiters_wake_in_every_order(self):
         inserts = [psql(f"insert into item (name, a) values ('z', {n}) on conflict do nothing") for n in (2, 3)]
@@ -129,7 +130,9 @@ class Verdicts(Programs):
         ]
         for winner, victim in [(1, "client1"), (2, "client0")]:
             self.spec(clients, f'finally = {{ sql = "select 1 from item where a = {winner} and :succeeded = 1" }}')
-            self.check(1, f"{victim} is the victim of a deadlock", "error 40P01: deadlock detected", "waits for client")
+            self.check(
+                1, f"{victim}: is the victim of a deadlock", "error 40P01: deadlock detected", "waits for client"
+            )
 
     def test_client_that_waits_for_itself_is_a_violation(self):
         text = """
@@ -142,13 +145,13 @@ class Verdicts(Programs):
     def test_crash_ends_a_transaction_but_not_two(self):
         updates = ["update item set a = a - 1 where id = 1", "update item set a = a + 1 where id = 2"]
         self.spec([psql(*updates)], "faults = { crashes = 1 }")
-        self.assertRegex(self.check(1), "cause: .*client0 is killed.*step 2")
+        self.assertRegex(self.check(1), "cause: .*client0: is killed.*step 2")
         self.spec([psql("begin", *updates, "commit")], "faults = { crashes = 1 }")
         self.check(0)
         self.spec([psql("begin", *updates, "commit")], "faults = { reruns = 1 }")
-        self.check(1, "client0 is killed and started again", "a=2")
+        self.check(1, "client0: is killed and started again", "a=2")
 
-    def test_random_uuid_is_renamed_and_a_constant_one_is_not(self):
+    def test_each_client_has_its_own_random_uuid(self):
         constant = "7c9e6679-7425-40de-944b-e07fc1f90ae7"
         text = f"""
             token = str(uuid.uuid4())
@@ -181,7 +184,7 @@ class Verdicts(Programs):
                 sys.exit(1)
             add()"""
         self.spec([self.script(text)] * 2, COUNTED, 'ticks = ["40s"]')
-        self.check(2, "it sends its own time", 'client_time = "ticks"')
+        self.check(2, "it depends on its own clock", 'client_time = "ticks"')
         self.spec([self.script(text)] * 2, COUNTED, 'ticks = ["40s"]', 'client_time = "ticks"')
         self.check(1, "40 s pass")
 
@@ -229,9 +232,9 @@ class Refusals(Programs):
         self.check(2, "cannot be checked", *texts)
 
     def test_statements_that_cannot_be_explored(self):
-        self.refused(psql("select 'listen'", "listen jobs"), "sends `listen jobs`", "let the client poll once")
-        self.refused(psql("do $$ begin create table t (); end $$"), "it creates or drops a table", "in `setup`")
-        self.refused(redis("blpop jobs 0"), "BLPOP is not explored", "does not block", store="redis")
+        self.refused(psql("select 'listen'", "listen jobs"), "sends `listen jobs`", "so that it polls")
+        self.refused(psql("do $$ begin create table t (); end $$"), "it changes the schema", "in `setup`")
+        self.refused(redis("eval 'return redis.call(ARGV[1], 1)' 0 spop"), "SPOP is not explored", store="redis")
         self.refused(redis("set lock 1 px 100"), "the key lock expires", "ticks", store="redis")
 
     def test_random_function_in_the_server(self):
@@ -244,13 +247,13 @@ class Refusals(Programs):
         self.check(2, "succeeds in no serial run", 'column "nothing" does not exist')
         self.refused("python missing.py", "before any request", "missing.py", "DATABASE_URL")
 
-    def test_endless_retry(self):
-        client = self.script('while not run("select a from item")[0]: pass')
-        self.refused(client, "`select a from item` over 8 times", "limit it to two or three attempts")
+    def test_endless_retry_that_writes(self):
+        self.refused(redis("-r -1 incr attempts"), "over 1,000 requests", "two or three", store="redis")
 
-    def test_random_branch(self):
-        client = self.script('run("update item set a = %s", random.randrange(10**8, 10**9))')
-        self.refused(client, "it is not deterministic", "update item set a =")
+    def test_short_value_that_cannot_be_seeded(self):
+        client = self.node('pool.query(`select ${"1, ".repeat(200)} ${Math.floor(Math.random() * 1e9)}`)')
+        self.spec([client])
+        self.assertRegex(self.check(2, "it is not deterministic"), r"1, (\d+)` or ….*1, (?!\1)\d+`")
 
     def test_state_in_a_file(self):
         text = """
@@ -268,7 +271,7 @@ class Refusals(Programs):
             time.sleep(0.01)
             if time.monotonic() - start < 30:
                 add()"""
-        self.refused(self.script(text), "if each is a minute late", 'client_time = "ignored"')
+        self.refused(self.script(text), "if it is late", "`ticks = []`")
         self.spec([self.script(text)], 'client_time = "ignored"')
         self.check(0, "the clocks of clients")
 
@@ -285,6 +288,9 @@ class Refusals(Programs):
     def test_set_up_that_fails_or_does_not_connect(self):
         for setup, text in [
             ("echo no such file >&2; exit 3", "exits with 3: no such file"),
+            (f"cd missing && true\\n{redis('ping')}", "missing"),
+            (f"cat missing.txt | {redis('')}", "missing.txt: No such file"),
+            (redis("sett n 1", "ping"), "unknown command 'sett'"),
             ("true", "has not connected"),
         ]:
             self.refused(redis("ping"), text, lines=[f'setup = "{setup}"'], store="redis")
@@ -326,10 +332,43 @@ class Refusals(Programs):
 
 
 class Processes(Programs):
-    def test_variables_of_other_servers_do_not_reach_a_client(self):
-        self.env |= {"DATABASE_URL": "postgresql:///own", "PGHOSTADDR": "127.0.0.1", "REDIS_URL": "redis://127.0.0.1:1"}
-        self.spec([f'test -z "$DATABASE_URL$PGHOSTADDR" && {redis("ping")}'], store="redis")
-        self.check(0)
+    def test_variable_of_an_unused_store_leads_to_a_port_that_explains(self):
+        own = f"postgresql:///own?host={self.folder}"
+        self.env |= {"DATABASE_URL": own, "DATABASE_URL_REPLICA": own}
+        for variable in ["DATABASE_URL", "DATABASE_URL_REPLICA"]:
+            self.spec([f'psql "${{{variable}:?}}" -c "select 1"; {redis("ping")}'], store="redis")
+            self.check(2, "it connects to DATABASE_URL", '`store = ["postgres", "redis"]`')
+
+    def test_temporary_folder_may_be_long_and_have_spaces(self):
+        for name in ["a b", "long" * 30]:
+            (self.temporary / name).mkdir()
+            self.env["TMPDIR"] = str(self.temporary / name)
+            self.spec([redis("incr n")], store="redis")
+            self.quorate("check app.toml", 0)
+
+    def test_signal_during_initdb_leaves_no_shared_memory(self):
+        def segments():
+            """The ids of all, with the processes that have made them."""
+            rows = [line.split() for line in Path("/proc/sysvipc/shm").read_text().splitlines()[1:]]
+            return {row[1]: row[4] for row in rows}
+
+        def has_memory():
+            for segment, pid in segments().items():
+                with contextlib.suppress(OSError):
+                    if os.readlink(f"/proc/{pid}/cwd").startswith(str(self.temporary)):
+                        files.update(re.findall(r"/dev/shm/\S+", Path(f"/proc/{pid}/maps").read_text()))
+                        own.add(segment)
+            return files
+
+        self.spec([psql("select 2")])
+        for number in [signal.SIGINT, signal.SIGKILL]:
+            own = set()
+            files = set()
+            process = self.start("check app.toml", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            self.wait_until(has_memory)
+            process.send_signal(number)
+            self.wait_until(lambda: not self.left())
+            self.assertEqual([*own & set(segments()), *filter(os.path.exists, files)], [])
 
     def test_server_has_no_port_and_is_not_root(self):
         query = "select 1 where current_setting('listen_addresses') = ''"

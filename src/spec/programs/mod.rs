@@ -2,6 +2,7 @@
 //!
 //! All such checks of a spec are one protocol, whose only parameter selects the check.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use serde::Serialize;
@@ -21,6 +22,7 @@ pub(super) const KEYS: &[&str] = &[
     "ticks",
     "client_time",
     "finally",
+    "race_failures",
     "limits",
     "undecided",
     "expect",
@@ -31,14 +33,16 @@ pub(super) const PARAMETER: &str = "check";
 const STORES: &Words<Store> = &[("postgres", Store::Postgres), ("redis", Store::Redis)];
 const CLIENT_TIMES: &Words<ClientTime> =
     &[("unused", ClientTime::Unused), ("ticks", ClientTime::Ticks), ("ignored", ClientTime::Ignored)];
+const RACE_FAILURES: &Words<RaceFailures> =
+    &[("warning", RaceFailures::Warning), ("violation", RaceFailures::Violation), ("allowed", RaceFailures::Allowed)];
 const FAULT_KEYS: &[&str] = &["crashes", "reruns", "lost_replies"];
 /// Outcomes are compared with all orders of the clients.
 const CLIENTS_MAX: usize = 5;
 const FAULTS_MAX: u64 = 5;
-/// The server looks for a deadlock by itself after 20 days.
+/// Many runtimes cannot set a timer of over 24 days, which is 2³¹ ms.
 const TICKS_MS_MAX: u128 = 10 * 24 * 3600 * 1000;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 enum Store {
     Postgres,
@@ -58,11 +62,22 @@ enum ClientTime {
     Ignored,
 }
 
+/// How a client that fails only in a race is reported.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+enum RaceFailures {
+    /// A client that tries a lock once fails on purpose, so this is the default.
+    #[default]
+    Warning,
+    Violation,
+    Allowed,
+}
+
 /// What a check runs. `python/quorate_proxy/check.py` reads it as JSON.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Programs {
     name: String,
-    store: Store,
+    stores: Vec<Store>,
     setup: Option<String>,
     clients: Vec<String>,
     crashes: u64,
@@ -70,7 +85,8 @@ pub(crate) struct Programs {
     lost_replies: u64,
     ticks_ms: Option<Vec<u64>>,
     client_time: ClientTime,
-    condition: Option<String>,
+    conditions: BTreeMap<Store, String>,
+    race_failures: RaceFailures,
 }
 
 impl Programs {
@@ -98,7 +114,7 @@ impl Programs {
 
     pub(super) fn read(reader: &mut Reader, check: &Section<'_>) -> Option<Self> {
         let name = check.required(reader, "name", "this check").and_then(|node| reader.text(node));
-        let store = check.required(reader, "store", "this check").and_then(|node| reader.word(node, "store", STORES));
+        let stores = check.required(reader, "store", "this check").and_then(|node| stores(reader, node));
         let setup = check.get("setup").and_then(|node| command(reader, node));
         let clients = check.required(reader, "clients", "this check").map(|node| clients(reader, node));
         let faults = check.get("faults").and_then(|node| reader.section(node, FAULT_KEYS));
@@ -112,14 +128,12 @@ impl Programs {
         if let (Some(node), Some(ClientTime::Ticks), None) = (time, client_time, &ticks_ms) {
             reader.wrong(&node.span, "this check has no `ticks`", "a list such as `ticks = [\"30s\"]`");
         }
-        let condition = check.get("finally").and_then(|node| {
-            let language: &[&str] = if store? == Store::Postgres { &["sql"] } else { &["lua"] };
-            let text = reader.section(node, language)?.required(reader, language[0], "`finally`")?;
-            reader.text(text).map(str::to_owned)
-        });
+        let conditions = check.get("finally").and_then(|node| conditions(reader, node, stores.as_deref()?));
+        let race_failures =
+            check.get("race_failures").and_then(|node| reader.word(node, "value of `race_failures`:", RACE_FAILURES));
         Some(Self {
             name: name?.to_owned(),
-            store: store?,
+            stores: stores?,
             setup,
             clients: clients?,
             crashes,
@@ -127,7 +141,8 @@ impl Programs {
             lost_replies,
             ticks_ms,
             client_time: client_time.unwrap_or_default(),
-            condition,
+            conditions: conditions.unwrap_or_default(),
+            race_failures: race_failures.unwrap_or_default(),
         })
     }
 
@@ -142,12 +157,16 @@ impl Programs {
             Some(_) => "other steps of time than `ticks`",
         };
         let clients = match self.client_time {
-            ClientTime::Unused => "timeouts of sockets and of the server, and timers of over a minute",
+            ClientTime::Unused if self.ticks_ms.as_deref() != Some(&[]) => {
+                "timeouts of sockets and of the server, and timers of over a minute"
+            }
             ClientTime::Ticks => "timeouts and timers",
-            ClientTime::Ignored => "timeouts, timers and the clocks of clients",
+            ClientTime::Unused | ClientTime::Ignored => "timeouts, timers and the clocks of clients",
         };
-        let within =
-            (self.store == Store::Postgres).then_some("races within one request, except where it waits for a lock");
+        let within = self
+            .stores
+            .contains(&Store::Postgres)
+            .then_some("races within one request, except where it waits for a lock");
         within.map(str::to_owned).into_iter().chain([format!("{time}; {clients}"), faults.to_owned()]).collect()
     }
 }
@@ -157,7 +176,41 @@ fn command(reader: &mut Reader, node: &Node) -> Option<String> {
     if text.trim().is_empty() || text.contains('\0') {
         reader.wrong(&node.span, "this is no command", "a command such as \"python buy.py\"");
     }
-    Some(text.to_owned())
+    Some(with_unix_lines(text))
+}
+
+/// TOML keeps the line ends of the file in a string, and a shell takes a carriage return for a part of a word.
+fn with_unix_lines(text: &str) -> String {
+    text.replace("\r\n", "\n")
+}
+
+fn stores(reader: &mut Reader, node: &Node) -> Option<Vec<Store>> {
+    let words = node.one_or_more().iter().map(|node| reader.word(node, "store", STORES));
+    let mut stores = words.collect::<Option<Vec<Store>>>()?;
+    stores.sort_unstable();
+    if stores.is_empty() || stores.windows(2).any(|pair| pair[0] == pair[1]) {
+        reader.wrong(
+            &node.span,
+            "a check has one server of each kind that it names",
+            "\"postgres\", \"redis\" or a list of both",
+        );
+        return None;
+    }
+    Some(stores)
+}
+
+fn conditions(reader: &mut Reader, node: &Node, stores: &[Store]) -> Option<BTreeMap<Store, String>> {
+    let languages: &[&str] = match stores {
+        [Store::Postgres] => &["sql"],
+        [Store::Redis] => &["lua"],
+        _ => &["sql", "lua"],
+    };
+    let section = reader.section(node, languages)?;
+    if languages.iter().all(|language| section.get(language).is_none()) {
+        section.required(reader, languages[0], "`finally`")?;
+    }
+    let nodes = stores.iter().zip(languages).filter_map(|(store, language)| Some((*store, section.get(language)?)));
+    nodes.map(|(store, node)| Some((store, with_unix_lines(reader.text(node)?)))).collect()
 }
 
 fn clients(reader: &mut Reader, node: &Node) -> Vec<String> {

@@ -1,0 +1,1 @@
+"""An oracle for checks of programs. It imports nothing of the proxy."""

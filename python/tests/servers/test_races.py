@@ -1,0 +1,149 @@
+"""Generated values, session state, waiting clients and warnings. `.ci/programs` runs `Long` only with `long`."""
+
+import json
+
+from test_programs import COUNTED, SCHEMA, Programs, psql, redis
+
+CLI = 'r() { redis-cli -u "$REDIS_URL" "$@"; }; '
+ADD = "r set n $(($(r get n) + 1)) > /dev/null"
+UUID = "$(cat /proc/sys/kernel/random/uuid)"
+ANYTHING = 'finally = { lua = "return false" }'
+
+
+class Shells(Programs):
+    def shells(self, clients, *lines):
+        self.spec([CLI + client for client in clients], *lines, store="redis")
+
+
+class Races(Shells):
+    def test_set_up_with_crlf_and_a_here_document_writes_clean_values(self):
+        setup = 'setup = """\nredis-cli -u $REDIS_URL <<END\nset a 1\nEND\nredis-cli -u $REDIS_URL set door open\n"""'
+        self.shells([f'if [ "$(r get door)$(r get a)" = open1 ]; then {ADD}; fi'] * 2, setup)
+        spec = self.folder / "app.toml"
+        spec.write_bytes(spec.read_bytes().replace(b"\n", b"\r\n"))
+        self.check(1, "one key differs: n is 1 instead of 2")
+
+    def test_check_without_writes_has_a_warning(self):
+        self.shells(["r get n"])
+        self.check(0, "no client writes")
+
+    def test_failure_only_in_a_race_is_reported_with_its_run(self):
+        clients = ['[ "$(r exists name)" = 1 ] || [ "$(r setnx name ann)" = 1 ]'] * 2
+        self.shells(clients)
+        self.check(0, "fails only in a race", "SETNX name ann 0")
+        self.shells(clients, 'race_failures = "violation"')
+        self.check(1, "fails only in a race")
+        self.shells(clients, 'race_failures = "allowed"')
+        self.assertNotIn("only in a race", self.check(0))
+
+    def test_rerun_draws_another_key(self):
+        self.shells([f"r set payment_{UUID} 5"], "faults = { reruns = 1 }")
+        self.check(1, "one key too many")
+
+    def test_blocking_pop_waits_for_a_push(self):
+        self.shells(["r rpush ask 1; r blpop answer 0", "r blpop ask 0; r rpush answer 2"])
+        self.check(0)
+        self.shells(["r rpush jobs 1", "r blpop jobs 0", "r blpop jobs 0"])
+        self.check(1, "will wait forever, in `BLPOP jobs 0`")
+
+    def test_one_tick_may_fall_within_two_clients(self):
+        self.shells([f"r set {it}1 x ex 99; r set {it}2 x ex 99" for it in "ab"], 'ticks = ["31s"]')
+        self.check(0)
+
+
+class Long(Shells):
+    def test_lock_that_is_polled_with_a_new_token_each_time(self):
+        client = f'until [ "$(r set lock {UUID} nx $lease)" = OK ]; do sleep 0.1; done; {ADD}; r del lock'
+        self.shells([client] * 2)
+        self.check(0, "a client that polls")
+        self.shells([client] * 2, ANYTHING, "faults = { crashes = 1 }")
+        self.check(1, "will wait forever, repeating `SET lock")
+        self.shells([client.replace("$lease", "ex 30")] * 2, ANYTHING, "faults = { crashes = 1 }", "ticks = []")
+        self.check(0, "still waits for an expiry")
+
+    def test_client_that_gives_up_and_continues_without_the_lock(self):
+        text = """
+            import os, redis
+            server = redis.Redis.from_url(os.environ["REDIS_URL"])
+            lock = server.lock("lock")
+            has_lock = lock.acquire(blocking_timeout=5)
+            server.set("n", int(server.get("n") or 0) + 1)
+            if has_lock:
+                lock.release()"""
+        self.write("client.py", text)
+        self.shells(["python client.py"] * 2, "ticks = []")
+        self.check(1, "until it gives up", "n is 1 instead of 2")
+
+    def test_clients_that_lock_a_row_in_each_attempt(self):
+        text = """
+            db.autocommit = False
+            while not run("select a from item where id = 2 for update")[0]:
+                db.commit()
+                time.sleep(1)
+            add()
+            db.commit()"""
+        self.spec([self.script(text)] * 2 + [psql("update item set a = 1 where id = 2")])
+        self.check(0, "a client that polls")
+
+    def test_retry_may_store_a_later_random_value(self):
+        self.shells([f"r setnx id {UUID} >&2 || r setnx id {UUID} >&2"], "faults = { lost_replies = 1 }")
+        self.check(0)
+
+    def test_hash_of_the_data_is_no_random_value(self):
+        self.shells([f"r set chain $(echo $(r get chain) {UUID} | md5sum | cut -c-32)"] * 2)
+        self.check(1, "one key differs")
+
+    def test_id_with_a_time_is_no_dependence_on_time(self):
+        text = """run("update item set name = %s where id = 1", uuid.uuid1().hex)"""
+        self.spec([self.script(text)] * 2, 'ticks = ["40s"]')
+        self.check(0)
+
+    def test_process_id_repeats_and_differs_between_clients(self):
+        self.shells(["r sadd workers $$"] * 2, """finally = { lua = "return redis.call('scard', 'workers') ~= 2" }""")
+        self.check(0)
+
+    def test_tokens_that_cannot_be_seeded_keep_their_prefix_and_replay(self):
+        text = """const name = "session_" + require("crypto").randomBytes(18).toString("base64url");
+            pool.query("select from item where name like 'session%'")
+                .then((found) => found.rowCount || pool.query("insert into item (name) values ($1)", [name]))
+                .then(() => pool.end());"""
+        self.spec([self.node(text)] * 2)
+        self.quorate("check app.toml --trace-dir runs", 1, "one row too many")
+        (trace,) = (self.folder / "runs").glob("*.json")
+        self.quorate(f"replay {trace} --load app.toml", 0, "confirmed")
+        self.spec([self.node(text)], "faults = { reruns = 1 }")
+        self.check(0, "cannot be seeded")
+
+    def test_function_and_batch_are_named(self):
+        function = """create function add() returns void language plpgsql as $$ declare old int; begin
+            select a into old from item where id = 1; update item set a = old + 1 where id = 1; end $$"""
+        batch = "update item set a = 1 where id = 2; update item set a = 2 where id = 2"
+        self.spec([psql("select add()"), psql(batch)], schema=f"{SCHEMA}; {function}")
+        self.check(0, "the function `add` ran as one step", f"the batch `{batch}` ran as one step")
+
+    def test_clock_in_a_view_needs_ticks(self):
+        self.spec([psql("table due")], schema=f"{SCHEMA}; create view due as select id from item where until < now()")
+        self.check(2, "reads the server's clock")
+
+    def test_forced_row_security_applies(self):
+        policy = """alter table item enable row level security, force row level security;
+            create policy own on item using (name = 'y')"""
+        condition = 'finally = { sql = "select from item where a <> id - 1" }'
+        self.spec([psql("update item set a = 1")], condition, schema=f"{SCHEMA}; {policy}")
+        self.check(0)
+
+    def test_error_that_psql_ignores_stops_the_set_up(self):
+        self.write("schema.sql", f"insert into nothing values (1);\n{SCHEMA}")
+        self.spec([psql("select 2")], COUNTED, 'setup = "psql -f schema.sql"', schema=None)
+        self.assertNotIn("limit of quorate", self.check(2, 'schema.sql:1: ERROR: relation "nothing" does not exist'))
+
+    def test_script_of_the_set_up_stays_loaded(self):
+        setup = json.dumps(redis("script load 'return 7'"))
+        self.shells(["r -e evalsha $(printf 'return 7' | sha1sum | cut -c-40) 0"], f"setup = {setup}")
+        self.check(0)
+
+    def test_plain_reads_do_not_multiply_states(self):
+        reads = [f"select a + {n} from item where id = @" for n in range(3)]
+        client = psql("begin", "update item set a = a + 1 where id = @", *reads, "commit")
+        self.spec([client.replace("@", id) for id in "12"])
+        self.assertLess(self.report("check app.toml")["statistics"]["distinct"], 200)
