@@ -75,6 +75,8 @@ def _text(value: Any, depth: int = 0) -> str:
         return f"[{', '.join(map(part, value))}]"
     if kind is tuple:
         return f"({', '.join(map(part, value))}{',' * (len(value) == 1)})"
+    if kind.__module__.startswith("quorate.") and "__repr__" in vars(kind):
+        return repr(value)
     if isinstance(value, tuple) and hasattr(value, "_asdict"):
         attributes = value._asdict()
     elif callable(value) or kind.__module__.partition(".")[0] in ("quorate", "builtins", "itertools"):

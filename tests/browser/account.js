@@ -59,6 +59,9 @@ export default {
     await s.page.keyboard.press("r");
     await s.expect("dialog .warning", "pay.py:8");
     assert.deepEqual(await s.texts(".proved, .good, .plain"), []);
+    await s.page.keyboard.press("Escape");
+    await s.click(".onward");
+    await s.expect(".outcome.warned", "with 1 warning");
 
     s.run("check pay.py --output html=page.html");
     await s.open("page.html");

@@ -53,7 +53,8 @@ impl NodeView {
             view.panic = declarations.panic(state, ix).map(str::to_owned);
             view.tasks = shown.tasks;
             view.tables = shown.tables;
-            view.labels = declarations.has_internals().then(|| Pending::of(&view.node, labels));
+            let has_other_lanes = labels.lanes().len() > snapshot.nodes.len();
+            view.labels = (declarations.has_internals() || has_other_lanes).then(|| Pending::of(&view.node, labels));
         }
         view
     }

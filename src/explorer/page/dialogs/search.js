@@ -1,10 +1,10 @@
 // Searches of the state space: their progress, and the Check dialog.
 
 import { useRef, useState } from "preact/hooks";
-import { html, cut, plural } from "quorate/words";
+import { html, cut, equal, plural } from "quorate/words";
 import { useListener } from "quorate/hooks";
 import { source } from "quorate/source";
-import { Caveats } from "quorate/panels/caveats";
+import { Caveats, withWarnings } from "quorate/panels/caveats";
 import { isPlain } from "quorate/outcome";
 import { Dialog } from "quorate/dialogs/dialogs";
 
@@ -28,10 +28,12 @@ export function useSearch() {
     stop();
     const request = source.check({ code: run.code, ...limits });
     const update = (fields) => running.current === request && setSearch({ instance: run.instance, limits, ...fields });
+    // A search from a step cannot tell which code never runs.
+    const earlier = limits.from !== undefined && equal(search?.instance, run.instance) ? search.status : undefined;
     running.current = request;
     update({});
     try {
-      return await source.watch((await request).check, (status) => update({ status }));
+      return await source.watch((await request).check, (status) => update({ status: withWarnings(status, earlier) }));
     } catch ({ message: error }) {
       update({ error });
       return { error };

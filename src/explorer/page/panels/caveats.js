@@ -6,6 +6,12 @@ import { html, prose } from "quorate/words";
 /** @type {(of: { caveats?: Caveat[] } | null | undefined) => Caveat[]} */
 export const warningsOf = (of) => of?.caveats?.filter(({ level }) => level === "warning") ?? [];
 
+/** A status with the warnings of an earlier one. @type {(status: Status, earlier: Status | undefined) => Status} */
+export function withWarnings(status, earlier) {
+  const missing = warningsOf(earlier).filter(({ sentence }) => status.caveats.every((own) => own.sentence !== sentence));
+  return { ...status, caveats: [...missing, ...status.caveats] };
+}
+
 /** Warnings come first. @param {{ of: { caveats?: Caveat[], changes?: string[][] } | undefined }} props */
 export function Caveats({ of }) {
   const caveats = [...new Set([...warningsOf(of), ...of?.caveats ?? []])];
@@ -13,7 +19,7 @@ export function Caveats({ of }) {
   return caveats.length + changes.length > 0 && html`<ul class="caveats">
     ${changes.map(([title, ...lines]) => html`<li><strong>${title}</strong><pre>${lines.join("\n")}</pre></li>`)}
     ${caveats.map(({ level, sentence, run }) => html`<li class=${level}>
-      ${level === "warning" && html`<strong>Warning: </strong>`}${prose(sentence)}
+      ${level === "warning" ? html`<strong>Warning: </strong>` : "Note: "}${prose(sentence)}
       ${run && html`<details><summary>A run that shows it</summary><pre>${run.join("\n")}</pre></details>`}
     </li>`)}
   </ul>`;
