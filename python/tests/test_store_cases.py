@@ -53,6 +53,7 @@ class Refusals(StoreCase):
         for store, body, text in (
             ("Etcd", 'await store.watch("k", prev_kv=True)', "`prev_kv`"),
             ("Etcd", 'await store.put("k", 1)\n(await store.get("k")).mod_revision', "lacks `mod_revision`"),
+            ("Etcd", 'value, metadata = await store.get("k")', "unpacks a pair"),
             ("Redis", 'await store.lpop("k", 2)', "lpop(name)"),
             ("Redis", 'await store.set("k", 1, exat=5)', "`exat`"),
             ("Redis", "store.pipeline()", "use `watch` and `multi`"),

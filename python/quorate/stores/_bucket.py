@@ -17,7 +17,8 @@ class Object(NamedTuple):
     content: Any
     etag: Any
 
-    __getattr__ = missing_attribute  # type: ignore[misc]
+    def __getattr__(self, name: str) -> Any:
+        return missing_attribute(self, name)
 
 
 @known

@@ -10,6 +10,7 @@ from .._mentions import mentions
 from .._nodes import local
 from .._values import decode, encode, known
 from ._node import Store, as_is, caveat, command, form, missing_attribute, only_remote
+from ._released import check_uses_as_pairs
 from ._session import Stream, open_stream
 
 TYPE_CHECKING = False
@@ -31,7 +32,8 @@ class KeyValue(NamedTuple):
     version: int
     lease: Any
 
-    __getattr__ = missing_attribute  # type: ignore[misc]
+    def __getattr__(self, name: str) -> Any:
+        return missing_attribute(self, name)
 
 
 @known
@@ -40,7 +42,8 @@ class ResponseHeader(NamedTuple):
 
     revision: int
 
-    __getattr__ = missing_attribute  # type: ignore[misc]
+    def __getattr__(self, name: str) -> Any:
+        return missing_attribute(self, name)
 
 
 @known
@@ -51,7 +54,8 @@ class RangeResponse(NamedTuple):
     kvs: tuple[KeyValue, ...]
     count: int  # type: ignore[assignment]
 
-    __getattr__ = missing_attribute  # type: ignore[misc]
+    def __getattr__(self, name: str) -> Any:
+        return missing_attribute(self, name)
 
 
 @known
@@ -163,8 +167,12 @@ class Etcd(Store):
         return encode((*[decode(cls._named(part)) for part in named], *value[len(named) :]))
 
     @property
-    def _first_stored(self) -> Any:  # type: ignore[override]
+    def _first_stored(self) -> Any:
         return {"history": ()} if _keeps_history() else None
+
+    def start(self) -> None:
+        super().start()
+        check_uses_as_pairs()
 
     @property
     def keys(self) -> dict[Any, KeyValue]:

@@ -1,6 +1,6 @@
-"""Where the Redis of version 0.3 differs from redis-py.
+"""Where the stores of version 0.3 differ from redis-py and python-etcd3.
 
-A call in the meaning of that version works, and one in the meaning of redis-py works, is refused, or gets a warning.
+A call in the meaning of that version works, and one in that of the real client works, is refused, or gets a warning.
 """
 
 from __future__ import annotations
@@ -9,7 +9,8 @@ import ast
 from functools import cache, wraps
 
 from .._context import context, refuse
-from .._nodes import call_checked
+from .._mentions import mentions
+from .._nodes import Ref, call_checked
 from ._node import caveat
 
 TYPE_CHECKING = False
@@ -46,6 +47,41 @@ def with_nx_third(method: Method) -> Method:
         return call_checked(self, method, *args, **named)
 
     return reordering  # type: ignore[return-value]
+
+
+def check_uses_as_pairs() -> None:
+    """python-etcd3 returns a value with its metadata, and a stream with a function that cancels it."""
+    for place, is_certain in _uses_as_pairs():
+        advice = "etcd returns a `KeyValue` or a stream here, and a pair in python-etcd3; use `.value` or `.close()`"
+        if is_certain:
+            refuse(f"{place} unpacks a pair: {advice}")
+        caveat("warning", f"{place} takes a part by its index: {advice}")
+
+
+@cache
+def _uses_as_pairs() -> list[tuple[str, bool]]:
+    found = []
+    for path, file in context.files.items():
+        scope = mentions.scopes[path]
+        names = [
+            name for name, it in scope.items() if type(it) is Ref and it._role._is_store and it._role._kind == "etcd"
+        ]
+        for node in ast.walk(ast.parse(context.texts[file])):
+            match node:
+                case ast.Assign([ast.Tuple([first, second])], value) if ast.Starred not in (type(first), type(second)):
+                    methods = ["get", "watch", "watch_prefix"]
+                case ast.For(ast.Tuple([_, ast.Name()]), value) | ast.comprehension(ast.Tuple([_, ast.Name()]), value):
+                    methods = ["get_prefix"]
+                case ast.Subscript(value, ast.Constant()):
+                    methods = ["get"]
+                case _:
+                    continue
+            match value:
+                case ast.Await(ast.Call(ast.Attribute(ast.Name(store), method))) if (
+                    store in names and method in methods
+                ):
+                    found.append((f"{file}:{value.lineno}", not isinstance(node, ast.Subscript)))
+    return found
 
 
 def check_tests_for_none() -> None:

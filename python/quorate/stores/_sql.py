@@ -139,7 +139,7 @@ class Statements:
         if id is None:
             refuse("a primary key cannot be None")
         if context.phase is PROPERTY:
-            return self.row(table, id)  # type: ignore[attr-defined, no-any-return]
+            return Sql.row(self, table, id)  # type: ignore[arg-type]
         return _run(self, _only_row, _rows(_select(for_update, skip_locked, nowait), table, id))  # type: ignore[no-any-return]
 
     @local

@@ -74,7 +74,8 @@ class ZnodeStat(NamedTuple):
     ephemeralOwner: Any  # noqa: N815
     numChildren: int  # noqa: N815
 
-    __getattr__ = missing_attribute  # type: ignore[misc]
+    def __getattr__(self, name: str) -> Any:
+        return missing_attribute(self, name)
 
 
 @known
@@ -200,9 +201,7 @@ class ZooKeeper(Store):
 
     @classmethod
     def _omissions(cls) -> list[str]:
-        count = cls._fields["expiries_left"].first
-        sessions = f"more than {count} of the sessions" if count else "a session"
-        return [f"the expiry of {sessions} in a long pause or an unnoticed partition (`ZooKeeper.one(expiries=)`)"]
+        return ["sessions that expire in a pause or an unnoticed partition, beyond `ZooKeeper.one(expiries=)`"]
 
     @property
     def nodes(self) -> dict[str, Any]:
