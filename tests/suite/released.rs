@@ -1,7 +1,8 @@
-//! Programs and files from the first release (commit e25acfb) still work.
+//! Programs and files of all releases still work.
 //!
-//! `tests/released` has a protocol, a program, a spec, a trace and a checkpoint from that release, and the
-//! report of a share from version 0.1.0. Never change them.
+//! `tests/released` has a protocol, a program, a spec, a trace and a checkpoint from the first release, and the
+//! report of a share from version 0.1.0. A folder for each release has a file of every kind that its build of that
+//! protocol wrote or read. Never change them.
 
 use std::path::{Path, PathBuf};
 
@@ -68,4 +69,29 @@ fn a_share_of_checks_is_merged() {
     let (exit, text) = run(&released(), &["report", "merge", "share.json"]);
     assert_eq!(exit, Exit::Expected, "{text}");
     assert!(text.contains("1 as expected"), "{text}");
+}
+
+#[test]
+fn a_file_of_every_kind_from_every_release_opens() {
+    let commands = [
+        ("check spec.toml", "as expected"),
+        ("replay trace.json", "confirmed"),
+        ("replay code.q1", "confirmed"),
+        ("replay report.json", "confirmed"),
+        ("check counter --resume saved --checkpoint SCRATCH", "49 distinct states"),
+        ("report merge share.json", "2 as expected"),
+        ("report merge walks.json", "no-lost-update"),
+        ("trace check log.ndjson --protocol counter --mapping mapping.toml", "accepted"),
+    ];
+    // The first release had neither shares nor logs.
+    for (release, command_count) in [("e25acfb", 5), ("f43c3a5", 8), ("9f4498df", 8), ("e6f1fd72", 8)] {
+        for (command, expected) in &commands[..command_count] {
+            let scratch = tempfile::tempdir().unwrap();
+            let words =
+                command.split(' ').map(|word| if word == "SCRATCH" { scratch.path().to_str().unwrap() } else { word });
+            let (exit, text) = run(&released().join(release), &Vec::from_iter(words));
+            let is_ignored = text.contains("starts again") || text.contains("no checkpoint");
+            assert!(exit == Exit::Expected && text.contains(expected) && !is_ignored, "{release}: {command}\n{text}");
+        }
+    }
 }
