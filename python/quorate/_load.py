@@ -15,8 +15,8 @@ from ._context import context, only_while_loading, refuse
 from ._declare import declared
 from ._frames import new_frame, plans, register
 from ._inputs import Inputs
-from ._mentions import mentions, mistakes
 from ._labels import declarations
+from ._mentions import mentions, mistakes
 from ._nodes import Durable, prepare
 from ._properties import conditions
 from ._revision import revision

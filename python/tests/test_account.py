@@ -298,13 +298,15 @@ class Texts(Reports):
 
     def test_no_text_has_the_internals_of_the_library(self) -> None:
         self.model(BILLING.format(False))
-        reports = self.reports("check model.py --verbose --stats --counterexamples 2", 1)
+        reports = self.reports("check model.py --verbose --stats text --counterexamples 2", 1)
         # A trace in JSON is the exact record that `replay` needs.
         texts = [reports[name] for name in ("text", "junit", "sarif", "markdown", "github")]
+        (run,) = page_data(reports["html"])["runs"]
+        texts += [export["text"] for export in run["exports"] if export["name"] not in ("json", "itf")]
         check = json.loads(reports["json"])["checks"][0]
         texts.append(json.dumps(check["findings"]))
         self.write("trace.json", json.dumps(check["properties"][0]["trace"]))
-        for command in ("show", "to-test", "diff trace.json", "convert --to shiviz", "convert --to svg"):
+        for command in ("show", "to-test", "diff trace.json"):
             texts.append(self.quorate(f"trace {command} trace.json --load model.py", 0))
         texts.append(self.quorate("check model.py --max-states 30", 3))
         self.model(BILLING.format(True))

@@ -70,7 +70,8 @@ class Unreached(Case):
         self.write("spec.toml", f'protocol = "model.py"\n[[check]]\n{crash}\n[[check]]\nname = "calm"')
         printed = self.quorate("check spec.toml --threads 1 --output junit=junit.xml", 0, "model.py:26 never ran")
         self.assertNotIn("self.boots > 1", printed)
-        self.assertEqual((self.folder / "junit.xml").read_text().count("model.py:9 never ran"), 1)
+        junit = (self.folder / "junit.xml").read_text()
+        self.assertEqual([junit.count(f"model.py:{line} never ran") for line in (9, 26)], [0, 2])
 
     def test_an_untimed_check_names_the_durations_that_it_ignores(self):
         self.model("""

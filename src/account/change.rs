@@ -58,9 +58,7 @@ impl<'a> ChangeAccount<'a> {
             }
             Shown::Runs(runs) => {
                 if let Runs::Only(_, run) = runs {
-                    steps.extend(
-                        run.iter().enumerate().map(|(ix, it)| format!("{:>5}  {}", ix + 1, visible(&it.to_string()))),
-                    );
+                    steps.extend(run.iter().enumerate().map(|(ix, it)| format!("{:>5}  {}", ix + 1, visible(it))));
                 }
                 let failures = || checks().filter_map(CheckResult::outcome).flat_map(|outcome| &outcome.failures);
                 let is_count = |failure: &Failure| matches!(failure, Failure::CountMoved { .. });

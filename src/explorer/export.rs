@@ -2,12 +2,11 @@
 
 use super::response::{HttpError, Response};
 use super::runs::{Run, Runs};
-use crate::program::catalogue_path;
-use crate::report::traces::{Retold, TRACE_FORMATS, all_options, page_run};
+use crate::report::traces::{Retold, TRACE_FORMATS, all_options, page_run, test_export};
 use crate::report::viewer::{Explanation, Export, OfflineRun, Page, PageRun, Sources, svg};
 use crate::spec::suggestion;
 use crate::system::Snapshot;
-use crate::trace::{Trace, test_source};
+use crate::trace::{Labels, Trace};
 
 /// The run in the format with this name.
 pub(super) fn export(runs: &Runs<'_>, run: &Run, name: &str) -> Result<Response, HttpError> {
@@ -25,7 +24,7 @@ fn export_trace(runs: &Runs<'_>, run: &Run, trace: &Trace, name: &str) -> Result
     let code = run.code();
     let replayed = Retold { trace, states: &states, code: &code, system: &*run.system, path: &run.path };
     match (name, TRACE_FORMATS.iter().find(|format| format.name == name)) {
-        ("test", _) => Ok(("rs", test_source(trace, &code, catalogue_path()))),
+        ("test", _) => Ok(("rs", test_export(replayed, &Labels::in_system(trace, replayed.system)))),
         ("html", _) => Ok(("html", Page::of(page_run(replayed, runs.entry(&run.instance.protocol).ok())).html())),
         (_, Some(format)) => Ok((format.extension, (format.write)(replayed))),
         (_, None) => {

@@ -12,7 +12,7 @@ use crate::refusal::Breakdown;
 use crate::sort::Arrange;
 use crate::system::{
     Action, ActionKind, Evidence, Explain, FairClass, FairInstance, FairInstances, Fairness, Level, PropertyKind,
-    PropertySet, ShowsIn, Successors, Word, is_deadlock,
+    PropertySet, ShowsIn, Successors, Value, Word, is_deadlock,
 };
 
 /// The failure of the model's code that is the finding of a path. The goal or the trigger of a liveness property may fail
@@ -175,11 +175,13 @@ fn stop(system: &dyn Explain, path: &Path, fairness: Fairness) -> Result<Ending,
     system.successors(here, &mut successors);
     system.fair_instances(here, &mut instances);
     let expected = successors.iter().enumerate().filter(|(_, successor)| !successor.optional);
-    let mut possible: Vec<_> = expected.map(|(index, step)| (system.action(here, index), step.kind)).collect();
+    let mut possible: Vec<_> = expected.map(|(index, step)| (system.action(here, index), (index, step.kind))).collect();
     possible.arrange_by(|(one, _), (other, _)| one.cmp(other));
-    let owed = possible.iter().find(|(_, kind)| fairness.of_kind(*kind) > Level::Nothing);
+    let owed = possible.iter().find(|(_, (_, kind))| fairness.of_kind(*kind) > Level::Nothing);
     match owed {
-        Some((action, _)) => Err(format!("the run does not end there: {action} is possible")),
+        Some((_, (index, _))) => {
+            Err(format!("the run does not end there: {} is possible", for_readers(system, here, *index)))
+        }
         None if instances.ruled_out.iter().any(|one| fairness.of_kind(one.kind) > Level::Nothing) => {
             Err("the run does not end there: it continues outside the explored states".to_owned())
         }
@@ -211,7 +213,7 @@ fn kept(system: &dyn Explain, path: &Path, from: usize, fairness: Fairness) -> R
         let mut seen = Vec::new();
         for (instance, index) in steps.chain(instances.ruled_out.iter().map(|instance| (instance, None))) {
             let what = || match index {
-                Some(index) => name(&system.action(here, index)),
+                Some(index) => name(&for_readers(system, here, index)),
                 None => format!("a {} beyond what is explored", instance.kind.word()),
             };
             let entry = enabled.entry(*instance).or_insert_with(|| EnabledInstance { what: what(), possible_in: 0 });
@@ -241,6 +243,16 @@ fn kept(system: &dyn Explain, path: &Path, from: usize, fairness: Fairness) -> R
     }
     kept.arrange_by(|a, b| (a.class, &a.what).cmp(&(b.class, &b.what)));
     Ok(kept)
+}
+
+/// The action of a transition, with its label if its value may belong to a library.
+fn for_readers(system: &dyn Explain, state: &[Word], index: usize) -> Action {
+    let mut action = system.action(state, index);
+    let label = system.declarations().filter(|it| it.has_internals()).and_then(|it| it.label(state, index));
+    if let Some((value, label)) = action.value_mut().zip(label) {
+        *value = Value::Name(label);
+    }
+    action
 }
 
 /// The name of an action's fairness instance.

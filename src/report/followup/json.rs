@@ -35,8 +35,7 @@ fn change(message: &ChangeAccount<'_>) -> Json {
             change["property"] = json!(message.finding.as_ref().map(|finding| &finding.trace.property));
             change["diverges"] = json!(divergence.step());
         }
-        Shown::Runs(Runs::Only(side, run)) => {
-            let steps: Json = run.iter().map(ToString::to_string).collect();
+        Shown::Runs(Runs::Only(side, steps)) => {
             change["run"] = json!({ "only_in": if *side == Side::New { "new" } else { "base" }, "steps": steps });
         }
         Shown::Runs(_) => {}

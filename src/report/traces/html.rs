@@ -41,7 +41,7 @@ pub(super) fn picture(retold: Retold<'_>) -> String {
 pub fn run(retold: Retold<'_>, title: String) -> OfflineRun {
     let labels = retold.labels();
     let telling = view(retold, &labels);
-    let exports = exports(retold, &telling.diagram);
+    let exports = exports(retold, &telling.diagram, &labels);
     OfflineRun {
         title,
         telling,
@@ -79,15 +79,22 @@ pub(crate) fn all_options(
     path.states.iter().map_while(|state| fits(state)).collect()
 }
 
+/// The trace as a test in Rust. Its comment has the steps as readers see them.
+pub(crate) fn test_export(retold: Retold<'_>, labels: &Labels) -> String {
+    let mut trace = retold.trace.clone();
+    trace.steps.iter_mut().for_each(|step| step.action = labels.in_full(&step.action));
+    test_source(&trace, retold.code, catalogue_path())
+}
+
 /// The trace in all formats except HTML.
-fn exports(retold: Retold<'_>, diagram: &Diagram) -> Vec<Export> {
+fn exports(retold: Retold<'_>, diagram: &Diagram, labels: &Labels) -> Vec<Export> {
     let is_short = retold.trace.steps.len() <= WHOLE_STATES_STEPS;
     let forms =
         TRACE_FORMATS.iter().filter(|form| !matches!(form.name, "html" | "svg") && (is_short || form.name != "itf"));
     let text =
         |form: &super::TraceFormat| Export { name: form.name, extension: form.extension, text: (form.write)(retold) };
     let picture = Export { name: "svg", extension: "svg", text: picture_of(diagram, retold.trace) };
-    let test = test_source(retold.trace, retold.code, catalogue_path());
-    let test = Export { name: "test", extension: "rs", text: test };
+
+    let test = Export { name: "test", extension: "rs", text: test_export(retold, labels) };
     forms.map(text).chain([picture, test]).collect()
 }

@@ -10,10 +10,10 @@ mod mermaid;
 mod python_test;
 mod shiviz;
 
-#[cfg(feature = "explorer")]
-pub(crate) use html::all_options;
 pub(crate) use html::page_run;
 pub use html::run;
+#[cfg(feature = "explorer")]
+pub(crate) use html::{all_options, test_export};
 pub use markdown::LIMIT_CHARS as MARKDOWN_LIMIT_CHARS;
 #[cfg(feature = "commands")]
 pub(crate) use python_test::python_test;

@@ -168,11 +168,14 @@ impl Case<'_> {
         let base = || self.base.version.walker(&self.instance, runner);
         let (side, run) = match runs::only_in_one(&mut [&mut new()?, &mut *base()?], length_max, goes_on)? {
             Runs::Only(side, run) => (side, run),
-            other => return Ok(other),
+            Runs::Same => return Ok(Runs::Same),
+            Runs::SameUpTo(steps) => return Ok(Runs::SameUpTo(steps)),
+            Runs::Unknown(reason) => return Err(reason),
         };
         // Labels are slow in a system that was searched.
         let of_base = if side == Side::Base { runs::worded(&mut *base()?, &run)? } else { None };
-        Ok(Runs::Only(side, of_base.map_or_else(|| runs::worded(&mut new()?, &run), |it| Ok(Some(it)))?.unwrap_or(run)))
+        let worded = of_base.map_or_else(|| runs::worded(&mut new()?, &run), |it| Ok(Some(it)))?;
+        Ok(Runs::Only(side, worded.unwrap_or_else(|| run.iter().map(ToString::to_string).collect())))
     }
 }
 

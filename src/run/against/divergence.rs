@@ -21,7 +21,7 @@ pub(crate) enum Divergence {
     /// The other version does not have the step.
     NotPossible { step: usize },
     /// The run ends or loops, and only the other version has this step there.
-    Continues(Action),
+    Continues(String),
     /// All steps have the same effects.
     Never,
     /// The other version could not follow the run, for this reason.
@@ -84,7 +84,7 @@ pub(super) fn divergence(
     for state in states {
         for (index, action) in other.actions(state)?.iter().enumerate() {
             if !action.kind().is_fault() && matching(own, &own_states, action)?.is_empty() {
-                return Ok(Divergence::Continues(other.labels(state, index).as_ref().unwrap_or(labels).action(action)));
+                return Ok(Divergence::Continues(other.labels(state, index).as_ref().unwrap_or(labels).text(action)));
             }
         }
     }

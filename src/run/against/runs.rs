@@ -22,10 +22,11 @@ pub(crate) enum Side {
     Base,
 }
 
+/// Steps are in words, once a version has labelled them.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Runs {
+pub(crate) enum Runs<Step = String> {
     /// Both versions allow all steps but the last.
-    Only(Side, Vec<Action>),
+    Only(Side, Vec<Step>),
     /// Both allow the same runs.
     Same,
     /// Both allow the same runs of up to this many steps, as far as their states show.
@@ -39,7 +40,7 @@ pub(super) fn only_in_one(
     walkers: &mut [&mut dyn Walker; 2],
     length_max: usize,
     goes_on: &dyn Fn() -> bool,
-) -> Result<Runs, String> {
+) -> Result<Runs<Action>, String> {
     let mut pairs: IndexMap<[Vec<usize>; 2], Origin> = IndexMap::new();
     pairs.insert([vec![START], vec![START]], (None, 0));
     // An action for each essence, and the place of each action's essence.
@@ -83,7 +84,7 @@ pub(super) fn only_in_one(
 }
 
 /// As much of a run as a version allows, in its words if it has any.
-pub(super) fn worded(walker: &mut dyn Walker, run: &[Action]) -> Result<Option<Vec<Action>>, String> {
+pub(super) fn worded(walker: &mut dyn Walker, run: &[Action]) -> Result<Option<Vec<String>>, String> {
     let (mut states, mut taken, mut last) = (vec![START], Vec::new(), None);
     for action in run {
         let transitions = matching(walker, &states, action)?;
@@ -92,5 +93,5 @@ pub(super) fn worded(walker: &mut dyn Walker, run: &[Action]) -> Result<Option<V
         (states, last) = (targets(walker, &transitions)?, Some((state, index)));
     }
     let labels: Option<Labels> = last.and_then(|(state, index)| walker.labels(state, index));
-    Ok(labels.map(|labels| taken.iter().chain(&run[taken.len()..]).map(|action| labels.action(action)).collect()))
+    Ok(labels.map(|labels| taken.iter().chain(&run[taken.len()..]).map(|action| labels.text(action)).collect()))
 }

@@ -46,11 +46,19 @@ fn without_effect(graphs: &NodeGraphs, sizes: &Sizes) -> impl Iterator<Item = Ov
     // By their numbers in the behaviour.
     let [mut sent, mut handled, mut set, mut fired]: [FxHashSet<u32>; 4] = Default::default();
     for (node, of_node) in sizes.nodes.iter().enumerate() {
+        // What a library sends and sets is no oversight of the model's author.
+        let is_own = |kind, number: &u32| {
+            let name = || kind_of(&graphs.behaviour().value(kind, *number));
+            graphs.behaviour().declaring().is_none_or(|it| it.name_for_readers(node, &name()).is_none())
+        };
         // Notices of closed connections have numbers even if none is sent.
         let messages = (0..of_node.messages as u32).filter(|message| !graphs.is_notice(node, *message));
-        sent.extend(messages.map(|message| graphs.message(node, message).message));
+        sent.extend(
+            messages.map(|message| graphs.message(node, message).message).filter(|it| is_own(Kind::Message, it)),
+        );
         let timers = (0..of_node.states as u32).flat_map(|state| graphs.lists().timers(graphs.state(node, state)));
-        set.extend(timers.map(|set| set.timer));
+        let timers: FxHashSet<u32> = timers.map(|set| set.timer).collect();
+        set.extend(timers.into_iter().filter(|timer| is_own(Kind::Timer, timer)));
     }
     for logged in entries(&graphs.journal().numbers()) {
         match logged {
@@ -73,10 +81,7 @@ fn without_effect(graphs: &NodeGraphs, sizes: &Sizes) -> impl Iterator<Item = Ov
             numbers.map(|number| kind_of(&graphs.behaviour().value(kind, *number))).collect()
         };
         let suspects = kinds(&mut all.difference(used));
-        let mut idle = if suspects.is_empty() { suspects } else { &suspects - &kinds(&mut used.iter()) };
-        // What a library sends and sets is no oversight of the model's author.
-        idle.retain(|name| (0..sizes.nodes.len()).all(|node| graphs.behaviour().name_for_readers(node, name) == *name));
-        idle
+        if suspects.is_empty() { suspects } else { &suspects - &kinds(&mut used.iter()) }
     };
     let messages =
         unused(Kind::Message, &sent, &handled).into_iter().map(|message| Oversight::IgnoredMessage { message });
