@@ -77,6 +77,8 @@ quorate::protocol! {
     impl {
         const ALIASES: &'static [&'static str] = &["failover-article"];
 
+        const GUARDS: &'static [&'static str] = &["accurate-detection"];
+
         fn assumptions() -> Vec<Assumption<Self>> {
             let about = "A node takes over only when the main node is down";
             let condition =

@@ -281,6 +281,8 @@ impl Protocol for ZookeeperBlindDelete {
             .violated_by_default("a late `delete` removes another client's lock", Some("--assume timely-sessions"))
     }
 
+    const GUARDS: &'static [&'static str] = &["timely-sessions"];
+
     fn assumptions() -> Vec<Assumption<Self>> {
         vec![properties::timely_sessions()]
     }

@@ -140,6 +140,8 @@ quorate::protocol! {
     }
 
     impl {
+        const GUARDS: &'static [&'static str] = &["timely"];
+
         fn hints(_: &Self::Params, _: &Environment) -> Hints {
             Hints::default().violated_by_default(
                 "the check is untimed, so a slow worker is taken for dead",

@@ -147,6 +147,8 @@ quorate::protocol! {
     }
 
     impl {
+        const GUARDS: &'static [&'static str] = &["timely"];
+
         fn hints(_: &Self::Params, _: &Environment) -> Hints {
             Hints::default().violated_by_default(
                 "the check is untimed, so the deadline can pass while the holder works",
@@ -236,7 +238,10 @@ impl Role for Postgres {
         if self.read(DATA, "token") != before.read(DATA, "token") {
             cx.record(Fact::Wrote(self.read(DATA, "token"), before.read(DATA, "token")));
         }
-        self.on_start(cx);
+        // A statement that leaves the lock as it is must not move its deadline.
+        if ["held", "token"].iter().any(|column| self.read(LOCK, column) != before.read(LOCK, column)) {
+            self.on_start(cx);
+        }
     }
 
     fn on_timer(&mut self, _: Timer, cx: &mut Cx<'_>) {

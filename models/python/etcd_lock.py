@@ -85,7 +85,7 @@ clients = Client.many(param("clients", 2, about="The number of clients."))
 etcd, resource = stores.Etcd.one(name="cluster"), Resource.one()
 
 
-@assumption
+@assumption(guard=True)
 def holders_are_heard():
     """The lease of a client that has the lock, or waits for it, does not end."""
     return all(client.key in etcd.keys for client in clients if client.phase in ("waiting", "holding"))

@@ -7,6 +7,7 @@ from math import gcd
 
 from ._context import context, only_while_loading, refuse
 from ._declare import chosen, declared
+from ._frames import plans
 from ._mentions import mentions
 
 TYPE_CHECKING = False
@@ -42,6 +43,13 @@ class Settings:
         """The first tick after the horizon, at which the clocks stop. 0 without clocks."""
         return self.horizon_ms // self.tick_ms + 1 if self.horizon_ms is not None and self.tick_ms else 0
 
+    def is_timed(self) -> bool:
+        return self.delay_ms is not None if chosen.get("timed") is None else bool(chosen["timed"])
+
+    def may_copy(self, one: Any, other: Any) -> bool:
+        """Whether a message between two nodes may arrive twice."""
+        return bool(chosen.get("duplicates") or self.network() == "duplicating") and not self.is_connected(one, other)
+
     def is_pool(self, one: Any, other: Any) -> bool:
         return _pair(one, other) in self.pools
 
@@ -75,7 +83,8 @@ def timing(
 
     With `delay`, the check is timed: durations count, and a message takes at most this many seconds. The `tick` is by
     default the greatest common divisor of all durations. Otherwise `timeouts` says how often in a run a call may time
-    out although its answer could still come. A node sends no call to a peer that has more than `late` abandoned ones.
+    out although its answer could still come. The search is cut where a loop repeats a call to a peer that has more
+    than `late` abandoned ones, and the report then says so.
 
     `horizon` is the number of seconds up to which `now()` can be read.
     """
@@ -175,12 +184,17 @@ def describe(callers: list[str]) -> dict[str, Any]:
         "asymmetries": _asymmetries(),
         "counts_restarts": callers,
         "reads_network": bool(callers),
+        "reads_setting": bool(callers),
+        "marks": [
+            *(["excess", "owner", "urgent"] if plans or callers else []),
+            *(
+                ["optional"]
+                if any(not it.is_fair for ref in context.nodes for it in ref._role._actions.values())
+                else []
+            ),
+        ],
     }
     settings.has_timeouts = mentions.uses("wait_for", "timeout")
-    if callers and (settings.has_timeouts or mentions.uses("quorum", "spawn")):
-        keys["not_explored"] = [
-            f"further calls to a node that has over {settings.late} abandoned ones (`timing(late=)`)"
-        ]
     settings.has_tokens = mentions.uses("unique_token")
     if settings.has_tokens:
         makers = [node._role_name for node in context.nodes if node._role._has_own_code()]
@@ -188,7 +202,7 @@ def describe(callers: list[str]) -> dict[str, Any]:
     omissions = dict.fromkeys(
         line for node in context.nodes if node._role._is_store for line in node._role._omissions()
     )
-    keys["not_explored"] = [*keys.get("not_explored", ()), *omissions]
+    keys["not_explored"] = list(omissions)
     if settings.delay_ms is not None:
         settings.is_tick_inferred = settings.tick_ms is None
         settings.tick_ms = settings.tick_ms or _tick_ms()

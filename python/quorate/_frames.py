@@ -66,6 +66,8 @@ class Stop:
         """Of the `await` in its function, from 1."""
         self.turns = turns
         """The variables that count the turns of the enclosing `for` loops, outermost first."""
+        self.recurs = False
+        """Whether it is in a loop whose turns are not counted."""
         self.dead: frozenset[str] = frozenset()
         """The variables that the function does not read again before it assigns them."""
 

@@ -8,6 +8,7 @@ from ._context import context
 from ._environment import NOTICE
 from ._history import kinds
 from ._nodes import RETURN, SAVE_ENDS, labels, parameters
+from ._tasks.calls import HANG_UP
 from ._tasks.task import MAIN, key_of
 from ._values import decode, decode_error
 
@@ -45,6 +46,8 @@ def arguments_of(fields: Json) -> Json:
 
 def label(request: Json) -> Json:
     ((tag, fields),) = request["value"].items()
+    if tag == HANG_UP or tag == RETURN and fields.get("call") == HANG_UP:
+        return {"label": "stops waiting" if tag == HANG_UP else "done"}
     if tag == RETURN and "call" in fields and "end" not in fields:
         text = _answer(fields, _roles(request.get("from")))
     elif "~for_client" in fields:

@@ -75,8 +75,9 @@ def task(method: Function) -> Function:
 
 
 class Action:
-    def __init__(self, when: Callable[[Any], object] | None, times: int | None) -> None:
+    def __init__(self, when: Callable[[Any], object] | None, times: int | None, is_fair: bool) -> None:
         self.when, self.times = when, times
+        self.is_fair = is_fair
 
 
 if TYPE_CHECKING:
@@ -85,21 +86,26 @@ if TYPE_CHECKING:
     def action(method: Function, /) -> Function: ...
 
     @overload
-    def action(*, when: Callable[[Any], object] = ..., times: int = ...) -> Callable[[Function], Function]: ...
+    def action(
+        *, when: Callable[[Any], object] = ..., times: int = ..., fair: bool = ...
+    ) -> Callable[[Function], Function]: ...
 
 
-def action(method: Any = None, /, *, when: Any = None, times: int | None = None) -> Any:
+def action(method: Any = None, /, *, when: Any = None, times: int | None = None, fair: bool = True) -> Any:
     """Marks a method without parameters that runs by itself, at any moment.
 
-    It runs only while `when(self)` is true, and at most `times` times between two restarts.
+    It runs only while `when(self)` is true, and at most `times` times between two restarts. Deadlocks and
+    liveness assume that it does run. With `fair=False` it never has to, like a user, an operator or an eviction.
     """
     if method is None:
-        return partial(action, when=when, times=times)
+        return partial(action, when=when, times=times, fair=fair)
     if not hasattr(method, "__code__") or parameters(method)[1]:
         refuse("an action is a method with no parameter but `self`; give options as `@action(when=..., times=...)`")
     if when is not None and not callable(when) or times is not None and (type(times) is not int or times < 0):
         refuse("`when` is a function of the node, `lambda self: ...`, and `times` a whole number from 0")
-    actions[method] = Action(when, times)
+    if type(fair) is not bool:
+        refuse(f"`fair` is True or False, not {fair!r}")
+    actions[method] = Action(when, times, fair)
     return method
 
 

@@ -296,6 +296,7 @@ class _Decorator:
             reads: Iterable[str] = ...,
             fairness: str | dict[str, str] = ...,
             when: Callable[[], Any] = ...,
+            guard: bool = ...,
         ) -> Callable[[Function], Function]: ...
 
     def __call__(self, function: Any = None, /, **options: Any) -> Any:
@@ -304,7 +305,13 @@ class _Decorator:
         return self._declare(function, **options)
 
     def _declare(
-        self, function: Any, name: str = "", reads: Iterable[str] = (), fairness: Any = None, when: Any = None
+        self,
+        function: Any,
+        name: str = "",
+        reads: Iterable[str] = (),
+        fairness: Any = None,
+        when: Any = None,
+        guard: bool = False,
     ) -> Any:
         only_while_loading("a property")
         for each in (function, when or function):
@@ -316,6 +323,10 @@ class _Decorator:
         card: dict[str, Any] = {"name": name, "about": " ".join((function.__doc__ or "").split())}
         if self._kind != "assumption":
             card["kind"] = self._kind
+        if guard:
+            if self._kind != "assumption":
+                refuse("only an assumption can be a `guard`")
+            card["guard"] = True
         if fairness is not None:
             if self._kind not in ("eventually", "leads-to", "eventually-always"):
                 refuse("only `eventually`, `leads_to` and `eventually_always` have a fairness")
@@ -343,4 +354,7 @@ eventually_always = _Decorator("eventually-always")
 always_possible = _Decorator("always-possible")
 """From every reachable state, some run leads to one in which it holds."""
 assumption = _Decorator("assumption")
-"""Under `--assume NAME`, steps into a state in which it does not hold are left out."""
+"""Under `--assume NAME`, steps into a state in which it does not hold are left out.
+
+A run that needs such a step is no counterexample. With `guard=True` the step cannot happen, so that run is stuck.
+"""

@@ -8,7 +8,8 @@ from ._frames import Resumable, loose, refuse_at
 from ._labels import arguments_of, label
 from ._mentions import is_expected
 from ._nodes import RETURN, SAVE_ENDS, Node, actions, background, corruptions, message_name
-from ._tasks.calls import answer, kept, reply_to, tentative
+from ._tasks.calls import HANG_UP, answer, kept, on_hang_up, reply_to, tentative
+from ._tasks.excess import bounded
 from ._tasks.loop import Loop, choice_key
 from ._tasks.reader import Reader
 from ._tasks.task import Task, key_of
@@ -43,6 +44,7 @@ def step(request: Json) -> Json:
         of_last_step.clear()
     running.loop = loop = Reader(node, state[TASKS]).read() if TASKS in state else Loop()
     agenda = Agenda(node, loop, is_start=op == "start")
+    cancelled = [task for offer in agenda.offers.values() for task, _ in offer if task.cancels]
     if op == "start":
         loop.ticks = request.get("ticks", 0) if has_clock else 0
         _start(node, loop, request.get("restarts", 0))
@@ -57,15 +59,17 @@ def step(request: Json) -> Json:
             _handle(node, loop, op, value, agenda)
     if me._role._is_store:
         node._end_step()
-    if loop.calls.held:
-        loop.calls.transmit("0", loop.restarts)
+    if loop.calls.begun:
+        loop.calls.transmit(None)
+    loop.end_cancelled(cancelled)
     agenda.update()
     if op == "tick" and context.effects:
         refuse(
             "`on_tick` may only change fields that no `until` and no guard reads, and those cannot wait for `now()`; "
             "use `sleep` or a timer"
         )
-    return {"state": _state(node, loop), "effects": _effects()}
+    outcome = {"state": _state(node, loop), "effects": _effects()}
+    return bounded(request, outcome, (TASKS, "live") if me._role._is_store else (TASKS,))
 
 
 def _start(node: Any, loop: Loop, restarts: int) -> None:
@@ -88,6 +92,8 @@ def _handle(node: Any, loop: Loop, op: str, value: Json, agenda: Agenda) -> None
         return
     if tag == RETURN and op == "message":
         loop.on_answer(node.sender, fields)
+    elif tag == HANG_UP:
+        on_hang_up(node, fields)
     elif tag == RETURN and "end" in fields:
         outcome, is_stored = SAVE_ENDS[fields["end"]]
         if is_stored:
@@ -181,10 +187,11 @@ class Agenda:
         for key in sorted({*self.offers, *offers}):
             old, new = [] if key == self.taken else self.offers.get(key, []), offers.get(key, [])
             if [(id(task), id(it)) for task, it in old] != [(id(task), id(it)) for task, it in new]:
-                options = [[task.event("Resume")] if it is None else it.options(task) for task, it in new]
+                options = [[task.resumption()] if it is None else it.options(task) for task, it in new]
                 emit("choose", key, sorted((option for some in options for option in some), key=repr))
         for name in sorted(enabled ^ self.enabled):
-            emit("set_timer" if name in enabled else "cancel_timer", {message_name(name): {"~action": name}})
+            fields = {"~action": name, **({} if self.node._actions[name].is_fair else {"~optional": True})}
+            emit("set_timer" if name in enabled else "cancel_timer", {message_name(name): fields})
         if settings.has_timeouts:
             for task in self.loop.ordered():
                 self._update_timeouts(task)

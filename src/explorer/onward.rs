@@ -6,7 +6,7 @@
 use crate::engine::{Decisions, Ending, Path, Progress, Settings, Verdict, decide};
 use crate::system::{
     Action, Evidence, Explain, FairInstances, PropertyCard, PropertyKind, PropertySet, ShowsIn, Snapshot, Successors,
-    TransitionSystem, Word,
+    TimerClaims, TransitionSystem, Word,
 };
 use crate::trace::settled;
 
@@ -95,6 +95,7 @@ impl TransitionSystem for Onward<'_> {
         fn is_exempt(&self, state: &[Word], property_ix: usize) -> bool;
         fn panics(&self, state: &[Word], property_ix: usize) -> bool;
         fn fair_instances(&self, state: &[Word], out: &mut FairInstances);
+        fn timer_claims(&self, state: &[Word]) -> TimerClaims;
         fn is_idle(&self, before: &[Word], after: &[Word]) -> bool;
         fn may_idle(&self, state: &[Word]) -> bool;
         fn preserves(&self, property_ix: usize) -> bool;

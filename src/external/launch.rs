@@ -50,6 +50,8 @@ const LIBRARY: &[(&str, &str)] = &modules![
     "_tasks/__init__",
     "_tasks/aio",
     "_tasks/calls",
+    "_tasks/excess",
+    "_tasks/identity",
     "_tasks/loop",
     "_tasks/reader",
     "_tasks/task",

@@ -11,7 +11,7 @@ use sha2::{Digest, Sha256};
 
 use super::launch::Launcher;
 use super::pool::{CallError, Pool, VERSION, excerpt};
-use crate::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Judgement, Outcome, Term};
+use crate::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Judgement, Outcome, Setting, Term};
 use crate::model::{NetworkKind, ParamValue};
 use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, ShownNode, Value};
 use crate::text::visible::visible;
@@ -55,7 +55,7 @@ impl Program {
 
 impl DynamicProtocol for Program {
     fn instance(&self, params: &[(&str, ParamValue)], deviations: &[&str]) -> Result<Arc<dyn Handlers>, String> {
-        self.describe(params, deviations, None)
+        self.describe(params, deviations, Vec::new())
     }
 
     fn instance_on(
@@ -64,7 +64,19 @@ impl DynamicProtocol for Program {
         params: &[(&str, ParamValue)],
         deviations: &[&str],
     ) -> Result<Arc<dyn Handlers>, String> {
-        self.describe(params, deviations, Some(network))
+        self.describe(params, deviations, vec![("network", json!(network))])
+    }
+
+    fn instance_in(
+        &self,
+        setting: Setting,
+        params: &[(&str, ParamValue)],
+        deviations: &[&str],
+    ) -> Result<Arc<dyn Handlers>, String> {
+        let mut keys = vec![("network", json!(setting.network))];
+        keys.extend(setting.has_duplicates.then(|| ("duplicates", json!(true))));
+        keys.extend(setting.is_timed.map(|is_timed| ("timed", json!(is_timed))));
+        self.describe(params, deviations, keys)
     }
 }
 
@@ -73,14 +85,14 @@ impl Program {
         &self,
         params: &[(&str, ParamValue)],
         deviations: &[&str],
-        network: Option<NetworkKind>,
+        setting: Vec<(&str, Json)>,
     ) -> Result<Arc<dyn Handlers>, String> {
         let params: Map<_, _> = params.iter().map(|(name, value)| ((*name).to_owned(), json!(value))).collect();
         let files = self.texts().clone();
         let mut request =
             json!({ "op": "describe", "version": VERSION, "params": params, "deviations": deviations, "files": files });
-        if let Some(network) = network {
-            request["network"] = json!(network);
+        for (key, value) in setting {
+            request[key] = value;
         }
         let (pool, mut answer) = Pool::new(&self.launcher, request)?;
         self.texts().extend(answer["files"].as_object().cloned().unwrap_or_default());
@@ -243,6 +255,7 @@ impl Instance {
             ("await", [timer, peers]) => {
                 Effect::Await(timer.clone(), items(peers)?.iter().map(node).collect::<Option<_>>()?)
             }
+            ("cut", []) => Effect::Cut,
             ("cancel_timer", [timer]) => Effect::CancelTimer(timer.clone()),
             // Keys with parentheses belong to the disk.
             ("choose", [Term::Text(key), options]) if !key.contains('(') => {

@@ -202,6 +202,8 @@ impl Protocol for Errand {
         ]
     }
 
+    const GUARDS: &'static [&'static str] = &["patience"];
+
     fn assumptions() -> Vec<Assumption<Self>> {
         let gave_up = Condition::by_nodes(
             |_: &Self, node| (node.state == Some(&State::GaveUp), node.state == Some(&State::Done)),

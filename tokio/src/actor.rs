@@ -81,13 +81,14 @@ fn forward<P: Program>(commands: Out<RealNode<Host<P>>>, out: &mut Out<Member<P>
 /// Saves the new state of a store, and updates its timers. `set` has the timers that are set.
 fn commit<P: Program>(
     state: &mut Cow<'_, StateOf<P>>,
-    store: P::Service,
+    mut store: P::Service,
     set: &BTreeSet<String>,
     out: &mut Out<Member<P>>,
 ) {
     let wanted = store.expiring();
     set.difference(&wanted).for_each(|name| out.cancel_timer(Timer::Expire(name.clone())));
-    wanted.difference(set).for_each(|name| out.set_timer(Timer::Expire(name.clone()), model_timeout()));
+    let running = set - &store.take_renewed();
+    wanted.difference(&running).for_each(|name| out.set_timer(Timer::Expire(name.clone()), model_timeout()));
     if !matches!(&**state, State::Store(before) if *before == store) {
         out.save(Storage::Store(store.clone()));
         *state = Cow::Owned(State::Store(store));

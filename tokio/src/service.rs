@@ -40,6 +40,12 @@ pub trait Service: Datum + Default {
         BTreeSet::new()
     }
 
+    /// Removes and returns the names whose time the last request has started again. What is renewed forever need not
+    /// expire.
+    fn take_renewed(&mut self) -> BTreeSet<String> {
+        BTreeSet::new()
+    }
+
     /// Expires one of [`expiring`](Self::expiring).
     fn expire(&mut self, name: &str) {
         let _ = name;

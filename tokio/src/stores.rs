@@ -56,6 +56,8 @@ pub struct Served<T: Servable> {
     /// A session is named by the epoch of its node, and by its number.
     calls: Calls<T::Reply, (u16, u8), Caller>,
     timers: BTreeSet<Expiry>,
+    /// Empty between steps.
+    renewed: BTreeSet<String>,
     /// Replies that an expiry has caused.
     due: Vec<(Caller, Option<T::Reply>)>,
 }
@@ -69,7 +71,7 @@ impl<T: Servable> Default for Served<T> {
 /// For an initial state.
 impl<T: Servable> From<T> for Served<T> {
     fn from(store: T) -> Self {
-        Self { store, calls: Calls::default(), timers: BTreeSet::new(), due: Vec::new() }
+        Self { store, calls: Calls::default(), timers: BTreeSet::new(), renewed: BTreeSet::new(), due: Vec::new() }
     }
 }
 
@@ -81,7 +83,7 @@ impl<T: Servable> Served<T> {
 
     fn apply(&mut self, effects: Effects<T::Reply>) {
         for (timer, time) in effects.timers {
-            self.timers.remove(&timer);
+            self.renewed.extend(self.timers.remove(&timer).then(|| name(&timer)));
             self.timers.extend(time.map(|_| timer));
         }
         let answered = self.calls.settle(effects.replies, |session| self.store.has_session(session));
@@ -132,6 +134,10 @@ impl<T: Servable> Service for Served<T> {
 
     fn expiring(&self) -> BTreeSet<String> {
         self.timers.iter().map(name).collect()
+    }
+
+    fn take_renewed(&mut self) -> BTreeSet<String> {
+        std::mem::take(&mut self.renewed)
     }
 
     fn expire(&mut self, wanted: &str) {

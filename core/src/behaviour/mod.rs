@@ -65,6 +65,23 @@ pub(crate) enum Command {
     /// Record the next fact of this step. Only its place among the commands matters, if a crash interrupts the step.
     #[cfg_attr(not(feature = "dynamic"), allow(dead_code))]
     Record,
+    /// The step passes a bound of the model, so the search does not take it.
+    #[cfg_attr(not(feature = "dynamic"), allow(dead_code))]
+    Cut,
+}
+
+/// What a protocol can declare about a timer, an option or a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Mark {
+    /// A timer that never has to fire.
+    Optional,
+    /// An option that is taken before time passes.
+    Urgent,
+    /// An option that serves another node. Fairness applies to the options of each such owner separately.
+    Owner,
+    /// A message beyond a bound. One in flight stands for any number of equal ones.
+    Excess,
 }
 
 /// What a handler did.
@@ -235,6 +252,12 @@ pub(crate) trait Behaviour: Send + Sync {
     /// What the steps so far have left out of the protocol's code.
     fn omissions(&self, _is_complete: bool) -> Omissions {
         Omissions::default()
+    }
+    /// Whether a timer, an option or a message has this mark.
+    fn has_mark(&self, input: Input, mark: Mark) -> bool;
+    /// The [owner](Mark::Owner) of an option.
+    fn owner(&self, _option: Input) -> Option<usize> {
+        None
     }
     /// Whether the sender of a message retransmits it in this state.
     fn retransmits(&self, sender: u32, message: u32) -> bool;

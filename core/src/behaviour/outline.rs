@@ -2,6 +2,7 @@
 
 use stateright::actor::Id;
 
+use super::Mark;
 use crate::model::Reductions;
 use crate::system::{ObservableCard, PropertyCard};
 
@@ -36,6 +37,8 @@ pub(crate) struct Outline {
     pub(crate) inapplicable: Vec<String>,
     /// The names of the assumptions that are made.
     pub(crate) assumptions: Vec<&'static str>,
+    /// The conditions of those that are [guards](crate::model::Protocol::GUARDS).
+    pub(crate) guards: Vec<usize>,
     /// The conditions of the properties; then the triggers; then those of the assumptions.
     pub(crate) conditions: Vec<ConditionInfo>,
     /// By condition: where the protocol declares it.
@@ -54,6 +57,8 @@ pub(crate) struct Outline {
     pub(crate) pools: Vec<(usize, usize)>,
     /// Whether timers may wait for answers.
     pub(crate) awaits_answers: bool,
+    /// The marks that a dynamic protocol uses.
+    pub(crate) marks: Vec<Mark>,
     /// The nodes that learn the number of each restart.
     pub(crate) counting_restarts: Vec<usize>,
     /// Whether no number of a restart comes twice.
@@ -107,6 +112,7 @@ pub(crate) enum Declaration<'a> {
     Assumption {
         name: &'static str,
         condition: ConditionInfo,
+        is_guard: bool,
     },
     Observable {
         card: &'a ObservableCard,
@@ -132,6 +138,8 @@ pub(crate) enum Declaration<'a> {
         tick_ms: u32,
         last_tick: u32,
     },
+    #[cfg(feature = "dynamic")]
+    Mark(Mark),
     Groups(&'a [Vec<Id>]),
     #[cfg_attr(not(feature = "dynamic"), allow(dead_code))]
     FallibleHistory,
@@ -158,7 +166,7 @@ impl Outline {
                     properties.push((properties.len(), card, condition, trigger));
                 }
                 Declaration::Inapplicable(name) => outline.inapplicable.push(name.to_owned()),
-                Declaration::Assumption { name, condition } => assumptions.push((name, condition)),
+                Declaration::Assumption { name, condition, is_guard } => assumptions.push((name, condition, is_guard)),
                 Declaration::Observable { card, counts_steps } => {
                     outline.observables.push((card.clone(), counts_steps));
                 }
@@ -179,6 +187,8 @@ impl Outline {
                     outline.clock_tick_ms = Some(tick_ms);
                     outline.last_tick = last_tick;
                 }
+                #[cfg(feature = "dynamic")]
+                Declaration::Mark(mark) => outline.marks.push(mark),
                 Declaration::FallibleHistory => outline.has_fallible_history = true,
                 Declaration::Groups(groups) => {
                     let of_group = |group: &Vec<Id>| group.iter().map(|id| usize::from(*id)).collect();
@@ -195,10 +205,11 @@ impl Outline {
             let trigger = trigger.map(|condition| outline.add_condition(Source::Trigger(ix), condition));
             outline.triggers.push(trigger);
         }
-        for (ix, (name, condition)) in assumptions.into_iter().enumerate() {
+        for (ix, (name, condition, is_guard)) in assumptions.into_iter().enumerate() {
             if assumed.iter().any(|assumed| assumed == name) {
                 outline.assumptions.push(name);
-                outline.add_condition(Source::Assumption(ix), condition);
+                let condition_ix = outline.add_condition(Source::Assumption(ix), condition);
+                outline.guards.extend(is_guard.then_some(condition_ix));
             }
         }
         match assumed.iter().find(|name| !outline.assumptions.contains(&name.as_str())) {

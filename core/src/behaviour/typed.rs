@@ -14,8 +14,8 @@ use stateright::actor::{Actor, Command as ActorCommand, Envelope, Id, Out};
 use super::data::{AnyDatum, Cast, Data};
 use super::outline::{Declaration, Source};
 use super::{
-    Behaviour, Command, ConditionInfo, Erased, Input, Kind, NodeView, Outline, Reaction, Reads, Reason, StepView, View,
-    WorldView,
+    Behaviour, Command, ConditionInfo, Erased, Input, Kind, Mark, NodeView, Outline, Reaction, Reads, Reason, StepView,
+    View, WorldView,
 };
 use crate::model::encoding::with_topology;
 use crate::model::{
@@ -309,7 +309,11 @@ impl<P: Protocol> Behaviour for Typed<P> {
             }
         }
         for assumption in &self.1.assumptions {
-            add(Declaration::Assumption { name: assumption.name, condition: info(&assumption.broken) });
+            add(Declaration::Assumption {
+                name: assumption.name,
+                condition: info(&assumption.broken),
+                is_guard: P::GUARDS.contains(&assumption.name),
+            });
         }
         for Observable { card, reading } in &self.1.observables {
             add(Declaration::Observable { card, counts_steps: matches!(reading, Reading::PerStep(_)) });
@@ -585,6 +589,10 @@ impl<P: Protocol> Behaviour for Typed<P> {
     fn single_option(&self, options: u32, place: u32) -> u32 {
         let option = self.options(options)[place as usize].clone();
         self.data().number(Kind::Options, &vec![option])
+    }
+
+    fn has_mark(&self, input: Input, mark: Mark) -> bool {
+        matches!((input, mark), (Input::Timer(timer), Mark::Optional) if !self.0.is_fair(self.timer(timer)))
     }
 
     fn retransmits(&self, sender: u32, message: u32) -> bool {

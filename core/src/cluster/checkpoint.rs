@@ -2,11 +2,10 @@
 
 use super::nodes::{CHANGED, Reader};
 use super::orbits::Orbits;
-use super::rules::Rules;
 use super::words::Words;
 
 /// The version of the transition rules, saved with the number of nodes. It is 0 in checkpoints that predate it.
-const RULES: u32 = 3;
+const RULES: u32 = 4;
 /// Up to this version, the representative of an orbit was chosen by number. A resumed search keeps doing so.
 const RULES_BY_NUMBER: u32 = 2;
 const RULES_SHIFT: u32 = 24;
@@ -35,10 +34,14 @@ pub(super) fn restore(words: &Words, orbits: Option<Orbits<'_>>, saved: &[u32]) 
 }
 
 /// Whether the saved states are still valid under the current rules. Version 0 handled time differently and did not
-/// save which messages were stale. Before version 2 a crash lost at most one save.
-pub(super) fn follows_rules_of(rules: &Rules, saved: &[u32]) -> bool {
+/// save which messages were stale. Before version 2 a crash lost at most one save. Version 4 corrected timeouts, calls
+/// between tasks, and the deadlocks that assumptions made.
+pub(super) fn follows_rules_of(words: &Words, saved: &[u32]) -> bool {
+    let rules = words.rules();
+    let outline = words.graphs().behaviour().outline();
     let version = saved.first().map_or(RULES, |first| first >> RULES_SHIFT);
     let as_before_1 = rules.environment().timing().is_none() && !rules.drops_stale();
     let as_before_2 = rules.targets().loose_saves.iter().all(|most| *most <= 1);
-    (version >= 1 || as_before_1) && (version >= 2 || as_before_2)
+    let as_before_4 = !rules.has_timeouts() && outline.marks.is_empty() && outline.assumptions.is_empty();
+    (version >= 1 || as_before_1) && (version >= 2 || as_before_2) && (version >= 4 || as_before_4)
 }

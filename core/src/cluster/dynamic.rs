@@ -8,15 +8,15 @@ use super::entry::{AssumptionCard, Entry, Instance, Roles, places, values};
 use crate::behaviour::dynamic::erased;
 use crate::dynamic::description::{Condition, Declared};
 use crate::dynamic::memo::Memoised;
-use crate::dynamic::{DynamicProtocol, name};
-use crate::model::{Defaults, DeviationCard, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions};
+use crate::dynamic::{DynamicProtocol, Setting, name};
+use crate::model::{Defaults, DeviationCard, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions, Time};
 use crate::system::{Explain, ObservableCard, PropertyCard};
 
 /// The instances that stay alive after their last use. Each may own processes.
 const INSTANCES_MAX: usize = 4;
 
-/// The parameters that differ from their defaults, the deviations, and the network if it is not the declared one.
-type Settings = (Vec<(&'static str, ParamValue)>, Vec<&'static str>, Option<NetworkKind>);
+/// The parameters that differ from their defaults, the deviations, and the setting if it is not the declared one.
+type Settings = (Vec<(&'static str, ParamValue)>, Vec<&'static str>, Option<Setting>);
 
 /// The catalogue's line for a [`DynamicProtocol`].
 pub struct DynamicEntry {
@@ -73,29 +73,32 @@ impl DynamicEntry {
 
     /// The code of an instance, on the network of its environment.
     fn checked_instance(&self, instance: &Instance) -> Result<Arc<Memoised>, String> {
-        let (code, network) = (self.instance(instance)?, instance.environment.network);
+        let code = self.instance(instance)?;
         let declared = &code.code.description().0;
-        if declared.reads_network && declared.network != network {
-            self.instance_on(instance, Some(network))
-        } else {
-            Ok(code)
+        let usual = Setting { network: declared.network, has_duplicates: false, is_timed: None };
+        let mut setting = Setting { network: instance.environment.network, ..usual };
+        if declared.reads_setting {
+            let is_timed = instance.environment.timing().is_some();
+            setting.has_duplicates = instance.environment.duplicates.total.allows_any();
+            setting.is_timed = (is_timed == (declared.defaults().time == Time::Asynchronous)).then_some(is_timed);
         }
+        if declared.reads_network && setting != usual { self.instance_on(instance, Some(setting)) } else { Ok(code) }
     }
 
-    fn instance_on(&self, instance: &Instance, network: Option<NetworkKind>) -> Result<Arc<Memoised>, String> {
+    fn instance_on(&self, instance: &Instance, setting: Option<Setting>) -> Result<Arc<Memoised>, String> {
         let given = self.parameters.iter().zip(values(&self.parameters, instance)?);
         let params =
             given.filter(|(it, value)| it.domain.default_value() != *value).map(|(it, value)| (it.name, value));
         let places = places(self.deviations, instance)?;
         let deviations = (0..self.deviations.len()).filter(|ix| places.contains(ix)).map(|ix| self.deviations[ix].name);
-        let settings: Settings = (params.collect(), deviations.collect(), network);
+        let settings: Settings = (params.collect(), deviations.collect(), setting);
         let mut instances = self.instances.lock().unwrap_or_else(PoisonError::into_inner);
         let kept = instances.iter().position(|(other, _)| *other == settings).and_then(|at| instances.remove(at));
         let code = match kept {
             Some((_, code)) => code,
-            None => Arc::new(Memoised::new(match network {
+            None => Arc::new(Memoised::new(match setting {
                 None => self.protocol.instance(&settings.0, &settings.1)?,
-                Some(network) => self.protocol.instance_on(network, &settings.0, &settings.1)?,
+                Some(setting) => self.protocol.instance_in(setting, &settings.0, &settings.1)?,
             })),
         };
         if code.code.description().0.shared() != self.declared.shared() {

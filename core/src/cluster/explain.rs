@@ -181,7 +181,7 @@ fn node_snapshot(words: &Words, node: usize, state_words: &[Word]) -> NodeSnapsh
     let (timing, timers) = (rules.environment().timing(), lists.timers(state));
     let stored = |storage: Option<u32>| storage.map(|storage| value(graphs, Kind::Storage, storage));
     let (paused, pause_left) = match state.pace {
-        Pace::Going | Pace::Resumed => (false, None),
+        Pace::Going | Pace::Resumed | Pace::Cut => (false, None),
         Pace::Paused { left } => (true, left),
     };
     let choice = |open: &OpenChoice| (key(graphs, open), options_of(graphs, open.options));

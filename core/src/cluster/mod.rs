@@ -63,6 +63,10 @@
 //! [retransmits](crate::model::Retransmission) the message. A [deadlock](crate::system::is_deadlock) is a state from
 //! which no step but a fault can change the state or storage of a node, or the history.
 //!
+//! Under weak fairness, a timer that is set again forever need not fire, even if the event that sets it changes nothing
+//! else and so is no step. A step that an assumption or a bound of the model cuts is still enabled: it prevents a
+//! deadlock, and a run that neglects it is not fair. A [guard](crate::model::Protocol::GUARDS) disables the step instead.
+//!
 //! # Crashes
 //!
 //! A node that is down has no state, so properties see only its storage. (In stateright they still see its memory.)
@@ -139,12 +143,14 @@
 //! budget `timeouts` of its node is unlimited. Such a timer fires as an ordinary timeout in these states:
 //!
 //! - An awaited node is down, or the partition cuts a direction between the two.
-//! - The cluster is *stalled*: no node has an ordinary timeout, a choice or a delivery that is a step and not optional.
-//!   Where delivered messages stay in flight, every further copy counts, but only steps that change a node or put a new
-//!   message in flight.
+//! - No sequence of *ordinary* steps ends the wait, by cancelling the timer, setting it again or making it an ordinary
+//!   one. These are the deliveries, further copies, choices and ordinary timeouts that are not optional. Messages
+//!   between the node and the awaited ones arrive first, unless one can arrive in every state ahead. If ordinary steps
+//!   lead to more than 256 states, or one of them is cut, the answer counts as possible.
 //!
 //! In any other state it fires as an early timeout, which is a fault. The timer becomes an ordinary one when a message
 //! between its node and an awaited one is dropped, an awaited node restarts, or a partition between the two heals.
+//! Whatever the budget, a run on which it stays set forever is not weakly fair.
 //!
 //! # Time
 //!

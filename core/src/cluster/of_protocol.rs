@@ -11,7 +11,7 @@ use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
     Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Label, Labeller, Linearization, NodeSystem,
     ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, Successors,
-    TransitionSystem, Vacuity, Word,
+    TimerClaims, TransitionSystem, Vacuity, Word,
 };
 
 /// The transition system of a protocol in an environment. [The module documentation](super) defines the rules.
@@ -67,6 +67,7 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn is_exempt(&self, state: &[Word], property_ix: usize) -> bool;
         fn panics(&self, state: &[Word], property_ix: usize) -> bool;
         fn fair_instances(&self, state: &[Word], out: &mut FairInstances);
+        fn timer_claims(&self, state: &[Word]) -> TimerClaims;
         fn is_idle(&self, before: &[Word], after: &[Word]) -> bool;
         fn may_idle(&self, state: &[Word]) -> bool;
         fn preserves(&self, property_ix: usize) -> bool;

@@ -61,11 +61,10 @@ impl<'a> Stepper<'a> {
 
     pub(crate) fn surroundings(&self, state: &[Word], node: usize) -> Surroundings {
         let node = self.words.state(node, state[node]);
-        let options = (0..).map_while(|option| self.graphs.lists().option(node, option));
         Surroundings {
             storage: node.storage,
             timers: self.graphs.lists().timers(node).iter().map(|set| Input::Timer(set.timer)).collect(),
-            choices: options.map(|(choice, place)| Input::Option { options: choice.options, place }).collect(),
+            choices: self.graphs.lists().options(node).collect(),
         }
     }
 
@@ -132,7 +131,8 @@ impl<'a> Stepper<'a> {
                     StepKind::EarlyTimeout => !out.is_empty(),
                     _ => self.rules.layout().spend(cost, state, |_, _| {}).is_some(),
                 };
-                if out.all_ruled_out().is_some() || !is_possible {
+                // A step that a bound cuts changes nothing, and its handler names the bound.
+                if out.all_ruled_out().is_some() && !step.is_cut || !is_possible {
                     continue;
                 }
                 out.iter().for_each(|successor| successor.apply(&mut after));

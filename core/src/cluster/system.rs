@@ -13,7 +13,7 @@ use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
     Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Label, Labeller, Linearization, NodeSystem,
     ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, Successors,
-    TransitionSystem, Vacuity, Word,
+    TimerClaims, TransitionSystem, Vacuity, Word,
 };
 
 impl TransitionSystem for AnyCluster {
@@ -24,6 +24,7 @@ impl TransitionSystem for AnyCluster {
         fn expand_batch(&self, batch: &mut Batch) -> bool;
         fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>);
         fn fair_instances(&self, state: &[Word], out: &mut FairInstances);
+        fn timer_claims(&self, state: &[Word]) -> TimerClaims;
         fn table_bytes(&self) -> usize;
     }
     forward! { |cluster| cluster.steps.judge();
@@ -152,7 +153,7 @@ impl TransitionSystem for AnyCluster {
     }
 
     fn can_restore_tables(&self, saved: &[u32]) -> bool {
-        follows_rules_of(self.steps.rules(), saved)
+        follows_rules_of(self.steps.words(), saved)
     }
 }
 
@@ -193,7 +194,13 @@ impl Explain for AnyCluster {
     }
 
     fn omissions(&self, is_complete: bool) -> Omissions {
-        self.steps.graphs().behaviour().omissions(is_complete)
+        let mut omissions = self.steps.graphs().behaviour().omissions(is_complete);
+        let environment = self.steps.rules().environment();
+        let may_reset = environment.partitions.total.allows_any() || environment.loss.total.allows_any();
+        if self.steps.rules().has_connections() && may_reset {
+            omissions.not_explored.push("a request that arrives late, after its connection has closed".to_owned());
+        }
+        omissions
     }
 
     fn linearization(&self, state: &[Word]) -> Option<Linearization> {

@@ -73,6 +73,7 @@
 //! | `choice` | the steps by which a state is expanded |
 //! | `stored`, `round` | the graph of one round, and its search |
 //! | `ends` | deadlocks, traps and fair runs in that graph |
+//! | `timers` | the timers that need not fire, which leave those to the full search |
 //! | `run` | from a path of a round to a run of the real system |
 //! | `walks`, `rounds` | learning from random runs; the loop over rounds, and the result |
 
@@ -92,6 +93,7 @@ mod round;
 mod rounds;
 mod run;
 mod stored;
+mod timers;
 mod walks;
 mod words;
 

@@ -9,6 +9,7 @@ use super::images::Images;
 use super::network::Network;
 use super::round::{Model, Open, Round, Sighting};
 use super::run::Run;
+use super::timers;
 use super::walks::walk;
 use crate::engine::{Path, Statistics, StopReason};
 use crate::reduced::{Proof, Supervisor};
@@ -284,13 +285,16 @@ impl<'p> Prover<'p> {
             return Ok(false);
         }
         self.report(&round.model.network.graphs, 0)?;
-        let (mut unproved, mut again) = (sighted, PropertySet::EMPTY);
+        let mut unproved = sighted;
+        let mut again = PropertySet::EMPTY;
+        let declined = self.with_unfair_timers(&mut round.model.network.graphs, in_ends)?;
         for (ix, ending) in endings {
             let kind = self.system.properties()[ix].kind;
             let may_watch = kind != PropertyKind::NoDeadlock && !watched.contains(ix);
             let is_vacuous =
                 || matches!(self.system.vacuity(ix), Some(Vacuity::NothingPending | Vacuity::NeverTriggered));
             match ending {
+                Ending::Holds | Ending::Unwatched if declined.contains(ix) => unproved = unproved.with(ix),
                 // A state that was skipped may have work for the property.
                 Ending::Holds if may_watch && is_vacuous() => again = again.with(ix),
                 Ending::Holds => {}
@@ -314,6 +318,23 @@ impl<'p> Prover<'p> {
         self.proof.unreal = self.proof.unreal.union(self.open.intersection(unproved));
         (self.open, self.watched) = (self.open.intersection(again), watched.union(again));
         Ok(true)
+    }
+
+    /// Those of the deadlock and liveness properties for which some timer need not fire.
+    fn with_unfair_timers(&mut self, graphs: &mut Graphs<'_>, open: PropertySet) -> Result<PropertySet, StopReason> {
+        let cards = self.system.properties();
+        let weak = open.filter(|ix| {
+            cards[ix].kind.assumes_fairness() && self.fairness.over(cards[ix].fairness).timers < Level::Strong
+        });
+        let (declined, obstacle) = if !open.is_empty() && timers::has_optional(graphs) {
+            (open, "an action or a timer is not fair")
+        } else if !weak.is_empty() && timers::may_starve(graphs, &mut |graphs| self.poll(graphs))? {
+            (weak, "a timer may be set again forever")
+        } else {
+            return Ok(PropertySet::EMPTY);
+        };
+        self.proof.obstacle = Some(obstacle.to_owned());
+        Ok(declined)
     }
 
     /// Closes a property if the supervisor accepts the path to its finding.

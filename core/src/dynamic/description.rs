@@ -6,6 +6,7 @@ use serde::Deserialize;
 
 use super::surroundings::{Connection, DefaultTiming, RolePair};
 use super::{Term, name};
+use crate::behaviour::Mark;
 use crate::model::{Budget, Defaults, DeviationCard, Domain, NetworkKind, ParamValue, Parameter, Time};
 use crate::system::{FairClass, Fairness, Lane, LaneKind, Level, PropertyCard, PropertyKind, PropertySet};
 
@@ -31,6 +32,10 @@ pub(crate) struct Declared {
     pub(crate) network: NetworkKind,
     /// Whether the code depends on the network of the check.
     pub(crate) reads_network: bool,
+    /// Whether it also depends on duplicates, and on timed mode.
+    pub(crate) reads_setting: bool,
+    /// The marks that its timers, options and messages may have.
+    pub(crate) marks: Vec<Mark>,
     timing: Option<DefaultTiming>,
     /// The default budget of early timeouts, if timers wait for answers.
     pub(crate) timeouts: Option<Budget>,
@@ -118,6 +123,8 @@ pub(crate) struct Condition {
     pub(crate) reads_in_flight: bool,
     /// Whether it is the linearizability of the calls, which quorate evaluates.
     pub(crate) linearizable: bool,
+    /// Whether it is an assumption that [disables steps](crate::model::Protocol::GUARDS).
+    pub(crate) guard: bool,
 }
 
 impl Description {

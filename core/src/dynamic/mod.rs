@@ -65,6 +65,8 @@ mod term;
 pub use description::Description;
 #[doc(hidden)]
 pub use protocol::Judgement;
+#[doc(hidden)]
+pub use protocol::Setting;
 pub use protocol::{DynamicProtocol, Effect, Event, Handlers, Outcome};
 pub use term::Term;
 pub(crate) use term::name;

@@ -31,6 +31,29 @@ pub trait DynamicProtocol: Send + Sync {
         let _ = network;
         self.instance(params, deviations)
     }
+
+    /// Like [`instance_on`](Self::instance_on), for a protocol whose description may also have `reads_setting`.
+    #[doc(hidden)]
+    fn instance_in(
+        &self,
+        setting: Setting,
+        params: &[(&str, ParamValue)],
+        deviations: &[&str],
+    ) -> Result<Arc<dyn Handlers>, String> {
+        self.instance_on(setting.network, params, deviations)
+    }
+}
+
+/// What the code of a protocol may know about the environment of a check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Setting {
+    /// The network.
+    pub network: NetworkKind,
+    /// Whether the check has a budget of duplicates.
+    pub has_duplicates: bool,
+    /// Whether it is timed, if the protocol declares the opposite.
+    pub is_timed: Option<bool>,
 }
 
 /// The code of one instance. Nodes are numbered from 0, in the order of the roles.
@@ -180,6 +203,9 @@ pub enum Effect {
     CancelTimer(Term),
     /// Opens the choice with this key. Without options it closes the choice.
     Choose(String, Vec<Term>),
+    /// The step passes a bound of the model. The search does not take it, and a run that must take it is no
+    /// counterexample.
+    Cut,
     /// Adds a fact to the history.
     Record(Term),
     /// The node, as a client of the sequential object, invokes this operation. It gives up a call that is still open.

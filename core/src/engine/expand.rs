@@ -132,6 +132,13 @@ impl<'a> Expander<'a> {
         }
         for state_ix in batch.state_ixs().filter(|state_ix| !goes_on[usize::from(*state_ix)]) {
             batch.read(state_ix, &mut state);
+            // A batch does not say in which states steps were cut.
+            if batch.ruled_out.iter().any(|count| *count > 0) {
+                self.system.successors(&state, &mut self.successors);
+                if self.successors.escapes() {
+                    continue;
+                }
+            }
             self.judge_deadlocks(&state);
         }
     }

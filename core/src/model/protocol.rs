@@ -92,6 +92,14 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     /// loop needs no counter, and timeouts do not multiply the states of all nodes.
     const AWAITED: Option<Awaited<Self>> = None;
 
+    /// Whether fairness applies to a timer. Return `false` for what may happen and never has to: a user's request, an
+    /// operator's command, an eviction.
+    ///
+    /// Such a timer is no way out of a deadlock, and only `always_possible` counts on it.
+    fn is_fair(&self, timer: &<Self::Actor as Actor>::Timer) -> bool {
+        true
+    }
+
     /// The messages that are retransmitted until they have an effect, if the protocol has no timers for that.
     const RETRANSMISSION: Option<Retransmission<Self>> = None;
 
@@ -213,6 +221,11 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     fn hints(params: &Self::Params, environment: &Environment) -> Hints {
         Hints::default()
     }
+
+    /// The names of the assumptions that say when a step can happen at all, such as "a session expires only if its
+    /// client is down". A step that breaks one is disabled, so a run that needs it is stuck. Any other assumption only
+    /// cuts runs, and adds no violation.
+    const GUARDS: &'static [&'static str] = &[];
 
     /// Assumptions that a check can make by name: runs that violate them are ignored. They are the same for every
     /// instance.

@@ -160,13 +160,16 @@ impl Walker<'_> {
             }
             if !successors.goes_on() {
                 self.rest();
+            }
+            if successors.ways_on().next().is_none() || self.violated() && !settings.walk_on {
+                self.course.end = End::AtRest;
                 // A fault may still occur, and its consequences make other steps possible again.
                 let is_over = self.violated() && !settings.walk_on || successors.is_empty();
                 if is_over || step > settings.steps_max as usize || chooser.ends_at_rest(&successors, &labels, rng) {
                     return;
                 }
-                self.course.end = End::Cut;
             }
+            self.course.end = End::Cut;
             if step > settings.steps_max as usize {
                 return;
             }

@@ -6,10 +6,10 @@
 use hashbrown::HashMap;
 use rustc_hash::FxBuildHasher;
 
-use crate::engine::{Ending, may_stop, obligations};
+use crate::engine::Ending;
 use crate::system::{
-    Explain, FairInstance, FairInstances, Fairness, FairnessOverride, IDLE_STATES_MAX, Level, PropertyKind,
-    PropertySet, ShowsIn, Successors, Word, deadlocked,
+    Explain, Fairness, FairnessOverride, IDLE_STATES_MAX, Level, Obligation, Obligations, PropertyKind, PropertySet,
+    ShowsIn, Successors, Word, deadlocked, may_stop,
 };
 
 /// For each step of a walk, the tests of loops may read this many steps.
@@ -24,15 +24,9 @@ pub(super) struct Endless<'a> {
     visits: HashMap<Box<[Word]>, Vec<usize>, FxBuildHasher>,
     /// By property: the first state since which a request waits. For `eventually-always`, the last that misses the goal.
     missed_at: Vec<Option<usize>>,
-    /// By state, once a loop has needed them.
-    instances: Vec<Option<Instances>>,
+    /// By the index of a state and a fairness, once a loop has needed them.
+    obligations: HashMap<(usize, Fairness), Obligations, FxBuildHasher>,
     steps_read: usize,
-}
-
-/// The fairness instances that are enabled in a state, and the one that the walk took.
-struct Instances {
-    enabled: Vec<FairInstance>,
-    taken: FairInstance,
 }
 
 impl<'a> Endless<'a> {
@@ -44,7 +38,7 @@ impl<'a> Endless<'a> {
             states: Vec::new(),
             visits: HashMap::default(),
             missed_at,
-            instances: Vec::new(),
+            obligations: HashMap::default(),
             steps_read: 0,
         }
     }
@@ -60,7 +54,6 @@ impl<'a> Endless<'a> {
     ) -> (PropertySet, Vec<(usize, Ending)>) {
         let (system, cards, at) = (self.system, self.system.properties(), self.states.len());
         self.states.push(state.into());
-        self.instances.push(None);
         let visits = self.visits.entry(state.into()).or_default();
         let earlier = visits.clone();
         visits.push(at);
@@ -72,11 +65,13 @@ impl<'a> Endless<'a> {
             let ending = match cards[ix].kind {
                 _ if missing.contains(ix) && system.panics(state, ix) => Some(Ending::Found),
                 PropertyKind::AlwaysPossible => {
-                    (missing.contains(ix) && !successors.goes_on() && !system.is_exempt(state, ix))
-                        .then_some(Ending::Trap)
+                    let is_stuck = successors.ways_on().next().is_none() && !successors.may_escape();
+                    (missing.contains(ix) && is_stuck && !system.is_exempt(state, ix)).then_some(Ending::Trap)
                 }
                 _ if self.missed_at[ix].is_none() => None,
-                _ if missing.contains(ix) && may_stop(successors, fairness) => Some(Ending::Stop { fairness }),
+                _ if missing.contains(ix) && may_stop(system, state, successors, fairness) => {
+                    Some(Ending::Stop { fairness })
+                }
                 _ => self.fair_loop(ix, &earlier, steps, fairness).map(|from| Ending::Loop { from, fairness }),
             };
             found.extend(ending.map(|ending| (ix, ending)));
@@ -125,19 +120,19 @@ impl<'a> Endless<'a> {
         }
         let is_idle = states.iter().all(|state| system.is_idle(&states[0], state));
         let fairness = if is_idle { fairness.while_idle() } else { fairness };
-        let mut counts = HashMap::<FairInstance, (usize, bool), FxBuildHasher>::default();
+        let mut counts = HashMap::<Obligation, (usize, bool), FxBuildHasher>::default();
         for (at, step) in steps.iter().enumerate().skip(from) {
-            let Instances { enabled, taken } = self.instances[at].get_or_insert_with(|| {
-                let (mut successors, mut instances) = (Successors::default(), FairInstances::default());
+            let obligations = self.obligations.entry((at, fairness)).or_insert_with(|| {
+                let mut successors = Successors::default();
                 system.successors(&self.states[at], &mut successors);
-                system.fair_instances(&self.states[at], &mut instances);
-                let enabled = obligations(&successors, &instances, Fairness::all(Level::Weak));
-                Instances { enabled, taken: instances.taken_by[*step as usize] }
+                let mut obligations = Obligations::default();
+                obligations.load(system, &self.states[at], &successors, fairness);
+                obligations
             });
-            enabled.iter().for_each(|instance| counts.entry(*instance).or_default().0 += 1);
-            counts.entry(*taken).or_default().1 = true;
+            obligations.owed().iter().for_each(|owed| counts.entry(*owed).or_default().0 += 1);
+            obligations.met_by(*step as usize).for_each(|met| counts.entry(met).or_default().1 = true);
         }
-        counts.iter().all(|(instance, (enabled_count, is_taken))| match fairness.of_kind(instance.kind) {
+        counts.iter().all(|(obligation, (enabled_count, is_taken))| match obligation.level {
             Level::Nothing | Level::Progress => true,
             Level::Weak => *is_taken || *enabled_count < states.len(),
             Level::Strong => *is_taken,

@@ -14,6 +14,9 @@
 //! | [`Weak`](Level::Weak) | also, if `i` is eventually always enabled, it is taken infinitely often |
 //! | [`Strong`](Level::Strong) | also, if `i` is enabled infinitely often, it is taken infinitely often |
 //!
+//! A timer that is set again starts over, so below `Strong` it must fire only if it is eventually left alone. `Strong`
+//! is the assumption that even a timer which is set again or cancelled forever fires at times.
+//!
 //! Faults have no class and are never required to happen. A bounded fault cannot be part of a cycle, because its budget
 //! only decreases. An unlimited fault can repeat forever.
 //!

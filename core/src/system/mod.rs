@@ -14,16 +14,14 @@ mod declared;
 mod evidence;
 mod explain;
 mod fairness;
-mod handler;
 mod label;
 mod labeller;
 mod linearization;
 mod nodes;
+mod obligations;
 mod observable;
 mod observation;
-mod omissions;
 mod property;
-mod second_search;
 mod snapshot;
 mod steps;
 mod successors;
@@ -39,27 +37,29 @@ pub use census::{Census, Oversight, Variety};
 pub use deadlock::is_deadlock;
 pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked};
 #[doc(hidden)]
+pub use declared::Omissions;
+#[doc(hidden)]
 pub use declared::{
     Caption, Caveat, CaveatKind, Declarations, Grounds, Lane, LaneKind, Meaning, Reach, ShownNode, ShownTable,
     ShownTask,
 };
-pub use evidence::Evidence;
-pub use explain::Explain;
-pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level};
 #[doc(hidden)]
-pub use handler::{Compiled, Excerpt, Handler};
+pub use declared::{Compiled, Excerpt, Handler};
+pub use evidence::Evidence;
+pub use explain::{Explain, SecondSearch, SecondSystems};
+pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level};
 pub use label::Label;
 pub use labeller::{Labelled, Labeller};
 pub use linearization::Linearization;
 #[doc(hidden)]
 pub use nodes::{Cause, Delivery, EventSystem, Faults, Handling, NodeLife, NodeStep, NodeSystem, Receipt};
+#[doc(hidden)]
+pub use obligations::TimerClaims;
+pub(crate) use obligations::{Obligation, Obligations, may_stop};
 pub use observable::{ObservableCard, ObservableKind};
 pub use observation::Observation;
-#[doc(hidden)]
-pub use omissions::Omissions;
 pub(crate) use property::KnownFindings;
 pub use property::{PropertyCard, PropertyKind, PropertySet, ShowsIn};
-pub use second_search::{SecondSearch, SecondSystems};
 pub use snapshot::{InFlight, NodeSnapshot, Snapshot};
 pub use steps::{Action, ActionKind};
 #[doc(hidden)]

@@ -198,6 +198,17 @@ pub trait EventSystem: NodeSystem {
     /// If one has another cause than a timer, a choice, a restart or a plain crash.
     fn own_steps(&self, node: usize, word: Word) -> Result<Vec<(Cause, NodeStep)>, String>;
 
+    /// Whether a timer is set that never has to fire.
+    fn has_optional_timer(&self, _node: usize, _word: Word) -> bool {
+        false
+    }
+
+    /// The words after the events that set a running timer again: these messages, and all timers and options. It
+    /// includes events that change nothing.
+    fn after_renewals(&self, _node: usize, _word: Word, _messages: &[u32]) -> Vec<Word> {
+        Vec::new()
+    }
+
     /// Whether a node runs.
     fn life(&self, node: usize, word: Word) -> NodeLife;
 

@@ -14,6 +14,8 @@ pub struct Successors {
     ruled_out: Option<[u32; ActionKind::ALL.len()]>,
     /// One bit for each kind: whether such a step leaves the explored state space.
     beyond: u32,
+    /// Whether a [voluntary](Self::mark_voluntary) step does.
+    may_go_beyond: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -23,6 +25,7 @@ struct Entry {
     kind: StepKind,
     visible: bool,
     optional: bool,
+    voluntary: bool,
 }
 
 /// One transition.
@@ -34,8 +37,9 @@ pub struct Successor<'a> {
     /// properties read.
     pub visible: bool,
     /// Whether fairness never requires the step although it is not a fault: it delivers a message that is ignored or
-    /// may have been missed, or it is an [early timeout](crate::cluster#timeouts). A run may end if only such steps
-    /// are enabled. A run that takes one is fair to its instance.
+    /// may have been missed, it is an [early timeout](crate::cluster#timeouts), or its timer is
+    /// [not fair](crate::model::Protocol::is_fair). A run may end if only such steps are enabled. A run that takes one
+    /// is fair to its instance.
     pub optional: bool,
     /// `(position, new word)`. Each position occurs at most once, and each edit changes its word.
     pub edits: &'a [(u32, Word)],
@@ -66,7 +70,14 @@ impl Default for Successors {
 impl Successors {
     /// An empty buffer that tracks visibility for `properties`.
     pub fn asking(properties: PropertySet) -> Self {
-        Self { asked: properties, edits: Vec::new(), entries: Vec::new(), ruled_out: None, beyond: 0 }
+        Self {
+            asked: properties,
+            edits: Vec::new(),
+            entries: Vec::new(),
+            ruled_out: None,
+            beyond: 0,
+            may_go_beyond: false,
+        }
     }
 
     /// The properties for which visibility is tracked.
@@ -87,6 +98,7 @@ impl Successors {
         self.entries.clear();
         self.ruled_out = None;
         self.beyond = 0;
+        self.may_go_beyond = false;
     }
 
     /// Adds an edit to the pending successor, which [`finish_if_edited`](Self::finish_if_edited) completes. The
@@ -109,7 +121,7 @@ impl Successors {
     pub(crate) fn finish(&mut self, kind: StepKind, visible: bool) -> bool {
         let edited = !self.unfinished().is_empty();
         if edited {
-            self.entries.push(Entry { end: self.edits.len() as u32, kind, visible, optional: false });
+            self.entries.push(Entry { end: self.edits.len() as u32, kind, visible, optional: false, voluntary: false });
         }
         edited
     }
@@ -120,6 +132,28 @@ impl Successors {
     /// If `index` is out of range.
     pub fn mark_optional(&mut self, index: usize) {
         self.entries[index].optional = true;
+    }
+
+    /// Marks a successor as optional, and yet as a [way on](Self::ways_on): a user is free to take it.
+    pub(crate) fn mark_voluntary(&mut self, index: usize) {
+        self.mark_optional(index);
+        self.entries[index].voluntary = true;
+    }
+
+    /// Like [`rule_out`](Self::rule_out), for a voluntary step.
+    pub(crate) fn rule_out_voluntary(&mut self, kind: ActionKind) {
+        self.assume_away(kind);
+        self.may_go_beyond = true;
+    }
+
+    /// The steps by which a goal stays possible, each with its index.
+    pub(crate) fn ways_on(&self) -> impl Iterator<Item = (usize, Successor<'_>)> {
+        self.iter().enumerate().filter(|(index, successor)| successor.is_onward() || self.entries[*index].voluntary)
+    }
+
+    /// Whether such a step leaves the explored state space.
+    pub(crate) fn may_escape(&self) -> bool {
+        self.may_go_beyond || self.escapes()
     }
 
     /// Where the edits of the last finished successor end.
@@ -147,7 +181,7 @@ impl Successors {
         self.beyond |= 1 << kind as u32;
     }
 
-    /// Discards the pending edits because they violate an assumption. The step never happens, so it does not prevent a
+    /// Discards the pending edits, and counts the step as ruled out. It is not enabled, so it does not prevent a
     /// deadlock.
     pub fn assume_away(&mut self, kind: ActionKind) {
         self.abandon();
@@ -196,7 +230,7 @@ impl Successors {
     #[inline]
     pub(crate) fn push(&mut self, position: usize, word: Word, kind: StepKind, visible: bool) {
         self.edit(position, word);
-        self.entries.push(Entry { end: self.edits.len() as u32, kind, visible, optional: false });
+        self.entries.push(Entry { end: self.edits.len() as u32, kind, visible, optional: false, voluntary: false });
     }
 
     /// The edits of all successors, one after the other.

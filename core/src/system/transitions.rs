@@ -4,10 +4,10 @@
 
 use super::{
     Batch, Census, FairInstance, FairInstances, Label, NodeSystem, Observation, Oversight, PropertyCard, PropertySet,
-    Successors, Vacuity, Word,
+    Successors, TimerClaims, Vacuity, Word,
 };
 #[cfg(doc)]
-use super::{Explain, PropertyKind, ShowsIn, is_deadlock};
+use super::{PropertyKind, ShowsIn};
 
 /// States and transitions over vectors of [`Word`]s. Every search works through this trait.
 ///
@@ -94,8 +94,14 @@ pub trait TransitionSystem: Send + Sync {
         out.taken_by.extend(successors.iter().map(|successor| instance(successor.kind)));
     }
 
+    /// What fairness must know about the timers in `state`, besides their instances.
+    #[doc(hidden)]
+    fn timer_claims(&self, _state: &[Word]) -> TimerClaims {
+        TimerClaims::default()
+    }
+
     /// Whether two states have the same nodes, storage and history. A step between such states is *idle*: it only
-    /// moves messages, timers, choices or clocks. Idle steps are no way out of a [deadlock](is_deadlock).
+    /// moves messages, timers, choices or clocks. Idle steps are no way out of a [deadlock](super::is_deadlock).
     fn is_idle(&self, before: &[Word], after: &[Word]) -> bool {
         false
     }
@@ -229,7 +235,7 @@ pub trait TransitionSystem: Send + Sync {
     }
 
     /// A number that changes whenever the system records something that [`confirm`](Self::confirm) or
-    /// [`second_search`](Explain::second_search) will read. In a distributed search the leader repeats whatever changed it.
+    /// [`second_search`](super::Explain::second_search) will read. In a distributed search the leader repeats whatever changed it.
     fn learned(&self) -> u64 {
         self.calls()
     }

@@ -2,7 +2,7 @@
 //!
 //! Recording and replay use the same checks, so a lasso that is no longer valid is not confirmed.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 
 use rustc_hash::FxHashSet;
 
@@ -11,8 +11,8 @@ use crate::engine::{self, Path};
 use crate::refusal::Breakdown;
 use crate::sort::Arrange;
 use crate::system::{
-    Action, ActionKind, Evidence, Explain, FairClass, FairInstance, FairInstances, Fairness, Level, PropertyKind,
-    PropertySet, ShowsIn, Successors, Value, Word, is_deadlock,
+    Action, ActionKind, Evidence, Explain, FairClass, Fairness, Level, Obligation, Obligations, PropertyKind,
+    PropertySet, ShowsIn, Successors, Value, Word, is_deadlock, may_stop,
 };
 
 /// The failure of the model's code that is the finding of a path. The goal or the trigger of a liveness property may fail
@@ -122,10 +122,10 @@ pub(super) fn trapped(system: &dyn Explain, path: &Path, property_ix: usize) -> 
             return Err(format!("more than {TRAP_STATES_MAX} states are reachable from there; run the check again"));
         }
         system.successors(&state, &mut successors);
-        if successors.escapes() {
+        if successors.may_escape() {
             return Err("the goal may be reachable outside the explored states".to_owned());
         }
-        for successor in successors.iter().filter(|successor| successor.is_onward()) {
+        for (_, successor) in successors.ways_on() {
             let mut next = state.clone();
             successor.apply(&mut next);
             if seen.insert(next.clone()) {
@@ -171,75 +171,58 @@ pub fn settled(system: &dyn Explain, path: &Path, property_ix: usize) -> Option<
 
 fn stop(system: &dyn Explain, path: &Path, fairness: Fairness) -> Result<Ending, String> {
     let here = path.states.last().expect("a path has at least one state");
-    let (mut successors, mut instances) = (Successors::default(), FairInstances::default());
+    let mut successors = Successors::default();
     system.successors(here, &mut successors);
-    system.fair_instances(here, &mut instances);
     let expected = successors.iter().enumerate().filter(|(_, successor)| !successor.optional);
     let mut possible: Vec<_> = expected.map(|(index, step)| (system.action(here, index), (index, step.kind))).collect();
     possible.arrange_by(|(one, _), (other, _)| one.cmp(other));
-    let owed = possible.iter().find(|(_, (_, kind))| fairness.of_kind(*kind) > Level::Nothing);
-    match owed {
-        Some((_, (index, _))) => {
-            Err(format!("the run does not end there: {} is possible", for_readers(system, here, *index)))
-        }
-        None if instances.ruled_out.iter().any(|one| fairness.of_kind(one.kind) > Level::Nothing) => {
-            Err("the run does not end there: it continues outside the explored states".to_owned())
-        }
-        None => Ok(Ending::Stop { fairness, possible: possible.into_iter().map(|(action, _)| action).collect() }),
+    if may_stop(system, here, &successors, fairness) {
+        return Ok(Ending::Stop { fairness, possible: possible.into_iter().map(|(action, _)| action).collect() });
     }
-}
-
-/// A fairness instance on the loop: its name, and in how many states it is enabled.
-struct EnabledInstance {
-    what: String,
-    possible_in: usize,
+    Err(match possible.iter().find(|(_, (_, kind))| fairness.of_kind(*kind) > Level::Nothing) {
+        Some((_, (index, _))) => {
+            format!("the run does not end there: {} is possible", for_readers(system, here, *index))
+        }
+        None => "the run does not end there: it continues outside the explored states".to_owned(),
+    })
 }
 
 /// Explains why the loop that starts at state `from` is fair to each instance enabled on it.
 fn kept(system: &dyn Explain, path: &Path, from: usize, fairness: Fairness) -> Result<Vec<Kept>, String> {
     let is_idle = path.states[from..].iter().all(|state| system.is_idle(&path.states[from], state));
     let fairness = if is_idle { fairness.while_idle() } else { fairness };
-    let mut enabled: BTreeMap<FairInstance, EnabledInstance> = BTreeMap::new();
-    let (mut successors, mut instances) = (Successors::default(), FairInstances::default());
-    // By step of the loop: the instances that are enabled before it, and the one that it takes.
-    let (mut possible, mut taken) = (Vec::new(), Vec::new());
-    for at in from..path.steps.len() {
-        let here: &[Word] = &path.states[at];
-        system.successors(here, &mut successors);
-        system.fair_instances(here, &mut instances);
-        let steps = instances.taken_by.iter().zip(successors.iter()).enumerate();
-        let steps =
-            steps.filter(|(_, (_, step))| step.is_onward()).map(|(index, (instance, _))| (instance, Some(index)));
-        let mut seen = Vec::new();
-        for (instance, index) in steps.chain(instances.ruled_out.iter().map(|instance| (instance, None))) {
-            let what = || match index {
-                Some(index) => name(&for_readers(system, here, index)),
-                None => format!("a {} beyond what is explored", instance.kind.word()),
-            };
-            let entry = enabled.entry(*instance).or_insert_with(|| EnabledInstance { what: what(), possible_in: 0 });
-            if !seen.contains(instance) {
-                seen.push(*instance);
-                entry.possible_in += 1;
-            }
-        }
-        possible.push(seen);
-        taken.push(instances.taken_by[path.steps[at]]);
-    }
+    let of_state = |at: usize| {
+        let mut successors = Successors::default();
+        system.successors(&path.states[at], &mut successors);
+        let mut obligations = Obligations::default();
+        obligations.load(system, &path.states[at], &successors, fairness);
+        (at, obligations)
+    };
+    let states: Vec<_> = (from..path.steps.len()).map(of_state).collect();
+    let owed: BTreeSet<_> = states.iter().flat_map(|(_, obligations)| obligations.owed()).copied().collect();
     let mut kept = Vec::new();
-    for (instance, entry) in enabled {
-        let (Some(class), level) = (FairClass::of(instance.kind), fairness.of_kind(instance.kind)) else { continue };
-        let taken = taken.iter().position(|one| *one == instance).map(|at| How::Taken { step: from + at + 1 });
-        let impossible = || {
-            possible.iter().position(|seen| !seen.contains(&instance)).map(|at| How::Impossible { after: from + at })
+    for obligation @ Obligation { instance, level } in owed {
+        let Some(class) = FairClass::of(instance.kind) else { continue };
+        let name = states.iter().find_map(|(at, obligations)| {
+            let index = obligations.taken_by().iter().position(|taken| *taken == instance)?;
+            Some(name(&for_readers(system, &path.states[*at], index)))
+        });
+        let what = name.unwrap_or_else(|| format!("a {} beyond what is explored", instance.kind.word()));
+        let taken = states.iter().find(|(at, it)| it.taken_by()[path.steps[*at]] == instance);
+        let renewed = states.iter().find(|(at, it)| it.met_by(path.steps[*at]).any(|met| met == obligation));
+        let disabled = states.iter().find(|(_, it)| !it.owed().contains(&obligation));
+        let (what, how) = match (taken, disabled, renewed) {
+            (Some((at, _)), ..) => (what, How::Taken { step: at + 1 }),
+            (_, Some(_), _) if level == Level::Strong => {
+                return Err(format!("the loop is not fair: {what} is possible infinitely often"));
+            }
+            // The event that sets it again is no step of the loop.
+            (_, Some((_, it)), _) if it.is_postponed(instance) => continue,
+            (_, Some((at, _)), _) => (what, How::Impossible { after: *at }),
+            (.., Some((at, _))) => (format!("the renewal of {what}"), How::Taken { step: at + 1 }),
+            (None, None, None) => return Err(format!("the loop is not fair: {what} is possible throughout")),
         };
-        let how = match level {
-            Level::Nothing | Level::Progress => continue,
-            Level::Weak => taken.or_else(impossible),
-            Level::Strong => taken,
-        };
-        let throughout = if entry.possible_in == possible.len() { "throughout" } else { "infinitely often" };
-        let how = how.ok_or_else(|| format!("the loop is not fair: {} is possible {throughout}", entry.what))?;
-        kept.push(Kept { class, level, what: entry.what, how });
+        kept.push(Kept { class, level, what, how });
     }
     kept.arrange_by(|a, b| (a.class, &a.what).cmp(&(b.class, &b.what)));
     Ok(kept)

@@ -108,13 +108,13 @@ impl Replica {
         if self.params.timed_out {
             self.begin_view_change(&mut me, 1, out);
         }
-        self.end_of_step(&me, out);
+        self.end_of_step(&me, None, out);
         me
     }
 
     /// Restarts with the saved state.
     fn come_back(&self, saved: &ReplicaState, out: &mut Out<Commands>) -> ReplicaState {
-        self.end_of_step(saved, out);
+        self.end_of_step(saved, None, out);
         saved.clone()
     }
 
@@ -127,6 +127,7 @@ impl Replica {
 
     /// Dispatches a message to its handler.
     fn receive(&self, me: &mut ReplicaState, src: Id, msg: Msg, out: &mut Out<Commands>) {
+        let timed = self.timed_view(me);
         match msg {
             Msg::PrePrepare(told) => self.pre_prepare(me, src, told, out),
             Msg::Prepare(told) => self.prepare(me, src, told, out),
@@ -137,7 +138,7 @@ impl Replica {
             Msg::Stable(state) => self.advance(me, &state, out),
             Msg::Reply(_) => {}
         }
-        self.end_of_step(me, out);
+        self.end_of_step(me, timed, out);
     }
 
     /// Multicasts a message to all other replicas.
@@ -157,11 +158,12 @@ impl Replica {
     /// Section 4.4: its timer runs out.
     fn time_out(&self, me: &mut ReplicaState, out: &mut Out<Commands>) {
         self.begin_view_change(me, me.goal() + 1, out);
-        self.end_of_step(me, out);
+        self.end_of_step(me, None, out);
     }
 
     /// Dispatches a lie to its handler.
     fn be_told(&self, me: &mut ReplicaState, lie: &Lie, out: &mut Out<Commands>) {
+        let timed = self.timed_view(me);
         match lie {
             Lie::PrePrepare(seq, request) => {
                 let told = Certificate { seq: *seq, view: me.view, request: *request };
@@ -176,7 +178,7 @@ impl Replica {
             Lie::NewView(claim, signers) => self.told_new_view(me, *claim, signers, out),
             Lie::Reply(_) => {}
         }
-        self.end_of_step(me, out);
+        self.end_of_step(me, timed, out);
     }
 
     /// The primary of a view, if it lies.
@@ -189,14 +191,18 @@ impl Replica {
         self.liars.len() - usize::from(self.lying_primary(view).is_some())
     }
 
-    /// Section 4.4: a timer runs while a request waits to be executed. Also offers the choice of the next lie.
-    fn end_of_step(&self, me: &ReplicaState, out: &mut Out<Commands>) {
-        match self.waits(me) {
-            true => out.set_timer(Timer::ViewChange, model_timeout()),
-            false => out.cancel_timer(Timer::ViewChange),
-        }
-        if self.params.resends {
-            out.set_timer(Timer::Resend, model_timeout());
+    /// The view for which its timer runs.
+    fn timed_view(&self, me: &ReplicaState) -> Option<View> {
+        self.waits(me).then(|| me.goal())
+    }
+
+    /// Section 4.4: a timer runs while a request waits to be executed. Only another view than the `timed` one starts it
+    /// again, or useless messages could put it off forever. Also offers the choice of the next lie.
+    fn end_of_step(&self, me: &ReplicaState, timed: Option<View>, out: &mut Out<Commands>) {
+        match self.timed_view(me) {
+            None => out.cancel_timer(Timer::ViewChange),
+            view if view != timed => out.set_timer(Timer::ViewChange, model_timeout()),
+            Some(_) => {}
         }
         out.choose_random("is told", self.lies.clone());
     }
@@ -212,6 +218,9 @@ impl Role for Replica {
     type State = ReplicaState;
 
     fn on_start(&self, _: Id, saved: Option<&ReplicaState>, out: &mut Out<Commands>) -> ReplicaState {
+        if self.params.resends {
+            out.set_timer(Timer::Resend, model_timeout());
+        }
         match saved {
             Some(saved) => self.come_back(saved, out),
             None => self.start(out),

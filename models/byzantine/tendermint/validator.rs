@@ -183,8 +183,16 @@ impl Validator {
         me.sent = me.sent.iter().copied().filter(is_needed).collect();
     }
 
-    /// Ends every step: applies the rules, drops used votes, saves the state and sets the timers.
-    fn finish(&self, before: &ValidatorState, me: &mut ValidatorState, lie: Option<Msg>, out: &mut Out<Commands>) {
+    /// Ends every step: applies the rules, drops used votes, saves the state and sets the timers. Those that are
+    /// `running` start again only in a new round, or useless messages could put them off forever.
+    fn finish(
+        &self,
+        before: &ValidatorState,
+        me: &mut ValidatorState,
+        lie: Option<Msg>,
+        running: &[Timer],
+        out: &mut Out<Commands>,
+    ) {
         self.count_votes(me, lie, out);
         me.votes = me.votes.iter().copied().filter(|(vote, _)| self.can_use(me, *vote)).collect();
         me.ahead.retain(|(round, _)| *round > me.round && me.step != Step::Done);
@@ -196,22 +204,27 @@ impl Validator {
             out.save_before_sending(ValidatorState { locked, ..me.clone() });
         }
 
+        let wanted = self.timers(me);
+        for timer in [Timer::Propose, Timer::Prevote, Timer::Precommit, Timer::Gossip] {
+            if !wanted.contains(&timer) {
+                out.cancel_timer(timer);
+            } else if !running.contains(&timer) || me.round != before.round {
+                out.set_timer(timer, model_timeout());
+            }
+        }
+        out.choose_random("lie", self.lies(me));
+    }
+
+    /// The timers that run in a state.
+    fn timers(&self, me: &ValidatorState) -> Vec<Timer> {
         let is_eager = self.params.safety_only && me.step != Step::Done;
         let timers = [
             (Timer::Propose, me.step == Step::Propose),
             (Timer::Prevote, me.step == Step::PrevoteWait || is_eager && me.step == Step::Prevote),
             (Timer::Precommit, me.is_round_over || is_eager),
         ];
-        for (timer, is_set) in timers {
-            match is_set && me.round < self.params.last_round() {
-                true => out.set_timer(timer, model_timeout()),
-                false => out.cancel_timer(timer),
-            }
-        }
-        if !self.params.safety_only {
-            out.set_timer(Timer::Gossip, model_timeout());
-        }
-        out.choose_random("lie", self.lies(me));
+        let of_round = timers.into_iter().filter(|(_, is_set)| *is_set && me.round < self.params.last_round());
+        of_round.map(|(timer, _)| timer).chain((!self.params.safety_only).then_some(Timer::Gossip)).collect()
     }
 }
 
@@ -226,7 +239,7 @@ impl Role for Validator {
             out.save(me.clone());
             self.start(&mut me, out);
         }
-        self.finish(&before, &mut me, None, out);
+        self.finish(&before, &mut me, None, &[], out);
         me
     }
 
@@ -248,7 +261,7 @@ impl Role for Validator {
             (Msg::RoundOver(round), _) => me.is_round_over |= round == me.round,
             (Msg::Commit(block), _) => self.decide(me, block, out),
         }
-        self.finish(&before, me, lie, out);
+        self.finish(&before, me, lie, &self.timers(&before), out);
     }
 
     fn on_timeout(&self, _: Id, me: &mut ValidatorState, timer: &Timer, out: &mut Out<Commands>) {
@@ -262,7 +275,9 @@ impl Role for Validator {
             }
             Timer::Gossip => me.sent.iter().for_each(|msg| out.broadcast(&self.peers, msg)),
         }
-        self.finish(&before, me, None, out);
+        let mut running = self.timers(&before);
+        running.retain(|other| other != timer);
+        self.finish(&before, me, None, &running, out);
     }
 
     fn on_random(&self, _: Id, me: &mut ValidatorState, lie: &Msg, out: &mut Out<Commands>) {
@@ -272,6 +287,6 @@ impl Role for Validator {
         {
             self.on_proposal(me, round, block, valid_round, out);
         }
-        self.finish(&before, me, Some(*lie), out);
+        self.finish(&before, me, Some(*lie), &self.timers(&before), out);
     }
 }

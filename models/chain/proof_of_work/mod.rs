@@ -127,6 +127,8 @@ quorate::protocol! {
             facts.extend(ghost::announced(step));
         }
 
+        const GUARDS: &'static [&'static str] = &["prompt-delivery"];
+
         fn assumptions() -> Vec<Assumption<Self>> {
             vec![properties::prompt_delivery()]
         }

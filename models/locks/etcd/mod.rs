@@ -184,6 +184,8 @@ quorate::protocol! {
             }
         }
 
+        const GUARDS: &'static [&'static str] = &["holders-are-heard"];
+
         fn assumptions() -> Vec<Assumption<Self>> {
             vec![properties::holders_are_heard()]
         }

@@ -167,6 +167,8 @@ impl Protocol for ExpiringFailover {
             .off_unless(params.sizes.min_replicas > 0, &["no-lone-grant"], "-p min_replicas=1")
     }
 
+    const GUARDS: &'static [&'static str] = &["ttl-outlasts-owners", "only-the-dead-are-replaced"];
+
     fn assumptions() -> Vec<Assumption<Self>> {
         let about = "A key expires only when its owner is not up, or neither asks for the lock nor has it";
         let timely = Assumption::new("ttl-outlasts-owners", about, Condition::by_world(outlasted));

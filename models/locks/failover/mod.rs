@@ -167,6 +167,8 @@ quorate::protocol! {
             ledger::observe(step, |call| facts.push(call));
         }
 
+        const GUARDS: &'static [&'static str] = &["only-the-dead-are-replaced"];
+
         fn assumptions() -> Vec<Assumption<Self>> {
             vec![properties::only_the_dead_are_replaced()]
         }

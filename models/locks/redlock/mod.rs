@@ -163,6 +163,8 @@ quorate::protocol! {
             }
         }
 
+        const GUARDS: &'static [&'static str] = &["ttl-outlasts-owners", "delayed-restarts"];
+
         fn assumptions() -> Vec<Assumption<Self>> {
             properties::assumptions()
         }

@@ -137,6 +137,8 @@ quorate::protocol! {
             }
         }
 
+        const GUARDS: &'static [&'static str] = &["timely-sessions", "patient-clients"];
+
         fn assumptions() -> Vec<Assumption<Self>> {
             let calls = |world: &World<'_, Self>| {
                 world.in_flight.iter().filter_map(|envelope| properties::call_of(&envelope.msg)).collect()

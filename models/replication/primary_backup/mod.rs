@@ -193,6 +193,8 @@ quorate::protocol! {
             }
         }
 
+        const GUARDS: &'static [&'static str] = &["accurate-detection"];
+
         fn assumptions() -> Vec<Assumption<Self>> {
             properties::assumptions()
         }

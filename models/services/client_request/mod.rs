@@ -115,6 +115,8 @@ quorate::protocol! {
     }
 
     impl {
+        const GUARDS: &'static [&'static str] = &["one-try-at-a-time"];
+
         fn assumptions() -> Vec<Assumption<Self>> {
             properties::assumptions()
         }

@@ -172,6 +172,8 @@ class Statements(Expressions):
         self.exits += (_Loop(head, end),)
         self.statements(node.body)
         self.goto(head, other)
+        for block, stop in self.plan.stops.items():
+            stop.recurs |= block > head and not isinstance(node, ast.For)
         self.exits, self.turns = self.exits[:-1], turns_outside
         self.statements(node.orelse)
         self.goto(end, end)

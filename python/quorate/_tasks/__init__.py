@@ -7,6 +7,7 @@ that can continue does so in a step of its own, so that every message, timer and
 |---|---|
 | `waits` | what suspends a task: sleeps, conditions, choices, futures |
 | `calls` | calls to other nodes, and their answers |
+| `identity`, `excess` | calls where the network makes copies; calls of a loop beyond its bound |
 | `task` | a task, with its cancellation and its timeouts |
 | `loop` | the scheduler of one node |
 | `writer`, `reader` | all of that as a value in the state |

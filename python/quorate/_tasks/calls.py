@@ -9,9 +9,10 @@ from __future__ import annotations
 
 from .._context import context, emit, refuse
 from .._environment import settings
-from .._frames import loose, model_place, refuse_at
+from .._frames import loose, model_place, position, refuse_at
 from .._order import Set, items_of
-from .._values import Opaque, encode_error, encode_named
+from .._values import Opaque, decode, encode, encode_error, encode_named
+from .identity import identity
 from .waits import RETURN, CancelledError, Future, current_loop, running
 
 TYPE_CHECKING = False
@@ -20,10 +21,16 @@ if TYPE_CHECKING:
     from typing import Any, TypeVar
 
     from .._frames import Place
+    from .task import Task
 
     Value = TypeVar("Value")
-    Key = tuple[Any, str]
-    """The node that is called, and the tag."""
+    Key = tuple[Any, ...]
+    """The node that is called, the tag, and the parts of the identity."""
+
+EXCESS = "~excess"
+"""Marks a request beyond the bound on abandoned calls."""
+HANG_UP = "hang up"
+"""The request that ends a blocking call at its store. No handler has such a name."""
 
 tentative: dict[int, list[Any]] = {}
 """By the identity of a call that this step has made: the effect that sends it one-way, unless it is awaited."""
@@ -166,40 +173,70 @@ class Calls:
     def __init__(self) -> None:
         self.open: dict[Key, Asking | None] = {}
         """None for a call that is abandoned."""
-        self.held: list[tuple[Asking, Any, Opaque, str | None]] = []
-        """Calls that are not sent yet: each with its receiver, its request, and the position of its task."""
+        self.excess: set[Key] = set()
+        """The open calls that are beyond the bound. No answer comes, so their tags are free once they are abandoned."""
+        self.begun: list[tuple[Asking, Any, dict[str, Any]]] = []
+        """The calls that wait for the position of their task, each with its receiver and its request."""
 
     def begin(self, asking: Asking, to: Any, request: dict[str, Any]) -> None:
-        self.held.append((asking, to, Opaque(request), None))
+        self.begun.append((asking, to, request))
 
     def abandon(self, asking: Asking) -> None:
-        self.held = [entry for entry in self.held if entry[0] is not asking]
-        self.open.update(dict.fromkeys(items_of(asking.keys) if asking.keys else ()))
+        self.begun = [entry for entry in self.begun if entry[0] is not asking]
+        for key in list(items_of(asking.keys)) if asking.keys else ():
+            if key in self.excess:
+                self.excess.remove(key)
+                del self.open[key]
+                continue
+            self.open[key] = None
+            # In an untimed check the store may notice arbitrarily late, which is as good as never.
+            if asking.is_blocking and settings.is_timed():
+                self._hang_up(key)
         asking.keys = ()
 
-    def transmit(self, place: str, restarts: int) -> None:
-        """Sends the calls that have begun, except to a node that has too many abandoned ones, as a full pool would."""
-        held, self.held = self.held, []
-        for asking, to, request, begun_at in held:
-            tag = first = begun_at or place
-            if sum(peer is to and it is None for (peer, _), it in self.open.items()) > settings.late:
-                self.held.append((asking, to, request, tag))
-                if begun_at is None:
-                    emit(
-                        "note", f"holds back a call: {to} has over {settings.late} abandoned ones; see `timing(late=)`"
-                    )
-                continue
+    def _hang_up(self, key: Key) -> None:
+        """Ends a blocking call at its store. This is a call too, so that it cannot hit a later one with that tag."""
+        to, tag, *rest = key
+        self._send((to, _hanging_up(tag), *rest), None, {HANG_UP: {"call": tag}})
+
+    def transmit(self, task: Task | None) -> None:
+        """Sends the calls that a task, or else a handler, has begun."""
+        begun, self.begun = self.begun, []
+        place = position(task.coroutine if task else None)
+        for asking, to, request in begun:
+            tags = {key[1]: it for key, it in self.open.items() if key[0] is to}
+            tag = place
             number = 0
-            while (to, tag) in self.open:
-                tag = f"{first}#{(number := number + 1)}"
-            self.open[to, tag], asking.keys = asking, asking.keys or Set()
-            asking.keys.add((to, tag))
-            ((name, fields),) = request.json.items()
-            emit("send", to._id, {name: {**fields, "await": tag, **({"~id": restarts} if restarts else {})}})
+            while tag in tags or _hanging_up(tag) in tags:
+                tag = f"{place}#{(number := number + 1)}"
+            key = to, tag, *(identity(task, request) if settings.may_copy(running.node.me, to) else ())
+            abandoned = [place_of(other) for other, it in tags.items() if it is None]
+            if len(abandoned) > settings.late and place in abandoned:
+                self.excess.add(key)
+                emit("note", f"calls {to} again, and may repeat that any number of times")
+            asking.keys = asking.keys or Set()
+            asking.keys.add(key)
+            self._send(key, asking, request)
+
+    def _send(self, key: Key, asking: Asking | None, request: dict[str, Any]) -> None:
+        to, tag, *rest = key
+        ((name, fields),) = request.items()
+        self.open[key] = asking
+        stamp = (running.loop.restarts, *rest) if rest else running.loop.restarts
+        hidden = {**({"~id": encode(stamp)} if stamp else {}), **({EXCESS: True} if key in self.excess else {})}
+        emit("send", to._id, {name: {**fields, "await": tag, **hidden}})
+
+    def answered_by(self, sender: Any, fields: dict[str, Any]) -> Key | None:
+        """The call that an answer belongs to. None if that has ended, or was made before a restart."""
+        stamp = decode(fields.get("~id", 0))
+        restarts, *rest = stamp if isinstance(stamp, tuple) else (stamp,)
+        key = sender, fields["await"], *rest
+        return key if restarts == running.loop.restarts and key in self.open else None
 
     def close(self, key: Key, value: Any, error: BaseException | None) -> Asking | None:
         """Ends a call. Returns its future, unless the call is abandoned or unknown."""
         asking = self.open.pop(key, None)
+        self.excess.discard(key)
         if asking is not None:
             asking.keys.discard(key)
             asking.keys = asking.keys or ()
@@ -208,13 +245,29 @@ class Calls:
 
     def peers(self, asking: Asking) -> list[Any]:
         """The nodes whose answers it awaits."""
-        sent = [peer for (peer, _), it in self.open.items() if it is asking]
-        return sent + [to for it, to, _, _ in self.held if it is asking]
+        return [key[0] for key, it in self.open.items() if it is asking]
+
+
+def place_of(tag: str) -> str:
+    """The position of the task that has made a call."""
+    return tag.partition("#")[0]
+
+
+def _hanging_up(tag: str) -> str:
+    return f"!{tag}"
 
 
 def reply_to(sender: Any, name: str, fields: dict[str, Any]) -> tuple[Any, ...] | None:
     """What an answer to this request needs, as a value for a state. None for a one-way message."""
-    return (sender, name, fields["await"], fields.get("~id", 0)) if "await" in fields else None
+    return (sender, name, fields["await"], decode(fields.get("~id", 0))) if "await" in fields else None
+
+
+def on_hang_up(store: Any, fields: dict[str, Any]) -> None:
+    """Answers the blocking call too, which frees its tag."""
+    blocked = reply_to(store.sender, "ExecuteBlocking", {**fields, "await": fields["call"]})
+    if store._withdraw(blocked):
+        answer(blocked)
+    answer(reply_to(store.sender, HANG_UP, fields))
 
 
 def defer() -> tuple[Any, ...] | None:
@@ -226,10 +279,10 @@ def defer() -> tuple[Any, ...] | None:
 def answer(reply: tuple[Any, ...] | None, value: Any = None, error: BaseException | None = None) -> None:
     """Sends the result or the exception of a handler to its caller, if that awaits one."""
     if reply is not None:
-        caller, name, tag, restarts = reply
+        caller, name, tag, stamp = reply
         outcome = encode_named({"value": value}) if error is None else {"error": encode_error(error)}
         emit(
             "send",
             caller._id,
-            {RETURN: {"await": tag, "call": name, **outcome, **({"~id": restarts} if restarts else {})}},
+            {RETURN: {"await": tag, "call": name, **outcome, **({"~id": encode(stamp)} if stamp else {})}},
         )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from .._context import context, refuse
 from .._environment import settings
-from .._frames import Frame, loose, position, resumable
+from .._frames import Frame, loose, resumable
 from .._mentions import is_expected, mentions
 from .._values import decode, decode_error
 from .calls import Asking, Calls, answer
@@ -19,6 +19,8 @@ if TYPE_CHECKING:
     from .task import Key
 
 TASKS_MAX = 64
+CANCELLED_MAX = 1
+"""The cancelled tasks of one function that may wait for their turn when a further one starts."""
 
 
 def spawn(work: Awaitable[Any], name: str | None = None) -> Task:
@@ -32,6 +34,8 @@ class Loop:
     def __init__(self) -> None:
         self.tasks: dict[Key, Task] = {}
         self.calls = Calls()
+        self.started: tuple[tuple[str, Any], ...] = ()
+        """The function and the sender of each task that this step has started."""
         self.restarts = 0
         self.ticks = 0
         """Its clock, if the model has a horizon."""
@@ -68,6 +72,7 @@ class Loop:
             number += 1
         task.key = task.name, sender, number
         self.tasks[task.key] = task
+        self.started += ((task.name, sender),)
         return task
 
     def run(self, task: Task, chosen: Any = None) -> None:
@@ -97,8 +102,19 @@ class Loop:
                 break
             value, error = task.next_input()
         running.task = None
-        if self.calls.held:
-            self.calls.transmit(position(coroutine), self.restarts)
+        if self.calls.begun:
+            self.calls.transmit(task)
+
+    def end_cancelled(self, ready: list[Task]) -> None:
+        """Runs the cancelled tasks that pile up, among those that were `ready` before this step.
+
+        A loop that starts and cancels a task would otherwise have infinitely many states. An event loop has run them
+        long before, and those orders are explored too.
+        """
+        for started in self.started:
+            pile = [it for it in ready if it.key and it.key[:2] == started and it.cancels and it.is_ready()]
+            for task in pile[CANCELLED_MAX:]:
+                self.run(task)
 
     def _end(self, task: Task, value: Any, error: BaseException | None) -> None:
         is_cancelled, reply, is_gathered = isinstance(error, CancelledError), task.reply, task.is_gathered
@@ -113,8 +129,8 @@ class Loop:
             loose[id(task)] = task, task.raised_at
 
     def on_answer(self, sender: Any, fields: dict[str, Any]) -> None:
-        key = sender, fields["await"]
-        if fields.get("~id", 0) != self.restarts or key not in self.calls.open:
+        key = self.calls.answered_by(sender, fields)
+        if key is None:
             return
         error = decode_error(fields["error"]) if "error" in fields else None
         asking = self.calls.close(key, decode(fields.get("value")), error)

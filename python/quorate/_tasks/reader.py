@@ -53,7 +53,8 @@ class Reader:
         for stub, contents in handles:
             if "object" in contents:
                 self.fill(stub, contents["object"][1])
-        loop.calls.held = [self.value(entry) for entry in self.state.get("held", ())]
+        if "excess" in self.state:
+            loop.calls.excess.update(items_of(decode(self.state["excess"])))
         return loop
 
     def follow(self, path: list[Any]) -> Any:

@@ -59,8 +59,16 @@ class Task(Future):
         return {"task": name, **({"for": encode(sender)} if sender else {}), **({"number": number} if number else {})}
 
     def event(self, kind: str, depth: int = 0) -> dict[str, Any]:
-        """A timer or an option for this task. `~task` tells it from the message of a handler."""
+        """A timer for this task. `~task` tells it from the message of a handler."""
         return {kind: {**self.address(), **({"depth": depth} if depth else {}), "~task": True}}
+
+    def owner(self) -> dict[str, Any]:
+        """Marks its options. The tasks for all senders share one choice, and each has its own claim to fairness."""
+        return {"~owner": encode(self.key[1])} if self.key[1] else {}
+
+    def resumption(self) -> dict[str, Any]:
+        """The option with which it continues, before any time passes."""
+        return {"Resume": {**self.address(), **self.owner(), "~task": True, "~urgent": True}}
 
     def is_ready(self) -> bool:
         return self.wait is None or self.wait.is_over()

@@ -23,8 +23,8 @@ from .._values import (
     members,
     name_of,
 )
-from .loop import Loop
 from .task import Task
+from .waits import Future
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from typing import Any
 
     from .._values import Seen
+    from .loop import Loop
 
     Json = dict[str, Any]
 
@@ -67,7 +68,9 @@ class DictIterator:
 class Writer:
     """Encodes a loop. `of_fields` has the mutable parts of the fields."""
 
-    def __init__(self, node: Any, of_fields: Seen) -> None:
+    def __init__(self, node: Any, of_fields: Seen, with_keys: bool = True) -> None:
+        self.with_keys = with_keys
+        """Whether it writes the keys of calls. An identity must not depend on earlier ones."""
         self.node, self.of_fields = node, of_fields
         self.seen: dict[int, tuple[Any, Json]] = {}
         """Each mutable object, with its place in the output."""
@@ -90,12 +93,12 @@ class Writer:
         self.owner = None
         by_path = sorted(([self.path(it), it] for it in self.of_fields.handles), key=lambda pair: repr(pair[0]))
         handles = [[path, self.value(it) if self.is_live(it) else self.contents(it)] for path, it in by_path]
-        if loop.calls.held:
-            state["held"] = [self.value(entry) for entry in loop.calls.held]
         self.resolve_weak()
-        abandoned = [encode(key) for key, asking in loop.calls.open.items() if not self.holds(asking)]
-        if abandoned:
-            state["abandoned"] = {"#set": sorted(abandoned, key=repr)}
+        awaited = {key for key, asking in loop.calls.open.items() if self.holds(asking)}
+        abandoned = loop.calls.open.keys() - awaited - loop.calls.excess
+        for name, keys in (("abandoned", abandoned), ("excess", awaited & loop.calls.excess)):
+            if keys:
+                state[name] = {"#set": sorted(map(encode, keys), key=repr)}
         maps = {"tasks": tasks, "handles": handles, "shared": self.shared}
         return {**state, **{name: {"#map": entries} for name, entries in maps.items() if entries}}
 
@@ -205,6 +208,8 @@ class Writer:
     def attributes(self, value: Any, skipped: tuple[str, ...] = ()) -> Json:
         """Without those that have the value of their class, so that setting one back gives the same state."""
         kind = type(value)
+        if not self.with_keys and isinstance(value, Future):
+            skipped += ("keys",)
         named = dict(members(value)) if is_value_class(kind) else vars(value)
         return {
             name: self.value(named[name])

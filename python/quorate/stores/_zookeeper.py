@@ -295,7 +295,7 @@ class ZooKeeper(Store):
     def _live_sessions(self) -> list[Any]:
         return [session for session, is_alive in dict.items(self._contents["sessions"]) if is_alive]
 
-    @action(when=lambda self: self.expiries_left and self._live_sessions())
+    @action(when=lambda self: self.expiries_left and self._live_sessions(), fair=False)
     @label("misses the pings of a client")
     def miss_pings(self) -> None:
         self.expiries_left -= 1

@@ -2,7 +2,7 @@
 //! implementation of the definition in `docs/verdicts.md`.
 //!
 //! The [reference](super::reference) has the states and steps of a random protocol in a network that consumes what is
-//! ignored; here they become a graph, without the steps that an assumption rules out. A fair run that violates a
+//! ignored; here they become a graph, where a step that an assumption cuts leads nowhere. A fair run that violates a
 //! property ends in a state where fairness requires no step, or stays in a strongly connected part of the graph. The
 //! parts are found by reachability alone, and are taken apart until they are fair or empty.
 //!
@@ -25,7 +25,7 @@ use quorate::trace::{Ending, Replay, Trace, replay};
 use stateright::Model;
 
 use super::actors::lively::{FIRST, Lively, SEEN_TWICE};
-use super::actors::table::{drawn, talkative};
+use super::actors::table::{Drawn, drawn, talkative};
 use super::agreement::everything;
 use super::environments::{any_environment, calm};
 use super::reference::{Move, Reference, WorldOf};
@@ -39,6 +39,8 @@ type Unit = (FairClass, String);
 type States = BTreeSet<usize>;
 
 const TICK: &str = "tick";
+/// Where a step leads that an assumption cuts.
+const BEYOND: usize = usize::MAX;
 
 struct Step {
     to: usize,
@@ -46,6 +48,9 @@ struct Step {
     unit: Option<Unit>,
     is_fault: bool,
     is_ignored: bool,
+    is_optional: bool,
+    /// The running timers that it sets again.
+    renewed: Vec<Unit>,
 }
 
 /// The states that can be reached, and the steps between them.
@@ -53,6 +58,8 @@ struct Graph {
     reference: Reference<Lively>,
     worlds: IndexSet<WorldOf<Lively>>,
     steps: Vec<Vec<Step>>,
+    /// By state: the timers that an event sets again which changes nothing.
+    postponed: Vec<Vec<Unit>>,
     /// Whether a message can be duplicated any number of times before it arrives.
     copies_forever: bool,
 }
@@ -67,9 +74,11 @@ impl Graph {
         let is_allowed = |world: &WorldOf<Lively>| !assumptions.iter().any(|it| reference.holds(&it.broken, world));
         let mut worlds = IndexSet::from([Some(reference.init_states().remove(0)).filter(is_allowed)?]);
         let mut steps = Vec::new();
+        let mut postponed = Vec::new();
         while let Some(world) = worlds.get_index(steps.len()).cloned() {
             let (mut actions, mut here) = (Vec::new(), Vec::new());
             reference.actions(&world, &mut actions);
+            let mut idly_renewed = Vec::new();
             for action in actions {
                 let is_retransmitted = |message: &quorate::Envelope<_>| {
                     let sender = world.nodes[usize::from(message.src)].memory.as_ref();
@@ -88,16 +97,29 @@ impl Graph {
                 };
                 let is_fault = unit.is_none() || matches!(&action, Move::Duplicate(it) if !is_retransmitted(it));
                 let is_ignored = reference.is_ignored(&world, &action);
-                let next = reference.next_state(&world, action).filter(|next| *next != world && is_allowed(next));
-                here.extend(next.map(|next| Step { to: worlds.insert_full(next).0, unit, is_fault, is_ignored }));
+                let is_optional = matches!(&action, Move::Timeout(_, timer) if !protocol.is_fair(timer));
+                let renewed = reference.renewed(&world, &action).into_iter();
+                let renewed = renewed.map(|(node, timer)| (FairClass::Timers, format!("{node:?} {timer:?}"))).collect();
+                let has_budget = matches!(action, Move::Duplicate(_))
+                    && environment.network != NetworkKind::Duplicating
+                    && environment.duplicates.total != Budget::Unlimited;
+                match reference.next_state(&world, action).filter(|next| *next != world) {
+                    Some(next) => {
+                        let to = if is_allowed(&next) { worlds.insert_full(next).0 } else { BEYOND };
+                        here.push(Step { to, unit, is_fault, is_ignored, is_optional, renewed });
+                    }
+                    None if has_budget => {}
+                    None => idly_renewed.extend(renewed),
+                }
             }
             steps.push(here);
+            postponed.push(idly_renewed);
             if worlds.len() > STATES_MAX {
                 return None;
             }
         }
         let copies_forever = environment.duplicates.total == Budget::Unlimited && !environment.keeps_delivered();
-        Some(Self { reference, worlds, steps, copies_forever })
+        Some(Self { reference, worlds, steps, postponed, copies_forever })
     }
 
     fn all(&self) -> States {
@@ -132,7 +154,8 @@ impl Graph {
         let (all, start, kind) = (self.all(), States::from([0]), property.card.kind);
         if kind == PropertyKind::AlwaysStep {
             let finds = |from: usize, step: &Step| {
-                self.reference.holds_between(&property.condition, &self.worlds[from], &self.worlds[step.to])
+                step.to != BEYOND
+                    && self.reference.holds_between(&property.condition, &self.worlds[from], &self.worlds[step.to])
             };
             return all.iter().any(|from| self.steps[*from].iter().any(|step| finds(*from, step)));
         }
@@ -141,7 +164,13 @@ impl Graph {
         // Otherwise this judge lets every message arrive.
         let skips_ignored = self.copies_forever || matches!(property.condition, Condition::World(_));
         let runs = Runs { graph: self, fairness, skips_ignored };
-        let ahead = |state: &usize| self.reached(&States::from([*state]), &all, &|step| runs.required(step).is_some());
+        let goes_on =
+            |step: &Step| runs.required(step).is_some() || step.is_optional && kind == PropertyKind::AlwaysPossible;
+        let ahead = |state: &usize| {
+            let within = self.reached(&States::from([*state]), &all, &goes_on);
+            let steps = within.iter().flat_map(|state| &self.steps[*state]).filter(|step| goes_on(step));
+            steps.map(|step| step.to).chain([*state]).collect::<States>()
+        };
         let never_met = |from: &States| {
             let bad = self.reached(&(from & &missing), &missing, &|_| true);
             runs.has_fair_run(&bad, &bad)
@@ -167,11 +196,13 @@ struct Runs<'a> {
 impl Runs<'_> {
     /// The unit of a step that fairness can require.
     fn required<'s>(&self, step: &'s Step) -> Option<&'s Unit> {
-        step.unit.as_ref().filter(|_| !(step.is_fault || self.skips_ignored && step.is_ignored))
+        step.unit.as_ref().filter(|_| !(step.is_fault || step.is_optional || self.skips_ignored && step.is_ignored))
     }
 
     fn enabled(&self, state: usize) -> BTreeSet<&Unit> {
-        self.graph.steps[state].iter().filter_map(|step| self.required(step)).collect()
+        let is_postponed =
+            |unit: &Unit| self.fairness.timers < Level::Strong && self.graph.postponed[state].contains(unit);
+        self.graph.steps[state].iter().filter_map(|step| self.required(step)).filter(|it| !is_postponed(it)).collect()
     }
 
     /// Whether a fair run can stay within these states, and visit one of `wanted` infinitely often.
@@ -192,7 +223,8 @@ impl Runs<'_> {
             return false;
         }
         let inner = part.iter().flat_map(|state| &self.graph.steps[*state]).filter(|step| part.contains(&step.to));
-        let taken: BTreeSet<&Unit> = inner.filter_map(|step| step.unit.as_ref()).collect();
+        let renewed = inner.clone().flat_map(|step| &step.renewed).filter(|_| self.fairness.timers < Level::Strong);
+        let taken: BTreeSet<&Unit> = inner.filter_map(|step| step.unit.as_ref()).chain(renewed).collect();
         let enabled: BTreeSet<&Unit> = part.iter().flat_map(|state| self.enabled(*state)).collect();
         for unit @ (class, name) in enabled.difference(&taken) {
             let without: States = part.iter().copied().filter(|state| !self.enabled(*state).contains(unit)).collect();
@@ -413,9 +445,15 @@ pub fn is_violated(protocol: &Lively, environment: &Environment, fairness: Fairn
 #[test]
 fn verdicts_match_the_written_definition_and_every_counterexample_replays() {
     let (counts, config) = (Counts::default(), Config { max_global_rejects: u32::MAX, ..super::seeded(600) });
-    let cases = (prop_oneof![1 => drawn().boxed(), 4 => talkative().boxed()], environment(), fairness());
-    let compared = TestRunner::new(config)
-        .run(&cases, |(drawn, environment, fairness)| compare(Lively(drawn), &environment, fairness, &counts));
+    let cases = (
+        prop_oneof![1 => drawn().boxed(), 4 => talkative().boxed()],
+        environment(),
+        fairness(),
+        prop::option::weighted(0.2, 0..2_u8),
+    );
+    let compared = TestRunner::new(config).run(&cases, |(drawn, environment, fairness, optional)| {
+        compare(Lively(Drawn { optional, ..drawn }), &environment, fairness, &counts)
+    });
     compared.unwrap();
     // Each verdict of each property but an unreachable goal, each ending, a second search with each reduction, and
     // each ending of a walk.

@@ -52,6 +52,24 @@ fn a_message_that_is_ignored_in_between_can_be_duplicated_forever() {
 }
 
 #[test]
+fn a_timer_that_is_set_again_forever_fires_only_under_strong_fairness() {
+    let toggles = "0 start > 0 timer other; 0 other > 1 timer other; 1 other > 0 timer other; 0 timer > 2; 1 timer > 2";
+    let changes_nothing = "0 start > 0 timer other; 0 other > 0 timer other; 0 timer > 2";
+    let hears_heartbeats = "0 start > 0 timer; 0 m0 > 0 timer; 0 timer > 2";
+    for watcher in [toggles, changes_nothing, hears_heartbeats] {
+        let fails = |property| fails(&written(watcher, RESENDS), &calm(Duplicating), property);
+        assert_eq!(["gets-there", "gets-there-at-last", "ends-there"].map(fails), [true, false, false], "{watcher}");
+    }
+}
+
+#[test]
+fn a_timer_that_is_not_fair_only_keeps_a_goal_possible() {
+    let protocol = Drawn { optional: Some(0), ..written("0 start > 0 timer; 0 timer > 2", "0 start > 0") };
+    let fails = |property| fails(&protocol, &calm(Unordered), property);
+    assert_eq!(["gets-there-at-last", "ends-there", "can-get-there"].map(fails), [true, true, false]);
+}
+
+#[test]
 fn a_resend_needs_fair_timers() {
     let protocol = Lively(written("0 m1 > 1; 1 m0 > 2", "0 start > 0 m0 m1 timer; 0 timer > 0 m0 timer"));
     let mut fairness = FairnessOverride::default();

@@ -6,6 +6,7 @@
 //! | `hidden_state` | real nodes whose observation omits a counter or a flag |
 //! | `dumps` | nodes and messages as `Debug` texts, against the values that they are made from |
 //! | `generator` | the generator of real nodes, against the outcomes of three versions of `rand` |
+//! | `laws` | the verdicts of one random protocol in two environments |
 //! | `log_laws` | the laws of a replicated log, on a model that breaks one at a time |
 //! | `naive` | a breadth-first search that is obviously right |
 //! | `real_nodes` | nodes of real crates, against the actors that they imitate |
@@ -54,6 +55,7 @@ mod forgetting;
 mod generator;
 mod hidden_state;
 mod interrupted;
+mod laws;
 mod linearizability;
 mod links_and_disks;
 mod log_laws;

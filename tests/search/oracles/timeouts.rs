@@ -149,9 +149,9 @@ fn a_timeout_is_free_after_each_fault_that_can_destroy_the_answer() {
 fn a_peer_that_never_answers_does_not_hang_its_client() {
     let environment = with_timeouts(Budget::NEVER);
     assert_eq!(violated(Retry { is_silent: true, has_background: false }, &environment), "patient served");
-    // Beside a node that runs forever, only an ordinary timer has to fire.
+    // An unrelated node that runs forever changes nothing.
     let busy = |total| violated(Retry { is_silent: true, has_background: true }, &with_timeouts(total));
-    assert_eq!([Budget::NEVER, Budget::Unlimited].map(busy), ["ends", "patient served"]);
+    assert_eq!([Budget::NEVER, Budget::Unlimited].map(busy), ["patient served"; 2]);
 }
 
 #[test]

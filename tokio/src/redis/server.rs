@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use quorate_stores::server::Expiry;
 use quorate_stores::server::redis::{self as general, Executed, Problem};
 use serde::{Serialize, Serializer};
 
@@ -28,6 +29,8 @@ pub struct Redis {
     server: Server,
     scripts: Scripts,
     connections: BTreeMap<ConnectionId, Connection>,
+    /// Empty between steps.
+    renewed: BTreeSet<String>,
     /// For properties: each key that has expired, with what it had then.
     expired: BTreeSet<(Word, Option<Word>)>,
 }
@@ -72,7 +75,11 @@ impl Redis {
         }
         let reply = self.server.run(&id, &request.body, &mut |server, command| self.scripts.execute(server, command));
         // There are no subscribers, and `expiring` stands for the timers.
-        _ = self.server.finish(None);
+        for (timer, _) in self.server.finish(None).timers {
+            if let Expiry::Key(key) = timer {
+                self.renewed.insert(key.to_string());
+            }
+        }
         reply
     }
 }
@@ -143,6 +150,10 @@ impl Service for Redis {
 
     fn expiring(&self) -> BTreeSet<String> {
         self.server.expiring().map(Word::to_string).collect()
+    }
+
+    fn take_renewed(&mut self) -> BTreeSet<String> {
+        std::mem::take(&mut self.renewed)
     }
 
     fn expire(&mut self, name: &str) {

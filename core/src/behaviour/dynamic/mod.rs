@@ -18,8 +18,8 @@ use self::usage::Usage;
 use super::data::{AnyDatum, Data};
 use super::outline::{Declaration, Source};
 use super::{
-    Behaviour, Boot, Command, Declaring, Erased, Input, Kind, NodeView, Outline, Reaction, Reason, StepView, View,
-    WorldView,
+    Behaviour, Boot, Command, Declaring, Erased, Input, Kind, Mark, NodeView, Outline, Reaction, Reason, StepView,
+    View, WorldView,
 };
 use crate::dynamic::memo::{Call, Memoised};
 use crate::dynamic::{Effect, Event, Outcome, Term, name};
@@ -131,6 +131,18 @@ impl Dynamic {
         }
     }
 
+    /// The value of a mark: a hidden field of a variant.
+    fn mark(&self, input: Input, mark: Mark) -> Option<&Term> {
+        let field = match mark {
+            _ if !self.outline.marks.contains(&mark) => return None,
+            Mark::Optional => "~optional",
+            Mark::Urgent => "~urgent",
+            Mark::Owner => "~owner",
+            Mark::Excess => "~excess",
+        };
+        self.payload(input).fields().first()?.1.get(field)
+    }
+
     fn started(&self, node: usize, storage: Option<u32>, Boot { restarts, ticks }: Boot) -> Arc<Outcome> {
         or_fail(self.code.step(node, Call::Start { disk: self.disk(storage).cloned(), restarts, ticks }))
     }
@@ -178,6 +190,7 @@ impl Dynamic {
             Effect::Await(timer, peers) => {
                 Some(Command::Await { timer: data.number(Kind::Timer, timer), peers: peers.clone() })
             }
+            Effect::Cut => Some(Command::Cut),
             Effect::Choose(key, options) => Some(self.choice(key, options)),
             Effect::TrySave(ends) => Some(self.choice(&ChoiceKey::Save.text(), ends)),
             Effect::Record(_) | Effect::Invoke(_) | Effect::Return(_) => Some(Command::Record),
@@ -227,7 +240,11 @@ impl Behaviour for Dynamic {
             });
         }
         for assumption in &self.assumptions {
-            add(Declaration::Assumption { name: name(&assumption.condition.name), condition: assumption.info() });
+            add(Declaration::Assumption {
+                name: name(&assumption.condition.name),
+                condition: assumption.info(),
+                is_guard: assumption.condition.guard,
+            });
         }
         self.buffered.iter().for_each(|field| add(Declaration::StoragePart(field)));
         if self.code.code.description().0.history.is_some() {
@@ -237,6 +254,7 @@ impl Behaviour for Dynamic {
             add(Declaration::Groups(&self.groups));
         }
         let declared = &self.code.code.description().0;
+        declared.marks.iter().for_each(|mark| add(Declaration::Mark(*mark)));
         if declared.timeouts.is_some() {
             add(Declaration::AwaitsAnswers);
         }
@@ -478,6 +496,14 @@ impl Behaviour for Dynamic {
 
     fn is_dynamic(&self) -> bool {
         true
+    }
+
+    fn has_mark(&self, input: Input, mark: Mark) -> bool {
+        self.mark(input, mark).is_some()
+    }
+
+    fn owner(&self, option: Input) -> Option<usize> {
+        if let Term::Node(node) = self.mark(option, Mark::Owner)? { Some(*node) } else { None }
     }
 
     fn retransmits(&self, _: u32, _: u32) -> bool {

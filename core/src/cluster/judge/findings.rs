@@ -183,6 +183,14 @@ impl Judge {
         at.map(|at| self.conditions.assumed[at])
     }
 
+    /// Whether these edits lead to a state that violates a [guard](crate::model::Protocol::GUARDS).
+    pub(crate) fn breaks_guard(&self, state: &[Word], edits: &[(u32, Word)]) -> bool {
+        let mut after = state.to_vec();
+        edits.iter().for_each(|(position, word)| after[*position as usize] = *word);
+        let readings = StateReadings::of(&after);
+        self.graphs().behaviour().outline().guards.iter().any(|condition_ix| self.finds(&readings, *condition_ix))
+    }
+
     /// Whether these edits lead to a state that violates an assumption. Steps that change nothing an assumption reads
     /// are not evaluated. `visible` is whether the step changes a node's readings.
     #[cold]

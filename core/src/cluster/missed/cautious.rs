@@ -10,7 +10,7 @@ use crate::cluster::rules::message_of;
 use crate::cluster::steps::read_moves;
 use crate::system::{
     Action, ActionKind, Evidence, Explain, FairInstance, FairInstances, Fairness, PropertyCard, PropertySet, Snapshot,
-    StepKind, Successors, TransitionSystem, Word,
+    StepKind, Successors, TimerClaims, TransitionSystem, Word,
 };
 
 /// With more messages in flight that may be gone, a condition that reads them is assumed to find something.
@@ -45,7 +45,10 @@ impl<'a> Cautious<'a> {
         let mut all_resent = None;
         for node in nodes {
             for step in read_moves(steps.moves(node, state[node])) {
-                if !steps.apply(node, &step, state, out) {
+                let is_uncertain = || {
+                    certainty.unowed(state, node, &step).is_some() || step.kind == StepKind::Choose && may_evade(node)
+                };
+                if steps.escapes(node, &step, state) && is_uncertain() || !steps.apply(node, &step, state, out) {
                     continue;
                 }
                 if let Some(message) = certainty.unowed(state, node, &step) {
@@ -119,9 +122,24 @@ impl TransitionSystem for Cautious<'_> {
         self.steps(state, out, |_, _| {});
     }
 
+    /// A deadline whose answer is gone fires freely, which may lead to states that this search lacks.
+    fn timer_claims(&self, state: &[Word]) -> TimerClaims {
+        TimerClaims { deadlines: Vec::new(), ..self.any.timer_claims(state) }
+    }
+
     /// A message that is resent has an instance for each reason. It must arrive only if one reason stays true.
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
         self.any.fair_instances(state, out);
+        out.ruled_out.retain(|&FairInstance { kind, node, number }| {
+            let node = node as usize;
+            match kind {
+                ActionKind::Deliver => {
+                    !self.certainty.is_maybe_gone(node, self.any.steps.words().state_number(node, state[node]), number)
+                }
+                ActionKind::Choose => !self.certainty.may_evade(node, state[node]),
+                _ => true,
+            }
+        });
         self.steps(state, &mut Successors::default(), |index, reason| {
             out.taken_by[index] = FairInstance { kind: ActionKind::Deliver, node: u32::MAX, number: reason };
         });

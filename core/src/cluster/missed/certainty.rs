@@ -6,10 +6,10 @@ use rustc_hash::FxBuildHasher;
 use super::gone::Gone;
 
 use crate::cluster::rules::WHOLE;
-use crate::cluster::steps::{Move, Steps, read_moves};
+use crate::cluster::steps::{Delivery, Move, Steps, read_moves};
 use crate::store::Interner;
 use crate::store::table::Table;
-use crate::system::{Fairness, PropertySet, ShowsIn, StepKind, Successors, Word};
+use crate::system::{FairInstance, Fairness, Level, PropertySet, ShowsIn, StepKind, Successors, Word};
 
 /// A node, and a message by its number among those to the node.
 pub(super) type Receipt = (usize, u32);
@@ -156,12 +156,19 @@ impl<'a> Certainty<'a> {
             }
         };
         let timers_fire = fairness.is_none_or(|fairness| fairness.timers >= fairness.deliveries);
+        let may_starve = !hidden.is_empty() && fairness.is_some_and(|fairness| fairness.timers < Level::Strong);
+        let claims = if may_starve { self.steps.timer_claims(state) } else { Default::default() };
+        let is_renewed = |timer: FairInstance| {
+            claims.postponed.contains(&timer) || claims.renewed.iter().any(|(_, it)| *it == timer)
+        };
         let mut answers: IndexMap<Receipt, &Move<'a>, FxBuildHasher> = IndexMap::default();
         for (node, step) in &hidden {
             let (node, word) = (*node, state[*node]);
-            if step.kind == StepKind::Timeout && timers_fire {
+            if step.kind == StepKind::Timeout && step.delivery == Delivery::Plain && timers_fire {
                 let timer = graphs.lists().timers(words.state(node, word))[step.number as usize].timer;
-                send(&mut resent, step, self.reasons.intern(Reason::Timer(node, timer)));
+                if !is_renewed(FairInstance { kind: step.kind.action_kind(), node: node as u32, number: timer }) {
+                    send(&mut resent, step, self.reasons.intern(Reason::Timer(node, timer)));
+                }
             } else if step.kind == StepKind::Deliver {
                 let message = words.message_at(node, word, step.number as usize);
                 answers.insert((node, message), step);

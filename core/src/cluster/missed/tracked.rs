@@ -43,7 +43,10 @@ impl Tracked {
         };
         for (node, &word) in state[..steps.rules().node_count()].iter().enumerate() {
             for step in read_moves(steps.moves(node, word)) {
-                needed.extend(in_doubt(node, &step).filter(|_| steps.apply(node, &step, state, &mut out)));
+                needed.extend(
+                    in_doubt(node, &step)
+                        .filter(|_| steps.apply(node, &step, state, &mut out) || steps.escapes(node, &step, state)),
+                );
             }
         }
         for (node, step) in certainty.hidden(state) {

@@ -189,6 +189,7 @@ impl NodeGraphs {
     /// Applies the handler's commands and runs the observer.
     #[inline(always)]
     fn conclude(&self, call: &NodeCall, Act { mut after, commands }: Act) -> CallResult {
+        self.note_renewals(call, &commands);
         let sent = self.apply_commands(call.node, &commands, &mut after);
         self.note_save(call, &mut after);
         let outcome = CallResult { after, sent, facts: None, at_crash: None };
@@ -234,6 +235,7 @@ impl NodeGraphs {
                     });
                 }
                 Command::Save(_) | Command::Sync(_) => self.write(node, after, command),
+                Command::Cut => after.pace = Pace::Cut,
                 Command::Record => {}
             }
         }
@@ -268,6 +270,7 @@ impl NodeGraphs {
             after.pace = match after.pace {
                 Pace::Paused { left } => Pace::Paused { left: left.map(|left| left.saturating_sub(1)) },
                 Pace::Going | Pace::Resumed => Pace::Going,
+                Pace::Cut => Pace::Cut,
             };
         }
     }

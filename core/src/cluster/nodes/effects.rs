@@ -11,6 +11,7 @@ use super::event::NodeEvent;
 use super::graph::{Effect, Sent};
 use super::journal::Logged;
 use super::state::NodeState;
+use crate::behaviour::{Input, Mark};
 use crate::system::Word;
 
 /// Without caching, running every handler twice would cost a fifth of the search, so only one state in this many is
@@ -135,6 +136,12 @@ impl NodeGraphs {
             self.journal.add(Logged::Recorded { history, facts, after });
             after
         })
+    }
+
+    /// Whether a message to `node` is [beyond a bound](Mark::Excess).
+    pub(crate) fn is_excess(&self, node: usize, message: u32) -> bool {
+        self.rules.has_excess()
+            && self.behaviour.has_mark(Input::Message(self.message(node, message).message), Mark::Excess)
     }
 
     /// Whether the state records that a message has arrived, even if it has had no effect.

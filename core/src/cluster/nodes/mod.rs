@@ -14,6 +14,7 @@ mod event;
 mod graph;
 mod interrupted;
 mod journal;
+mod renewals;
 mod saved;
 mod state;
 

@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 
 use smallvec::SmallVec;
 
-use crate::behaviour::{Boot, NodeView};
+use crate::behaviour::{Boot, Input, NodeView};
 use crate::cluster::rules::Span;
 use crate::refusal::Breakdown;
 use crate::store::Interner;
@@ -53,6 +53,8 @@ pub(crate) enum Pace {
     },
     /// It has resumed and no time has passed since. It must handle overdue events before another pause.
     Resumed,
+    /// Its last step has passed a bound of the model. No state of a cluster has such a node: the step is cut.
+    Cut,
 }
 
 impl NodeState {
@@ -85,7 +87,7 @@ impl NodeState {
 
     /// Whether the node takes steps.
     pub(crate) fn is_going(&self) -> bool {
-        self.is_up() && !matches!(self.pace, Pace::Paused { .. })
+        self.is_up() && !matches!(self.pace, Pace::Paused { .. } | Pace::Cut)
     }
 
     /// Whether the node is paused and must resume.
@@ -228,6 +230,10 @@ impl Lists {
         self.timers.get(node.timers)
     }
 
+    pub(super) fn list_of_timers(&self, number: u32) -> &[SetTimer] {
+        self.timers.get(number)
+    }
+
     pub(super) fn number_timers(&self, timers: &[SetTimer]) -> u32 {
         if timers.is_empty() { Self::EMPTY } else { self.timers.intern_like(timers) }
     }
@@ -284,6 +290,14 @@ impl Lists {
             place -= choice.option_count;
         }
         None
+    }
+
+    /// The options of all open choices.
+    pub(crate) fn options(&self, node: &NodeState) -> impl Iterator<Item = Input> {
+        let of_choice = |&OpenChoice { options, option_count, .. }| {
+            (0..option_count).map(move |place| Input::Option { options, place })
+        };
+        self.choices(node).iter().flat_map(of_choice)
     }
 
     /// Number of options of all open choices.

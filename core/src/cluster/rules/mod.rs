@@ -20,7 +20,7 @@ pub(crate) use self::inbox::{Channel, Flights, Inbox, InboxRules, Order, left_of
 use self::split::Splits;
 pub(crate) use self::split::WHOLE;
 use self::targets::Targets;
-use crate::behaviour::Outline;
+use crate::behaviour::{Mark, Outline};
 use crate::model::{Choosing, Environment, NetworkKind, NoOpDelivery, Reductions, Timing, Topology, WithinSteps};
 use crate::system::Word;
 
@@ -39,6 +39,8 @@ pub(crate) struct Rules {
     has_connections: bool,
     has_pools: bool,
     has_timeouts: bool,
+    has_excess: bool,
+    has_urgent_options: bool,
     drops_stale: bool,
     tracked: Option<Messages>,
 }
@@ -90,6 +92,8 @@ impl Rules {
             has_connections,
             has_pools: !outline.pools.is_empty(),
             has_timeouts,
+            has_excess: outline.marks.contains(&Mark::Excess),
+            has_urgent_options: outline.marks.contains(&Mark::Urgent),
             drops_stale: reductions.stale_messages,
             tracked,
         })
@@ -163,6 +167,11 @@ impl Rules {
         self.has_timeouts
     }
 
+    /// Whether messages may be [beyond a bound](Mark::Excess).
+    pub(crate) fn has_excess(&self) -> bool {
+        self.has_excess
+    }
+
     pub(crate) fn within_steps(&self) -> WithinSteps {
         self.within_steps
     }
@@ -186,7 +195,7 @@ impl Rules {
     /// are made at once.
     pub(crate) fn has_urgent_steps(&self) -> bool {
         let is_urgent = |timing: &Timing| timing.delay.at_most == Some(0) || timing.choices == Choosing::AtOnce;
-        self.environment.timing().is_some_and(is_urgent)
+        self.environment.timing().is_some_and(|timing| self.has_urgent_options || is_urgent(timing))
     }
 
     /// Whether the environment has any global steps.

@@ -73,7 +73,14 @@ impl Steps {
             return false;
         };
         let visible = seen | self.judge.conditions().read_world(out.asked());
-        self.finish(kind, seen, visible, state, out)
+        if self.is_assumed_away(seen, state, out) {
+            match self.judge.breaks_guard(state, out.unfinished()) {
+                true => out.assume_away(kind.action_kind()),
+                false => out.rule_out(kind.action_kind()),
+            }
+            return false;
+        }
+        out.finish(kind, visible)
     }
 
     /// Starts or heals a partition. This is invisible to properties that read nodes.

@@ -2,8 +2,15 @@
 
 use super::Steps;
 use super::moves::{Delivery, Move, corrupted, read_moves};
-use crate::cluster::rules::message_of;
-use crate::system::{FairInstance, FairInstances, StepKind, Successors, Word};
+use crate::behaviour::Input;
+use crate::cluster::nodes::NodeEvent;
+use crate::cluster::rules::{WHOLE, message_of};
+use crate::model::NetworkKind;
+use crate::system::{FairInstance, FairInstances, StepKind, Successors, TimerClaims, Word};
+
+fn instance(kind: StepKind, node: usize, number: u32) -> FairInstance {
+    FairInstance { kind: kind.action_kind(), node: node as u32, number }
+}
 
 impl Steps {
     /// See [`TransitionSystem::fair_instances`](crate::system::TransitionSystem::fair_instances).
@@ -11,23 +18,107 @@ impl Steps {
         out.taken_by.clear();
         out.ruled_out.clear();
         let mut steps = Successors::default();
-        let instance =
-            |kind: StepKind, node: usize, number| FairInstance { kind: kind.action_kind(), node: node as u32, number };
+        let mut list = |instance, steps: &mut Successors| {
+            if !steps.is_empty() {
+                out.taken_by.push(instance);
+            } else if steps.escapes() {
+                out.ruled_out.push(instance);
+            }
+            steps.clear();
+        };
         for node in 0..self.rules().node_count() {
             let numbers = self.instance_numbers(node, state[node]);
             for (step, &number) in read_moves(self.moves(node, state[node])).zip(numbers) {
-                if self.apply(node, &step, state, &mut steps) {
-                    // A further copy is an arrival of its message, even where it is not required.
-                    let kind = if step.delivery == Delivery::Again { StepKind::Deliver } else { step.kind };
-                    out.taken_by.push(instance(kind, node, number));
-                }
+                self.apply(node, &step, state, &mut steps);
+                // A further copy is an arrival of its message, even where it is not required.
+                let kind = if step.delivery == Delivery::Again { StepKind::Deliver } else { step.kind };
+                list(instance(kind, node, number), &mut steps);
             }
         }
         for step in self.global_steps(state) {
-            if self.apply_global(step, state, &mut steps) {
-                out.taken_by.push(instance(step.kind(), self.rules().node_count(), 0));
-            }
+            self.apply_global(step, state, &mut steps);
+            list(instance(step.kind(), self.rules().node_count(), 0), &mut steps);
         }
+    }
+
+    /// See [`TimerClaims`]. The successors of the state must have been computed.
+    pub(crate) fn timer_claims(&self, state: &[Word]) -> TimerClaims {
+        let mut claims = TimerClaims::default();
+        let nodes = 0..self.rules().node_count();
+        let has_renewals = nodes.clone().any(|node| self.graphs().renews_timers(node));
+        if !has_renewals && !self.rules().has_timeouts() {
+            return claims;
+        }
+        let mut steps = Successors::default();
+        for node in nodes {
+            let of_timer = |timer| instance(StepKind::Timeout, node, timer);
+            let numbers = self.instance_numbers(node, state[node]);
+            for (step, &number) in read_moves(self.moves(node, state[node])).zip(numbers) {
+                if has_renewals && self.apply(node, &step, state, &mut steps) {
+                    let renewed = self.renewed_by(node, &step, state[node]);
+                    claims.renewed.extend(renewed.map(|timer| (steps.len() - 1, of_timer(timer))));
+                }
+                let is_deadline = step.kind == StepKind::EarlyTimeout && step.delivery == Delivery::Plain;
+                if is_deadline && !self.stays(node, &step.begun_as(StepKind::Timeout), state) {
+                    claims.deadlines.push(of_timer(number));
+                }
+            }
+            claims.postponed.extend(self.postponed(node, state).into_iter().map(of_timer));
+        }
+        claims
+    }
+
+    /// The running timers that a move sets again.
+    pub(super) fn renewed_by(&self, node: usize, step: &Move<'_>, word: Word) -> impl Iterator<Item = u32> {
+        let state = self.words().state_number(node, word);
+        let event = self.event(node, step, word).into_iter();
+        event.flat_map(move |event| self.graphs().renewed(node, state, event)).map(|set| set.timer)
+    }
+
+    /// The timers of a node that an event sets again which needs no budget and leaves the whole state as it is.
+    fn postponed(&self, node: usize, state: &[Word]) -> Vec<u32> {
+        if !self.graphs().renews_timers(node) {
+            return Vec::new();
+        }
+        let environment = self.rules().environment();
+        let split = self.layout().split_of(state);
+        let own = self.words().state_number(node, state[node]);
+        let renewed = |event: Option<NodeEvent>| event.map_or(&[][..], |it| self.graphs().renewed(node, own, it));
+        let can_recur = |kind, event| match (kind, event) {
+            (_, Some(NodeEvent::Deliver(it))) if split != WHOLE && !self.words().passes(node, it, split) => false,
+            (StepKind::Deliver, _) => true,
+            (StepKind::Duplicate, _) => {
+                environment.network == NetworkKind::Duplicating || environment.duplicates.total.bound().is_none()
+            }
+            (StepKind::Corrupt, _) => environment.corruptions.total.bound().is_none(),
+            (StepKind::FailSave, _) => environment.fault_options().failed_saves.total.bound().is_none(),
+            (StepKind::EarlyTimeout, Some(NodeEvent::Timeout(place))) => self.is_timeout_free(node, place, state),
+            _ => matches!(kind, StepKind::Timeout | StepKind::Choose),
+        };
+        let mut events =
+            self.selected_moves(node, state[node], &|kind, it| !renewed(it).is_empty() && can_recur(kind, it));
+        events.retain(|(kind, _, moves)| match read_moves(moves.row()).next() {
+            Some(step) => self.stays(node, &step, state),
+            // An ignored message that waits in flight arrives only once.
+            None => *kind != StepKind::Deliver || self.rules().inbox().keeps_delivered,
+        });
+        events.iter().flat_map(|(_, event, _)| renewed(*event)).map(|set| set.timer).collect()
+    }
+
+    /// Whether a move that is enabled leaves the whole state as it is.
+    fn stays(&self, node: usize, step: &Move<'_>, state: &[Word]) -> bool {
+        let mut out = Successors::default();
+        !self.words().differs(node, state[node], step.word)
+            && !self.apply(node, step, state, &mut out)
+            && out.all_ruled_out().is_none()
+    }
+
+    /// Whether fairness applies to a move that an assumption or a bound cuts.
+    pub(crate) fn escapes(&self, node: usize, step: &Move<'_>, state: &[Word]) -> bool {
+        let mut out = Successors::default();
+        (step.is_cut || self.judge.conditions().assume_any())
+            && !self.apply(node, step, state, &mut out)
+            && out.escapes()
     }
 
     /// The kind of a step. A further copy is a fault, unless the sender retransmits the message.
@@ -55,7 +146,12 @@ impl Steps {
             let number = |kind, number: u32| match kind {
                 Deliver | Duplicate | Drop => message_of(inbox[number as usize]),
                 Timeout | EarlyTimeout => self.graphs().lists().timers(state)[number as usize].timer,
-                Choose => self.graphs().lists().option(state, number).expect("the option index is in range").0.key,
+                Choose => {
+                    let (choice, place) =
+                        self.graphs().lists().option(state, number).expect("the option index is in range");
+                    let owner = self.graphs().behaviour().owner(Input::Option { options: choice.options, place });
+                    choice.key * (self.rules().node_count() as u32 + 1) + owner.map_or(0, |owner| owner as u32 + 1)
+                }
                 Corrupt => message_of(inbox[corrupted(number).0]),
                 Restart | Resume | Crash | LoseSave | TearSave | Pause | FailSave | PowerFailure => 0,
                 Heal | Tick | Partition | Drift => {

@@ -3,6 +3,7 @@
 //! The moves from each word of a node are computed once, and are then a row of numbers. A global successor is a few
 //! table look-ups.
 
+mod answers;
 mod batch;
 mod connections;
 mod global;

@@ -27,7 +27,7 @@ pub(crate) struct Moves {
     row: SmallVec<[AtomicU32; 64]>,
 }
 
-/// Distinguishes special cases of a delivery.
+/// Distinguishes special cases of a delivery or a timeout.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Delivery {
     Plain,
@@ -35,6 +35,8 @@ pub(crate) enum Delivery {
     Ignored,
     /// A redelivery of a message that has arrived. It does not use the budget for duplicates.
     Again,
+    /// A timer that never has to fire.
+    Voluntary,
 }
 
 /// One step of one node, independent of the other nodes.
@@ -42,6 +44,8 @@ pub(crate) enum Delivery {
 pub(crate) struct Move<'a> {
     pub(crate) kind: StepKind,
     pub(crate) delivery: Delivery,
+    /// Whether it passes a bound of the model. It is then enabled, but has no successor.
+    pub(crate) is_cut: bool,
     /// Whether a property that reads nodes may see a difference.
     pub(crate) visible: bool,
     /// Which message, timer or option: its index in the inbox or the node state. For a corrupted delivery, see
@@ -81,6 +85,8 @@ const WIDE: u32 = 1 << 6;
 const WITHIN: u32 = 1 << 7;
 const WITHIN_AGAIN: u32 = 1 << 8;
 const WITHIN_HAS_PLACE: u32 = 1 << 9;
+const VOLUNTARY: u32 = 1 << 10;
+const CUT: u32 = 1 << 11;
 
 /// Bits of the number of a corrupted delivery that hold the place in the inbox; the rest holds which payload arrives.
 const PLACE_BITS: u32 = 10;
@@ -108,7 +114,7 @@ impl Moves {
     pub(crate) fn push(
         &mut self,
         (kind, delivery, number): (StepKind, Delivery, u32),
-        visible: bool,
+        [visible, is_cut]: [bool; 2],
         word: Word,
         facts: Option<u32>,
         within: Option<Within>,
@@ -122,8 +128,13 @@ impl Moves {
         let of_within = |it: Within| {
             it.kind as u32 | WITHIN | flag(it.is_again, WITHIN_AGAIN) | flag(it.place.is_some(), WITHIN_HAS_PLACE)
         };
-        let of_delivery = flag(delivery == Delivery::Ignored, IGNORED) | flag(delivery == Delivery::Again, AGAIN);
-        let form = of_delivery | flag(wide, WIDE) | within.map_or(0, of_within);
+        let of_delivery = match delivery {
+            Delivery::Plain => 0,
+            Delivery::Ignored => IGNORED,
+            Delivery::Again => AGAIN,
+            Delivery::Voluntary => VOLUNTARY,
+        };
+        let form = of_delivery | flag(is_cut, CUT) | flag(wide, WIDE) | within.map_or(0, of_within);
         let head = kind as u32 | flag(visible, VISIBLE) | flag(facts.is_some(), FACTS) | flag(form != 0, FORM);
         self.put(head | (sends.len() as u32) << SENDS_SHIFT | number << NUMBER_SHIFT);
         self.put(word);
@@ -244,6 +255,7 @@ impl Head {
         let step = Move {
             kind: self.kind(),
             delivery: Delivery::Plain,
+            is_cut: false,
             visible: self.is_visible(),
             number: self.bits >> NUMBER_SHIFT,
             word: self.word,
@@ -295,14 +307,16 @@ pub(super) fn take_first<'a>(row: &mut &'a Row) -> Option<Move<'a>> {
     let count = (head >> SENDS_SHIFT & ((1 << SENDS_BITS) - 1)) as usize;
     let (sends, rest) = rest.split_at(if wide { count * 2 } else { count });
     *row = rest;
-    let delivery = match form & (IGNORED | AGAIN) {
+    let delivery = match form & (IGNORED | AGAIN | VOLUNTARY) {
         IGNORED => Delivery::Ignored,
         AGAIN => Delivery::Again,
+        VOLUNTARY => Delivery::Voluntary,
         _ => Delivery::Plain,
     };
     Some(Move {
         kind: StepKind::ALL[(head & KIND_MASK) as usize],
         delivery,
+        is_cut: form & CUT != 0,
         visible: head & VISIBLE != 0,
         number: head >> NUMBER_SHIFT,
         word,
@@ -321,11 +335,11 @@ mod tests {
         let narrow = [(1, 2), (63, (1 << BUNDLE_BITS) - 1)];
         let wide = [(0, 1 << BUNDLE_BITS), (64, 7)];
         let mut moves = Moves::default();
-        moves.push((StepKind::Crash, Delivery::Plain, 0), true, 3, None, None, &narrow);
-        moves.push((StepKind::Deliver, Delivery::Ignored, 9), false, 0, Some(8), None, &[]);
-        moves.push((StepKind::Duplicate, Delivery::Again, 1), false, 5, Some(0), None, &wide);
+        moves.push((StepKind::Crash, Delivery::Plain, 0), [true, false], 3, None, None, &narrow);
+        moves.push((StepKind::Deliver, Delivery::Ignored, 9), [false, false], 0, Some(8), None, &[]);
+        moves.push((StepKind::Duplicate, Delivery::Again, 1), [false, true], 5, Some(0), None, &wide);
         let within = Within { kind: StepKind::Duplicate, is_again: true, number: 6, place: Some(2) };
-        moves.push((StepKind::LoseSave, Delivery::Plain, 1), true, 4, Some(3), Some(within), &narrow);
+        moves.push((StepKind::LoseSave, Delivery::Plain, 1), [true, false], 4, Some(3), Some(within), &narrow);
         let plain = |it: Move<'_>| {
             (it.kind, it.delivery, it.number, it.visible, it.word, it.facts, it.within, Vec::from_iter(it.sends()))
         };

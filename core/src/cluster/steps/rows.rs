@@ -7,8 +7,8 @@ use smallvec::SmallVec;
 use super::Steps;
 use super::connections::Connections;
 use super::moves::{Delivery, Moves, corruption};
-use crate::behaviour::Kind;
-use crate::cluster::nodes::{Effect, NodeEvent};
+use crate::behaviour::{Input, Kind, Mark};
+use crate::cluster::nodes::{Effect, NodeEvent, Pace};
 use crate::cluster::rules::{Within, message_of};
 use crate::cluster::words::{InboxAfter, Row};
 use crate::model::{InFlightAtCrash, NetworkKind};
@@ -101,7 +101,10 @@ impl Steps {
                 if set.span.may_fire() {
                     let is_ordinary = graphs.lists().awaited(set).is_empty();
                     let kind = if is_ordinary { StepKind::Timeout } else { StepKind::EarlyTimeout };
-                    self.own_step(kind, timer as u32, NodeEvent::Timeout(timer as u32), plans);
+                    let is_optional = graphs.behaviour().has_mark(Input::Timer(set.timer), Mark::Optional);
+                    let delivery = if is_optional { Delivery::Voluntary } else { Delivery::Plain };
+                    let event = Some(NodeEvent::Timeout(timer as u32));
+                    plans.push(Plan { delivery, ..Plan::new(kind, timer as u32, event, InboxAfter::Same) });
                 }
             }
             for option in 0..graphs.lists().option_count(state) {
@@ -120,6 +123,9 @@ impl Steps {
             let inbox = self.words().inbox(node, word);
             let heads = rules.inbox().heads(inbox, |message| graphs.channel(node, message));
             let heads = heads.filter(|place| !graphs.is_notice(node, message_of(inbox[*place])));
+            // No budget covers the loss of any number of messages.
+            let is_unlimited = rules.environment().loss.total.bound().is_none();
+            let heads = heads.filter(|place| is_unlimited || !graphs.is_excess(node, message_of(inbox[*place])));
             let loss = |place: usize| Plan::new(StepKind::Drop, place as u32, None, InboxAfter::Without(place));
             for place in self.in_order(node, inbox, heads.collect()) {
                 plans.push(loss(place));
@@ -259,7 +265,15 @@ impl Steps {
             // A crash during a restart may leave the node unchanged, but still uses the budget.
             if word != before || changes || plan.within.is_some() {
                 let visible = self.judge.sees_difference(node, state, effect.state);
-                moves.push((plan.kind, delivery, plan.number), visible, word, effect.facts, plan.within, &effect.sends);
+                let is_cut = self.graphs().state(node, effect.state).pace == Pace::Cut;
+                moves.push(
+                    (plan.kind, delivery, plan.number),
+                    [visible, is_cut],
+                    word,
+                    effect.facts,
+                    plan.within,
+                    &effect.sends,
+                );
             }
         }
     }

@@ -5,9 +5,10 @@
 //! no longer shows the fault afterwards.
 
 use super::Steps;
-use super::moves::{Delivery, Move, read_moves};
+use super::answers::Wait;
+use super::moves::Move;
 use crate::cluster::nodes::NodeEvent;
-use crate::system::{StepKind, Successors, Word};
+use crate::system::{StepKind, Word};
 
 impl Steps {
     /// Whether the answer cannot come that the timer at this place of `node` waits for.
@@ -17,34 +18,7 @@ impl Steps {
             !words.state(peer, state[peer]).is_up() || self.rules().splits().separates(split, node, peer)
         };
         let set = &lists.timers(words.state(node, state[node]))[place as usize];
-        lists.awaited(set).iter().any(is_unreachable) || self.is_stalled(state)
-    }
-
-    /// Whether no message, ordinary timer or choice can make progress at any node.
-    ///
-    /// The result is the same whether or not ignored messages are consumed, so that a path of one mode is one of the other.
-    fn is_stalled(&self, state: &[Word]) -> bool {
-        let (words, mut out) = (self.words(), Successors::default());
-        let (keeps_delivered, node_count) = (self.rules().inbox().keeps_delivered, self.rules().node_count());
-        // Where delivered messages stay in flight, an arrival by itself is no progress, and an inbox only grows.
-        let is_progress = |&(at, word): &(u32, Word)| {
-            let (at, before) = (at as usize, state[at as usize]);
-            at < node_count
-                && (words.state_number(at, word) != words.state_number(at, before)
-                    || words.inbox(at, word).len() > words.inbox(at, before).len())
-        };
-        let mut makes_progress = |node: usize, step: &Move<'_>| {
-            let is_ordinary = match step.delivery {
-                Delivery::Plain => matches!(step.kind, StepKind::Deliver | StepKind::Timeout | StepKind::Choose),
-                Delivery::Again => true,
-                Delivery::Ignored => false,
-            };
-            out.clear();
-            is_ordinary
-                && self.apply(node, step, state, &mut out)
-                && (!keeps_delivered || out.edits().iter().any(is_progress))
-        };
-        !(0..node_count).any(|node| read_moves(self.moves(node, state[node])).any(|step| makes_progress(node, &step)))
+        lists.awaited(set).iter().any(is_unreachable) || !Wait::new(self, node, set.timer).can_be_answered(state)
     }
 
     /// Frees the timers whose answer a step of `node` from this word shows to be in doubt: the step loses a message

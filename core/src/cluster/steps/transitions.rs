@@ -163,28 +163,37 @@ impl Steps {
                 out.edit(at, word);
             }
         }
-        let is_a_step = self.finish(step.kind, step.visible, visible, state, out);
-        if is_a_step && (step.delivery == Delivery::Ignored || step.kind == StepKind::EarlyTimeout) {
+        if step.is_cut || self.is_assumed_away(step.visible, state, out) {
+            self.cut(step, state, out);
+            return false;
+        }
+        let is_a_step = out.finish(step.kind, visible);
+        if is_a_step && is_incidental(step) {
             out.mark_optional(out.len() - 1);
+        } else if is_a_step && step.delivery == Delivery::Voluntary {
+            out.mark_voluntary(out.len() - 1);
         }
         is_a_step
     }
 
-    /// Closes the successor made of the edits so far, unless an assumption rules it out.
-    #[inline]
-    pub(crate) fn finish(
-        &self,
-        kind: StepKind,
-        nodes: bool,
-        visible: bool,
-        state: &[Word],
-        out: &mut Successors,
-    ) -> bool {
-        if self.judge.conditions().assume_any() && self.judge.is_ruled_out(state, out.unfinished(), nodes) {
-            out.assume_away(kind.action_kind());
-            return false;
+    /// Discards the edits of a step that an assumption or a bound cuts. Fairness still applies to it, unless a guard
+    /// disables it.
+    #[cold]
+    fn cut(&self, step: &Move<'_>, state: &[Word], out: &mut Successors) {
+        let kind = step.kind.action_kind();
+        if is_incidental(step) || !step.is_cut && self.judge.breaks_guard(state, out.unfinished()) {
+            out.assume_away(kind);
+        } else if step.delivery == Delivery::Voluntary {
+            out.rule_out_voluntary(kind);
+        } else {
+            out.rule_out(kind);
         }
-        out.finish(kind, visible)
+    }
+
+    /// Whether the edits so far break an assumption. `nodes` says whether one that reads nodes may see them.
+    #[inline]
+    pub(super) fn is_assumed_away(&self, nodes: bool, state: &[Word], out: &Successors) -> bool {
+        self.judge.conditions().assume_any() && self.judge.is_ruled_out(state, out.unfinished(), nodes)
     }
 
     /// Whether the message that `step` of `node` takes, if any, passes in a split network.
@@ -226,4 +235,10 @@ impl Steps {
         let step = self.global_steps(state).find(|step| is_it(self.apply_global(*step, state, &mut out)));
         step.map(Step::Global).unwrap_or_else(|| panic!("the state has no successor {index}"))
     }
+}
+
+/// Whether no goal may depend on a step, although its action is no fault.
+#[inline(always)]
+fn is_incidental(step: &Move<'_>) -> bool {
+    step.delivery == Delivery::Ignored || step.kind == StepKind::EarlyTimeout
 }

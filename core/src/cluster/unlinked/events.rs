@@ -1,8 +1,8 @@
 //! The events of a cluster's nodes, for the [commuting search](crate::commuting).
 
 use super::Unlinked;
-use crate::behaviour::{Kind, Reads};
-use crate::cluster::nodes::NodeEvent;
+use crate::behaviour::{Input, Kind, Mark, Reads};
+use crate::cluster::nodes::{NodeEvent, Pace};
 use crate::cluster::steps::{Delivery, Move, Step, Steps, read_moves};
 use crate::model::{Crashes, Environment, Losses, NetworkKind};
 use crate::system::{
@@ -80,12 +80,32 @@ impl EventSystem for Unlinked<'_> {
 
     fn own_steps(&self, node: usize, word: Word) -> Result<Vec<(Cause, NodeStep)>, String> {
         let state = self.words.state_number(node, word);
+        if self.graphs.state(node, state).pace == Pace::Cut {
+            return Err(format!("{} reaches a bound of the model", self.graphs.name(node)));
+        }
         let of_move = |step: Move<'_>| {
             let (cause, step) = (self.cause(node, word, &step)?, self.of_move(node, state, &step));
             (step.costs.len() == usize::from(cause == Cause::Crash)).then_some((cause, step))
         };
         let steps: Option<_> = read_moves(self.steps.moves(node, word)).map(of_move).collect();
         steps.ok_or_else(|| format!("{} has a kind of step that it does not know", self.graphs.name(node)))
+    }
+
+    fn has_optional_timer(&self, node: usize, word: Word) -> bool {
+        let timers = self.graphs.lists().timers(self.words.state(node, word));
+        timers.iter().any(|set| self.graphs.behaviour().has_mark(Input::Timer(set.timer), Mark::Optional))
+    }
+
+    fn after_renewals(&self, node: usize, word: Word, messages: &[u32]) -> Vec<Word> {
+        let state = self.words.state(node, word);
+        let number = self.words.state_number(node, word);
+        let timers = (0..self.graphs.lists().timers(state).len() as u32).map(NodeEvent::Timeout);
+        let options = (0..self.graphs.lists().option_count(state))
+            .filter(|option| self.graphs.kind_of_option(node, state, *option).is_some());
+        let events =
+            messages.iter().copied().map(NodeEvent::Deliver).chain(timers).chain(options.map(NodeEvent::Choose));
+        let renewing = events.filter(|event| !self.graphs.renewed(node, number, *event).is_empty());
+        renewing.map(|event| self.without_inbox(node, self.graphs.effect(node, number, event).state)).collect()
     }
 
     fn life(&self, node: usize, word: Word) -> NodeLife {

@@ -2,6 +2,7 @@
 
 use super::cache::WordCache;
 use super::{InboxAfter, Overdue, Words};
+use crate::behaviour::Mark;
 use crate::cluster::nodes::{NodeEvent, Pace};
 use crate::cluster::rules::{Flights, Inbox, InboxRules, Passing, message_of};
 use crate::model::{Choosing, InFlightAtCrash};
@@ -30,6 +31,9 @@ impl Words {
         let inbox = self.changed_inbox(node, inbox, change, || {
             let mut flights = Flights::from_slice(inboxes.get(inbox));
             for message in self.graphs.bundle(node, bundle) {
+                if self.graphs.is_excess(node, *message) && flights.iter().any(|it| message_of(*it) == *message) {
+                    continue;
+                }
                 self.rules().inbox().add(&mut flights, *message, |message| self.graphs.channel(node, message));
             }
             inboxes.intern_like(&flights[..])
@@ -90,7 +94,11 @@ impl Words {
             let due = self.rules().inbox().due(inbox, |message| self.graphs.channel(node, message));
             Overdue {
                 timer: self.graphs.lists().timers(state).iter().any(|set| set.span.must_fire()),
-                choice: is_urgent && self.graphs.lists().option_count(state) > 0,
+                choice: self
+                    .graphs
+                    .lists()
+                    .options(state)
+                    .any(|it| is_urgent || self.graphs.behaviour().has_mark(it, Mark::Urgent)),
                 pause: false,
                 senders: due.into_iter().map(|message| self.graphs.sender(node, message)).collect(),
             }

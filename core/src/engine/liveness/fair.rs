@@ -14,7 +14,7 @@ use super::region::{Marks, Region};
 use super::watch::Watch;
 use crate::engine::StopReason;
 use crate::parallel;
-use crate::system::{FairInstance, FairInstances, Fairness, Level, Successors};
+use crate::system::{Fairness, Level, Obligation};
 
 /// States that a worker takes at once.
 const CHUNK_STATES: usize = 1 << 12;
@@ -26,7 +26,7 @@ pub(super) struct Chance {
     pub(super) is_taken: bool,
 }
 
-pub(super) type Chances = HashMap<FairInstance, Chance, FxBuildHasher>;
+pub(super) type Chances = HashMap<Obligation, Chance, FxBuildHasher>;
 
 /// A component in which a fair run can stay forever.
 pub(super) struct Component {
@@ -35,18 +35,6 @@ pub(super) struct Component {
     pub(super) chances: Chances,
     /// The fairness that applies to it.
     pub(super) fairness: Fairness,
-}
-
-/// The distinct weakly or strongly fair instances of a state that have a step which is neither a fault nor optional.
-pub(crate) fn obligations(successors: &Successors, instances: &FairInstances, fairness: Fairness) -> Vec<FairInstance> {
-    let steps = instances.taken_by.iter().zip(successors.iter());
-    let required = steps.filter(|(_, successor)| successor.is_onward()).map(|(instance, _)| instance);
-    let all = required.chain(&instances.ruled_out).copied();
-    let mut instances: Vec<FairInstance> =
-        all.filter(|instance| fairness.of_kind(instance.kind) >= Level::Weak).collect();
-    instances.sort_unstable();
-    instances.dedup();
-    instances
 }
 
 /// The instances enabled in the component `members`. `inside` tests membership.
@@ -59,15 +47,13 @@ fn chances(
     let count = |states: &[StateIx]| {
         let (mut chances, mut scratch) = (Chances::default(), Scratch::default());
         for state in states {
-            graph.expand(*state, &mut scratch);
-            graph.list_instances(&mut scratch);
-            for instance in obligations(&scratch.successors, &scratch.instances, fairness) {
-                chances.entry(instance).or_default().possible_in += 1;
+            graph.expand_under(*state, fairness, &mut scratch);
+            for obligation in scratch.obligations.owed() {
+                chances.entry(*obligation).or_default().possible_in += 1;
             }
-            for (instance, target) in scratch.instances.taken_by.iter().zip(&scratch.targets) {
-                if fairness.of_kind(instance.kind) >= Level::Weak && inside(*target) {
-                    chances.entry(*instance).or_default().is_taken = true;
-                }
+            let inner = (0..scratch.targets.len()).filter(|index| inside(scratch.targets[*index]));
+            for obligation in inner.flat_map(|index| scratch.obligations.met_by(index)) {
+                chances.entry(obligation).or_default().is_taken = true;
             }
         }
         chances
@@ -111,12 +97,12 @@ pub(super) fn fair_components(
         let chances = chances(graph, &members, inside, fairness);
         let untaken = |level: Level| {
             let untaken = chances.iter().filter(|(_, chance)| !chance.is_taken);
-            untaken.filter(move |(instance, _)| fairness.of_kind(instance.kind) == level)
+            untaken.filter(move |(obligation, _)| obligation.level == level)
         };
         if untaken(Level::Weak).any(|(_, chance)| chance.possible_in == members.len()) {
             continue;
         }
-        let avoided: HashSet<FairInstance, FxBuildHasher> =
+        let avoided: HashSet<Obligation, FxBuildHasher> =
             untaken(Level::Strong).map(|(instance, _)| *instance).collect();
         if avoided.is_empty() {
             fair.push(Component { members, chances, fairness });
@@ -124,10 +110,8 @@ pub(super) fn fair_components(
         }
         let mut scratch = Scratch::default();
         let is_possible = |state: StateIx| {
-            graph.load_instances(state, &mut scratch);
-            obligations(&scratch.successors, &scratch.instances, fairness)
-                .iter()
-                .any(|instance| avoided.contains(instance))
+            graph.load_obligations(state, fairness, &mut scratch);
+            scratch.obligations.owed().iter().any(|obligation| avoided.contains(obligation))
         };
         let impossible_in: Vec<bool> = members.iter().copied().map(is_possible).map(|possible| !possible).collect();
         let pick = |wanted: bool| {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use super::super::level::Level;
 use super::super::packing::Packing;
-use crate::system::{ActionKind, Explain, FairInstances, Successor, Successors, Word};
+use crate::system::{ActionKind, Explain, Fairness, Obligations, Successor, Successors, Word};
 
 /// The index of a state.
 pub(super) type StateIx = u32;
@@ -42,7 +42,7 @@ pub(super) struct Scratch {
     pub(super) successors: Successors,
     /// By index of the successor: which state it is.
     pub(super) targets: Vec<StateIx>,
-    pub(super) instances: FairInstances,
+    pub(super) obligations: Obligations,
     /// The keys of the successors, one after the other, and where each is looked for first.
     keys: Vec<u64>,
     first_cells: Vec<usize>,
@@ -208,19 +208,13 @@ impl<'a> Graph<'a> {
         }
     }
 
-    /// Whether a step that is `wanted` leads from a state to one that `is_goal`. It stops at the first such
+    /// Whether a [way on](Successors::ways_on) leads from a state to one that `is_goal`. It stops at the first such
     /// step. Puts the words and the successors into `scratch`.
-    pub(super) fn has_step_to(
-        &self,
-        state: StateIx,
-        scratch: &mut Scratch,
-        wanted: impl Fn(&Successor<'_>) -> bool,
-        is_goal: impl Fn(StateIx) -> bool,
-    ) -> bool {
+    pub(super) fn has_step_to(&self, state: StateIx, scratch: &mut Scratch, is_goal: impl Fn(StateIx) -> bool) -> bool {
         self.load(state, scratch);
         let Scratch { words, after, successors, keys, .. } = scratch;
         self.successors(state, words, successors);
-        successors.iter().filter(wanted).any(|successor| {
+        successors.ways_on().any(|(_, successor)| {
             keys.clear();
             self.push_key((state, words), successor, self.system.is_quotient().then_some(&mut *after), keys);
             is_goal(self.cells[self.cell(keys)])
@@ -251,15 +245,16 @@ impl<'a> Graph<'a> {
         }
     }
 
-    /// Puts the words, the successors and the fairness instances of a state into `scratch`.
-    pub(super) fn load_instances(&self, state: StateIx, scratch: &mut Scratch) {
+    /// Puts the words, the successors and the obligations of a state into `scratch`.
+    pub(super) fn load_obligations(&self, state: StateIx, fairness: Fairness, scratch: &mut Scratch) {
         self.load(state, scratch);
         self.successors(state, &scratch.words, &mut scratch.successors);
-        self.list_instances(scratch);
+        scratch.obligations.load(self.system, &scratch.words, &scratch.successors, fairness);
     }
 
-    /// Lists the fairness instances of the state that was [expanded](Self::expand) into `scratch`.
-    pub(super) fn list_instances(&self, scratch: &mut Scratch) {
-        self.system.fair_instances(&scratch.words, &mut scratch.instances);
+    /// Like [`expand`](Self::expand), with the obligations.
+    pub(super) fn expand_under(&self, state: StateIx, fairness: Fairness, scratch: &mut Scratch) {
+        self.expand(state, scratch);
+        scratch.obligations.load(self.system, &scratch.words, &scratch.successors, fairness);
     }
 }

@@ -8,11 +8,11 @@
 use hashbrown::HashMap;
 use rustc_hash::FxBuildHasher;
 
-use super::fair::{Chances, Component, obligations};
+use super::fair::{Chances, Component};
 use super::graph::{Graph, Scratch, StateIx};
 use super::region::Marks;
 use super::ways::{Layers, Nodes, Walk, Way};
-use crate::system::{FairInstance, Fairness, Level};
+use crate::system::{Fairness, Level, Obligation};
 
 /// Node budget for all loop searches at one depth.
 const NODES_MAX: usize = 200_000;
@@ -27,7 +27,7 @@ pub(super) struct Basin<'a> {
     members: Nodes<StateIx>,
     chances: Chances,
     /// A bit index for each weakly or strongly fair instance. `None` if there are too many.
-    bit_of: Option<HashMap<FairInstance, u32, FxBuildHasher>>,
+    bit_of: Option<HashMap<Obligation, u32, FxBuildHasher>>,
 }
 
 /// The obligation to visit a state that misses the goal.
@@ -92,7 +92,7 @@ impl<'a> Basin<'a> {
         let mut needed: Vec<Need> = vec![Need::Missing, Need::Progress(base)];
         needed.extend(self.chances.iter().filter_map(|(instance, chance)| {
             let always = chance.possible_in == self.members.len();
-            match (self.fairness.of_kind(instance.kind), always) {
+            match (instance.level, always) {
                 (Level::Strong, _) | (Level::Weak, true) => Some(Need::Taken(*instance)),
                 (Level::Weak, false) => Some(Need::Impossible(*instance)),
                 (Level::Nothing | Level::Progress, _) => None,
@@ -100,19 +100,15 @@ impl<'a> Basin<'a> {
         }));
         let mut way = Way { nodes: vec![base], steps: Vec::new() };
         let mut scratch = Scratch::default();
-        needed.retain(|need| !self.meets(*need, base, None, &mut scratch));
+        needed.retain(|need| !self.meets(*need, base, &[], &mut scratch));
         while !needed.is_empty() {
             let errand = Errand { basin: self, needed: &needed, home: None };
             self.extend_way(&mut way, &errand);
-            let (steps, nodes) = (&way.steps, &way.nodes);
-            let taken = |at: usize, scratch: &mut Scratch| {
-                self.graph.expand(nodes[at], scratch);
-                self.graph.list_instances(scratch);
-                scratch.instances.taken_by[steps[at]]
-            };
-            for at in 0..steps.len() {
-                let instance = taken(at, &mut scratch);
-                needed.retain(|need| !self.meets(*need, nodes[at + 1], Some(instance), &mut scratch));
+            for (from, step) in way.nodes.iter().zip(&way.steps) {
+                self.graph.expand_under(*from, self.fairness, &mut scratch);
+                let met: Vec<_> = scratch.obligations.met_by(*step).collect();
+                let target = scratch.targets[*step];
+                needed.retain(|need| !self.meets(*need, target, &met, &mut scratch));
             }
         }
         if way.steps.is_empty() || way.nodes.last() != Some(&base) {
@@ -138,18 +134,25 @@ impl<'a> Basin<'a> {
         way.steps.extend(more.steps);
     }
 
-    /// Whether coming to `state` by a step of `taken` meets a need.
-    fn meets(&self, need: Need, state: StateIx, taken: Option<FairInstance>, scratch: &mut Scratch) -> bool {
+    /// The steps from a state that stay in the component: the index, the target, and the obligations that it meets.
+    fn inner_steps(&self, state: StateIx, scratch: &mut Scratch) -> Vec<(usize, StateIx, Vec<Obligation>)> {
+        self.graph.expand_under(state, self.fairness, scratch);
+        let inner = scratch.targets.iter().enumerate().filter(|(_, target)| self.contains(**target));
+        inner.map(|(index, target)| (index, *target, scratch.obligations.met_by(index).collect())).collect()
+    }
+
+    /// Whether a step to `state` that has `met` these obligations meets a need.
+    fn meets(&self, need: Need, state: StateIx, met: &[Obligation], scratch: &mut Scratch) -> bool {
         match need {
             Need::Missing => self.marks.is_missing(state),
             Need::Progress(base) => self.progresses(base, state),
-            Need::Taken(instance) => taken == Some(instance),
+            Need::Taken(instance) => met.contains(&instance),
             Need::Impossible(instance) => {
-                if taken == Some(instance) {
+                if met.contains(&instance) {
                     return true;
                 }
-                self.graph.load_instances(state, scratch);
-                !obligations(&scratch.successors, &scratch.instances, self.fairness).contains(&instance)
+                self.graph.load_obligations(state, self.fairness, scratch);
+                !scratch.obligations.owed().contains(&instance)
             }
         }
     }
@@ -161,8 +164,8 @@ enum Need {
     Missing,
     /// A change from the start of the loop.
     Progress(StateIx),
-    Taken(FairInstance),
-    Impossible(FairInstance),
+    Taken(Obligation),
+    Impossible(Obligation),
 }
 
 /// A search for the next obligation, or for the start of the loop.
@@ -183,14 +186,9 @@ impl Walk for Errand<'_, '_> {
         if done {
             return;
         }
-        self.basin.graph.expand(state, scratch);
-        self.basin.graph.list_instances(scratch);
-        let steps: Vec<_> = scratch.targets.iter().copied().zip(scratch.instances.taken_by.iter().copied()).collect();
-        for (index, (target, instance)) in steps.into_iter().enumerate() {
-            if self.basin.contains(target) {
-                let met = self.needed.iter().any(|need| self.basin.meets(*need, target, Some(instance), scratch));
-                edges.push((index, (target, met || self.home == Some(target))));
-            }
+        for (index, target, met) in self.basin.inner_steps(state, scratch) {
+            let is_done = self.needed.iter().any(|need| self.basin.meets(*need, target, &met, scratch));
+            edges.push((index, (target, is_done || self.home == Some(target))));
         }
     }
 }
@@ -198,7 +196,7 @@ impl Walk for Errand<'_, '_> {
 /// The paths through a component from `base`, with their obligations.
 struct Tour<'t, 'a> {
     basin: &'t Basin<'a>,
-    bit_of: &'t HashMap<FairInstance, u32, FxBuildHasher>,
+    bit_of: &'t HashMap<Obligation, u32, FxBuildHasher>,
     /// The bits of weakly fair instances.
     weak: u64,
     base: StateIx,
@@ -208,8 +206,7 @@ struct Tour<'t, 'a> {
 impl<'t, 'a> Tour<'t, 'a> {
     fn new(basin: &'t Basin<'a>, base: StateIx) -> Option<Self> {
         let bit_of = basin.bit_of.as_ref()?;
-        let is_weak = |instance: &FairInstance| basin.fairness.of_kind(instance.kind) == Level::Weak;
-        let weak = bit_of.iter().filter(|(instance, _)| is_weak(instance)).map(|(_, bit)| 1 << bit).sum();
+        let weak = bit_of.iter().filter(|(it, _)| it.level == Level::Weak).map(|(_, bit)| 1 << bit).sum();
         let start = OnLoop { state: base, owed: MISSING_BIT | PROGRESS_BIT, paid: 0 };
         let mut tour = Self { basin, bit_of, weak, base, start };
         let possible = tour.possible_in(base, &mut Scratch::default());
@@ -219,15 +216,13 @@ impl<'t, 'a> Tour<'t, 'a> {
         Some(tour)
     }
 
-    fn bit(&self, instance: FairInstance) -> u64 {
+    fn bit(&self, instance: Obligation) -> u64 {
         1 << self.bit_of[&instance]
     }
 
     fn possible_in(&self, state: StateIx, scratch: &mut Scratch) -> u64 {
-        self.basin.graph.load_instances(state, scratch);
-        obligations(&scratch.successors, &scratch.instances, self.basin.fairness)
-            .into_iter()
-            .fold(0, |bits, instance| bits | self.bit(instance))
+        self.basin.graph.load_obligations(state, self.basin.fairness, scratch);
+        scratch.obligations.owed().iter().fold(0, |bits, obligation| bits | self.bit(*obligation))
     }
 
     /// Whether the path is back at its start with no open obligation.
@@ -257,22 +252,9 @@ impl Walk for Tour<'_, '_> {
     }
 
     fn edges(&self, node: OnLoop, scratch: &mut Scratch, edges: &mut Vec<(usize, OnLoop)>) {
-        let (graph, fairness) = (self.basin.graph, self.basin.fairness);
-        graph.expand(node.state, scratch);
-        graph.list_instances(scratch);
-        let steps: Vec<_> = scratch.targets.iter().copied().zip(scratch.instances.taken_by.iter().copied()).collect();
-        for (index, (target, instance)) in steps.into_iter().enumerate() {
-            if !self.basin.contains(target) {
-                continue;
-            }
-            let mut next = OnLoop { state: target, owed: node.owed, paid: node.paid | BEGUN_BIT };
-            if fairness.of_kind(instance.kind) >= Level::Weak {
-                let bit = self.bit(instance);
-                next.owed &= !bit;
-                if fairness.of_kind(instance.kind) == Level::Strong {
-                    next.paid |= bit;
-                }
-            }
+        for (index, target, met) in self.basin.inner_steps(node.state, scratch) {
+            let met = met.into_iter().fold(0, |bits, obligation| bits | self.bit(obligation));
+            let next = OnLoop { state: target, owed: node.owed & !met, paid: node.paid | met & !self.weak | BEGUN_BIT };
             let possible = self.possible_in(target, scratch);
             edges.push((index, self.seen(next, possible)));
         }

@@ -22,12 +22,9 @@
 //!
 //! "Holds" needs every state. The graph of an incomplete search has only the violations that end inside it.
 //!
-//! # Assumptions
+//! # Assumptions and bounds
 //!
-//! A step that an assumption rules out does not exist: fairness does not require it, and a state with only such steps
-//! is terminal. Otherwise giving up on a dead node would count as progress even where it is assumed away.
-//!
-//! A step that leaves the explored state space is enabled but has no transition. A run that fairness forces to take it
+//! A step that an assumption or a bound cuts is enabled but has no transition. A run that fairness forces to take it
 //! is not a counterexample.
 //!
 //! | file | what |
@@ -52,11 +49,9 @@ mod trap;
 mod watch;
 mod ways;
 
-pub(crate) use fair::obligations;
 pub(super) use graph::Graph;
 use graph::StateIx;
 use lasso::Basin;
-pub(crate) use region::may_stop;
 use region::{Marks, Region};
 use stem::Ends;
 pub(super) use watch::Watch;

@@ -10,7 +10,7 @@ use super::watch::Watch;
 use super::ways::Nodes;
 use crate::engine::StopReason;
 use crate::parallel;
-use crate::system::{ActionKind, Fairness, Level, PropertyKind, PropertySet, Successors, Word};
+use crate::system::{Fairness, PropertyKind, PropertySet, Word, may_stop};
 
 /// States that a worker takes at once.
 const CHUNK_STATES: usize = 1 << 12;
@@ -196,16 +196,9 @@ fn harvest(graph: &Graph<'_>, marks: &Marks, fairness: Fairness, states: &[State
         harvest.targets.extend(scratch.targets.iter().filter(kept));
         harvest.states.push(*state);
         harvest.ends.push(harvest.targets.len());
-        if marks.is_missing(*state) && may_stop(&scratch.successors, fairness) {
+        if marks.is_missing(*state) && may_stop(graph.system, &scratch.words, &scratch.successors, fairness) {
             harvest.stops.push(*state);
         }
     }
     harvest
-}
-
-/// Whether fairness lets a run stop in a state with these successors.
-pub(crate) fn may_stop(successors: &Successors, fairness: Fairness) -> bool {
-    let is_owed = |kind: ActionKind| fairness.of_kind(kind) > Level::Nothing;
-    successors.iter().all(|successor| successor.optional || !is_owed(successor.kind))
-        && !ActionKind::ALL.into_iter().any(|kind| successors.leads_beyond(kind) && is_owed(kind))
 }

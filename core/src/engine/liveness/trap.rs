@@ -25,12 +25,8 @@ pub(super) fn trapped(graph: &Graph<'_>, marks: &Marks, watch: &Watch<'_>) -> Re
             let reaching = |states: &[StateIx]| {
                 let mut scratch = Scratch::default();
                 let leads = |state: &StateIx| {
-                    graph.has_step_to(
-                        *state,
-                        &mut scratch,
-                        |step| step.is_onward(),
-                        |target| can_reach[target as usize],
-                    ) || scratch.successors.escapes()
+                    graph.has_step_to(*state, &mut scratch, |target| can_reach[target as usize])
+                        || scratch.successors.may_escape()
                 };
                 states.iter().copied().filter(leads).collect::<Vec<_>>()
             };
@@ -41,12 +37,6 @@ pub(super) fn trapped(graph: &Graph<'_>, marks: &Marks, watch: &Watch<'_>) -> Re
     }
     let rest: Vec<StateIx> = (0..graph.state_count()).filter(|state| !can_reach[*state as usize]).collect();
     spread(graph, &rest, &mut can_reach, watch)
-}
-
-/// The targets of steps that are neither faults nor optional.
-fn onward(scratch: &Scratch) -> impl Iterator<Item = StateIx> {
-    let steps = scratch.successors.iter().zip(&scratch.targets);
-    steps.filter(|(successor, _)| successor.is_onward()).map(|(_, target)| *target)
 }
 
 /// The states in `rest` that cannot reach any state in `can_reach`.
@@ -69,7 +59,7 @@ fn spread(
     for (node, state) in rest.iter().enumerate() {
         graph.expand(*state, &mut scratch);
         let mut reaches = false;
-        for target in onward(&scratch) {
+        for target in scratch.successors.ways_on().map(|(index, _)| scratch.targets[index]) {
             reaches |= can_reach[target as usize];
             if node_of[target as usize] != NO_NODE {
                 edges.push((node_of[target as usize], node as u32));

@@ -80,9 +80,14 @@ impl Copy<'_> {
         let known: Vec<Action> = (0..known.len()).map(|index| self.searched.action(state, index)).collect();
         let (here, successors) = self.here();
         self.shown.fair_instances(&here, &mut instances);
+        // An event that puts off a timer without being a step of the path may be a step here.
+        let postponed = self.searched.timer_claims(state).postponed;
+        let mut claims = self.shown.timer_claims(&here);
+        claims.renewed.retain(|(_, timer)| postponed.contains(timer) && !claims.postponed.contains(timer));
         let extra = successors.iter().zip(&instances.taken_by).enumerate().find(|(index, (successor, instance))| {
             let is_required = !successor.optional && fairness.of_kind(successor.kind) > Level::Nothing;
-            is_required && !taken.contains(instance) && {
+            let renews = claims.renewed.iter().any(|(by, _)| by == index);
+            (is_required || renews) && !taken.contains(instance) && {
                 let action = self.shown.action(&here, *index);
                 !known.iter().any(|known| is_same(known, &action))
             }

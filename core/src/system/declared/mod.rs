@@ -5,12 +5,16 @@
 mod caption;
 mod caveat;
 mod finding;
+mod handler;
 mod node;
+mod omissions;
 
 pub use caption::{Caption, Meaning};
 pub use caveat::{Caveat, CaveatKind, Reach};
 pub use finding::Grounds;
+pub use handler::{Compiled, Excerpt, Handler};
 pub use node::{Lane, LaneKind, ShownNode, ShownTable, ShownTask};
+pub use omissions::Omissions;
 
 /// The declarations of a model. States are those of its system. A search never calls these methods.
 pub trait Declarations {

@@ -2,7 +2,7 @@
 
 use super::lines::{Lines, visible};
 use super::story::{commands, event_of, happening, standstill, when};
-use crate::system::{Action, PropertyKind};
+use crate::system::{Action, Level, PropertyKind};
 use crate::trace::{Ending, Labels, Step, Trace};
 
 /// The width of [`brief`].
@@ -51,6 +51,11 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
     match &trace.ending {
         Some(Ending::Loop { from, .. }) => {
             lines.line(&format!("       steps {} to {} repeat forever", from + 1, trace.steps.len()));
+        }
+        Some(Ending::Stop { fairness, possible })
+            if possible.iter().any(|it| fairness.of_kind(it.kind()) > Level::Nothing) =>
+        {
+            lines.line("       from here the timers are set again forever, and nothing else changes");
         }
         Some(Ending::Stop { .. }) => lines.line("       no step has to happen from here"),
         Some(Ending::Trap) => lines.line("       from here the goal is unreachable without a fault"),

@@ -46,6 +46,10 @@ impl Protocol for Lively {
         self.0.is_stale(node, message)
     }
 
+    fn is_fair(&self, timer: &u8) -> bool {
+        self.0.optional != Some(*timer)
+    }
+
     fn roster(&self) -> Roster<Member> {
         self.0.roster()
     }

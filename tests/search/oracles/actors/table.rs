@@ -46,6 +46,8 @@ pub struct Drawn {
     pub goal: (usize, u8),
     /// The states of a sender, each with a message that it retransmits there.
     pub retransmitted: Vec<(u8, u8)>,
+    /// The timer that is not fair.
+    pub optional: Option<u8>,
     /// The notice of each pair of nodes with a connection, in the order 01, 02, 12, 03 and so on.
     pub notices: Vec<Option<(u8, u8)>>,
     /// Whether each pair has a pool, in the same order.
@@ -120,6 +122,7 @@ pub fn drawn() -> impl Strategy<Value = Drawn> {
         |(roles, arrivals, crash, last_state, corrupted, torn, clock)| Drawn {
             goal: (0, 2),
             retransmitted: Vec::new(),
+            optional: None,
             notices: Vec::new(),
             pools: Vec::new(),
             roles,
@@ -244,6 +247,7 @@ pub fn written(a: &str, b: &str) -> Drawn {
         clock: (0..STATE_COUNT).collect(),
         goal: (0, 2),
         retransmitted: Vec::new(),
+        optional: None,
         notices: Vec::new(),
         pools: Vec::new(),
     }

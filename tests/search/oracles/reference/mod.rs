@@ -265,6 +265,63 @@ impl<P: Protocol> Reference<P> {
         }
     }
 
+    /// Adds the moves of messages, choices and ordinary timers. Returns the timers that wait for an answer.
+    fn own_moves(
+        &self,
+        world: &WorldOf<P>,
+        moves: &mut Vec<MoveOf<P::Actor>>,
+    ) -> Vec<(Id, <P::Actor as Actor>::Timer, u64)> {
+        for (envelope, age) in world.network.heads() {
+            let is_notice = self.is_notice(&envelope);
+            if !is_notice && self.may_happen(&self.environment.loss, world.spent.losses, &envelope) {
+                moves.push(Move::Drop(envelope.clone()));
+            }
+            let can_take = if is_notice { world.is_going(envelope.dst) } else { Self::can_take(world, &envelope) };
+            if !can_take || !Pace::of(&self.environment).may_arrive(age) {
+                continue;
+            }
+            let has_arrived = world.network.has_arrived(&envelope);
+            if !has_arrived {
+                moves.push(Move::Deliver(envelope.clone()));
+            }
+            if self.are_connected(envelope.src, envelope.dst) {
+                continue;
+            }
+            if self.may_happen(&self.environment.corruptions, world.spent.corruptions, &envelope) {
+                let payloads = once_each(self.protocol.corrupt(&envelope.msg));
+                let others = payloads.into_iter().filter(|payload| *payload != envelope.msg);
+                moves.extend(others.map(|payload| Move::Corrupt(envelope.clone(), payload)));
+            }
+            let duplicates = match self.environment.network {
+                NetworkKind::Duplicating => self.environment.bounds_delays() || has_arrived,
+                NetworkKind::Unordered | NetworkKind::Fifo => {
+                    self.may_happen(&self.environment.duplicates, world.spent.duplicates, &envelope)
+                }
+            };
+            if duplicates {
+                moves.push(Move::Duplicate(envelope));
+            }
+        }
+        let mut waiting = Vec::new();
+        for (ix, node) in world.nodes.iter().enumerate() {
+            let Some(memory) = node.memory.as_ref().filter(|memory| memory.paused.is_none()) else { continue };
+            for (timer, due) in memory.timers.iter().filter(|(_, due)| due.earliest == 0) {
+                match due.awaited {
+                    0 => moves.push(Move::Timeout(ix.into(), timer.clone())),
+                    awaited => waiting.push((ix.into(), timer.clone(), awaited)),
+                }
+            }
+            for (key, choices) in &memory.choices {
+                let (choices, errors) = choices.split_at(if key == SAVE_KEY { 1 } else { choices.len() });
+                if self.may_strike(&self.options.failed_saves, world.spent.failed_saves, ix.into()) {
+                    moves.extend(errors.iter().map(|end| Move::FailSave(ix.into(), end.clone())));
+                }
+                moves.extend(choices.iter().map(|choice| Move::Choose(ix.into(), key.clone(), choice.clone())));
+            }
+        }
+        waiting
+    }
+
     /// The message arrives with the payload `msg`, its own unless it is corrupted.
     fn deliver(
         &self,
@@ -412,54 +469,7 @@ impl<P: Protocol> Model for Reference<P> {
     }
 
     fn actions(&self, world: &Self::State, moves: &mut Vec<Self::Action>) {
-        for (envelope, age) in world.network.heads() {
-            let is_notice = self.is_notice(&envelope);
-            if !is_notice && self.may_happen(&self.environment.loss, world.spent.losses, &envelope) {
-                moves.push(Move::Drop(envelope.clone()));
-            }
-            let can_take = if is_notice { world.is_going(envelope.dst) } else { Self::can_take(world, &envelope) };
-            if !can_take || !Pace::of(&self.environment).may_arrive(age) {
-                continue;
-            }
-            let has_arrived = world.network.has_arrived(&envelope);
-            if !has_arrived {
-                moves.push(Move::Deliver(envelope.clone()));
-            }
-            if self.are_connected(envelope.src, envelope.dst) {
-                continue;
-            }
-            if self.may_happen(&self.environment.corruptions, world.spent.corruptions, &envelope) {
-                let payloads = once_each(self.protocol.corrupt(&envelope.msg));
-                let others = payloads.into_iter().filter(|payload| *payload != envelope.msg);
-                moves.extend(others.map(|payload| Move::Corrupt(envelope.clone(), payload)));
-            }
-            let duplicates = match self.environment.network {
-                NetworkKind::Duplicating => self.environment.bounds_delays() || has_arrived,
-                NetworkKind::Unordered | NetworkKind::Fifo => {
-                    self.may_happen(&self.environment.duplicates, world.spent.duplicates, &envelope)
-                }
-            };
-            if duplicates {
-                moves.push(Move::Duplicate(envelope));
-            }
-        }
-        let mut waiting = Vec::new();
-        for (ix, node) in world.nodes.iter().enumerate() {
-            let Some(memory) = node.memory.as_ref().filter(|memory| memory.paused.is_none()) else { continue };
-            for (timer, due) in memory.timers.iter().filter(|(_, due)| due.earliest == 0) {
-                match due.awaited {
-                    0 => moves.push(Move::Timeout(ix.into(), timer.clone())),
-                    awaited => waiting.push((ix.into(), timer.clone(), awaited)),
-                }
-            }
-            for (key, choices) in &memory.choices {
-                let (choices, errors) = choices.split_at(if key == SAVE_KEY { 1 } else { choices.len() });
-                if self.may_strike(&self.options.failed_saves, world.spent.failed_saves, ix.into()) {
-                    moves.extend(errors.iter().map(|end| Move::FailSave(ix.into(), end.clone())));
-                }
-                moves.extend(choices.iter().map(|choice| Move::Choose(ix.into(), key.clone(), choice.clone())));
-            }
-        }
+        let waiting = self.own_moves(world, moves);
         self.timeouts(world, waiting, moves);
         self.crashes_and_restarts(world, moves);
         let interruptions = self.interruptions(world, moves);

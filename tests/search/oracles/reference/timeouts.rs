@@ -1,8 +1,12 @@
 //! Timers that wait for an answer.
 
+use std::borrow::Cow;
+
+use indexmap::IndexMap;
 use quorate::model::{Budget, Cause, Protocol};
-use quorate::{Actor, Id};
+use quorate::{Actor, Id, Out};
 use stateright::Model;
+use stateright::actor::Command;
 
 use super::{Move, MoveOf, Reference, WorldOf, spend};
 
@@ -25,7 +29,6 @@ impl<P: Protocol> Reference<P> {
 
     /// Adds the timeouts of these timers to `moves`, which has the other steps that nodes take by themselves.
     pub fn timeouts(&self, world: &WorldOf<P>, waiting: Vec<(Id, TimerOf<P>, u64)>, moves: &mut Vec<MoveOf<P::Actor>>) {
-        let is_stalled = !waiting.is_empty() && !moves.iter().any(|action| self.makes_progress(world, action));
         for (id, timer, awaited) in waiting {
             let mut peers = (0..world.nodes.len()).filter(|peer| awaited >> peer & 1 == 1);
             let is_out_of_reach = |peer: usize| {
@@ -33,7 +36,7 @@ impl<P: Protocol> Reference<P> {
                     || !world.connects(id, peer.into())
                     || !world.connects(peer.into(), id)
             };
-            if is_stalled || peers.any(is_out_of_reach) {
+            if peers.any(is_out_of_reach) || !self.can_be_answered(world, id, &timer, awaited) {
                 moves.push(Move::Timeout(id, timer));
             } else if self.may_strike(&self.options.timeouts, world.spent.timeouts, id) {
                 moves.push(Move::EarlyTimeout(id, timer));
@@ -41,14 +44,71 @@ impl<P: Protocol> Reference<P> {
         }
     }
 
-    fn makes_progress(&self, world: &WorldOf<P>, action: &MoveOf<P::Actor>) -> bool {
-        let keeps = self.environment.keeps_delivered();
-        let is_ordinary = !action.is_fault() || keeps && matches!(action, Move::Duplicate(_));
-        let next = is_ordinary.then(|| self.next_state(world, action.clone())).flatten();
-        next.is_some_and(|next| match keeps {
-            true => next.nodes != world.nodes || next.network.all().len() > world.network.all().len(),
-            false => next != *world && !self.is_ignored(world, action),
-        })
+    /// Whether ordinary steps can end the wait, or the exchange of messages between its nodes, or lead too far.
+    fn can_be_answered(&self, start: &WorldOf<P>, id: Id, timer: &TimerOf<P>, awaited: u64) -> bool {
+        let key = |world: &WorldOf<P>| {
+            let mut key = WorldOf::<P> { history: start.history.clone(), ..world.clone() };
+            if self.tracks_arrivals() {
+                world.network.all().iter().for_each(|(envelope, _)| key.network.arrive(envelope));
+            }
+            key
+        };
+        let is_awaited = |peer: Id| awaited >> usize::from(peer) & 1 == 1;
+        let mut ahead = IndexMap::from([(key(start), start.clone())]);
+        let mut exchanges = Vec::new();
+        while let Some(world) = ahead.get_index(exchanges.len()).map(|(_, world)| world.clone()) {
+            let mut moves = Vec::new();
+            self.own_moves(&world, &mut moves);
+            moves.retain(|it| !it.is_fault() || self.environment.keeps_delivered() && matches!(it, Move::Duplicate(_)));
+            let mut is_exchanging = false;
+            for action in moves.into_iter().filter(|it| !self.is_ignored(&world, it)) {
+                let next = self.next_state(&world, action.clone());
+                let Some(next) = next.filter(|next| key(next) != key(&world)) else { continue };
+                let is_set =
+                    next.nodes[usize::from(id)].memory.as_ref().is_some_and(|it| it.timers.contains_key(timer));
+                if !is_set || self.renewed(&world, &action).contains(&(id, timer.clone())) {
+                    return true;
+                }
+                if let Move::Deliver(it) | Move::Duplicate(it) = action {
+                    is_exchanging |= it.dst == id && is_awaited(it.src) || it.src == id && is_awaited(it.dst);
+                }
+                ahead.entry(key(&next)).or_insert(next);
+            }
+            exchanges.push(is_exchanging);
+            if exchanges[0] && !is_exchanging || ahead.len() > 256 {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// The running timers that a move sets again, each with its node.
+    pub fn renewed(&self, world: &WorldOf<P>, action: &MoveOf<P::Actor>) -> Vec<(Id, TimerOf<P>)> {
+        let id = match action {
+            Move::Deliver(it) | Move::Duplicate(it) | Move::Corrupt(it, _) => it.dst,
+            Move::Timeout(id, _) | Move::Choose(id, ..) | Move::FailSave(id, _) => *id,
+            _ => return Vec::new(),
+        };
+        let Some(memory) = &world.nodes[usize::from(id)].memory else { return Vec::new() };
+        let actor = &self.roster.members()[usize::from(id)].actor;
+        let state = &mut Cow::Borrowed(&memory.state);
+        let mut running = memory.timers.clone();
+        let mut out = Out::new();
+        match action {
+            Move::Deliver(it) | Move::Duplicate(it) => actor.on_msg(id, state, it.src, it.msg.clone(), &mut out),
+            Move::Corrupt(it, payload) => actor.on_msg(id, state, it.src, payload.clone(), &mut out),
+            Move::Choose(.., option) | Move::FailSave(_, option) => actor.on_random(id, state, option, &mut out),
+            Move::Timeout(_, timer) => {
+                running.remove(timer);
+                actor.on_timeout(id, state, timer, &mut out);
+            }
+            _ => {}
+        }
+        let renewed = |command| match command {
+            Command::SetTimer(timer, _) if running.contains_key(&timer) => Some((id, timer)),
+            _ => None,
+        };
+        out.into_iter().filter_map(renewed).collect()
     }
 
     /// A timeout that only sets its timer again is no step.

@@ -176,6 +176,7 @@ fn effects(graphs: &NodeGraphs, response: &Response) -> Vec<Effect> {
         | Command::Await { .. }
         | Command::CancelTimer(_)
         | Command::Sync(_)
+        | Command::Cut
         | Command::Record => None,
     };
     reaction.commands.iter().filter_map(effect).collect()

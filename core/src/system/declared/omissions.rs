@@ -1,6 +1,6 @@
 //! What a search has left out of the code that it ran.
 
-use super::Caveat;
+use super::caveat::Caveat;
 
 /// What the verdicts on a protocol omit or assume, given what its code has done in the search.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,0 +1,136 @@
+//! Whether the answer can still come that a timer [waits for](crate::cluster#timeouts).
+//!
+//! No rule about one state decides that: the peer may ask a third node, or wait for a lock, while unrelated nodes run
+//! forever. So this looks ahead. The result does not depend on the order of the steps, which keeps symmetry. It is also
+//! the same whether or not ignored messages are consumed, so that a path of one mode is one of the other.
+
+use std::ops::ControlFlow::{self, Break, Continue};
+
+use rustc_hash::FxHashSet;
+use smallvec::SmallVec;
+
+use super::Steps;
+use super::moves::{Delivery, Move, read_moves};
+use crate::cluster::rules::message_of;
+use crate::system::{StepKind, Successors, Word};
+
+/// With more states ahead, the answer counts as possible.
+const AHEAD_STATES_MAX: usize = 256;
+/// The messages that the quick test follows.
+const EXCHANGED_MAX: usize = 16;
+
+type State = SmallVec<[Word; 12]>;
+
+/// A timer of a node that waits for an answer. In its methods, `Break` means that the answer can come.
+pub(super) struct Wait<'a> {
+    steps: &'a Steps,
+    node: usize,
+    timer: u32,
+    out: Successors,
+}
+
+impl<'a> Wait<'a> {
+    pub(super) fn new(steps: &'a Steps, node: usize, timer: u32) -> Self {
+        Self { steps, node, timer, out: Successors::default() }
+    }
+
+    /// Whether ordinary steps can end the wait, or can finish an exchange of messages between its nodes.
+    pub(super) fn can_be_answered(mut self, state: &[Word]) -> bool {
+        match self.follow_exchange(state) {
+            Break(()) => true,
+            Continue(is_exchanging) => self.search(state, is_exchanging).is_break(),
+        }
+    }
+
+    /// The quick test for the usual case: a request or its answer is in flight. Continues with whether one is.
+    fn follow_exchange(&mut self, state: &[Word]) -> ControlFlow<(), bool> {
+        let Some(mut here) = self.exchange(state)? else { return Continue(false) };
+        for _ in 0..EXCHANGED_MAX {
+            here = self.exchange(&here)?.map_or(Break(()), Continue)?;
+        }
+        Continue(true)
+    }
+
+    fn search(&mut self, state: &[Word], is_exchanging: bool) -> ControlFlow<()> {
+        let mut seen = FxHashSet::from_iter([self.key(state)]);
+        let mut open = vec![State::from_slice(state)];
+        while let Some(here) = open.pop() {
+            if seen.len() > AHEAD_STATES_MAX || is_exchanging && self.exchange(&here)?.is_none() {
+                return Break(());
+            }
+            for node in 0..self.steps.rules().node_count() {
+                for step in read_moves(self.steps.moves(node, here[node])) {
+                    open.extend(self.take(node, &step, &here)?.filter(|next| seen.insert(self.key(next))));
+                }
+            }
+        }
+        Continue(())
+    }
+
+    /// The state after one message between the node and those that it waits for, if one can arrive.
+    fn exchange(&mut self, state: &[Word]) -> ControlFlow<(), Option<State>> {
+        let awaited = self.awaited(state);
+        for &node in [self.node].iter().chain(awaited) {
+            for step in read_moves(self.steps.moves(node, state[node])) {
+                let Some(place) = step.place() else { continue };
+                let sender = self.steps.graphs().sender(node, self.steps.words().message_at(node, state[node], place));
+                let is_between = if node == self.node { awaited.contains(&sender) } else { sender == self.node };
+                if is_between && let Some(next) = self.take(node, &step, state)? {
+                    return Continue(Some(next));
+                }
+            }
+        }
+        Continue(None)
+    }
+
+    /// The state after a move, if that is an ordinary step.
+    fn take(&mut self, node: usize, step: &Move<'_>, state: &[Word]) -> ControlFlow<(), Option<State>> {
+        let is_ordinary = match step.delivery {
+            Delivery::Plain => matches!(step.kind, StepKind::Deliver | StepKind::Timeout | StepKind::Choose),
+            Delivery::Again => true,
+            Delivery::Ignored | Delivery::Voluntary => false,
+        };
+        self.out.clear();
+        if !is_ordinary || !self.steps.apply(node, step, state, &mut self.out) {
+            // Anything may follow a step that is cut.
+            return if self.out.escapes() { Break(()) } else { Continue(None) };
+        }
+        let mut next = State::from_slice(state);
+        self.out.iter().for_each(|successor| successor.apply(&mut next));
+        if !self.steps.judge.conditions().assume_any() {
+            // Only an assumption lets the history decide a step, and not every search records one.
+            let history = self.steps.layout().history();
+            next[history] = state[history];
+        }
+        if self.key(&next) == self.key(state) {
+            return Continue(None);
+        }
+        let is_renewed = || self.steps.renewed_by(node, step, state[node]).any(|timer| timer == self.timer);
+        if node == self.node && (self.awaited(&next).is_empty() || is_renewed()) {
+            return Break(());
+        }
+        Continue(Some(next))
+    }
+
+    /// The nodes that the timer waits for. None once the wait has ended.
+    fn awaited(&self, state: &[Word]) -> &'a [usize] {
+        let lists = self.steps.graphs().lists();
+        let timers = lists.timers(self.steps.words().state(self.node, state[self.node]));
+        timers.iter().find(|set| set.timer == self.timer).map_or(&[], |set| lists.awaited(set))
+    }
+
+    /// A state without the marks of arrival, which a network has that keeps delivered messages.
+    fn key(&self, state: &[Word]) -> State {
+        if !self.steps.rules().inbox().keeps_delivered {
+            return State::from_slice(state);
+        }
+        let (nodes, rest) = state.split_at(self.steps.rules().node_count());
+        let mut key = State::from_slice(rest);
+        for (node, &word) in nodes.iter().enumerate() {
+            let inbox = self.steps.words().inbox(node, word);
+            key.extend([self.steps.words().state_number(node, word), inbox.len() as u32]);
+            key.extend(inbox.iter().map(|flight| message_of(*flight)));
+        }
+        key
+    }
+}

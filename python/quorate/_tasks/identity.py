@@ -1,0 +1,60 @@
+"""What tells a call from the earlier ones with its tag, where the network makes copies.
+
+A copy of an answer may arrive at any time, so a free tag says nothing. A counter would make the states of a loop
+infinite. The identity is what the call was made from instead: two calls share it only if the same task makes the same
+request, with the same variables and fields.
+"""
+
+from __future__ import annotations
+
+from zlib import crc32
+
+from .._frames import Frame
+from .._values import Seen, fields_of
+from .waits import running
+from .writer import Writer
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+    from .task import Task
+
+_UNORDERED = ("#set", "#frozenset", "#map")
+
+
+def identity(task: Task | None, request: dict[str, Any]) -> tuple[Any, ...]:
+    """The node that the task serves, and a checksum of the rest. It is empty if the tag is used only once."""
+    if task is not None and task.key is None:  # It has ended, and has left a call behind.
+        task = None
+    if task is not None and task.is_main() and not _is_in_loop(task):
+        return ()
+    seen = Seen()
+    origin: list[Any] = [request, fields_of(running.node, seen), running.loop.action_counts]
+    if task is not None:
+        writer = Writer(running.node, seen, with_keys=False)
+        origin += writer.attributes(task), writer.shared
+    # Symmetry cannot rename a node inside of a checksum.
+    return running.node.sender if task is None else task.key[1], crc32(canonical(origin, "#node").encode())
+
+
+def _is_in_loop(task: Task) -> bool:
+    coroutine = task.coroutine
+    while coroutine is not None:
+        if isinstance(coroutine, Frame) and coroutine.block and coroutine.plan.stops[coroutine.block].recurs:
+            return True
+        coroutine = coroutine.inner
+    return False
+
+
+def canonical(value: Any, without: str = "") -> str:
+    """A text for an encoded value that does not depend on the order of its sets, maps and fields."""
+    if isinstance(value, list):
+        return f"[{','.join(canonical(item, without) for item in value)}]"
+    if not isinstance(value, dict):
+        return ascii(value)
+    parts = []
+    for key in sorted(value.keys() - {without}):
+        items = value[key] if key in _UNORDERED else [value[key]]
+        parts.append(f"{key}:{','.join(sorted(canonical(item, without) for item in items))}")
+    return f"{{{';'.join(parts)}}}"

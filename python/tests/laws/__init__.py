@@ -1,0 +1,1 @@
+"""Random services, and their runs on real asyncio, for `test_laws`."""

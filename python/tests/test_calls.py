@@ -1,0 +1,97 @@
+"""Timers, deadlines, bounds and calls, each with a small model from `calls/` whose verdict depends on the rule."""
+
+from support import PYTHON, Case
+
+HOLDS, VIOLATED, REFUSED, UNDECIDED = 0, 1, 2, 3
+TIMED = "--timing '{mode=\"timed\",delay=0,tick_ms=1000}'"
+BOUND = "timing(late=)"
+
+
+class Calls(Case):
+    def check(self, command: str, code: int, *texts: str, edits: dict[str, str] | None = None) -> str:
+        name = command.split()[0]
+        source = (PYTHON / "tests/calls" / name).read_text()
+        for old, new in (edits or {}).items():
+            self.assertIn(old, source)
+            source = source.replace(old, new)
+        self.write(name, f"from quorate import *\n{source}")
+        return self.quorate(f"check {command} --threads 1 --max-states 50000", code, *texts)
+
+    def test_a_timer_that_is_set_again_forever_need_not_fire(self) -> None:
+        self.check("leaked_watchdog.py", VIOLATED, "all-finish is violated")
+        self.check("slow_work_retry.py", VIOLATED, "finishes is violated")
+        self.check("timer_set_again.py --verbose", VIOLATED, "the renewal of")
+        self.check("timer_set_again.py", VIOLATED, "set again forever", edits={"self.parity ^= 1": "pass"})
+        self.check("timer_set_again.py --search commuting", UNDECIDED, "a timer may be set again forever")
+        self.check("timer_set_again.py --fairness strong", HOLDS)
+
+    def test_a_deadline_that_stays_set_fires(self) -> None:
+        self.check("deadline_poll.py", HOLDS)
+        self.check("chain_beat.py --loss 1", HOLDS)
+        busy = {"await sleep(1)": "pass", "@eventually": "@always_possible"}
+        self.check("deadline_poll.py --timeouts 0", HOLDS, edits=busy)
+
+    def test_the_budget_limits_only_timeouts_whose_answer_can_come(self) -> None:
+        self.check("mute_twice_beat.py", VIOLATED, "never-bad is violated")
+        self.check("slow_server.py", HOLDS, "at most 1 early timeout")
+        self.check("slow_server.py --timeouts unlimited", VIOLATED, "finishes is violated")
+
+    def test_the_bound_on_abandoned_calls_applies_only_to_repeated_ones(self) -> None:
+        self.check("batch_undo.py", VIOLATED, "nothing-left is violated")
+        for name in ("quorum_gap.py", "queue_poll.py", "retry.py"):
+            self.assertNotIn(BOUND, self.check(name, HOLDS))
+
+    def test_the_bound_cuts_the_search_and_is_named(self) -> None:
+        self.check("retry.py --crashes '{total=1,in_flight=\"lost\"}'", HOLDS, BOUND)
+        self.check("retry.py --crashes 1", HOLDS, BOUND)
+        loop = {"for n in range(5):": "n = -1\n        while (n := n + 1) < 5:"}
+        self.check("quorum_gap.py", HOLDS, BOUND, edits=loop)
+
+    def test_the_bound_hides_no_client_that_retries_in_vain(self) -> None:
+        self.check("retry.py --crashes '{total=1,of=[\"server\"],restart=false}'", VIOLATED, "may repeat that")
+        self.check("retry.py --loss unlimited --timeouts 0", VIOLATED, "by a loop")
+        mute = {"def ping": "async def ping", "return True": "await until(lambda: False)"}
+        for options in ("", "--network fifo", TIMED):
+            self.check(f"retry.py {options}", VIOLATED, "finishes is violated", edits=mute)
+
+    def test_the_copy_of_an_answer_resumes_no_other_call(self) -> None:
+        self.check("echo_handler.py --duplicates 1", HOLDS)
+        line = "self.bad = await api.ask(self.me.index) != self.me.index"
+        loop = "n = 0\n        while (n := n + 1) < 3: self.bad |= await api.ask(n) != n"
+        self.check("echo_handler.py --duplicates 1", HOLDS, edits={line: loop, "many(2)": "many(1)"})
+        symmetric = {".me.index": ".me", "many(2)": "many(2, symmetric=True)"}
+        self.check("echo_handler.py --duplicates 1 --reduce symmetry", HOLDS, edits=symmetric)
+
+    def test_each_task_of_a_handler_gets_its_turn(self) -> None:
+        self.check("starved_handler.py", HOLDS)
+        self.check("starved_read.py --network fifo", HOLDS)
+
+    def test_a_ready_task_runs_before_time_passes(self) -> None:
+        self.check(f"timed_flag_spawn.py {TIMED}", HOLDS)
+
+    def test_cancelled_tasks_do_not_pile_up(self) -> None:
+        self.check("cancelled_pile.py", HOLDS)
+        self.check("cancelled_pile.py", HOLDS, edits={"await sleep(10)": "try: await sleep(10)\n        finally: pass"})
+
+    def test_a_cancelled_receive_takes_no_message(self) -> None:
+        self.check("dead_receive.py", HOLDS)
+
+    def test_the_report_says_that_a_closed_connection_delivers_nothing(self) -> None:
+        self.check("old_connection_late.py --partitions 1", HOLDS, "after its connection has closed")
+
+    def test_a_run_that_an_assumption_cuts_is_no_counterexample(self) -> None:
+        self.check("assume_eventually.py --assume small", HOLDS)
+        self.check("assume_possible.py --assume small", HOLDS)
+
+    def test_a_run_that_needs_what_a_guard_forbids_is_stuck(self) -> None:
+        guard = {"@assumption": "@assumption(guard=True)"}
+        self.check("assume_eventually.py --assume small", VIOLATED, "not-stuck is violated", edits=guard)
+
+    def test_an_action_that_is_not_fair_need_not_happen(self) -> None:
+        self.check("batch.py", VIOLATED, "flushed is violated after 2 steps")
+        self.check("batch.py -p linger=true", HOLDS)
+        self.check("batch.py --search commuting", UNDECIDED, "is not fair")
+        self.check("hold_and_wait.py --keep-going", VIOLATED, "not-stuck is violated", "all-end is violated")
+        self.check("hold_and_wait.py -p ordered=true", HOLDS)
+        self.check("hold_and_wait.py --property all-end", HOLDS, edits={"@eventually": "@always_possible"})
+        self.check("batch.py", REFUSED, "`fair` is True or False", edits={"fair=False": "fair='weak'"})

@@ -1,0 +1,157 @@
+"""Laws between the verdicts of two checks of one random service. Unlike an oracle, they repeat none of the rules.
+
+`QUORATE_TEST_SERVICES` is the number of services, which the laws share, and `QUORATE_TEST_SEED` the first seed.
+"""
+
+import json
+import os
+import subprocess
+import sys
+import unittest
+from collections.abc import Callable
+from dataclasses import dataclass
+from random import Random
+
+from laws import real
+from laws.services import PROGRAMS, Services
+from support import Case
+
+LAWS = 8
+FILES = -(-int(os.environ.get("QUORATE_TEST_SERVICES", 1)) // (LAWS * PROGRAMS))
+FIRST_SEED = int(os.environ.get("QUORATE_TEST_SEED", 0))
+
+FAULTS = [
+    "--loss {}",
+    "--duplicates {}",
+    "--crashes '{{total={},of=[\"server\"]}}'",
+    '--crashes \'{{total={},of=["server"],in_flight="lost"}}\'',
+    "--crashes '{{total={},of=[\"server\"],restart=false}}'",
+    "--partitions '{{total={},of=[\"client\"]}}'",
+    "--pauses '{{total={},of=[\"server\"]}}'",
+]
+BRANCHING = ("deadlock", "possible")
+"""These properties ask what can follow a state, so further runs can repair them."""
+
+
+@dataclass
+class Result:
+    verdicts: dict[str, str]
+    states: int
+    warnings: list[dict]
+
+    def named(self, *verdicts: str) -> set[str]:
+        return {name for name, verdict in self.verdicts.items() if verdict in verdicts}
+
+    def warned(self, word: str) -> list[str]:
+        return [it["sentence"] for it in self.warnings if it["word"] == word]
+
+
+def law(test: Callable[["Laws", Random], None]) -> Callable[["Laws"], None]:
+    def for_each_seed(self: "Laws") -> None:
+        for seed in range(FIRST_SEED, FIRST_SEED + FILES):
+            with self.subTest(seed=seed):
+                test(self, Random(f"{test.__name__} {seed}"))
+
+    return for_each_seed
+
+
+def any_services(random: Random) -> Services:
+    return Services(random, has_store=random.random() < 0.3, is_connected=random.random() < 0.3)
+
+
+def any_fault(random: Random) -> str:
+    return random.choice(FAULTS).format(1) if random.random() < 0.5 else ""
+
+
+class Laws(Case):
+    def check(self, model: str, options: str, search: str = "full") -> Result:
+        self.model(model)
+        command = f"check model.py --search {search} --keep-going --threads 1 --max-states 200000 {options}"
+        self.context = f"\n{command}\n{model.partition('@assumption')[0]}"
+        process = self.start(f"{command} --output json", stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        printed, errors = process.communicate()
+        self.assertIn(process.returncode, (0, 1, 3), errors + self.context)
+        (check,) = json.loads(printed)["checks"]
+        verdicts = {it["name"]: it["verdict"] for it in check["properties"]}
+        result = Result(verdicts, check["statistics"]["distinct"], check.get("warnings", []))
+        if search == "full":
+            self.assertEqual((verdicts["handlers-behave"], result.named("undecided")), ("holds", set()), self.context)
+        return result
+
+    def assert_kept(self, fewer: Result, more: Result, but: tuple[str, ...] = ()) -> None:
+        """Asserts that each violation and witness of the first check is one of the second."""
+        lost = fewer.named("violated", "reachable") & more.named("holds", "unreachable")
+        self.assertEqual(sorted(name for name in lost if not name.startswith(but)), [], self.context)
+
+    def assert_alike(self, one: Result, other: Result, but: tuple[str, ...] = ()) -> None:
+        self.assert_kept(one, other, but)
+        self.assert_kept(other, one, but)
+
+    @law
+    def test_a_timed_violation_is_an_untimed_one(self, random: Random) -> None:
+        services = any_services(random)
+        fault = any_fault(random)
+        timed = self.check(services.model(timing=f"late=1, tick=1, delay={random.randint(0, 1)}"), fault)
+        self.assert_kept(timed, self.check(services.model(timing="late=1, timeouts='unlimited'"), fault), BRANCHING)
+
+    @law
+    def test_an_unrelated_node_changes_no_verdict(self, random: Random) -> None:
+        services = any_services(random)
+        fault = any_fault(random)
+        alone, beside = (self.check(services.model(has_clock=it), fault) for it in (False, True))
+        # A cluster in which some node runs forever has no deadlock.
+        self.assert_alike(alone, beside, ("deadlock",))
+
+    @law
+    def test_a_bound_adds_no_violation_and_matters_only_if_it_is_reached(self, random: Random) -> None:
+        services = any_services(random)
+        fault = any_fault(random)
+        late = random.randint(0, 1)
+        low, high = (self.check(services.model(timing=f"late={it}"), fault) for it in (late, late + 1))
+        self.assert_kept(low, high)
+        if not low.warned("bound-reached"):
+            self.assertEqual((low.verdicts, low.states), (high.verdicts, high.states), self.context)
+
+    @law
+    def test_more_faults_remove_no_violation(self, random: Random) -> None:
+        model = any_services(random).model()
+        fault = random.choice([*FAULTS, "--timeouts {}", "--crashes '{{total={},of=[\"client\"]}}'"])
+        total = int(random.random() < 0.2)
+        self.assert_kept(self.check(model, fault.format(total)), self.check(model, fault.format(total + 1)))
+
+    @law
+    def test_a_violation_on_fifo_is_one_on_unordered(self, random: Random) -> None:
+        model = any_services(random).model()
+        fault = any_fault(random)
+        self.assert_kept(self.check(model, f"{fault} --network fifo"), self.check(model, fault), BRANCHING)
+
+    @law
+    def test_an_assumption_adds_no_violation(self, random: Random) -> None:
+        model = any_services(random).model()
+        fault = any_fault(random)
+        plain = self.check(model, fault)
+        self.assert_kept(self.check(model, f"{fault} --assume {random.choice(['unmarked', 'lowered'])}"), plain)
+
+    @law
+    def test_all_searches_agree(self, random: Random) -> None:
+        model = Services(random, has_store=False, is_connected=False).model(timing="late=1, timeouts='unlimited'")
+        search = random.choice(["commuting", "commuting", "reduced", "auto"])
+        # Only a check without a violation lists the lines that never ran.
+        options = random.choice(["", "--loss 1", "--property trivial"])
+        full, other = (self.check(model, options, it) for it in ("full", search))
+        self.assert_alike(full, other)
+        # The reduced search also delivers messages twice.
+        if search != "reduced" and not other.named("undecided"):
+            for word in ("never-ran", "bound-reached"):
+                self.assertEqual(full.warned(word), other.warned(word), self.context)
+
+    @unittest.skipIf(sys.version_info < (3, 11), "asyncio has no `timeout`")
+    @law
+    def test_each_outcome_of_asyncio_is_reachable(self, random: Random) -> None:
+        services = Services(random, has_store=False, is_connected=False)
+        outcomes = {(k, *real.outcome(services, k, random)) for k in range(PROGRAMS) for _ in range(8)}
+        seen = "(client.which, client.marks, client.done, server.flag)"
+        witnesses = [f"@sometimes\ndef seen_{ix}(): return {seen} == {it}" for ix, it in enumerate(sorted(outcomes))]
+        timing = random.choice(["delay=1, tick=1", "timeouts='unlimited'"])
+        result = self.check(services.model(timing=timing, properties="\n".join(witnesses)), "")
+        self.assertEqual(result.named("unreachable"), set(), f"{sorted(outcomes)}{self.context}")
