@@ -128,7 +128,7 @@ impl<'a> Stepper<'a> {
                 let cost = Cost { kind, number: step.number, within: step.within.as_ref() };
                 // A timer that waits for an answer is free in some states, so only `apply` knows its cost.
                 let is_possible = match kind {
-                    StepKind::EarlyTimeout => !out.is_empty(),
+                    StepKind::EarlyTimeout => !out.is_empty() || out.all_ruled_out().is_some(),
                     _ => self.rules.layout().spend(cost, state, |_, _| {}).is_some(),
                 };
                 // A step that a bound cuts changes nothing, and its handler names the bound.

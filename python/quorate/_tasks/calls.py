@@ -213,6 +213,7 @@ class Calls:
             abandoned = [place_of(other) for other, it in tags.items() if it is None]
             if len(abandoned) > settings.late and place in abandoned:
                 self.excess.add(key)
+                emit(*bound_reached())
                 emit("note", f"calls {to} again, and may repeat that any number of times")
             asking.keys = asking.keys or Set()
             asking.keys.add(key)
@@ -246,6 +247,12 @@ class Calls:
     def peers(self, asking: Asking) -> list[Any]:
         """The nodes whose answers it awaits."""
         return [key[0] for key, it in self.open.items() if it is asking]
+
+
+def bound_reached() -> list[str]:
+    """The effect that names the bound on abandoned calls in the report."""
+    bound = f"a loop repeats a call to a node that has over {settings.late} abandoned ones (`timing(late=)`)"
+    return ["caveat", "bound-reached", bound]
 
 
 def place_of(tag: str) -> str:

@@ -7,8 +7,7 @@ lost, or its receiver is down, the run is one of the real program. The run is cu
 
 from __future__ import annotations
 
-from .._environment import settings
-from .calls import EXCESS, place_of
+from .calls import EXCESS, bound_reached, place_of
 from .identity import canonical
 from .waits import RETURN
 
@@ -39,8 +38,7 @@ def bounded(request: Json, outcome: Json, waiting_in: tuple[str, ...]) -> Json:
 
 
 def _cut(state: Json) -> Json:
-    bound = f"a loop repeats a call to a node that has over {settings.late} abandoned ones (`timing(late=)`)"
-    return {"state": state, "effects": [["caveat", "bound-reached", bound], ["cut"]]}
+    return {"state": state, "effects": [bound_reached(), ["cut"]]}
 
 
 def _queued(request: Json, outcome: Json, waiting_in: tuple[str, ...]) -> Json | None:
@@ -56,7 +54,7 @@ def _queued(request: Json, outcome: Json, waiting_in: tuple[str, ...]) -> Json |
     changed = [field for field, value in outcome["state"].items() if canonical(value) != canonical(before.get(field))]
     if not earlier or any(field not in waiting_in for field in changed):
         return None
-    effects = []
+    effects: list[list[Any]] = [bound_reached()]
     for kind, *arguments in outcome["effects"]:
         if kind == "send":
             to, message = arguments
