@@ -13,8 +13,9 @@ use crate::foreign::{Checkable, ModelRun, Monitor, Route};
 use crate::system::Level;
 use crate::text::numbers::counted;
 
-pub(super) const INCOMPLETE_REMEDY: &str =
-    "Stateright lets such a search pass. Raise or remove that option, or add `.allow_incomplete()`.";
+pub(super) const INCOMPLETE_REMEDY: &str = "Unlike stateright, quorate does not let an incomplete search pass. Raise that limit, or add `.allow_incomplete()`.";
+const LEAVES_BOUNDARY: &str = "A run leaves `within_boundary` before the condition of `eventually` is true. Stateright \
+    counts that as a violation if no other step is possible there, and otherwise ignores it.";
 
 /// The harness hides `eprintln!` in a test that passes, so the first warning of each test goes around it. A test may
 /// check thousands of models.
@@ -35,38 +36,27 @@ pub(super) fn unknown_property(name: &str, known: &[&str]) -> String {
     }
 }
 
-/// What limits the meaning of a verdict.
-pub(super) fn caveat(verdict: Verdict, expectation: &Expectation, monitor: &Monitor) -> Option<String> {
-    match verdict {
-        Verdict::Undecided(reason) => {
-            let cause = match reason {
-                StopReason::States => "`target_state_count`",
-                StopReason::Depth => "`target_max_depth`",
-                StopReason::Time => "`timeout`",
-                StopReason::Stopped => "`finish_when`",
-                other => return Some(format!("The search is incomplete: {other}.")),
-            };
-            let states = counted(monitor.unique_state_count() as u64, "state");
-            let steps = counted(monitor.max_depth().saturating_sub(1) as u64, "step");
-            Some(format!("{cause} stopped the breadth-first search after {states}, at most {steps} from the start."))
-        }
-        Verdict::Holds if *expectation == Expectation::Eventually && monitor.has_left_boundary() => Some(
-            "Runs that leave `within_boundary` are not checked for `eventually`. Stateright counts a run that ends at \
-             the boundary as a violation."
-                .to_owned(),
-        ),
-        _ => None,
-    }
+/// Why a verdict is undecided, if it is.
+pub(super) fn caveat(verdict: Verdict, monitor: &Monitor) -> Option<String> {
+    let Verdict::Undecided(reason) = verdict else { return None };
+    let option = match reason {
+        StopReason::States => "target_state_count",
+        StopReason::Depth => "target_max_depth",
+        StopReason::Time => "timeout",
+        StopReason::Stopped => "finish_when",
+        StopReason::Reduced => return Some(LEAVES_BOUNDARY.to_owned()),
+        other => return Some(format!("The search is incomplete: {other}.")),
+    };
+    let states = counted(monitor.unique_state_count() as u64, "state");
+    let steps = counted(monitor.max_depth().saturating_sub(1) as u64, "step");
+    Some(format!("`{option}` stopped the breadth-first search after {states}, at most {steps} from the start."))
 }
 
-pub(super) fn not_found(name: &str, verdict: Verdict, expectation: &Expectation, monitor: &Monitor) -> String {
+pub(super) fn not_found(name: &str, verdict: Verdict, monitor: &Monitor) -> String {
     let but = if matches!(verdict, Verdict::Undecided(_)) { ", but model checking is incomplete" } else { "" };
     let complete =
         || format!("The search is complete, with {}.", counted(monitor.unique_state_count() as u64, "state"));
-    format!(
-        "Discovery for \"{name}\" not found{but}.\n{}",
-        caveat(verdict, expectation, monitor).unwrap_or_else(complete)
-    )
+    format!("Discovery for \"{name}\" not found{but}.\n{}", caveat(verdict, monitor).unwrap_or_else(complete))
 }
 
 /// A line for each reason why stateright may miss a discovery.
@@ -97,7 +87,7 @@ pub(super) fn differences<M: Checkable>(
 fn liveness_notes(ending: Ending, has_successor: bool, fairness: Level) -> Vec<&'static str> {
     let remedy = match fairness {
         Level::Nothing | Level::Progress => {
-            "no fairness is assumed; with `.fairness(FairnessLevel::Weak)`, an action that stays enabled is taken"
+            "only progress is assumed; with `.fairness(FairnessLevel::Weak)`, an action that stays enabled is taken"
         }
         Level::Weak => {
             "weak fairness is assumed; with `.fairness(FairnessLevel::Strong)`, an action that is enabled again and \

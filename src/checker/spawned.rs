@@ -31,6 +31,9 @@ struct Shared<M: Model> {
 /// Discoveries and assertions wait for the end of the search. They panic, as `join` and `report` do, if the model has
 /// panicked or cannot be checked. Dropping the checker ends the search.
 ///
+/// Equal states, messages and histories of actors are stored once, so their `==` must read every field that matters.
+/// A sample of them is also compared by `Debug`. If two differ, the search starts again without sharing them.
+///
 /// # Differences from stateright
 ///
 /// A failed assertion names the one that applies.
@@ -41,7 +44,7 @@ struct Shared<M: Model> {
 /// | a search that stops early | passes | fails, unless [that is allowed](super::QuorateBuilder::allow_incomplete) |
 /// | states at `target_max_depth` | are counted | are also checked |
 /// | `eventually` is violated by | the first path to a state without a successor | any [fair](super::QuorateBuilder::fairness) run that stops or loops |
-/// | a run that must leave the boundary | violates `eventually` | does not, with a warning |
+/// | a run that leaves the boundary before its goal | violates `eventually` if it has no other step | makes the search incomplete |
 /// | an unknown name in an assertion | has no discovery | is an error |
 pub struct QuorateChecker<M: Model> {
     shared: Arc<Shared<M>>,
@@ -122,9 +125,7 @@ impl<M: Checkable> QuorateChecker<M> {
     /// Warns if the lack of a discovery proves less than it seems to.
     fn warn_about(&self, ix: usize) {
         let monitor = &self.shared.monitor;
-        if let Some(caveat) =
-            messages::caveat(self.conclusion().verdicts[ix], &self.properties[ix].expectation, monitor)
-        {
+        if let Some(caveat) = messages::caveat(self.conclusion().verdicts[ix], monitor) {
             self.warned.call_once(|| messages::warn(&caveat));
         }
     }
@@ -151,9 +152,20 @@ impl<M: Checkable> QuorateChecker<M> {
         self.warn_about(ix);
     }
 
+    /// Whether stateright accepts a path as a discovery.
+    fn shows(&self, property: &Property<M>, path: Path<M::State, M::Action>) -> bool {
+        let is_true = |state: &M::State| (property.condition)(self.model(), state);
+        match property.expectation {
+            Expectation::Always => !is_true(path.last_state()),
+            Expectation::Sometimes => is_true(path.last_state()),
+            Expectation::Eventually => {
+                self.model().next_states(path.last_state()).is_empty() && !path.into_states().iter().any(is_true)
+            }
+        }
+    }
+
     fn not_found(&self, ix: usize) -> String {
-        let Property { name, expectation, .. } = &self.properties[ix];
-        messages::not_found(name, self.conclusion().verdicts[ix], expectation, &self.shared.monitor)
+        messages::not_found(self.properties[ix].name, self.conclusion().verdicts[ix], &self.shared.monitor)
     }
 }
 
@@ -263,6 +275,18 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
         let runs = &self.conclusion().runs;
         let Some(run) = ixs.iter().find_map(|ix| runs[*ix].as_ref()) else { panic!("{}", self.not_found(ixs[0])) };
         self.path(run)
+    }
+
+    // The default rejects every loop, even the one that was found.
+    #[track_caller]
+    fn assert_discovery(&self, name: &'static str, actions: Vec<M::Action>) {
+        let found = self.assert_any_discovery(name).into_actions();
+        let model = self.model();
+        let mut paths = model.init_states().into_iter().filter_map(|start| Path::from_actions(model, start, &actions));
+        assert!(
+            found == actions || paths.any(|path| self.shows(&model.property(name), path)),
+            "Invalid discovery for \"{name}\", but a valid one was found. found={found:?}"
+        );
     }
 
     #[track_caller]

@@ -13,12 +13,12 @@ use super::replay::Replay;
 use crate::model::Environment;
 use crate::system::Level;
 
-type NewSpace<M> = for<'a> fn(&'a M, &'a Monitor, Level) -> Box<dyn TypedSpace<<M as Model>::State> + 'a>;
+type NewSpace<M> = for<'a> fn(&'a M, &'a Monitor) -> Box<dyn TypedSpace<<M as Model>::State> + 'a>;
 
 /// A model, with the way in which it is searched and shown.
 pub struct Route<M: Model> {
     model: Arc<M>,
-    space: NewSpace<M>,
+    actor_space: Option<NewSpace<M>>,
     presenter: Arc<dyn Presenter<M>>,
     environment: Option<Environment>,
     fairness: Level,
@@ -31,7 +31,7 @@ impl<A: SharedActor, C: Sync, H: SharedHistory> Route<ActorModel<A, C, H>> {
             environment: Some(environment(&model)),
             presenter: Arc::new(Actors::named(model.actors.iter().map(Actor::name))),
             model: Arc::new(model),
-            space: |model, monitor, _| Box::new(ActorSpace::new(model, monitor)),
+            actor_space: Some(|model, monitor| Box::new(ActorSpace::new(model, monitor))),
             // Otherwise a timer that is set again, or a duplicate, could delay any message forever.
             fairness: Level::Weak,
         }
@@ -43,7 +43,7 @@ impl<M: Checkable> Route<M> {
     pub fn plain(model: M) -> Self {
         Self {
             model: Arc::new(model),
-            space: |model, monitor, fairness| Box::new(PlainSpace::new(model, monitor, fairness)),
+            actor_space: None,
             presenter: Arc::new(OneNode),
             environment: None,
             // Any action may stand for a fault, which no run has to take.
@@ -81,8 +81,17 @@ impl<M: Checkable> Route<M> {
         monitor: &Monitor,
         visitor: Option<&(dyn CheckerVisitor<M> + Send + Sync)>,
     ) -> Result<Conclusion<M::State>, CheckFailure<M::State>> {
-        let space = || (self.space)(&self.model, monitor, self.fairness);
-        check::check(&*self.model, &space, self.fairness, monitor, visitor)
+        let model = &*self.model;
+        if let Some(space) = self.actor_space {
+            match check::check(model, &|| space(model, monitor), self.fairness, monitor, visitor) {
+                Err(CheckFailure::Refusal(reason)) if monitor.has_hidden_fields() => {
+                    eprintln!("note: {reason}, so the steps of actors are not cached");
+                }
+                end => return end,
+            }
+        }
+        let space = || PlainSpace::new(model, &*self.presenter, monitor, self.fairness);
+        check::check(model, &|| Box::new(space()), self.fairness, monitor, visitor)
     }
 
     /// The system that shows the runs from this initial state, or else from all.

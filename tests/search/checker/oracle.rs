@@ -103,7 +103,14 @@ fn compare_eventually(graph: &Graph, checker: &QuorateChecker<RandomModel>, leve
     let loops = graph.has_fair_loop(&distances.keys().copied().collect(), level);
     let path = checker.discovery("moves");
     assert_eq!(path.is_some(), loops || stop.is_some());
-    let Some(mut states) = path.map(stateright::Path::into_states) else { return "holds" };
+    let Some(mut states) = path.map(stateright::Path::into_states) else {
+        if graph.is_complete() && distances.keys().flat_map(|state| &graph.steps[*state]).all(|(_, to)| to.is_some()) {
+            checker.assert_no_discovery("moves");
+        } else {
+            assert!(failure(|| checker.assert_no_discovery("moves")).contains("incomplete"));
+        }
+        return "holds";
+    };
     assert!(states.iter().all(misses));
     let last = states.pop().unwrap();
     assert!(stop == Some(states.len()) || states.contains(&last) && stop.is_none_or(|stop| states.len() < stop));

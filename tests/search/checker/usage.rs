@@ -133,11 +133,14 @@ fn a_verdict_that_differs_from_stateright_says_why() {
     let ring = || Grid { size: 2, then: |at| at.x %= 2, ..endless(&[RISES]) };
     ring().checker().spawn_bfs().join().assert_properties();
     assert_fails(ring().quorate(), &["runs that loop", "FairnessLevel::Weak"]);
+    let checker = ring().quorate().spawn_bfs();
+    checker.assert_discovery("rises", vec![Go::Right; 2]);
+    assert_has(&failure(|| checker.assert_discovery("rises", vec![Go::Right])), &["Invalid discovery"]);
     ring().quorate().fairness(FairnessLevel::Weak).spawn_bfs().assert_properties();
 
     let narrow = || Grid { size: 1, ..endless(&[RISES]) };
     narrow().checker().spawn_bfs().join().assert_any_discovery("rises");
-    assert_has(&failure(|| _ = narrow().quorate().spawn_bfs().assert_any_discovery("rises")), &["`within_boundary`"]);
+    assert_fails(narrow().quorate(), &["`within_boundary`"]);
 
     let small = Property::<Grid>::always("small", |_, at| *at.unhashed < 3);
     let then = |at: &mut Point| *at = Point { unhashed: Box::new(*at.unhashed + 1), ..Point::default() };
@@ -182,9 +185,22 @@ fn dropped_states_are_rebuilt_in_any_order_of_actions() {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Ball(u8);
 
-#[derive(Clone, Debug, PartialEq, Hash)]
+/// `==` and `Hash` count only to 5.
+#[derive(Clone, Debug)]
 struct Score {
     hits: u8,
+}
+
+impl PartialEq for Score {
+    fn eq(&self, other: &Self) -> bool {
+        self.hits.min(5) == other.hits.min(5)
+    }
+}
+
+impl Hash for Score {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.hits.min(5).hash(hasher);
+    }
 }
 
 struct Player {
@@ -230,6 +246,12 @@ fn a_failed_assertion_shows_deliveries_and_fields() {
         ActorModelAction::Deliver { src: src.into(), dst: (1 - src).into(), msg: Ball(number) }
     };
     checker.assert_discovery("short rally", (0..3).map(deliver).collect());
+}
+
+#[test]
+fn an_actor_keeps_what_its_equality_ignores() {
+    let model = rally(9).property(Expectation::Sometimes, "seven", |_, state| state.actor_states[0].hits == 7);
+    assert_eq!(model.quorate().spawn_bfs().assert_any_discovery("seven").into_actions().len(), 14);
 }
 
 /// `serve` never returns, so the test starts itself again as the server.

@@ -48,7 +48,7 @@ pub trait SharedHistory: Clone + Debug + Hash + PartialEq + Send + Sync + 'stati
 impl<H: Clone + Debug + Hash + PartialEq + Send + Sync + 'static> SharedHistory for H {}
 
 /// What stateright keeps for an actor beside its state.
-#[derive(Clone, PartialEq, Hash)]
+#[derive(Clone, Debug, PartialEq, Hash)]
 pub(super) struct Runtime<Timer: Eq + Hash, Random, Storage> {
     pub(super) actor: usize,
     pub(super) timers: Timers<Timer>,

@@ -1,23 +1,31 @@
 //! An interner for a model's values, which need not have `Eq`, and whose `Hash` may be weak.
 
 use std::cell::Cell;
+use std::fmt::Debug;
 use std::hash::Hash;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use crate::foreign::check::Monitor;
+use crate::foreign::presenter::text_of;
 use crate::store::table::Table;
 use crate::store::{Index, long_hash_of};
+
+/// So many matches are audited, and after them one in [`AUDIT_INTERVAL`]. Formatting costs more than a handler.
+const AUDITED_MATCHES: usize = 1 << 12;
+const AUDIT_INTERVAL: usize = 61;
 
 pub(super) struct Values<'a, T> {
     monitor: &'a Monitor,
     index: Index,
+    match_count: AtomicUsize,
     /// By number: the half of the hash that the index lacks, how many values had that hash when this one was added, and
     /// the value.
     values: Table<(u32, u32, T)>,
 }
 
-impl<'a, T: Hash + PartialEq> Values<'a, T> {
+impl<'a, T: Debug + Hash + PartialEq> Values<'a, T> {
     pub(super) fn new(monitor: &'a Monitor) -> Self {
-        Self { monitor, index: Index::default(), values: Table::default() }
+        Self { monitor, index: Index::default(), match_count: AtomicUsize::new(0), values: Table::default() }
     }
 
     pub(super) fn intern(&self, value: T) -> u32 {
@@ -26,7 +34,7 @@ impl<'a, T: Hash + PartialEq> Values<'a, T> {
         let is_it = |number: u32, value: &T| match self.values.get(number as usize) {
             Some((low_hash, known_rank, known)) if *low_hash == hash as u32 => {
                 rank.set(rank.get().max(known_rank + 1));
-                known == value
+                (known == value).then(|| self.audit(known, value)).is_some()
             }
             _ => false,
         };
@@ -36,6 +44,14 @@ impl<'a, T: Hash + PartialEq> Values<'a, T> {
             self.monitor.note_collisions(std::any::type_name::<T>(), rank.get() as usize);
         }
         number
+    }
+
+    /// The first value stands for all equal ones, also in other states. That is wrong if `==` ignores a field.
+    fn audit(&self, known: &T, value: &T) {
+        let count = self.match_count.fetch_add(1, Ordering::Relaxed);
+        if (count < AUDITED_MATCHES || count.is_multiple_of(AUDIT_INTERVAL)) && text_of(known) != text_of(value) {
+            self.monitor.raise_hidden_fields(std::any::type_name::<T>());
+        }
     }
 
     pub(super) fn get(&self, number: u32) -> &T {

@@ -1,5 +1,6 @@
 //! Runs the engine with stateright's options, counts and conditions for stopping.
 
+mod boundary;
 mod monitor;
 mod run;
 mod space;
@@ -13,12 +14,12 @@ use self::space::Searched;
 pub(super) use self::space::{Space, TypedSpace};
 use super::opaque::kind_of;
 use crate::engine::{
-    Decisions, Elsewhere, Ended, Limits, Path, Paths, Settings, Silent, Statistics, StopReason, StopWhen, decide,
-    decide_beside,
+    Decisions, Elsewhere, Ended, Limits, Path, Paths, Settings, Silent, Statistics, StopReason, StopWhen, Verdict,
+    decide, decide_beside,
 };
 use crate::refusal::{Breakdown, Refusal};
 use crate::running::attempt;
-use crate::system::{Fairness, Level, PropertyCard, PropertySet, Word};
+use crate::system::{Fairness, Level, PropertyCard, PropertyKind, PropertySet, Word};
 
 /// The engine's last property is taken.
 const PROPERTIES_MAX: usize = PropertySet::CAPACITY - 1;
@@ -63,8 +64,13 @@ pub(super) fn check<'a, M: Checkable>(
                 monitor.max_depth() - usize::from(decisions.first().ended == Ended::Cut(StopReason::Depth));
             visit::each_path(space.untyped(), level_count, &|path| visitor.visit(model, replayed(path).1));
         }
+        let is_cut = |ix| monitor.has_left_boundary() && boundary::is_left_before_goal(space.untyped(), ix);
+        let verdict = |ix, kind| match decisions.verdict(ix, kind) {
+            Verdict::Holds if kind == PropertyKind::Eventually && is_cut(ix) => Verdict::Undecided(StopReason::Reduced),
+            verdict => verdict,
+        };
         Conclusion {
-            verdicts: cards.iter().enumerate().map(|(ix, card)| decisions.verdict(ix, card.kind)).collect(),
+            verdicts: cards.iter().enumerate().map(|(ix, card)| verdict(ix, card.kind)).collect(),
             runs: (0..cards.len())
                 .map(|ix| Some(replayed(decisions.findings()[ix].as_ref()?.path.as_ref()?).0))
                 .collect(),

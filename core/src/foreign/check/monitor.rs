@@ -50,6 +50,7 @@ pub struct Monitor {
     max_depth: AtomicUsize,
     is_cancelled: AtomicBool,
     has_left_boundary: AtomicBool,
+    has_hidden_fields: AtomicBool,
     /// The most unequal values that had one hash.
     collisions: AtomicUsize,
     /// The state in which the model has panicked.
@@ -84,7 +85,7 @@ impl Monitor {
     }
 
     /// Whether some step has left the model's boundary.
-    pub fn has_left_boundary(&self) -> bool {
+    pub(in crate::foreign) fn has_left_boundary(&self) -> bool {
         self.has_left_boundary.load(Relaxed)
     }
 
@@ -100,6 +101,7 @@ impl Monitor {
 
     pub(super) fn begin_search(&self, initial_count: usize) {
         self.state_count.store(initial_count, Relaxed);
+        self.take_panicked();
     }
 
     pub(super) fn reach_level(&self, statistics: &Statistics) {
@@ -133,6 +135,17 @@ impl Monitor {
         if count >= COLLISIONS_MAX {
             Refusal::new(sentence()).raise();
         }
+    }
+
+    /// Ends a search that shares parts of states, because equal values of this type differ.
+    #[cold]
+    pub(in crate::foreign) fn raise_hidden_fields(&self, type_name: &str) -> ! {
+        self.has_hidden_fields.store(true, Relaxed);
+        Refusal::new(format!("equal values of `{type_name}` have different `Debug` texts")).raise()
+    }
+
+    pub(in crate::foreign) fn has_hidden_fields(&self) -> bool {
+        self.has_hidden_fields.load(Relaxed)
     }
 
     /// Runs code of the model on a state, and remembers the state if it panics.

@@ -112,7 +112,7 @@ impl<M: Model<Action: Clone>> Model for Unordered<'_, M> {
 /// What a check has found.
 #[derive(Debug)]
 pub struct Conclusion<S> {
-    /// Indexed by property.
+    /// Indexed by property. An `eventually` is undecided as `Reduced` if the boundary cuts a run before its goal.
     pub verdicts: Vec<Verdict>,
     /// Indexed by property: its counterexample or example.
     pub runs: Vec<Option<ModelRun<S>>>,

@@ -8,10 +8,10 @@ use super::states::{Origin, States, hash_of};
 use crate::engine::Progress;
 use crate::foreign::check::{Checkable, Monitor};
 use crate::foreign::opaque::finds;
-use crate::foreign::presenter::text_of;
+use crate::foreign::presenter::{Presenter, text_of};
 use crate::parallel;
 use crate::store::Interner;
-use crate::system::{Level, PropertySet, Word};
+use crate::system::{ActionKind, Level, PropertySet, Word};
 
 /// The states that a thread takes at once. Their successors should stay in its cache.
 const SHARE_STATES: Word = 16;
@@ -24,6 +24,7 @@ pub(super) struct Edge {
     /// `None` if it leaves the boundary.
     pub(super) to: Option<Word>,
     pub(super) action_ix: u32,
+    pub(super) kind: ActionKind,
     /// The number of its action, if the fairness distinguishes actions.
     pub(super) instance: u32,
 }
@@ -38,6 +39,7 @@ struct Pending<S> {
 
 pub(super) struct Graph<'a, M: Checkable> {
     model: &'a M,
+    presenter: &'a dyn Presenter<M>,
     monitor: &'a Monitor,
     properties: Vec<Property<M>>,
     states: States<'a, M>,
@@ -67,7 +69,12 @@ fn in_shares<T: Send>(states: Range<Word>, work: impl Fn(Range<Word>) -> T + Syn
 
 impl<'a, M: Checkable> Graph<'a, M> {
     /// The graph, and the numbers of the initial states.
-    pub(super) fn new(model: &'a M, monitor: &'a Monitor, fairness: Level) -> (Self, Vec<Word>) {
+    pub(super) fn new(
+        model: &'a M,
+        presenter: &'a dyn Presenter<M>,
+        monitor: &'a Monitor,
+        fairness: Level,
+    ) -> (Self, Vec<Word>) {
         let properties = model.properties();
         let goals = PropertySet::of(properties.len(), |ix| properties[ix].expectation == Expectation::Eventually);
         let mut states = States::new(model, monitor);
@@ -75,6 +82,7 @@ impl<'a, M: Checkable> Graph<'a, M> {
         let initial = initial.map(|state| states.number_initial(state)).collect();
         let mut graph = Self {
             model,
+            presenter,
             monitor,
             child_starts: vec![states.len()],
             states,
@@ -135,8 +143,9 @@ impl<'a, M: Checkable> Graph<'a, M> {
         self.model.actions(state, actions);
         for (action_ix, action) in (0..).zip(actions.drain(..)) {
             let instance = instances.map_or(0, |instances| instances.intern(text_of(&action)));
+            let kind = self.presenter.kind(&action);
             let Some(next) = self.model.next_state(state, action) else { continue };
-            let mut edge = Edge { to: None, action_ix, instance };
+            let mut edge = Edge { to: None, action_ix, kind, instance };
             if self.model.within_boundary(&next) {
                 count += 1;
                 let hash = hash_of(&next);
@@ -203,7 +212,12 @@ impl<'a, M: Checkable> Graph<'a, M> {
         let starts = self.edge_starts.get(number as usize..number as usize + 2);
         let stored = starts.map_or(&[][..], |starts| &self.edges[starts[0]..starts[1]]);
         let children = if stored.is_empty() { self.children(number) } else { 0..0 };
-        let to_child = |child| Edge { to: Some(child), action_ix: self.states.origin(child).action_ix, instance: 0 };
+        let to_child = |child| Edge {
+            to: Some(child),
+            action_ix: self.states.origin(child).action_ix,
+            kind: ActionKind::Choose,
+            instance: 0,
+        };
         stored.iter().copied().chain(children.map(to_child))
     }
 

@@ -12,7 +12,8 @@ use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use self::graph::Graph;
 use super::check::{Checkable, Monitor, Space, TypedSpace};
-use crate::system::{ActionKind, FairInstance, FairInstances, Level, PropertySet, StepKind, Successors, Word};
+use super::presenter::Presenter;
+use crate::system::{FairInstance, FairInstances, Level, PropertySet, StepKind, Successors, Word};
 
 /// A state is one word: its number.
 pub(super) struct PlainSpace<'a, M: Checkable> {
@@ -22,8 +23,8 @@ pub(super) struct PlainSpace<'a, M: Checkable> {
 }
 
 impl<'a, M: Checkable> PlainSpace<'a, M> {
-    pub(super) fn new(model: &'a M, monitor: &'a Monitor, fairness: Level) -> Self {
-        let (graph, initial) = Graph::new(model, monitor, fairness);
+    pub(super) fn new(model: &'a M, presenter: &'a dyn Presenter<M>, monitor: &'a Monitor, fairness: Level) -> Self {
+        let (graph, initial) = Graph::new(model, presenter, monitor, fairness);
         Self { graph: RwLock::new(graph), initial }
     }
 
@@ -57,8 +58,8 @@ impl<M: Checkable> Space for PlainSpace<'_, M> {
     fn successors(&self, state: &[Word], out: &mut Successors) {
         for edge in self.graph().edges(state[0]) {
             match edge.to {
-                Some(to) => out.push(0, to, StepKind::Choose, true),
-                None => out.rule_out(ActionKind::Choose),
+                Some(to) => out.push(0, to, edge.kind.into(), true),
+                None => out.rule_out(edge.kind),
             }
         }
     }
@@ -66,7 +67,7 @@ impl<M: Checkable> Space for PlainSpace<'_, M> {
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
         for edge in self.graph().edges(state[0]) {
             let list = if edge.to.is_some() { &mut out.taken_by } else { &mut out.ruled_out };
-            list.push(FairInstance { kind: ActionKind::Choose, node: 0, number: edge.instance });
+            list.push(FairInstance { kind: edge.kind, node: 0, number: edge.instance });
         }
     }
 
