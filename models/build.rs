@@ -9,5 +9,5 @@ fn main() {
     let package = PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
     let folder = if package.join("specs").is_dir() { "." } else { ".." };
     println!("cargo::rerun-if-changed=build.rs");
-    println!("cargo::rustc-env=QUORATE_SHIPPED_IN={folder}");
+    println!("cargo::rustc-env=SHIPPED_FOLDER={folder}");
 }

@@ -41,7 +41,7 @@ fn fill(mut new: NewCrate, protocol: &str, copied: Copied) -> NewCrate {
         .dependency(r#"stateright = "0.31""#)
         .file("src/main.rs", main)
         .file(format!("specs/{protocol}.toml"), spec.unwrap_or_default())
-        .file("LICENSE", include_str!(concat!("../", env!("QUORATE_SHIPPED_IN"), "/LICENSE")));
+        .file("LICENSE", include_str!(concat!("../", env!("SHIPPED_FOLDER"), "/LICENSE")));
     if copied.uses_stores() {
         new = new.with_stores();
     }
