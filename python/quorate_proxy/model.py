@@ -83,9 +83,7 @@ class Model:
     def caveats(self) -> list[Caveat]:
         caveats = sorted(it for store in self.world.site.stores.values() for it in store.caveats)
         if self._has_paused:
-            caveats.append(
-                Caveat("not-explored", "what a client that polls does after many attempts with equal replies")
-            )
+            caveats.append(Caveat("not-explored", "whatever depends on the number of attempts of a client that polls"))
         if unseeded := sorted({name(ix) for (ix, _), program in self.world.programs.items() if program.unseeded}):
             text = f"the random tokens of {' and '.join(unseeded)} are only stored and tested for equality"
             caveats.append(Caveat("assumes", f"{text}: they cannot be seeded, and were renamed between processes"))

@@ -24,19 +24,24 @@ class Copy:
     def __init__(self, command: str, site: Site, clock: Clock, now_ms: int, is_late: bool) -> None:
         self._site = site
         self._is_late = is_late
+        self._clock = clock
         # A client may also start after the ticks.
         self._late_ms = sum(site.check.ticks_ms or ()) if is_late else 0
         clock.set(now_ms + self._late_ms, now_ms + self._late_ms)
         self._process = Process(command, site, clock)
         self._tokens: Pairs = []
         self._handles: dict[bytes, bytes] = {}
+        #: The real time that it has slept before `act`.
+        self.slept_seconds = 0.0
         self._act: Call | End | None = None
         self._asked_at = time.monotonic()
 
     def act(self) -> Call | End:
         """What it does next."""
         if self._act is None:
+            before = self._clock.stopped_seconds()
             self._act = self._process.next()
+            self.slept_seconds = max(self._clock.stopped_seconds() - before, 0)
             self._asked_at = time.monotonic()
         act = self._act
         if isinstance(act, End) and self._site.check.conditions:

@@ -147,6 +147,9 @@ class Process:
         if handshakes := [it for it, request in requests.items() if it.store.is_handshake(request)]:
             return handshakes[0]
         if len(requests) > 1:
+            # A library that listens for notifications does so on a second connection. That has a better remedy.
+            for it, request in requests.items():
+                it.store.admit(request)
             texts = sorted(it.store.request_text(request) for it, request in requests.items())
             raise Refused(
                 f"it has requests open on two connections: {' and '.join(texts)}; make each concurrent job a client of "

@@ -44,6 +44,8 @@ class History:
     #: The client's time when it got that reply.
     now_ms: int
     act: Call | End
+    #: The real time that it has slept before `act`.
+    slept_seconds: float = 0
     #: The new tokens in `act`, which differ between copies with the same seed.
     tokens: list[bytes] = field(default_factory=list)
 
@@ -95,7 +97,7 @@ class Program:
             )
         with contextlib.ExitStack() as stops:
             copies = self._resumed(parent, reply, now_ms, stops)
-            history = History(key, parent, reply, now_ms, copies[0].act())
+            history = History(key, parent, reply, now_ms, copies[0].act(), copies[0].slept_seconds)
             if len(copies) == 1 and history.act not in self._repeated:
                 copies += self._replayed(parent, reply, now_ms, stops, [False])
             if copies[1:] and not self._confirm(history, copies[1]):

@@ -95,6 +95,10 @@ class Clock:
         if not self._numbers[Field.STOPPED]:
             self._numbers[Field.STOPPED] = time.monotonic_ns() + self._numbers[Field.OFFSET]
 
+    def stopped_seconds(self) -> float:
+        """Where the monotonic clock has stopped, without ticks and skipped sleeps."""
+        return self._numbers[Field.STOPPED] / 1e9
+
     def hurry(self, hurry: Hurry) -> None:
         self._numbers[Field.HURRY] = hurry
 

@@ -14,7 +14,7 @@ from ..check import Refused
 from ..clients.program import History
 from ..clients.tokens import texts_of
 from ..stores.server import ShiftIds
-from ..stores.store import Fact
+from ..stores.store import SEQUENCE, Fact
 from .bijection import Generated, Marked
 from .moves import Moves
 from .state import Kind, Move, State, name
@@ -78,13 +78,23 @@ class Outcome:
         states = [*(step.before for step in self._state.steps()), self._state]
         return {(ix, it.life): it.history for state in states for ix, it in enumerate(state.clients) if it.history}
 
-    @functools.cached_property
-    def lengths(self) -> dict[tuple[int, int], int]:
-        """The number of steps of each client and life."""
+    def _steps(self) -> dict[tuple[int, int], int]:
         return {key: sum(1 for _ in history.past()) for key, history in self._histories.items()}
 
-    def random_words(self) -> set[bytes]:
-        return {word for key, it in self._histories.items() for word in self._world.programs[key].random_words(it)}
+    def redrawn_words(self, other: "Outcome") -> set[bytes]:
+        """The random words of both runs, if a retry or a rerun has drawn more in one of them.
+
+        Otherwise both have drawn the same values, and a word that differs was computed from the data, as a hash is.
+        """
+        if self._steps() == other._steps():
+            return set()
+        own, others = (
+            {key: self._world.programs[key].random_words(history) for key, history in it._histories.items()}
+            for it in (self, other)
+        )
+        if all(len(own.get(key, ())) == len(others.get(key, ())) for key in own | others):
+            return set()
+        return {word for words in [*own.values(), *others.values()] for word in words}
 
     def _with_shifted_ids(self) -> State | None:
         """The end of the same steps, if they draw ids and do not depend on their values."""
@@ -119,7 +129,11 @@ class Outcome:
         # A fact has ids only if shifting them back gives exactly that fact.
         confirmed = collections.defaultdict(list)
         for fact in self._facts(shifted):
-            if fact not in self._first and len(marked := _marked(_line(fact), _NUMBER, id_of)) > 1:
+            if (
+                fact not in self._first
+                and fact.noun != SEQUENCE
+                and len(marked := _marked(_line(fact), _NUMBER, id_of)) > 1
+            ):
                 confirmed[_plain(marked)].append(marked)
         return [(confirmed.get(_plain(line)) or [line]).pop() for line in map(_line, self.facts)]
 

@@ -8,7 +8,6 @@ the other clients, and so does each attempt with a new reply.
 import collections
 import functools
 import itertools
-import time
 from typing import NamedTuple
 
 from ..clients.program import History
@@ -25,7 +24,7 @@ ATTEMPTS_MAX = 128
 REQUESTS_MAX = 400
 #: The timers of an event loop take real time. Such a loop counts as endless sooner.
 SLOW_ATTEMPTS_MAX = 16
-SLOW_SECONDS = 20
+SLOW_SECONDS = 10
 
 
 #: A request and its reply.
@@ -75,7 +74,7 @@ class Loops:
         repeated: collections.Counter[Exchange] = collections.Counter()
         before = start
         attempts = 0
-        deadline = time.monotonic() + SLOW_SECONDS
+        slept_seconds = 0.0
         for state in self._world.alone(start, ix):
             now = state.clients[ix].history
             assert now
@@ -93,7 +92,8 @@ class Loops:
                 return None
             attempts = max(repeated.values())
             key = self._world.check.clients[ix], frozenset(repeated)
-            is_slow = attempts >= SLOW_ATTEMPTS_MAX and time.monotonic() > deadline
+            slept_seconds += now.slept_seconds
+            is_slow = attempts >= SLOW_ATTEMPTS_MAX and slept_seconds > SLOW_SECONDS
             if attempts >= ATTEMPTS_MAX or repeated.total() >= REQUESTS_MAX or is_slow:
                 self._endless.add(key)
             if attempts > 1 and key in self._endless:

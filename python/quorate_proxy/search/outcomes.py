@@ -20,8 +20,8 @@ from .world import World
 
 
 def _failure(end: End | None) -> tuple[int, str] | None:
-    """Its exit code, and its error without numbers and ids."""
-    return (end.code, re.sub(r"[\w-]*\d[\w-]*", "", end.error)) if end and end.code else None
+    """Its exit code, and its error without long ids."""
+    return (end.code, re.sub(r"(?=[\w-]*\d)[\w-]{8,}", "", end.error)) if end and end.code else None
 
 
 class Outcomes:
@@ -32,7 +32,7 @@ class Outcomes:
         self._serial = SerialRuns(world, moves)
         self._first = frozenset(Outcome(world, moves, world.start()).facts)
         self._outcomes: dict[str, Outcome] = {}
-        #: The first run for each command and error.
+        #: The first run for each set of errors.
         self._race_failures: dict[object, Caveat] = {}
         self._has_ended = False
         self._cut: State | None = None
@@ -93,16 +93,25 @@ class Outcomes:
         check = self._world.check
         if check.race_failures == "allowed" or any(is_fault(step.move) for step in state.steps()):
             return None
-        for ix, client in enumerate(state.clients):
-            failure = _failure(client.end())
-            if not failure or (key := (check.clients[ix], failure)) in self._race_failures:
-                continue
-            if all(_failure(run.state.clients[ix].end()) != failure for run in self._serial.all()):
-                text = self._wording.stable(f"{name(ix)} fails only in a race: it {client.status()}")
-                if check.race_failures == "violation":
-                    return text
-                text += '; set `race_failures` to "violation" or "allowed"'
-                self._race_failures[key] = Caveat("warning", text, self._wording.run(state))
+        failures = {ix: failure for ix, client in enumerate(state.clients) if (failure := _failure(client.end()))}
+
+        def is_serial(group: list[int]) -> bool:
+            # An expiry in a serial run does not explain a failure before that time.
+            ends = (run.state.clients for run in self._serial.all() if run.state.now_ms() <= state.now_ms())
+            return any(all(_failure(clients[ix].end()) == failures[ix] for ix in group) for clients in ends)
+
+        # Clients may also turn each other away, although one of them always succeeds in a serial run.
+        groups = [[ix] for ix in failures] + [list(failures)] * (len(failures) > 1)
+        if not (group := next(itertools.filterfalse(is_serial, groups), None)):
+            return None
+        who = " and ".join(map(name, group))
+        what = "fail together only in a race: the first" if group[1:] else "fails only in a race: it"
+        text = self._wording.stable(f"{who} {what} {state.clients[group[0]].status()}")
+        if check.race_failures == "violation":
+            return text
+        if (key := frozenset(failures[ix] for ix in group)) not in self._race_failures:
+            text += '; set `race_failures` to "violation" or "allowed"'
+            self._race_failures[key] = Caveat("warning", text, self._wording.run(state))
         return None
 
     def _outcome(self, state: State) -> Outcome:
@@ -124,10 +133,6 @@ class Outcomes:
         def marked(outcome: Outcome, words: set[bytes]) -> Facts:
             return [pair for pair in zip(outcome.facts, outcome.marked(words), strict=True) if counts(pair[0])]
 
-        def random_words(other: Outcome) -> set[bytes]:
-            # With the same steps a client draws the same values. A word that differs then was computed from the data.
-            return own.random_words() | other.random_words() if own.lengths != other.lengths else set()
-
         def is_like(other: Outcome, words: set[bytes]) -> bool:
             return has_bijection(*([text for _, text in marked(it, words)] for it in (own, other)))
 
@@ -138,7 +143,7 @@ class Outcomes:
             if (others := collections.Counter(filter(counts, other.facts))) == facts:
                 return None
             similar += [other] if others.total() == facts.total() else []
-        if any(is_like(it, set()) for it in similar) or any(is_like(it, random_words(it)) for it in similar):
+        if any(is_like(it, set()) for it in similar) or any(is_like(it, own.redrawn_words(it)) for it in similar):
             return None
         differences = [
             (difference(marked(own, set()), marked(other, set())), run) for run, other in candidates(self._serial.all())

@@ -4,7 +4,7 @@ from ..clients.tokens import Pairs, renamed_request, replaced, spellings
 from ..stores.server import Tick
 from ..stores.store import Blocking, Request, Row, row_text
 from ..text import is_text, shortened
-from .state import Kind, Move, State, name
+from .state import Kind, Move, State, is_fault, name
 from .world import World
 
 _PHRASES = {
@@ -76,7 +76,7 @@ class Wording:
             notes.append(shortened(self.stable("; ".join(_changes(self.rows(old), self.rows(new)))), 600))
         for ix, (before, after) in enumerate(zip(old.clients, new.clients, strict=True)):
             notes += [self.stable(f"{name(ix)} {after.status()}")] if after.end() and before != after else []
-        return notes
+        return [note for note in notes if note]
 
     def _result(self, old: State, move: Move, reply: bytes | None, new: State) -> list[str]:
         if blockers := new.blockers(move.client):
@@ -90,10 +90,16 @@ class Wording:
         return [] if not text or text in self.action(old, move).upper().split()[:1] else [text]
 
     def run(self, final: State) -> tuple[str, ...]:
-        """A line for each step, without the repeated attempts of a client that polls."""
+        """A line for each step, without handshakes and the repeated attempts of a client that polls."""
         steps = final.steps()
         lines: list[str] = []
         for step, after in zip(steps, [*(it.before for it in steps[1:]), final], strict=True):
+            call = step.before.clients[step.move.client].call() if isinstance(step.move, Move) else None
+            is_handshake = (
+                call and isinstance(call.action, Request) and self._stores[call.store].is_handshake(call.action)
+            )
+            if is_handshake and not is_fault(step.move):
+                continue
             line = "  ".join([self.label(step.before, step.move), "; ".join(self.notes(after))]).strip()
             lines += [line] if lines[-2:] != [line, line] else []
         return tuple(lines)

@@ -5,12 +5,14 @@ Names are matched as words, without their schemas. That finds too much, which on
 
 import collections
 import re
+from collections.abc import Iterator
 from typing import NamedTuple
 
+from ..check import Caveat
 from ..text import shortened
 from . import sql
 from .pgtables import Ask
-from .store import Footprint, Request
+from .store import TICKS_REMEDY, Footprint, Request
 
 #: Smaller ids belong to what `initdb` has made.
 _FIRST_OID = 16384
@@ -45,6 +47,8 @@ _DATA = re.compile(r"[( ]*(SELECT|WITH|VALUES|TABLE|INSERT|UPDATE|DELETE|MERGE)\
 _CONTROL = re.compile(r"(BEGIN|START|COMMIT|END|ROLLBACK|ABORT|SAVEPOINT|RELEASE|SET|RESET|LOCK|NOTIFY)\b", re.I)
 _SELECT_INTO = re.compile(r"(?<!INSERT )(?<!MERGE )\bINTO\b", re.I)
 _WRITE = re.compile(r"\b(insert|(?<!for )(?<!key )update|delete|merge)\b")
+_TARGET = re.compile(r'\b(?:insert into|update|delete from|merge into) (?:only )?(?:"?\w+"?\.)?"?(\w+)')
+_NOW = re.compile(r"'(now|today)'\s*::\s*(time|date)|\b(timestamp(tz)?|date|zone)\s*'(now|today)'", re.I)
 _CUSTOM_SETTING = re.compile(r"""\b(re)?set\s+(local\s+|session\s+)?"?\w+"?\.|set_config\s*\((?!'\w+')""", re.I)
 
 
@@ -56,6 +60,11 @@ class Reach(NamedTuple):
     reads_clock: bool
     #: The functions and batches with several statements, in words.
     compounds: list[str]
+    #: The statements that write a table and also read it without a lock.
+    self_reads: list[str]
+    #: What a verdict cannot cover in the functions and triggers that it reaches.
+    caveats: list[Caveat]
+    sets_sequence: bool
     #: Whether `DISCARD ALL` undoes it. A custom setting stays defined.
     is_discardable: bool
 
@@ -70,8 +79,14 @@ def _calls(text: str) -> set[str]:
 
 def _code(text: str) -> str:
     """Its strings count if it may execute them."""
-    code = "; ".join(sql.split(text, keeps_names=True)).lower()
+    code = "; ".join(sql.split(text, keeps_names=True)).lower() + " now()" * bool(_NOW.search(text))
     return f"{code} {text.lower()}" if re.search(r"\bexecute\b|(^|; )do\b", code) else code
+
+
+def _reads_its_target(statement: str) -> bool:
+    text = statement.lower()
+    sources = re.findall(r'(?<!delete )\b(?:from|join|using) (?:only )?(?:"?\w+"?\.)?"?(\w+)', text)
+    return not re.search(r"\bfor (no key )?update\b", text) and bool(set(sources) & set(_TARGET.findall(text)))
 
 
 def _by_name(rows: list[list[str]]) -> dict[str, str]:
@@ -82,7 +97,8 @@ def _by_name(rows: list[list[str]]) -> dict[str, str]:
 
 
 class Catalog:
-    def __init__(self, ask: Ask) -> None:
+    def __init__(self, ask: Ask, has_ticks: bool) -> None:
+        self._has_ticks = has_ticks
         functions = ask(_FUNCTIONS)
         self._functions = _by_name(functions)
         self._on_read = _by_name(ask(_ON_READ))
@@ -134,8 +150,18 @@ class Catalog:
             written=frozenset(_words(code) if _WRITE.search(code) else ()),
             reads_clock=bool(sql.CLOCK.search(re.sub(r'"\w+"', "?", self._expanded(own, False)))),
             compounds=compounds,
+            self_reads=[shortened(it, 100) for it in work if _reads_its_target(it)],
+            caveats=[it for name in sorted(_calls(code) & set(self._functions)) for it in self._caveats(name)],
+            sets_sequence="setval" in _calls(code),
             is_discardable=footprint is not Footprint.UNKNOWN and not any(map(_CUSTOM_SETTING.search, texts)),
         )
+
+    def _caveats(self, function: str) -> Iterator[Caveat]:
+        body = self._functions[function]
+        if found := re.search(sql.RANDOM, body):
+            yield Caveat("warning", f"the function `{function}` calls {found[1]}(), whose values are not explored")
+        if not self._has_ticks and sql.CLOCK.search(body):
+            yield Caveat("warning", f"the function `{function}` reads the server's clock; {TICKS_REMEDY}")
 
     def _footprint(self, statement: str) -> Footprint:
         if _CONTROL.match(statement) or sql.is_harmless(statement, False):

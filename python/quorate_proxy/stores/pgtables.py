@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from ..check import Refused
 from .sql import word_of
-from .store import ROWS_MAX, Cell, Fact, Ids, Row, View, row_text
+from .store import ROWS_MAX, SEQUENCE, Cell, Fact, Ids, Row, View, row_text
 
 Ask = Callable[[str], list[list[str]]]
 
@@ -167,4 +167,7 @@ class Tables:
 
     def facts(self, view: View) -> list[Fact]:
         rows = (self._labelled(name, row) for name, rows in view.tables.items() for row in rows)
-        return [Fact("row", label, row_text(row)) for label, row in rows]
+        facts = [Fact("row", label, row_text(row)) for label, row in rows]
+        if view.has_set_sequence:
+            facts += [Fact(SEQUENCE, name, str(view.sequences[ix][0])) for ix, name in enumerate(self._sequences[:-1])]
+        return facts

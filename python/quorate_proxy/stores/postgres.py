@@ -123,6 +123,7 @@ class Postgres(Store):
         self._idle: dict[tuple[Session, bytes], Link] = {}
         self._hellos: dict[bytes, bytes] = {}
         self._stopped: set[Session] = set()
+        self._has_set_sequence = False
 
     def _open_admin(self) -> None:
         greeting = Frame(b"", f"\0\3\0\0user\0{ADMIN}\0database\0{DATABASE}\0\0".encode()).encoded()
@@ -174,7 +175,7 @@ class Postgres(Store):
         ask(f"set search_path = {USER}, public")
         ask(_SESSIONS)
         self._last_table = int(ask("select max(oid) from pg_class")[0][0])
-        self._catalog = Catalog(ask)
+        self._catalog = Catalog(ask, has_ticks=self.check.ticks_ms is not None)
         self._tables = Tables(ask)
 
     def reset(self) -> None:
@@ -193,6 +194,7 @@ class Postgres(Store):
             for session in [session for session, link in self._links.items() if link.poll(0.001) is not None]:
                 self._close(session)
         self._tables.reset()
+        self._has_set_sequence = False
 
     def admit(self, request: Request) -> None:
         for statement in sql.bare(request):
@@ -200,6 +202,7 @@ class Postgres(Store):
         reach = self._catalog.reach(request)
         if reach.reads_clock and self.check.ticks_ms is None:
             raise Refused(f"it reads the server's clock; {TICKS_REMEDY}")
+        self.caveats.update(reach.caveats)
         if len(self.check.clients) > 1 and pgwire.executes(request):
             for what in reach.compounds:
                 text = f"{what} ran as one step; in PostgreSQL, other clients can act between its statements"
@@ -225,6 +228,7 @@ class Postgres(Store):
                 self._links[session] = idle or Link(self.connect(), action.greeting)
             reach = self._catalog.reach(action)
             self._tables.expect_writes(reach.written)
+            self._has_set_sequence |= reach.sets_sequence
             self._links[session].is_reusable &= reach.is_discardable
             self._links[session].send(action.data)
         else:
@@ -243,7 +247,15 @@ class Postgres(Store):
                 return None
             if time.monotonic() > deadline:
                 raise Refused(f"the server neither answers within {PATIENCE_SECONDS} s nor waits for a lock")
+        if isinstance(action, Request) and reply.endswith(Frame(b"Z", b"I").encoded()):
+            self._note_autocommit(action)
         return pgwire.repeatable(reply, self._last_table)
+
+    def _note_autocommit(self, request: Request) -> None:
+        if len(self.check.clients) > 1 and pgwire.executes(request):
+            for statement in self._catalog.reach(request).self_reads:
+                text = f"`{statement}` ran as one step, but two clients can both read before either commits"
+                self.caveats.add(Caveat("warning", f"{text}; to explore that, run it between BEGIN and COMMIT"))
 
     def _stop(self, session: Session) -> None:
         """Waits until it sleeps, so that it holds none of the server's internal locks, and until it has stopped."""
@@ -291,6 +303,7 @@ class Postgres(Store):
             waits=dict(sorted(waits.items())),
             snapshots=frozenset(snapshots),
             tracks_reads=tracks_reads,
+            has_set_sequence=self._has_set_sequence,
         )
 
     def is_harmless(self, request: Request, reply: bytes, holds: bool) -> bool:

@@ -25,7 +25,18 @@ _CONTENTS = """
             if not expiry then break end
             if expiry >= 0 then fields[#fields + 1] = {value[at], expiry} end
         end
-        found[#found + 1] = {key, kind, value, redis.call('PEXPIRETIME', key), fields,
+        local groups = {}
+        for _, group in ipairs(kind == 'stream' and redis.call('XINFO', 'GROUPS', key) or {}) do
+            groups[#groups + 1] = {group[2], 'delivered up to ' .. group[8]}
+            for _, entry in ipairs(redis.call('XPENDING', key, group[2], '-', '+', group[6])) do
+                groups[#groups + 1] = {group[2] .. ', ' .. entry[1], 'pending at ' .. entry[2]}
+            end
+        end
+        -- A HyperLogLog caches its count in its header when it is read.
+        if kind == 'string' and value:sub(1, 4) == 'HYLL' and value:byte(6) == 0 then
+            value = value:sub(1, 8) .. value:sub(17)
+        end
+        found[#found + 1] = {key, kind, value, redis.call('PEXPIRETIME', key), fields, groups,
             redis.call('OBJECT', 'ENCODING', key), redis.call('DUMP', key)}
     end
     return found"""
@@ -37,6 +48,8 @@ class _Key(NamedTuple):
     value: Value
     expiry: Value
     field_expiries: Value
+    #: The consumer groups of a stream, and their pending entries.
+    groups: Value
     encoding: Value
     dump: Value
 
@@ -60,6 +73,9 @@ class _Key(NamedTuple):
         name = self.name.text()
         members = [Fact("member", f"{name}[{member}]", "".join(value)) for member, *value in self.members()]
         value = f"a {self.kind.text()}" if members else self.value.text()
+        members += [
+            Fact("member", f"{name}[{it.text()}]", text.text()) for it, text in map(Value.items, self.groups.items())
+        ]
         return [Fact("key", name, row_text((("value", value), *self.expiries()))), *members]
 
 

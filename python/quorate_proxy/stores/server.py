@@ -138,5 +138,5 @@ def _after(old: ServerState, event: Event, reply: bytes | None, view: View, foot
     contents = digest(view.tables, view.sequences, view.hidden)
     if not view.holders:
         tail = contents
-    key = digest(contents, sorted(sessions.items()), tail, view.waits, now_ms)
+    key = digest(contents, sorted(sessions.items()), tail, view.waits, view.has_set_sequence, now_ms)
     return ServerState(key, (*old.schedule, (event, reply)), view, sessions, tail, now_ms, opaque)

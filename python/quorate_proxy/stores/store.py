@@ -104,6 +104,10 @@ class Fact(NamedTuple):
     text: str
 
 
+#: The noun of the value of a sequence, which is no id.
+SEQUENCE = "sequence"
+
+
 class Ids(NamedTuple):
     """The values that a sequence has given out after `Store.shift_ids`."""
 
@@ -131,6 +135,8 @@ class View:
     tracks_reads: bool = False
     #: A digest of what else a request can notice: encodings, scripts, and whose watched keys have changed.
     hidden: str = ""
+    #: Whether a client has called `setval`. Sequences are data then.
+    has_set_sequence: bool = False
 
 
 class Store(ABC):

@@ -90,7 +90,9 @@ class Long(Shells):
         self.check(0)
 
     def test_hash_of_the_data_is_no_random_value(self):
-        self.shells([f"r set chain $(echo $(r get chain) {UUID} | md5sum | cut -c-32)"] * 2)
+        # The first client sends one more request, as if it had retried.
+        read = 'old=$(r get chain); [ "$old" ] || r ping >&2'
+        self.shells([f"{read}; r set chain $(echo $old {UUID} | md5sum | cut -c-32)"] * 2)
         self.check(1, "one key differs")
 
     def test_id_with_a_time_is_no_dependence_on_time(self):
@@ -147,3 +149,30 @@ class Long(Shells):
         client = psql("begin", "update item set a = a + 1 where id = @", *reads, "commit")
         self.spec([client.replace("@", id) for id in "12"])
         self.assertLess(self.report("check app.toml")["statistics"]["distinct"], 200)
+
+    def test_statement_that_reads_its_target_and_a_random_function_are_named(self):
+        function = "create function coin() returns bool language sql as 'select random() < 2'"
+        insert = "insert into item (a) select 7 where not exists (select from item where a = 7)"
+        self.spec([psql(insert, "select coin()")] * 2, schema=f"{SCHEMA}; {function}")
+        self.check(0, f"`{insert}` ran as one step", "`coin` calls random()")
+        self.spec([psql("begin", insert, "commit")] * 2)
+        self.check(1, "one row too many")
+
+    def test_sequence_that_clients_set_is_data(self):
+        client = (
+            """psql -c "select setval('item_id_seq', $(psql -Atc 'select last_value from item_id_seq') + 10)" >&2"""
+        )
+        self.spec([client] * 2)
+        self.check(1, "item_id_seq is 12 instead of 22")
+
+    def test_pending_entries_are_data_and_a_cached_count_is_not(self):
+        setup = json.dumps(redis("xadd s 1 a 1", "xadd s 2 a 2", "xgroup create s g 0"))
+        client = '[ "$(r xpending s g - + 1)" ] || r xreadgroup group g me count 1 streams s ">" >&2'
+        self.shells([client] * 2, f"setup = {setup}")
+        self.check(1, "s[g, 2-0] pending at me is extra")
+        self.shells(["r pfadd h a; r pfadd h b", "r pfcount h >&2"])
+        self.check(0)
+
+    def test_clients_that_turn_each_other_away(self):
+        self.shells(['r incr n > /dev/null; [ "$(r get n)" = 1 ] || { r decr n > /dev/null; exit 1; }'] * 2, ANYTHING)
+        self.check(0, "client0 and client1 fail together only in a race")
