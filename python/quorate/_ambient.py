@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ._context import HANDLER, Cut, context, refuse
+from ._context import HANDLER, Cut, context, emit, refuse
 from ._environment import settings
 from ._tasks.waits import current_loop, running
 from ._values import known
@@ -25,10 +25,25 @@ class UniqueToken(tuple):  # type: ignore[type-arg]
     def __repr__(self) -> str:
         return f"{self.node}#{self.restarts}.{self.number}" if self.restarts else f"{self.node}#{self.number}"
 
+    def __str__(self) -> str:
+        note_order()
+        return repr(self)
+
     def __lt__(self, other: Any) -> bool:
         refuse("unique tokens have no order, like random values; use a counter of a store, or `sorted(key=str)`")
 
     __le__ = __gt__ = __ge__ = __lt__
+
+
+def note_order() -> None:
+    """Tokens get one fixed order as texts, and as the keys of a store."""
+    effect = ["caveat", "not-explored", "other orders of the keys or texts that are made of unique tokens"]
+    if context.phase is HANDLER and effect not in context.effects:
+        emit(*effect)
+
+
+def has_token(key: Any) -> bool:
+    return type(key) is UniqueToken or type(key) is tuple and any(map(has_token, key))
 
 
 def unique_token() -> UniqueToken:

@@ -95,6 +95,21 @@ class Caveats(StoreCase):
         printed = self.quorate("check model.py", 0)
         self.assertEqual([text for text in texts if text in printed], [])
 
+    def test_the_verdict_names_the_orders_and_crashes_that_are_left_out(self):
+        head = """
+            network("fifo")
+            class Monitor(Node):
+                pass
+            zk = stores.ZooKeeper.one()
+            """
+        body = """
+            await zk.get_children("/")
+            await fails(wait_for(store.set(f"job-{unique_token()}", 1), 1), TimeoutError)
+            """
+        self.script("stores.Redis.one()", body, head, "connect(Monitor.one(), store)")
+        texts = ["`get_children`", "unique tokens", "`ConnectionError` in client", "later snapshot", "`pool(clients"]
+        self.quorate(crash("redis"), 0, *texts)
+
 
 class Redis(StoreCase):
     def test_calls_of_the_release_keep_their_meaning(self):

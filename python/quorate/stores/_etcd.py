@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple
 
+from .._ambient import has_token, note_order
 from .._context import refuse
 from .._environment import milliseconds
 from .._mentions import mentions
@@ -80,12 +81,14 @@ def _only_key(reply: Any) -> KeyValue | None:
 
 @form
 def _found(reply: Any, oldest_first: bool) -> list[KeyValue]:
+    if not oldest_first and sum(has_token(key) for key, *_ in reply[2][0]) > 1:
+        note_order()
     return sorted(map(_event, reply[2][0]), key=lambda found: found.created * oldest_first)
 
 
 @form
 def _response(reply: Any) -> RangeResponse:
-    return RangeResponse(ResponseHeader(reply[1]), tuple(map(_event, reply[2][0])), len(reply[2][0]))
+    return RangeResponse(ResponseHeader(reply[1]), tuple(_found(reply, False)), len(reply[2][0]))
 
 
 @form

@@ -264,9 +264,23 @@ class Store(Node):
         context.effects[:] = [it for it in context.effects if it[0] == "set_timer" and "Fsync" not in it[1]]
         if is_first:
             self._save()
-        elif not any(settings.is_connected(self.me, other) for other in context.nodes):
-            advice = f"`connect(clients, {self.me._role_name})` adds that"
-            caveat("kinder-store", f"its crash raises no `ConnectionError`, and calls wait for its restart; {advice}")
+        self._name_assumptions(has_crashed=not is_first)
+
+    def _name_assumptions(self, has_crashed: bool) -> None:
+        clients = [node for node in context.nodes if not node._role._is_store]
+        unconnected = [node._role_name for node in clients if not settings.is_connected(self.me, node)]
+        advice = f"(clients, {self.me._role_name})` adds that"
+        if has_crashed and len(unconnected) == len(clients):
+            waits = "its crash raises no `ConnectionError`, and calls wait for its restart"
+            caveat("kinder-store", f"{waits}; `connect{advice}")
+        elif has_crashed and unconnected:  # These may never call it.
+            roles = ", ".join(dict.fromkeys(unconnected))
+            caveat("not-explored", f"a `ConnectionError` in {roles} when the store crashes; `connect{advice}")
+        if has_crashed and self._durability == "none":
+            caveat("not-explored", 'a restart of Redis from a later snapshot; `durability="everysec"` adds that')
+        is_in_order = settings.network() == "fifo" and not all(settings.is_pool(self.me, node) for node in clients)
+        if is_in_order and settings.has_timeouts and not self._is_ordered:
+            caveat("not-explored", f"a call on a new connection that overtakes one which has timed out; `pool{advice}")
 
     def execute(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
         """The handler of all commands."""

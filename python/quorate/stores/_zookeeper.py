@@ -15,7 +15,7 @@ from .._nodes import Ref, action, durable, label, local, message
 from .._tasks import send
 from .._tasks.waits import current_loop, running
 from .._values import decode, encode, known
-from ._node import Store, command, form, missing_attribute, only_remote
+from ._node import Store, caveat, command, form, missing_attribute, only_remote
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -160,6 +160,8 @@ def _request(store: Any, part: str, request: Any, watch: Any = None) -> Any:
 
 
 def _read(store: Any, part: str, name: str, path: str, watch: Watcher) -> Any:
+    if name == "Children":
+        caveat("not-explored", "other orders of the result of `get_children`, if the model does not sort it")
     if watch is None:
         return _request(store, part, (name, _path(path), False))
     only_remote(store, "watch")
