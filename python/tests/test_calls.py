@@ -54,11 +54,19 @@ class Calls(Case):
         for options in ("", "--network fifo", TIMED):
             self.check(f"retry.py {options}", VIOLATED, "finishes is violated", edits=mute)
 
+    def test_a_goal_before_which_every_run_is_cut_is_not_tested(self) -> None:
+        self.check(f"slow_server.py {TIMED}", UNDECIDED, "cuts every run", edits={"sleep(2)": "sleep(9)"})
+
+    def test_the_report_names_the_limit_of_the_search_for_an_answer(self) -> None:
+        self.check("mute_twice_beat.py", HOLDS, "within 256 states", edits={"Clock.one()": "Clock.many(9)"})
+
     def test_the_copy_of_an_answer_resumes_no_other_call(self) -> None:
         self.check("echo_handler.py --duplicates 1", HOLDS)
         line = "self.bad = await api.ask(self.me.index) != self.me.index"
         loop = "n = 0\n        while (n := n + 1) < 3: self.bad |= await api.ask(n) != n"
         self.check("echo_handler.py --duplicates 1", HOLDS, edits={line: loop, "many(2)": "many(1)"})
+        of_nodes = "n = api\n        while n: self.bad, n = await api.ask(n) != n, n == api and server"
+        self.check("echo_handler.py --duplicates 1", HOLDS, edits={line: of_nodes, "many(2)": "many(1)"})
         symmetric = {".me.index": ".me", "many(2)": "many(2, symmetric=True)"}
         self.check("echo_handler.py --duplicates 1 --reduce symmetry", HOLDS, edits=symmetric)
 

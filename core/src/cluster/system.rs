@@ -200,6 +200,7 @@ impl Explain for AnyCluster {
         if self.steps.rules().has_connections() && may_reset {
             omissions.not_explored.push("a request that arrives late, after its connection has closed".to_owned());
         }
+        omissions.not_explored.extend(self.steps.omitted_timeouts());
         omissions
     }
 

@@ -23,6 +23,8 @@ pub enum Vacuity {
     GoalAtStart,
     /// The protocol says that it does not [apply](crate::model::Protocol::applies) to the instance.
     Inapplicable,
+    /// Its goal holds in no state: a bound or an assumption cuts every fair run.
+    AllRunsCut,
 }
 
 impl fmt::Display for Vacuity {
@@ -34,6 +36,7 @@ impl fmt::Display for Vacuity {
             Self::NothingPending => "nothing is ever pending",
             Self::NeverTriggered => "its trigger never holds while something is pending",
             Self::GoalAtStart => "its goal holds at the start",
+            Self::AllRunsCut => "a bound or an assumption cuts every run before its goal",
             Self::Inapplicable => "it does not apply with these parameters",
         })
     }

@@ -9,13 +9,16 @@ from __future__ import annotations
 
 from zlib import crc32
 
+from .._context import context
+from .._declare import declared
 from .._frames import Frame
-from .._values import Seen, fields_of
+from .._values import Seen, decode, fields_of
 from .waits import running
 from .writer import Writer
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from collections.abc import Container
     from typing import Any
 
     from .task import Task
@@ -24,7 +27,7 @@ _UNORDERED = ("#set", "#frozenset", "#map")
 
 
 def identity(task: Task | None, request: dict[str, Any]) -> tuple[Any, ...]:
-    """The node that the task serves, and a checksum of the rest. It is empty if the tag is used only once."""
+    """The node that the task serves, those in the arguments, and a checksum. Empty if the tag is used only once."""
     if task is not None and task.key is None:  # It has ended, and has left a call behind.
         task = None
     if task is not None and task.is_main() and not _is_in_loop(task):
@@ -35,7 +38,11 @@ def identity(task: Task | None, request: dict[str, Any]) -> tuple[Any, ...]:
         writer = Writer(running.node, seen, with_keys=False)
         origin += writer.attributes(task), writer.shared
     # Symmetry cannot rename a node inside of a checksum.
-    return running.node.sender if task is None else task.key[1], crc32(canonical(origin, "#node").encode())
+    roles = {role["name"] for role in declared["roles"] if role["symmetric"]}
+    checksum = crc32(canonical(origin, [it._id for it in context.nodes if it._role_name in roles]).encode())
+    (arguments,) = request.values()
+    nodes = [decode(it) for _, it in sorted(arguments.items()) if isinstance(it, dict) and "#node" in it]
+    return running.node.sender if task is None else task.key[1], *nodes, checksum
 
 
 def _is_in_loop(task: Task) -> bool:
@@ -47,14 +54,16 @@ def _is_in_loop(task: Task) -> bool:
     return False
 
 
-def canonical(value: Any, without: str = "") -> str:
+def canonical(value: Any, nameless: Container[int] = ()) -> str:
     """A text for an encoded value that does not depend on the order of its sets, maps and fields."""
     if isinstance(value, list):
-        return f"[{','.join(canonical(item, without) for item in value)}]"
+        return f"[{','.join(canonical(item, nameless) for item in value)}]"
     if not isinstance(value, dict):
         return ascii(value)
+    if value.get("#node", -1) in nameless:
+        return "node"
     parts = []
-    for key in sorted(value.keys() - {without}):
+    for key in sorted(value):
         items = value[key] if key in _UNORDERED else [value[key]]
-        parts.append(f"{key}:{','.join(sorted(canonical(item, without) for item in items))}")
+        parts.append(f"{key}:{','.join(sorted(canonical(item, nameless) for item in items))}")
     return f"{{{';'.join(parts)}}}"

@@ -32,6 +32,9 @@ pub(crate) fn vacuity(judge: &Judge, property_ix: usize) -> Option<Vacuity> {
         PropertyKind::NoDeadlock => {
             (is_constant() && !judge.finds_in(start, property_ix)).then_some(Vacuity::NothingPending)
         }
+        PropertyKind::Eventually | PropertyKind::EventuallyAlways if always_found(condition) => {
+            Some(Vacuity::AllRunsCut)
+        }
         PropertyKind::Eventually => (!judge.finds_in(start, property_ix)).then_some(Vacuity::GoalAtStart),
         // The states in which an ignored message is gone were not evaluated here.
         _ if judge.reads_world(property_ix) && !judge.rules().environment().consumes_no_ops() => None,
@@ -41,6 +44,10 @@ pub(crate) fn vacuity(judge: &Judge, property_ix: usize) -> Option<Vacuity> {
             never_found(condition).then_some(Vacuity::NothingPending).or_else(never_triggered)
         }
     }
+}
+
+fn always_found(condition: &CachedCondition) -> bool {
+    condition.results.each_ref().map(|seen| seen.load(Ordering::Relaxed)) == [false, true]
 }
 
 fn never_found(condition: &CachedCondition) -> bool {

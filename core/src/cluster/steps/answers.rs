@@ -5,6 +5,7 @@
 //! the same whether or not ignored messages are consumed, so that a path of one mode is one of the other.
 
 use std::ops::ControlFlow::{self, Break, Continue};
+use std::sync::atomic::Ordering;
 
 use rustc_hash::FxHashSet;
 use smallvec::SmallVec;
@@ -20,6 +21,14 @@ const AHEAD_STATES_MAX: usize = 256;
 const EXCHANGED_MAX: usize = 16;
 
 type State = SmallVec<[Word; 12]>;
+
+impl Steps {
+    /// What the limit on the states ahead has left out, if it was reached.
+    pub(crate) fn omitted_timeouts(&self) -> Option<String> {
+        let phrase = || format!("timeouts beyond the budget, where no answer came within {AHEAD_STATES_MAX} states");
+        self.has_presumed_answer.load(Ordering::Relaxed).then(phrase)
+    }
+}
 
 /// A timer of a node that waits for an answer. In its methods, `Break` means that the answer can come.
 pub(super) struct Wait<'a> {
@@ -55,7 +64,11 @@ impl<'a> Wait<'a> {
         let mut seen = FxHashSet::from_iter([self.key(state)]);
         let mut open = vec![State::from_slice(state)];
         while let Some(here) = open.pop() {
-            if seen.len() > AHEAD_STATES_MAX || is_exchanging && self.exchange(&here)?.is_none() {
+            if seen.len() > AHEAD_STATES_MAX {
+                self.steps.has_presumed_answer.store(true, Ordering::Relaxed);
+                return Break(());
+            }
+            if is_exchanging && self.exchange(&here)?.is_none() {
                 return Break(());
             }
             for node in 0..self.steps.rules().node_count() {

@@ -14,6 +14,8 @@ mod rows;
 mod timeouts;
 mod transitions;
 
+use std::sync::atomic::AtomicBool;
+
 pub(crate) use self::global::GlobalStep;
 pub(crate) use self::moves::{Delivery, Move, corrupted, read_moves};
 pub(crate) use self::transitions::Step;
@@ -30,11 +32,17 @@ pub(crate) struct Steps {
     judge: Judge,
     /// By node, word and move: which message, timer or choice the move is about.
     instances: Vec<Table<Box<[u32]>>>,
+    /// Whether a search for an [answer](answers) has ended at its limit.
+    has_presumed_answer: AtomicBool,
 }
 
 impl Steps {
     pub(crate) fn new(judge: Judge) -> Self {
-        Self { instances: (0..judge.rules().node_count()).map(|_| Table::default()).collect(), judge }
+        Self {
+            instances: (0..judge.rules().node_count()).map(|_| Table::default()).collect(),
+            judge,
+            has_presumed_answer: AtomicBool::new(false),
+        }
     }
 
     pub(crate) fn judge(&self) -> &Judge {
