@@ -183,8 +183,9 @@ fn probes(list: &Term) -> Vec<u32> {
 
 impl Instance {
     /// A label that fails must not cost the counterexample.
-    fn ask_label(&self, node: Option<usize>, value: &Term) -> Option<Caption> {
+    fn ask_label(&self, node: Option<usize>, sender: Option<usize>, value: &Term) -> Option<Caption> {
         let fields = [("op", "label".into()), ("value", value.clone())].into_iter();
+        let fields = fields.chain(sender.map(|sender| ("from", number(sender))));
         let call = || self.pool.call(&Term::record(fields.chain(node.map(|node| ("node", number(node))))));
         let answer = self.has_labels.then(call)?.ok()?;
         // A kind from a later version must not cost the label.
@@ -338,11 +339,11 @@ impl Handlers for Instance {
     }
 
     fn label(&self, value: &Term) -> Option<String> {
-        self.ask_label(None, value)?.label
+        self.ask_label(None, None, value)?.label
     }
 
-    fn caption(&self, node: usize, value: &Term) -> Caption {
-        self.ask_label(Some(node), value).unwrap_or_default()
+    fn caption(&self, node: usize, sender: Option<usize>, value: &Term) -> Caption {
+        self.ask_label(Some(node), sender, value).unwrap_or_default()
     }
 
     fn has_internals(&self) -> bool {

@@ -76,8 +76,8 @@ pub(crate) struct Memoised {
     /// Only the failures of conditions. Their results are in `trees`.
     judgements: Memo<(&'static str, Term, Option<Term>), Judgement>,
     trees: Mutex<FxHashMap<String, Arc<ReadTree>>>,
-    /// By the node that handles a value, if there is one.
-    captions: Memo<(Option<usize>, Term), Caption>,
+    /// By the node that handles a value and the one that has sent it, where there are such.
+    captions: Memo<([Option<usize>; 2], Term), Caption>,
     shown: Memo<(usize, Term), Option<ShownNode>>,
     comparables: Memo<Term, Term>,
     histories: Memo<[Term; 2], Term>,
@@ -117,12 +117,13 @@ impl Memoised {
     }
 
     pub(crate) fn label(&self, node: Option<usize>, value: &Term) -> Option<String> {
-        self.caption(node, value).label
+        self.caption(node, None, value).label
     }
 
-    pub(crate) fn caption(&self, node: Option<usize>, value: &Term) -> Caption {
-        let ask = || Ok(node.map_or_else(|| self.code.label(value).into(), |node| self.code.caption(node, value)));
-        self.captions.get((node, value.clone()), &|_| attempt(ask)).unwrap_or_default()
+    pub(crate) fn caption(&self, node: Option<usize>, sender: Option<usize>, value: &Term) -> Caption {
+        let ask =
+            || Ok(node.map_or_else(|| self.code.label(value).into(), |node| self.code.caption(node, sender, value)));
+        self.captions.get(([node, sender], value.clone()), &|_| attempt(ask)).unwrap_or_default()
     }
 
     pub(crate) fn show(&self, node: usize, state: &Term) -> Option<ShownNode> {

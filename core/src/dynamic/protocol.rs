@@ -111,7 +111,7 @@ pub trait Handlers: Send + Sync {
 
     /// The caption of a value that this node handles. Two roles may give one value different ones.
     #[doc(hidden)]
-    fn caption(&self, node: usize, value: &Term) -> Caption {
+    fn caption(&self, node: usize, sender: Option<usize>, value: &Term) -> Caption {
         self.label(value).into()
     }
 

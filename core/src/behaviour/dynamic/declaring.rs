@@ -33,8 +33,12 @@ impl Declaring for Dynamic {
             Input::Timer(_) | Input::Option { .. } => true,
         };
         let first_of_role = |node: usize| self.members.iter().position(|(role, _)| *role == self.members[node].0);
+        let sender = match input {
+            Input::Message(message) => first_of_role(self.message(message).src.into()),
+            Input::Timer(_) | Input::Option { .. } => None,
+        };
         let nodes = (0..self.members.len()).filter(can_handle);
-        let captions = nodes.map(|node| (node, self.code.caption(first_of_role(node), self.payload(input))));
+        let captions = nodes.map(|node| (node, self.code.caption(first_of_role(node), sender, self.payload(input))));
         captions.filter(|(_, caption)| *caption != Caption::default()).collect()
     }
 
