@@ -31,6 +31,8 @@ class Service:
         if request["op"] == "label":
             label = label_of(request["value"])
             return running and running.meanings.get(label) or {"label": label}
+        if request["op"] == "show":
+            return {"fields": {name: value for name, value in request["state"].items() if name != "~key"}}
         if request["op"] == "caveats":
             return {"caveats": [it._asdict() for it in running.caveats()] if running else []}
         try:
@@ -60,7 +62,7 @@ class Service:
     def _describe(self, params: Json) -> Json:
         names = list(self._checks)
         self._check = self._checks[params.get("check", names[0])]
-        abilities = dict.fromkeys(["repeats", "labels", "caveats"], True)
+        abilities = dict.fromkeys(["repeats", "labels", "shows", "caveats"], True)
         return {"version": 1, "interpreter": sys.executable, "model": describe(self._check, names), **abilities}
 
     def rest(self) -> None:
