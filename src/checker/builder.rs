@@ -128,7 +128,8 @@ impl<M: Checkable> QuorateBuilder<M> {
 /// Starts the check of any model.
 ///
 /// For an [`ActorModel`], the builder has faster methods of the same names, which the compiler prefers. It cannot do so
-/// in a function that is generic over the whole model.
+/// in a function that is generic over the whole model. There the actors are a plain model: its default
+/// [fairness](QuorateBuilder::fairness) applies, also to losses and crashes.
 pub trait SpawnModel<M: Model>: Sized {
     /// Starts a breadth-first search on another thread.
     ///

@@ -16,7 +16,7 @@ use crate::store::long_hash_of;
 use crate::system::Word;
 
 /// The cache grows unless there are at least this many lookups for each rebuilt state.
-const LOOKUPS_PER_REBUILD: usize = 8;
+const LOOKUPS_PER_REBUILD: usize = 4;
 
 /// The step that first led to a state.
 #[derive(Clone, Copy, Debug, Default)]
@@ -128,18 +128,10 @@ impl<'a, M: Checkable> States<'a, M> {
 
     /// Drops the states with lower numbers, which are expanded.
     pub(super) fn drop_before(&mut self, end: Word) {
-        while !Self::ARE_SMALL && self.dropped_count < end {
-            let state = self.recent.pop_front().expect("only known states are expanded");
-            // In many models no step leads back.
-            if self.rebuilt_count > 0 {
-                self.remember(self.dropped_count, state);
-            }
-            self.dropped_count += 1;
+        if !Self::ARE_SMALL {
+            self.recent.drain(..(end - self.dropped_count) as usize);
+            self.dropped_count = end;
         }
-    }
-
-    fn remember(&mut self, number: Word, state: M::State) {
-        self.cache.put(number, state, self.rebuilt_count * LOOKUPS_PER_REBUILD > self.monitor.state_count());
     }
 
     /// Any state.
@@ -153,7 +145,8 @@ impl<'a, M: Checkable> States<'a, M> {
         }
         while let Some(at) = missing.pop() {
             self.rebuilt_count += 1;
-            self.remember(at, self.rebuilt(at));
+            let grows = self.rebuilt_count * LOOKUPS_PER_REBUILD > self.monitor.state_count();
+            self.cache.put(at, self.rebuilt(at), grows);
         }
         self.present(number).expect("the cache has the state that it got last")
     }
