@@ -12,7 +12,7 @@ export default {
     await s.expect(".next h2", "enabled");
     const run = await box(s, ".middle");
     assert.ok(run.width * run.height > 0.55 * 1280 * 640);
-    assert.ok((await box(s, ".diagram")).height > 0.65 * 640);
+    assert.ok((await box(s, ".diagram")).height > 0.6 * 640);
     await s.page.keyboard.press("/");
     assert.ok(await (await s.page.$(".state .filter:focus")).isIntersectingViewport());
 

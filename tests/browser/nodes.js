@@ -85,14 +85,14 @@ class Teller(Node):
         async with db.transaction() as tx:
             row = await tx.get("account", first, for_update=True)
             await tx.update("account", first, cents=row["cents"] - 1)
-            await tx.delete("account", second)
-        return {first}
+            await tx.update("account", second, owner="bob")
+        return first
 
 tellers = Teller.many(2)
 db = stores.Sql.one(rows={("account", n): {"cents": 10 * n, "owner": "ann"} for n in (1, 2)})
 `);
     await s.serve("explore bank.py");
-    await s.select("waits for");
+    await s.select("UPDATE account[2] SET cents=19");
     assert.deepEqual(await s.texts(".held td"), [
       "teller0", "read committed", "account[1]", "account[1] cents=9", "teller1",
       "teller1", "read committed", "account[2]", "account[2] cents=19", "",

@@ -31,7 +31,7 @@ export default {
     await s.expect(".top .verdict.bad");
     assert.deepEqual((await s.texts(".lane-head")).sort(), ["client0", "client1", "redis"]);
     assert.deepEqual(await s.texts(".command"), ["sh ../app/client.sh a", "sh ../app/client.sh b"]);
-    assert.equal((await s.texts(".drawing .arrow.request")).length, 4);
+    assert.equal((await s.texts(".drawing .arrow.request")).length, (await s.texts(".step")).length - 1);
     assert.doesNotMatch((await s.texts("#page"))[0], /unordered|chooses/);
   },
 

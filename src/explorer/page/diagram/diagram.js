@@ -51,7 +51,10 @@ function useViewport(ref) {
 /** The pixel positions of lanes and rows. A hidden lane, and the mark of a folded row, are at null. */
 function gridOf(run, hidden, { lines, lineOf }, width) {
   const lanes = run.nodes.map((_, lane) => lane).filter((lane) => !hidden.includes(lane));
-  const laneWidth = Math.max(LANE_MIN, Math.min(LANE_MAX, Math.floor((width * 0.38) / lanes.length)));
+  // Slanted names cost a row of the run, so lanes grow a little if their names then fit.
+  const named = Math.ceil(Math.max(...lanes.map((lane) => run.nodes[lane].length)) * CHARACTER) + 4;
+  const least = named * lanes.length <= width * 0.47 && named <= LANE_MAX ? Math.max(LANE_MIN, named) : LANE_MIN;
+  const laneWidth = Math.max(least, Math.min(LANE_MAX, Math.floor((width * 0.38) / lanes.length)));
   const x = (lane) => (lanes.includes(lane) ? LEFT + (lanes.indexOf(lane) + 0.5) * laneWidth : null);
   const y = (row) => (row === null ? lines.length : lineOf[row] + 0.5) * LINE;
   const isFolded = (row) => Boolean(lines[lineOf[row]].label);

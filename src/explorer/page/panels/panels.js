@@ -80,6 +80,7 @@ export function Next({ run, row, options, take, busy, searchFromHere }) {
         title=${`Search all states that can follow ${row ? `step ${row}` : "the start"} (n)`}>Search from here</button>`}
     </header>
     <div class="scroll">
+      ${options?.possible.length === 0 && html`<p class="hint">No step is enabled.</p>`}
       <ol>${options?.possible.map(item)}</ol>
       ${options?.impossible.length > 0 && html`<${Disabled} actions=${options.impossible} />`}
     </div>

@@ -57,7 +57,7 @@ export function Why({ run, cause, search, account, incident, row, chosen, select
     <dl>
       ${incident && html`<${Story} incident=${incident} />`}
       ${fact("Property", html`<b>${chosen}</b> (${kind})${property.about && ": "}${prose(property.about)}`)}
-      ${run.explanation?.deviations.map(([name, about]) => fact("Deviation", html`<b>${name}</b>: ${prose(about)}`))}
+      ${run.explanation?.deviations.map(([name, about]) => fact("Deviation", html`<b>${name}</b>${about && ": "}${prose(about)}`))}
       ${run.explanation?.start?.length > 0 && fact("Start", run.explanation.start.join("; "))}
       ${isGoal && cause?.brief && !isHistory(run) && fact("Cause", html`<${Cause} cause=${cause} select=${select} />`)}
       ${!isGoal && isPending && !holds && fact("Pending", prose(`${property.found.at(-1).evidence}. ${FAIRNESS_HINT}`))}
