@@ -102,6 +102,17 @@ pub(crate) fn caveats(checked: &CheckResult) -> Vec<Caveat> {
     distinct
 }
 
+/// The witnesses that a check has missed, as warnings. Reports list them as failures, which the explorer does not have.
+#[cfg(feature = "explorer")]
+pub(crate) fn missed_witnesses(outcome: &crate::run::CheckOutcome) -> impl Iterator<Item = Caveat> {
+    outcome.failures.iter().filter_map(|failure| {
+        let crate::run::Failure::WitnessMissing { property_ix } = failure else { return None };
+        let name = &outcome.properties[*property_ix].name;
+        let sentence = format!("{name} is unreachable: other properties may hold vacuously");
+        Some(Caveat { level: "warning", ..Caveat::note(Origin::NotExplored, "witness-missing", sentence) })
+    })
+}
+
 /// The caveats of a search that began after a step. Code that never ran is none: it may run on other paths.
 #[cfg(feature = "explorer")]
 pub(crate) fn onward_caveats(system: &dyn crate::system::Explain, check: &CheckRequest) -> Vec<Caveat> {

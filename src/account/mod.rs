@@ -21,9 +21,9 @@ mod shared;
 mod whole;
 
 pub(crate) use cause::{Cause, deviations};
-#[cfg(feature = "explorer")]
-pub(crate) use caveat::onward_caveats;
 pub(crate) use caveat::{Caveat, Origin, STALE_MESSAGES, SYMMETRY, caveats};
+#[cfg(feature = "explorer")]
+pub(crate) use caveat::{missed_witnesses, onward_caveats};
 pub(crate) use change::{ChangeAccount, diff};
 pub(crate) use finding::{Finding, open_command};
 pub(crate) use reasons::{OUT_OF_TIME, UnsupportedRow, error_text, failing_traces, failures_first, trace_of};

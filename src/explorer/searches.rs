@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::onward::{Future, Onward};
 use super::response::HttpError;
 use super::runs::Runs;
-use crate::account::{Caveat, caveats, onward_caveats};
+use crate::account::{Caveat, caveats, missed_witnesses, onward_caveats};
 use crate::cluster::{Entry, Instance};
 use crate::engine::{Decisions, Ended, Limits, Path, Paths, Progress, Settings, Statistics, StopWhen, Verdict};
 use crate::model::Reductions;
@@ -231,14 +231,18 @@ impl Search {
             let selected = expected_violations(entry, &check).filter(|_| first && !request.every);
             let entry = selected.as_ref().map_or(entry, |selected| selected as &dyn Entry);
             // An unexpected violation would be analysed before the search returns. The page requests that later.
-            check.expect = entry.properties().into_iter().map(|card| (card.name, Expected::Anything)).collect();
+            let is_wanted =
+                |card: &PropertyCard| card.kind.is_witness() && check.expected(card) == Expected::of_kind(card.kind);
+            let others = entry.properties().into_iter().filter(|card| !is_wanted(card));
+            check.expect = others.map(|card| (card.name, Expected::Anything)).collect();
             let runner =
                 Runner::default().paths(Paths::All).stop_when(if first { StopWhen::Violated } else { StopWhen::Never });
             let checked = runner.check_one(&Job::of(check, entry), &Reporter { search: self, stopping });
             match &checked.conclusion {
                 CheckConclusion::Searched(outcome) => {
                     let verdicts = (0..outcome.properties.len()).map(|ix| result(runs, &checked, outcome, ix));
-                    Status { caveats: caveats(&checked), ..Status::finished(&outcome.decisions, verdicts.collect()) }
+                    let caveats = missed_witnesses(outcome).chain(caveats(&checked)).collect();
+                    Status { caveats, ..Status::finished(&outcome.decisions, verdicts.collect()) }
                 }
                 other => Status::failed(&other.error().map_or_else(|| NOT_BEGUN.to_owned(), |(_, reason)| reason)),
             }

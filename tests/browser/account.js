@@ -70,6 +70,12 @@ export default {
     assert.deepEqual(await s.texts(".good"), []);
   },
 
+  async "a witness that is never reached is a warning"(s) {
+    s.write("pay.py", `from quorate import sometimes\n${MISSPELT}\n@sometimes\ndef pays():\n    return worker.paid == 1\n`);
+    await s.serve("explore pay.py");
+    await s.expect(".why .warning", "pays is unreachable");
+  },
+
   async "the page of a run has the cause of a change against a base"(s) {
     s.write("old/pay.py", MISSPELT);
     s.write("pay.py", MISSPELT.replace("= -1", "= 2"));
