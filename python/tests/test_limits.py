@@ -60,7 +60,7 @@ class Limits(Case):
     def test_the_limit_on_time_ends_each_search(self):
         for search in ["auto", "reduced", "commuting", "walks"]:
             with self.subTest(search):
-                self.quorate(f"check model.py --search {search} --max-time 1s", 3, "the limit on time was reached")
+                self.quorate(f"check model.py --search {search} --max-time 3s", 3, "the limit on time was reached")
 
     def test_a_level_that_was_not_evaluated_is_not_reported_as_clear(self):
         check = "check model.py -p judge=true"
