@@ -30,7 +30,7 @@ MODEL = """
             select.select([], [], [], tenths / 10)
 
     slow = "property" if param("judge", False) else "handler"
-    tenths = param("tenths", 2)
+    tenths = 700 if param("blocks", False) else 2
     picker = Picker.one()
 
     @sometimes
@@ -68,7 +68,7 @@ class Limits(Case):
         self.assert_resumes(check)
 
     def test_a_signal_keeps_the_results_and_a_checkpoint(self):
-        for number, check in [(signal.SIGINT, "check model.py"), (signal.SIGTERM, "check model.py -p tenths=700")]:
+        for number, check in [(signal.SIGINT, "check model.py"), (signal.SIGTERM, "check model.py -p blocks=true")]:
             with self.subTest(check):
                 process = self.start(f"{check} --checkpoint saved", stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
                 self.wait_until(lambda: self.slow.stat().st_mtime == 0)

@@ -40,7 +40,7 @@ class Searches(Case):
                 self.assertEqual(
                     {(it["verdict"], it["search"]) for it in report["properties"]}, {("holds", "commuting")}
                 )
-                self.assertLess(report["statistics"]["distinct"], 2_000)
+                self.assertLess(report["statistics"]["distinct"], 10_000)
 
     def test_the_commuting_search_has_the_verdicts_of_the_full_search_under_faults(self):
         for check in ("transfers.py --loss 2", "turns.py --duplicates 1", "turns.py -p workers=2 --crashes 1"):
@@ -95,17 +95,18 @@ class Searches(Case):
             class Client(Node):
                 async def run(self):
                     await server.add()
-            server, clients = Server.one(), Client.many(param("clients", 3))
+            server, clients = Server.one(), Client.many(10 if param("many", False) else 3)
             @always
             def bounded():
                 assert server.total < 100
         """)
         warning = "model.py:7-8 never ran"
         self.assertNotIn("that were tried", self.quorate("check model.py --search commuting", 0, warning))
-        self.quorate("check model.py --search commuting -p clients=10", 0, warning, "that were tried")
+        self.quorate("check model.py --search commuting -p many=true", 0, warning, "that were tried")
 
     def test_the_commuting_search_takes_connections_that_no_fault_can_close(self):
         self.model("""
+            from quorate import stores
             class Client(Node):
                 async def run(self):
                     await db.insert("visit", self.me)

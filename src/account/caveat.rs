@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use crate::engine::{StopReason, Verdict};
 use crate::run::{CheckResult, Warning};
 use crate::spec::CheckRequest;
 use crate::system::Lines;
@@ -23,6 +24,8 @@ pub(crate) enum Origin {
     Search(Warning),
     /// A fault that was allowed and never happened.
     UnusedFault,
+    /// Properties that are undecided in a check that allows that. A terminal has them among the verdicts.
+    Undecided,
 }
 
 /// A limit of the verdicts.
@@ -71,7 +74,7 @@ impl Caveat {
     }
 
     pub(crate) fn is_note(&self) -> bool {
-        self.warning().is_none_or(Warning::is_note)
+        self.origin != Origin::Undecided && self.warning().is_none_or(Warning::is_note)
     }
 
     /// The sentence, and the run below it.
@@ -94,7 +97,7 @@ pub(crate) fn caveats(checked: &CheckResult) -> Vec<Caveat> {
     let unused = unused.map(|sentence| Caveat::note(Origin::UnusedFault, "unused-fault", sentence));
     let warnings = outcome.warnings.iter().map(Caveat::of_warning);
     let mut distinct: Vec<Caveat> = Vec::new();
-    for caveat in warnings.chain(unused).chain(observation).chain(settings).chain(omitted) {
+    for caveat in warnings.chain(undecided(checked)).chain(unused).chain(observation).chain(settings).chain(omitted) {
         if distinct.iter().all(|other| other.sentence != caveat.sentence) {
             distinct.push(caveat);
         }
@@ -117,12 +120,24 @@ pub(crate) fn missed_witnesses(outcome: &crate::run::CheckOutcome) -> impl Itera
 #[cfg(feature = "explorer")]
 pub(crate) fn onward_caveats(system: &dyn crate::system::Explain, check: &CheckRequest) -> Vec<Caveat> {
     let omissions = system.omissions(false);
-    let mut declared = std::collections::BTreeSet::from_iter(omissions.raised.into_iter().map(|it| it.unconfirmed()));
-    declared.extend(system.declarations().into_iter().flat_map(|it| it.caveats()));
+    let mut declared =
+        std::collections::BTreeSet::from_iter(omissions.raised.into_iter().map(crate::system::Caveat::unconfirmed));
+    declared.extend(system.declarations().into_iter().flat_map(crate::system::Declarations::caveats));
     let declared = declared.into_iter().map(|it| Caveat::of_warning(&Warning::Declared(it)));
     let settings = settings(check).chain(omissions.notes).map(|it| Caveat::note(Origin::Setting, "setting", it));
     let omitted = omissions.not_explored.iter().map(|phrase| format!("not explored: {phrase}"));
     declared.chain(settings).chain(omitted.map(|it| Caveat::note(Origin::NotExplored, "not-explored", it))).collect()
+}
+
+/// A check that allows undecided properties passes with them, so no failure names them.
+fn undecided(checked: &CheckResult) -> Option<Caveat> {
+    let outcome = checked.outcome().filter(|_| checked.check.undecided_allowed)?;
+    let cut = (0..outcome.properties.len()).find_map(|ix| match outcome.verdict(ix) {
+        Verdict::Undecided(cut) if cut != StopReason::Stopped => Some(cut),
+        _ => None,
+    })?;
+    let sentence = format!("some properties are undecided: {cut}");
+    Some(Caveat { level: "warning", ..Caveat::note(Origin::Undecided, "undecided-allowed", sentence) })
 }
 
 /// What the verdicts of this check rest on, unlike those of most checks.

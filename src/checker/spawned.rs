@@ -1,6 +1,5 @@
 //! A running or finished check, behind stateright's trait.
 
-use std::collections::HashMap;
 use std::sync::{Arc, Condvar, Mutex, Once, OnceLock, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
@@ -196,7 +195,8 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
     }
 
     #[track_caller]
-    fn discoveries(&self) -> HashMap<&'static str, Path<M::State, M::Action>> {
+    #[allow(clippy::disallowed_types, reason = "the trait returns it")]
+    fn discoveries(&self) -> std::collections::HashMap<&'static str, Path<M::State, M::Action>> {
         let Conclusion { verdicts, runs } = self.conclusion();
         // After `finish_when`, the caller expects to get only some.
         let is_expected = |ix: &usize| verdicts[*ix] == Verdict::Undecided(StopReason::Stopped);

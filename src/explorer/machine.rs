@@ -32,7 +32,7 @@ pub(super) struct Machine {
 
 pub(super) fn machine(system: &dyn Explain, path: &Path, lane: usize) -> Result<Machine, HttpError> {
     let nodes = system.snapshot(&path.states[0]).nodes;
-    let lanes = system.declarations().map(|it| it.lanes()).unwrap_or_default();
+    let lanes = system.declarations().map(crate::system::Declarations::lanes).unwrap_or_default();
     let node = lanes.get(lane).map_or(Some(lane), |lane| nodes.iter().position(|node| node.name == lane.name));
     let node = node.ok_or_else(|| HttpError::bad("the state of a program is unknown"))?;
     let name = &nodes.get(node).ok_or_else(|| HttpError::bad(format!("there are only {} nodes", nodes.len())))?.name;

@@ -27,7 +27,7 @@ pub(super) fn found(checked: &CheckResult) -> String {
     for (ix, card) in outcome.properties.iter().enumerate() {
         let (verdict, expected) = (outcome.verdict(ix), outcome.expected[ix]);
         let judged = !matches!(expected, Expected::Anything | Expected::NotSeen) && card.name != HANDLERS_BEHAVE;
-        if judged && checked.not_tested(ix).is_some() {
+        if judged && (checked.not_tested(ix).is_some() || checked.options_for(ix).is_some()) {
             words.not_tested += 1;
         } else if judged || verdict == Verdict::Violated {
             words.add(card, verdict, outcome.steps(ix));

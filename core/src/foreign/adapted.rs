@@ -62,7 +62,7 @@ impl<A: Actor> Adapted<A> {
                 Command::SetTimer(timer, duration) => out.set_timer(timer.into(), duration),
                 Command::CancelTimer(timer) => out.cancel_timer(timer.into()),
                 Command::ChooseRandom(key, options) => {
-                    out.choose_random(key, options.into_iter().map(ByDebug::from).collect())
+                    out.choose_random(key, options.into_iter().map(ByDebug::from).collect());
                 }
                 Command::Save(storage) => out.save(storage.into()),
             }

@@ -235,14 +235,15 @@ quorate::protocol! {
         }
 
         fn hints(params: &Self::Params, environment: &Environment) -> Hints {
+            let crashes = &environment.crashes;
+            let is_hit = |role: &str| crashes.of_roles.is_empty() || crashes.of_roles.iter().any(|it| it == role);
+            let may_crash = |role| crashes.total.allows_any() && is_hit(role);
+            let may_restart = |role| may_crash(role) && crashes.restart;
             Hints::default()
+                .off_unless(may_restart("coordinator"), &["commit-after-restart"], "--crashes 1")
+                .off_unless(may_crash("coordinator"), &["prepared-alone"], "--crashes 1")
                 .off_unless(
-                    environment.crashes.total.allows_any(),
-                    &["commit-after-restart", "prepared-alone"],
-                    "--crashes 1",
-                )
-                .off_unless(
-                    params.lost_work && environment.crashes.total.allows_any(),
+                    params.lost_work && may_restart("participant"),
                     &["work-kept"],
                     "-p lost_work=true --crashes 1",
                 )

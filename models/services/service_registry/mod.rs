@@ -108,7 +108,11 @@ quorate::protocol! {
                     "the check is untimed, so an entry can expire before its heartbeat arrives",
                     Some("--timing '{mode=\"timed\",delay=1}'"),
                 )
-                .off_unless(environment.crashes.total.allows_any(), &["ended"], "--crashes 1")
+                .off_unless(
+                    environment.crashes.total.allows_any(),
+                    &["dead-removed", "no-call-to-dead", "ended"],
+                    "--crashes 1",
+                )
         }
     }
 }

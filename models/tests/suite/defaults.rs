@@ -76,7 +76,7 @@ fn the_suggested_options_turn_their_properties_on_and_reach_their_witnesses() {
         let mut mistakes = Vec::new();
         for (options, cards) in by_options {
             let (_, text) = check(entry, &format!("{options} --max-depth 1 --output json"), "options");
-            let report: serde_json::Value = serde_json::from_str(&text[text.find('{').expect(&text)..]).unwrap();
+            let report: serde_json::Value = serde_json::from_str(&text[text.find("{\n").expect(&text)..]).unwrap();
             let instance: Instance = serde_json::from_value(report["checks"][0]["instance"].clone()).unwrap();
             for card in cards {
                 let is_on = entry.hints(&instance).options_for(&card.name).is_none();
@@ -121,4 +121,13 @@ fn a_witness_that_is_on_or_named_must_be_reached() {
         &["-p leases=1 -p sticky=true tests lease-exclusive"],
     );
     assert_check("raft -p terms=1", 3, &["two-leaders are never reached"]);
+}
+
+#[test]
+fn a_check_that_may_stay_undecided_is_never_plainly_green() {
+    let allowed = "two-phase-commit --undecided allowed";
+    assert_check(&format!("{allowed} --property work-kept"), 0, &["result: undecided"]);
+    for format in ["junit", "sarif", "markdown", "github"] {
+        assert_check(&format!("{allowed} --max-depth 2 --output {format}"), 0, &["some properties are undecided"]);
+    }
 }

@@ -18,7 +18,7 @@ fn report(test: &str, words: &str) -> Json {
 fn a_large_model_is_proved_by_the_reduced_search_without_options() {
     let parts = [
         "election-safety",
-        "holds, by the reduced search",
+        "; decided 2 of the properties",
         "stopped when every property was decided",
         "maximal states",
         "note: the search recorded only the facts",
@@ -84,7 +84,7 @@ fn empty_verdicts_of_the_reduced_search_are_not_tested() {
     assert_check(
         "raft -p terms=1 --property linearizable --search reduced",
         3,
-        &["not tested: no recorded call returns"],
+        &["not tested: -p clients=true tests linearizable"],
     );
     assert_check(
         "raft -p terms=1 --deviation vote-not-persisted -p requests=0 --property election-safety --search reduced",

@@ -59,7 +59,7 @@ fn replay_one(session: &Session<'_>, trace: &Trace, place: &str, leniently: bool
     }
     match &mut replayed {
         Replay::Diverged { action, enabled, nearest, .. } => {
-            for_readers(&*system, enabled.iter_mut().chain(nearest).chain([action]))
+            for_readers(&*system, enabled.iter_mut().chain(nearest).chain([action]));
         }
         Replay::NotFound { still_possible, .. } => for_readers(&*system, still_possible.iter_mut()),
         Replay::StartDiffers { place, .. } => {

@@ -140,7 +140,16 @@ fn of_change(account: &Account<'_>, change: &ChangeAccount<'_>, rules: &mut Rule
 fn of_caveat(check: &CheckRequest, caveat: &Caveat, rules: &mut Rules) -> Json {
     let rule = rules.ix(&format!("quorate/{}", caveat.word), "A check tests everything that it names");
     // The sentence distinguishes the caveats of one check.
-    result(check, rules, rule, caveat.level, &caveat.sentence, &caveat.text(), None)
+    let mut result = result(check, rules, rule, caveat.level, &caveat.sentence, &caveat.text(), None);
+    // Without a spec, the check has no place of its own.
+    if let (Some(lines), None) = (&caveat.lines, &check.place) {
+        let file = std::path::Path::new(&check.instance.protocol).with_file_name(&lines.file);
+        result["locations"][0]["physicalLocation"] = json!({
+            "artifactLocation": { "uri": uri(&file.to_string_lossy()) },
+            "region": { "startLine": lines.line, "endLine": lines.last_line },
+        });
+    }
+    result
 }
 
 fn of_failure(of_check: &CheckAccount<'_>, outcome: &CheckOutcome, failure: &Failure, rules: &mut Rules) -> Json {

@@ -24,7 +24,7 @@ pub(super) fn off_line(checked: &CheckResult, outcome: &CheckOutcome, property_i
     let count = paint(DOUBTFUL, format!("{} not tested", groups.values().map(Vec::len).sum::<usize>()));
     match groups.len() {
         0 => String::new(),
-        ..=NAMED_GROUPS_MAX => {
+        1..=NAMED_GROUPS_MAX => {
             let parts = groups.iter().map(|(options, names)| format!("{options} tests {}", names.join(", ")));
             format!("  {count}: {}\n", Vec::from_iter(parts).join("; "))
         }
@@ -49,7 +49,7 @@ pub(crate) fn closing_line(checked: &CheckResult) -> String {
     let (style, answer) = match (checked.exit(), cut) {
         _ if !violated.is_empty() => (BAD, format!("{} violated", subject(&violated))),
         (Exit::Differs, _) => (BAD, "no verdict, because the model breaks a rule of the search".to_owned()),
-        (Exit::Expected, _) if cut.is_none() || holding > 0 => {
+        (Exit::Expected, _) if holding > 0 || cut.is_none() && !checked.tests_nothing() => {
             let warning_count = checked.warnings().iter().filter(|warning| !warning.is_note()).count() as u64;
             let mut answer = match holding {
                 0 => "nothing fails".to_owned(),

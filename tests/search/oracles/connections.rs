@@ -117,6 +117,10 @@ fn what_connections_do_not_support_is_refused() {
     let error = Cluster::new(sessions(), &calm(NetworkKind::Duplicating)).err().unwrap();
     assert!(error.contains("connections, which need the network `fifo` or `unordered`"), "{error}");
     let cluster = Cluster::new(sessions(), &calm(NetworkKind::Fifo)).unwrap();
+    assert!(cluster.nodes().is_ok(), "no fault can close them");
+    let mut lossy = calm(NetworkKind::Fifo);
+    lossy.loss.total = quorate::model::Budget::AtMost(1);
+    let cluster = Cluster::new(sessions(), &lossy).unwrap();
     assert!(cluster.nodes().err().unwrap().contains("connections"));
 }
 

@@ -26,9 +26,9 @@ impl<'a> Connections<'a> {
         if let Some(place) = step.place() {
             self.take_notice(node, self.words.inbox(node, word), place, nodes);
         } else if step.kind == StepKind::Restart {
-            for client in 0..nodes.len() {
+            for (client, its_word) in nodes.iter_mut().enumerate() {
                 if channels.serves(node, client) && self.has_messages_of(node, word, client) {
-                    nodes[client] = self.without_messages_of(client, nodes[client], node);
+                    *its_word = self.without_messages_of(client, *its_word, node);
                 }
             }
         }

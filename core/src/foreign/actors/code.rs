@@ -128,7 +128,7 @@ impl<'a, A: SharedActor, C, H: SharedHistory> TypedCode<'a, A, C, H> {
         for command in out {
             match command {
                 Command::Send(dst, msg) => {
-                    sent.push(self.parts.letter(Envelope { src: runtime.actor.into(), dst, msg }))
+                    sent.push(self.parts.letter(Envelope { src: runtime.actor.into(), dst, msg }));
                 }
                 Command::SetTimer(timer, _) => _ = runtime.to_mut().timers.set(timer),
                 Command::CancelTimer(timer) => _ = runtime.to_mut().timers.cancel(&timer),

@@ -50,7 +50,7 @@ pub(super) fn check<'a, M: Checkable>(
     let is_finished = |found: PropertySet| {
         monitor.options().finish_when.matches(&found.iter().map(|ix| properties[ix].name).collect(), &properties)
     };
-    let space = attempt(new_space).map_err(|breakdown| failure(breakdown, || None))?;
+    let space = attempt(new_space).map_err(|breakdown| failure(&breakdown, || None))?;
     let replayed = |path: &Path| {
         let run = ModelRun::of(&*space, path);
         let theirs = run.path(model).unwrap_or_else(|| refuse_nondeterminism());
@@ -77,10 +77,10 @@ pub(super) fn check<'a, M: Checkable>(
         }
     };
     let run_to_panic = || Some(ModelRun::of(&*space, &path_to(space.untyped(), &monitor.take_panicked()?)?));
-    attempt(conclude).map_err(|breakdown| failure(breakdown, run_to_panic))
+    attempt(conclude).map_err(|breakdown| failure(&breakdown, run_to_panic))
 }
 
-fn failure<S>(breakdown: Breakdown, run: impl FnOnce() -> Option<ModelRun<S>>) -> CheckFailure<S> {
+fn failure<S>(breakdown: &Breakdown, run: impl FnOnce() -> Option<ModelRun<S>>) -> CheckFailure<S> {
     match breakdown.refusal() {
         Some(refusal) => CheckFailure::Refusal(refusal.clone()),
         None => CheckFailure::Panic(breakdown.to_string(), attempt(run).ok().flatten()),

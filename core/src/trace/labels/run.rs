@@ -14,8 +14,8 @@ use crate::cluster::{Entry, Instance, find_entry};
 use crate::engine::Path;
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, ActionKind, Explain, Grounds, Labelled, Lane, Meaning, NodeSnapshot, ShownTask, Snapshot, StepKind,
-    Successors, Value,
+    Action, ActionKind, Declarations, Explain, Grounds, Labelled, Lane, Meaning, NodeSnapshot, ShownTask, Snapshot,
+    StepKind, Successors, Value,
 };
 use crate::trace::analysis::contrast::{contrast_of, follow, path_of};
 use crate::trace::record::{part_changes, step_between};
@@ -103,7 +103,7 @@ impl Labels {
     /// The labels of the values that a system has produced so far, without a run.
     #[doc(hidden)]
     pub fn of_values(system: &dyn Explain) -> Self {
-        let has_internals = system.declarations().is_some_and(|it| it.has_internals());
+        let has_internals = system.declarations().is_some_and(Declarations::has_internals);
         let mut labels = Self { has_internals, ..Self::default() };
         labels.captions.learn(system.labeller().as_deref());
         labels
@@ -233,7 +233,7 @@ impl Labels {
         let first = Trace { steps: trace.steps.get(..step)?.to_vec(), ..trace.clone() };
         let path = follow(system, &first, &Bounds::NONE, &|_, _| true)?;
         let shown = self.record(system, &path, &trace.instance).1.pop();
-        shown.filter(|_| system.declarations().is_some_and(|it| it.has_internals()))
+        shown.filter(|_| system.declarations().is_some_and(Declarations::has_internals))
     }
 
     fn with_steps(
