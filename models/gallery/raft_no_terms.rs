@@ -92,7 +92,7 @@ quorate::protocol! {
         fn hints(_: &Self::Params, _: &Environment) -> Hints {
             Hints::default().violated_by_default(
                 "without terms, a node votes for every candidate, and the winner's log replaces all others",
-                Some("-p candidates=1 -p entries=2"),
+                Some("-p candidates=1 --property one-leader"),
             )
         }
     }

@@ -16,7 +16,7 @@
 //! |---|---|
 //! | `runner`, `board`, `interrupt`, `memory` | many checks at once; their progress; ending them; their default memory limit |
 //! | `search`, `walks`, `checked`, `unsupported` | one check by exhaustive search or by random walks; its result; a limit of the tool |
-//! | `judge`, `warning`, `caveats`, `untested`, `restrictions` | comparing results with expectations; what a check has not tested |
+//! | `judge`, `warning`, `confirm`, `hints`, `untested`, `restrictions` | comparing results with expectations; what a check has not tested |
 //! | `census` | why a check is large, and what its model may have overlooked |
 //! | `variants`, `audit` | whether deviations break what they should; how much a green spec proves |
 //! | `against`, `causes`, `source` | what has changed since a base; further counterexamples; a model with edited source |
@@ -27,11 +27,10 @@ pub(crate) mod against;
 pub mod audit;
 mod board;
 pub(crate) mod causes;
-mod caveats;
 mod census;
 mod checked;
 pub(crate) mod checkpoints;
-mod coverage;
+mod confirm;
 mod hints;
 mod interrupt;
 mod judge;

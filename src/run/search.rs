@@ -5,9 +5,9 @@ use std::time::Instant;
 use indexmap::IndexSet;
 use serde_json::{Value as Json, json};
 
-use super::caveats::confirmed;
 use super::census::CensusOf;
 use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
+use super::confirm::caveats::confirmed;
 use super::interrupt::Until;
 use super::judge::{Failure, another_shape, failures_of, is_proof_despite_reductions};
 use super::unsupported::Unsupported;

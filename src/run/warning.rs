@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::coverage::{Unused, after_proof};
+use super::confirm::coverage::{Unused, after_proof};
 use crate::auto::Decided;
 use crate::cluster::Entry;
 use crate::engine::{Decisions, Limits, Method, Paths, Progress, Settings, StopWhen, Verdict, decide};

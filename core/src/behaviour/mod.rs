@@ -26,7 +26,7 @@ use stateright::actor::Id;
 use self::data::Data;
 pub(crate) use self::data::Kind;
 use self::outline::Declaration;
-pub(crate) use self::outline::{ConditionInfo, MemberInfo, Outline, Reads};
+pub(crate) use self::outline::{ConditionInfo, Mark, MemberInfo, Outline, Reads};
 pub(crate) use self::typed::Erase;
 use crate::refusal::Breakdown;
 use crate::system::{
@@ -68,20 +68,6 @@ pub(crate) enum Command {
     /// The step passes a bound of the model, so the search does not take it.
     #[cfg_attr(not(feature = "dynamic"), allow(dead_code))]
     Cut,
-}
-
-/// What a protocol can declare about a timer, an option or a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum Mark {
-    /// A timer that never has to fire.
-    Optional,
-    /// An option that is taken before time passes.
-    Urgent,
-    /// An option that serves another node. Fairness applies to the options of each such owner separately.
-    Owner,
-    /// A message beyond a bound. One in flight stands for any number of equal ones.
-    Excess,
 }
 
 /// What a handler did.

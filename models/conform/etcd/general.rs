@@ -256,7 +256,7 @@ impl Run {
         let (range, mut request) = self.range(PREFIXES[1]);
         let known = self.revisions.iter().rev().take(usize::from(distance) + 1);
         // The order in which leases have expired is unknown, and the last marker is in the server's history.
-        let (ours, theirs) = known.filter(|(_, theirs)| *theirs > self.settled).last().copied().unwrap_or_default();
+        let (ours, theirs) = known.rev().find(|(_, theirs)| *theirs > self.settled).copied().unwrap_or_default();
         request["start_revision"] = theirs.into();
         let mut stream = cluster.connect()?.stream("watch", &json!({"create_request": request}))?;
         stream.receive()?;

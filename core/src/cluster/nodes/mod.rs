@@ -14,7 +14,6 @@ mod event;
 mod graph;
 mod interrupted;
 mod journal;
-mod renewals;
 mod saved;
 mod state;
 

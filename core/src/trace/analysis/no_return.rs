@@ -141,6 +141,10 @@ impl Search<'_> {
         }
         let mut successors = Successors::default();
         self.system.successors(&state, &mut successors);
+        // A run that an assumption or a bound must cut here has not hit the violation either.
+        if successors.escapes() && successors.iter().all(|step| step.kind.is_fault() || step.optional) {
+            return false;
+        }
         let after = |successor: crate::system::Successor<'_>| {
             let mut next = state.clone();
             successor.apply(&mut next);

@@ -85,12 +85,14 @@ fn a_counterexample_of_raft_is_walked_by_keyboard_alone() {
 #[test]
 fn every_control_has_a_name_and_is_reachable_with_tab() {
     let (server, browser, code) = raft();
+    // A lower window shows one of the lower panels at a time.
+    browser.look(1280, 800, "light");
     browser.open(&server.page(&code));
     browser.until("document.querySelector('.next li button')");
     let nameless = browser.text("[...document.querySelectorAll('button, input, select')].filter((one) => !(one.textContent.trim() || one.getAttribute('aria-label') || one.labels?.length || one.title)).length");
     assert_eq!(nameless, "0");
     let mut places = std::collections::BTreeSet::new();
-    for _ in 0..100 {
+    for _ in 0..120 {
         browser.press(&[key::TAB]);
         places.insert(
             browser.text("document.activeElement.closest('section, header.top')?.getAttribute('aria-label') ?? 'top'"),

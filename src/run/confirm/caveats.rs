@@ -12,7 +12,7 @@ use crate::trace::{Labels, step_lines};
 const STATES_MAX: usize = 500_000;
 
 /// Those of the `raised` caveats that a real run has. Where a limit leaves that open, the caveat says so.
-pub(super) fn confirmed(
+pub(in crate::run) fn confirmed(
     raised: Vec<Caveat>,
     entry: &dyn Entry,
     instance: &Instance,

@@ -13,15 +13,15 @@ const BATCHES_MAX: u64 = 8;
 const WALKS_PER_BATCH: u64 = 32;
 const WALK_STEPS_MAX: u32 = 500;
 
-pub(super) struct Unused {
+pub(in crate::run) struct Unused {
     /// What no run uses.
-    pub(super) certain: Vec<Oversight>,
+    pub(in crate::run) certain: Vec<Oversight>,
     /// The lines that only the proof has reached.
-    pub(super) unconfirmed: Vec<Lines>,
+    pub(in crate::run) unconfirmed: Vec<Lines>,
 }
 
 /// `system` is that of the full search, and `of_proof` is what the proof has not used.
-pub(super) fn after_proof(
+pub(in crate::run) fn after_proof(
     system: &dyn Explain,
     decisions: &Decisions,
     of_proof: &[Oversight],
