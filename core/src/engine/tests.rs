@@ -134,9 +134,14 @@ pub(super) fn without_time(mut exploration: Exploration) -> Exploration {
     exploration
 }
 
+/// Every third case without optimisation, where each takes seconds. `.ci/long random` takes them all.
+pub(super) fn sample<T>(cases: impl IntoIterator<Item = T>) -> impl Iterator<Item = T> {
+    cases.into_iter().enumerate().filter(|(ix, _)| ix % 3 == 1 || crate::OPT_LEVEL != "0").map(|(_, case)| case)
+}
+
 #[test]
 fn every_state_is_counted_once_however_wide_the_words_become() {
-    for (width, bits) in [(1, 1), (3, 9), (6, 20), (12, 22), (30, 22), (60, 22), (85, 22)] {
+    for (width, bits) in sample([(1, 1), (3, 9), (6, 20), (12, 22), (30, 22), (60, 22), (85, 22)]) {
         let exploration = explore(&Numbers::new(30_000, width, bits), &settings(2), &Silent);
         assert_eq!(exploration.statistics.distinct, 30_000, "{width} words of up to {bits} bits");
         assert_eq!(exploration.ended, Ended::Complete);
@@ -219,7 +224,7 @@ fn a_violating_step_beyond_the_depth_limit_leaves_its_property_undecided() {
 /// Every state has a step back to the first level, which is long gone from memory.
 #[test]
 fn a_disk_replaces_memory_for_keys_of_any_width() {
-    for (width, memory_bytes) in [(1, 1 << 20), (5, 2 << 20), (12, 4 << 20)] {
+    for (width, memory_bytes) in sample([(1, 1 << 20), (5, 2 << 20), (12, 4 << 20)]) {
         let system = Numbers { back: |_| Some(0), ..Numbers::new(200_000, width, 20).never(199_999) };
         let expected = without_time(explore(&system, &settings(2), &Silent));
         let limits = Limits { memory_bytes: Some(memory_bytes), ..Limits::default() };

@@ -34,7 +34,7 @@ const WITNESSES: [(Guard, u64); Guard::ALL.len() - WRITTEN.len()] = [
     (Guard::Harmless, 158),
     (Guard::Watched, 58),
     (Guard::Facts, 740),
-    (Guard::SettledReadings, 37),
+    (Guard::SettledReadings, 140),
     (Guard::Revival, 789),
     (Guard::LiveAnswers, 1),
     (Guard::IgnoredThreats, 613),
@@ -53,6 +53,7 @@ struct Case {
     /// A transition for each change of a word.
     steps: Vec<[Box<[Word]>; 2]>,
     full: Decisions,
+    renews_timers: bool,
 }
 
 #[derive(Debug, Default)]
@@ -101,7 +102,7 @@ impl Case {
         let system = Box::new(Cluster::new(protocol.clone(), &protocol.environment()).unwrap());
         let steps = steps_of(&*system, states_min)?;
         let full = decide(&*system, &Settings { threads: 1, paths: Paths::None, ..Settings::default() }, &Silent);
-        Some(Self { seed: protocol.seed(), system, steps, full })
+        Some(Self { seed: protocol.seed(), system, steps, full, renews_timers: protocol.renews_timers() })
     }
 
     fn holds(&self, property_ix: usize) -> bool {
@@ -151,7 +152,9 @@ impl Case {
             counts.symmetric += u64::from(result.is_symmetric);
             counts.cleared += cleared as u64;
             counts.found += result.found.len() as u64;
-            counts.undecided += (result.accepted.iter().count() - cleared - result.found.len()) as u64;
+            if !self.renews_timers {
+                counts.undecided += (result.accepted.iter().count() - cleared - result.found.len()) as u64;
+            }
         }
         counts.protocols += 1;
         Ok(())

@@ -13,6 +13,7 @@ use quorate::model::{
 use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
+use stateright::actor::Command;
 
 use super::written::Written;
 
@@ -82,11 +83,13 @@ pub struct Random {
 pub struct State {
     phase: u8,
     peer: Option<Id>,
+    /// A bit for each running timer, unless the protocol renews them.
+    timers: u8,
 }
 
 impl Rename for State {
     fn rename(&self, names: &Renaming<'_>) -> Self {
-        Self { phase: self.phase, peer: self.peer.rename(names) }
+        Self { peer: self.peer.rename(names), ..*self }
     }
 }
 
@@ -170,7 +173,39 @@ impl Random {
         })
     }
 
+    /// Whether nodes set running timers again. The search then often leaves liveness undecided.
+    pub fn renews_timers(&self) -> bool {
+        self.seed % 4 == 3
+    }
+
     fn handle(&self, id: Id, state: &mut State, event: Event, out: &mut Out<Self>) {
+        if self.renews_timers() {
+            return self.react(id, state, event, out);
+        }
+        if let Event::Timer(timer) = event {
+            state.timers &= !(1 << timer);
+        }
+        let mut wanted = Out::new();
+        self.react(id, state, event, &mut wanted);
+        let running = state.timers;
+        let mut others = Vec::new();
+        for command in wanted {
+            match command {
+                Command::SetTimer(timer, _) => state.timers |= 1 << timer,
+                Command::CancelTimer(timer) => state.timers &= !(1 << timer),
+                other => others.push(other),
+            }
+        }
+        out.append(&mut Out::<Self>::from_iter(others));
+        for timer in (0..8).filter(|timer| (running ^ state.timers) >> timer & 1 == 1) {
+            match running >> timer & 1 {
+                0 => out.set_timer(timer, Duration::ZERO..Duration::ZERO),
+                _ => out.cancel_timer(timer),
+            }
+        }
+    }
+
+    fn react(&self, id: Id, state: &mut State, event: Event, out: &mut Out<Self>) {
         if let Some(written) = self.written {
             let (sender, event) = match event {
                 Event::Start => (id, "start".to_owned()),
@@ -281,7 +316,7 @@ impl Actor for Random {
     type Random = u8;
 
     fn on_start(&self, id: Id, saved: &Option<u8>, out: &mut Out<Self>) -> State {
-        let mut state = State { phase: saved.unwrap_or(0), peer: None };
+        let mut state = State { phase: saved.unwrap_or(0), peer: None, timers: 0 };
         self.handle(id, &mut state, Event::Start, out);
         state
     }

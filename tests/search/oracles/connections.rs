@@ -142,7 +142,7 @@ fn environment() -> impl Strategy<Value = Environment> {
 }
 
 proptest! {
-    #![proptest_config(super::seeded(300))]
+    #![proptest_config(super::sampled(300))]
 
     #[test]
     fn connections_match_the_reference(drawn in connected(), environment in environment(), turns in vec(0..999_usize, 12)) {

@@ -334,7 +334,7 @@ fn agree(system: &System) -> Result<(), TestCaseError> {
 }
 
 proptest! {
-    #![proptest_config(super::seeded(4_000))]
+    #![proptest_config(super::sampled(4_000))]
 
     #[test]
     fn verdicts_match_brute_force_and_lassos_are_shortest(system in any_system()) {

@@ -66,7 +66,7 @@ fn say_we(history: &[CallFact<Operation, Answer>]) -> bool {
 }
 
 proptest! {
-    #![proptest_config(super::seeded(4000))]
+    #![proptest_config(super::sampled(4000))]
 
     #[test]
     fn verdicts_match_stateright(history in history()) {

@@ -260,7 +260,7 @@ fn contradictory_and_oversized_settings_are_refused() {
 }
 
 proptest! {
-    #![proptest_config(super::seeded(300))]
+    #![proptest_config(super::sampled(300))]
 
     #[test]
     fn faulty_links_match_the_reference(drawn in drawn(), environment in faulty_links(), turns in vec(0..999_usize, 12)) {

@@ -93,3 +93,10 @@ fn seeded(cases: u32) -> proptest::test_runner::Config {
     };
     Config { cases: usual.cases.max(cases), rng_seed, failure_persistence: None, ..usual }
 }
+
+/// A third of the cases of [`seeded`], unless `PROPTEST_CASES` is set, as in `.ci/long random`.
+fn sampled(cases: u32) -> proptest::test_runner::Config {
+    let all = seeded(cases);
+    let divisor = if std::env::var_os("PROPTEST_CASES").is_some() { 1 } else { 3 };
+    proptest::test_runner::Config { cases: all.cases / divisor, ..all }
+}

@@ -198,7 +198,7 @@ fn agree(rules: &Rules, bounds: Bounds) -> Result<Census, String> {
 }
 
 proptest! {
-    #![proptest_config(super::seeded(300))]
+    #![proptest_config(super::sampled(300))]
 
     #[test]
     fn the_search_agrees_on_drawn_rules(rules in any_rules()) {

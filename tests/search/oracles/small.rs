@@ -90,7 +90,7 @@ fn many_nodes_agree() {
 }
 
 proptest! {
-    #![proptest_config(super::seeded(300))]
+    #![proptest_config(super::sampled(300))]
 
     /// Both see the same states at the same distances, and find the same.
     #[test]

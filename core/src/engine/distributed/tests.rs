@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::Duration;
 
-use super::super::tests::{Numbers, settings, without_time};
+use super::super::tests::{Numbers, sample, settings, without_time};
 use super::super::{Exploration, Paths, Resources, Settings, Silent, Workers, explore, explore_with};
 use super::{Allowance, Channel, Link, serve};
 use crate::system::{
@@ -64,7 +64,7 @@ fn distributed(build: &(dyn Fn() -> Box<dyn Explain> + Sync), settings: &Setting
 
 #[test]
 fn workers_change_nothing_for_keys_of_any_width() {
-    for (width, bits) in [(1, 1), (4, 16), (12, 20)] {
+    for (width, bits) in sample([(1, 1), (4, 16), (12, 20)]) {
         let build = || Box::new(Numbers::new(SIZE, width, bits).never(131_071)) as Box<dyn Explain>;
         let (expected, found) =
             (without_time(explore(&*build(), &settings(1), &Silent)), distributed(&build, &settings(1)));
@@ -145,7 +145,7 @@ impl Explain for Flawed {
 
 #[test]
 fn the_leader_learns_what_only_a_worker_has_noticed() {
-    for flaw in (131_067..131_072).flat_map(|number| [(number, false), (number, true)]) {
+    for flaw in sample((131_067..131_072).flat_map(|number| [(number, false), (number, true)])) {
         let flawed = || Flawed { numbers: Numbers::new(SIZE, 1, 1), flaw, is_noticed: AtomicBool::new(false) };
         assert_eq!(distributed(&|| Box::new(flawed()), &settings(1)).refused.as_deref(), Some("flawed"), "{flaw:?}");
     }
