@@ -137,6 +137,9 @@ class Outcome:
                 confirmed[_plain(marked)].append(marked)
         return [(confirmed.get(_plain(line)) or [line]).pop() for line in map(_line, self.facts)]
 
+    def has_ids(self) -> bool:
+        return any(isinstance(part, Generated) for text in self._with_ids for part in text)
+
     def marked(self, random_words: set[bytes]) -> list[Marked]:
         """In the order of `facts`."""
         stores = self._world.site.stores.values()

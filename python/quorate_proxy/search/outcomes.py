@@ -2,6 +2,7 @@
 
 import collections
 import itertools
+import math
 import re
 from collections.abc import Iterable, Iterator
 
@@ -20,8 +21,10 @@ from .world import World
 
 
 def _failure(end: End | None) -> tuple[int, str] | None:
-    """Its exit code, and its error without long ids."""
-    return (end.code, re.sub(r"(?=[\w-]*\d)[\w-]{8,}", "", end.error)) if end and end.code else None
+    """Its exit code, and its output and error without long ids."""
+    if not end or not end.code:
+        return None
+    return end.code, re.sub(r"(?=[\w-]*\d)[\w-]{8,}", "", f"{end.output.decode(errors='replace')}\n{end.error}")
 
 
 class Outcomes:
@@ -36,9 +39,18 @@ class Outcomes:
         self._race_failures: dict[object, Caveat] = {}
         self._has_ended = False
         self._cut: State | None = None
+        self._has_renamed_ids = False
+        #: The first outcome that needs a serial run whose clock goes back.
+        self._backwards: State | None = None
 
     def caveats(self) -> Iterator[Caveat]:
         yield from self._race_failures.values()
+        if self._backwards:
+            text = "a run ends like a serial one only if the clock goes back: an older time may follow a newer one"
+            yield Caveat("warning", f"{text}; if that matters, use `finally`", self._wording.run(self._backwards))
+        if self._has_renamed_ids:
+            text = "the order of new ids has no meaning: a run ends like a serial one only after renaming"
+            yield Caveat("assumes", f"{text}; if the largest must be the latest, use `finally`")
         if self._cut:
             text = "a client still waits for an expiry or a deadline after the last of `ticks`"
             yield Caveat("bound-reached", text)
@@ -136,14 +148,25 @@ class Outcomes:
         def is_like(other: Outcome, words: set[bytes]) -> bool:
             return has_bijection(*([text for _, text in marked(it, words)] for it in (own, other)))
 
-        # From the cheapest comparison to those that repeat runs and start processes.
-        facts = collections.Counter(filter(counts, own.facts))
-        similar = []
-        for _, other in candidates(itertools.chain(self._serial.all(), self._serial.like(state))):
-            if (others := collections.Counter(filter(counts, other.facts))) == facts:
-                return None
-            similar += [other] if others.total() == facts.total() else []
-        if any(is_like(it, set()) for it in similar) or any(is_like(it, own.redrawn_words(it)) for it in similar):
+        def is_among(runs: Iterable[SerialRun]) -> bool:
+            """From the cheapest comparison to those that repeat runs and start processes."""
+            facts = collections.Counter(filter(counts, own.facts))
+            similar = []
+            for _, other in candidates(runs):
+                if (others := collections.Counter(filter(counts, other.facts))) == facts:
+                    return True
+                similar += [other] if others.total() == facts.total() else []
+            if any(is_like(it, set()) for it in similar) or any(is_like(it, own.redrawn_words(it)) for it in similar):
+                self._has_renamed_ids |= own.has_ids()
+                return True
+            return False
+
+        if is_among(itertools.chain(self._serial.all(), self._serial.like(state))):
+            return None
+        if count := sum(is_among([run]) for run in self._serial.regroupings(state)):
+            # If every order ends like this, it does not matter whose times are earlier.
+            if count < math.factorial(len(state.clients)):
+                self._backwards = self._backwards or state
             return None
         differences = [
             (difference(marked(own, set()), marked(other, set())), run) for run, other in candidates(self._serial.all())

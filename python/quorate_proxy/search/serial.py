@@ -69,9 +69,12 @@ class SerialRuns:
         return self._runs[lives]
 
     def like(self, final: State) -> Iterator[SerialRun]:
-        """Further runs that share the random numbers or the times of this one."""
+        """Further runs that share the random numbers of this one."""
         for lives in itertools.product(*(range(client.life + 1) for client in final.clients)):
             yield from self.all(lives) if any(lives) else ()
+
+    def regroupings(self, final: State) -> Iterator[SerialRun]:
+        """Runs that share the times of this one. Their clock may go back between two clients."""
         if final.now_ms() and not any(is_fault(step.move) for step in final.steps()):
             for order in itertools.permutations(self._clients):
                 if state := self._regrouped(final, order):

@@ -22,6 +22,14 @@ _TABLES = f"""
     from {_OWN} and c.relkind = 'r' order by 2"""
 _SEQUENCES = f"""select seqrelid::regclass, seqincrement, case when seqcycle then 0 else seqmax end
     from pg_sequence, {_OWN} and c.oid = seqrelid order by 1"""
+#: The triggers and rules that fire although the session is a replica, as statements that turn them off and on.
+_HOOKS = """
+    select id, format('alter table only %s disable %s %I', id::regclass, kind, name),
+        format('alter table only %s enable %s %s %I',
+            id::regclass, case mode when 'A' then 'always' else 'replica' end, kind, name)
+    from (select tgrelid, 'trigger', tgname, tgenabled from pg_trigger
+        union all select ev_class, 'rule', rulename, ev_enabled from pg_rewrite) hooks (id, kind, name, mode)
+    where mode in ('A', 'R')"""
 #: It changes with what `reset` cannot restore.
 _SCHEMA = """count(*) || ' ' || sum(relnatts) || ' ' || sum(case relkind when 'm' then relfilenode::int8 else 0 end),
     (select count(*)::text from pg_largeobject_metadata) from pg_class where relpersistence <> 't'"""
@@ -51,6 +59,7 @@ class Tables:
         self._tables = {
             name: Table(oid, qualified, columns, json.loads(key)) for oid, qualified, name, columns, key in ask(_TABLES)
         }
+        self._hooks = ask(_HOOKS)
         sequences = ask(_SEQUENCES)
         self._sequences = [name for name, _, _ in sequences]
         self._sequences.append("pg_catalog.quorate_uuids")
@@ -121,8 +130,9 @@ class Tables:
         self._dirty |= {name for name, old, new in zip(self._tables, self._start, now, strict=False) if old != new}
         # Emptying a table with `DELETE` and `VACUUM` leaves the tables that refer to it alone.
         dirty = [table for name, table in self._tables.items() if name in self._dirty]
+        hooks = [(off, on) for oid, off, on in self._hooks if any(it.oid == oid for it in dirty)]
         if dirty:
-            self._ask(";".join(f"delete from only {it.qualified}" for it in dirty))
+            self._ask(";".join([off for off, _ in hooks] + [f"delete from only {it.qualified}" for it in dirty]))
             self._ask(f"vacuum (index_cleanup on, process_toast off) {', '.join(it.qualified for it in dirty)}")
         inserts = [
             f"insert into {it.qualified} ({it.columns}) overriding system value table start_{it.oid}"
@@ -134,7 +144,7 @@ class Tables:
             for name, old, new in zip(self._sequences, self._start[count:], now[count:], strict=False)
             if old != new
         ]
-        self._ask(";".join(inserts + sequences))
+        self._ask(";".join(inserts + sequences + [on for _, on in hooks]))
         self._dirty = set()
 
     def shift_ids(self) -> None:

@@ -83,6 +83,14 @@ _OBEY_ROW_SECURITY = f"""do $$ declare it text; begin
         execute format('grant %I to {USER}', it);
     end loop;
     end $$"""
+#: What `ALTER DATABASE` and `ALTER ROLE` have changed in the meaning of a client's query. The last one wins.
+_CLIENT_SETTINGS = f"""
+    select format('select set_config(%L, %L, true)', option_name, replace(option_value, '"$user"', '{USER}'))
+    from pg_db_role_setting, pg_options_to_table(setconfig)
+    where setrole in (0, '{USER}'::regrole::oid)
+        and setdatabase in (0, (select oid from pg_database where datname = '{DATABASE}'))
+        and option_name ~* '^(search_path|timezone|datestyle|intervalstyle|lc_|default_text_search_config)|[.]'
+    order by setrole, setdatabase"""
 _SESSIONS = """prepare sessions as
     with locks as (select pid, mode from pg_lock_status() where mode <> 'AccessShareLock' and locktype <> 'virtualxid')
     select pid, pg_blocking_pids(pid), (select count(*) from locks where locks.pid = own.pid), backend_xmin is not null,
@@ -173,6 +181,7 @@ class Postgres(Store):
         ask(_OBEY_ROW_SECURITY)
         # `finally` finds the tables that the clients find.
         ask(f"set search_path = {USER}, public")
+        self._client_settings = [statement for (statement,) in ask(_CLIENT_SETTINGS)]
         ask(_SESSIONS)
         self._last_table = int(ask("select max(oid) from pg_class")[0][0])
         self._catalog = Catalog(ask, has_ticks=self.check.ticks_ms is not None)
@@ -328,7 +337,7 @@ class Postgres(Store):
 
     def judge(self, condition: str, succeeded: int) -> str | None:
         text = re.sub(r"('[^']*')|(?<!:):succeeded\b", lambda found: found[1] or str(succeeded), condition)
-        self._admin.ask("begin read only")
+        self._admin.ask(";".join(["begin read only", *self._client_settings]))
         self._admin.send(query(text))
         reply = self._admin.read()
         self._admin.ask("rollback")

@@ -96,6 +96,8 @@ class Redis(Store):
         return [name for name, is_known in zip(names, known, strict=True) if is_known.raw() == b"1"]
 
     def remember(self) -> None:
+        if self._commands.has_written_another_database():
+            raise Refused("`setup` leaves keys outside database 0, which is not explored; use REDIS_URL as it is")
         self._keys = Keys(self._admin, self.check)
         self._first_scripts = self._loaded_scripts()
 

@@ -46,6 +46,13 @@ def blocking(words: list[bytes]) -> Blocking:
     return Blocking.NOT
 
 
+def _reads_clock(words: list[bytes]) -> bool:
+    if words[0] in (b"XCLAIM", b"XAUTOCLAIM") or words[0] == b"XPENDING" and b"".join(words[3:4]).upper() == b"IDLE":
+        # How long an entry must have been idle.
+        return words[4:5] not in ([], [b"0"])
+    return words[0] == b"TIME"
+
+
 class Commands:
     def __init__(self, admin: Link, check: Check) -> None:
         self._admin = admin
@@ -64,7 +71,7 @@ class Commands:
             raise Refused(f"it uses more of the server than its keys, which is not explored; {_REMOVE}")
         if words[0] in (*SCRIPTS, b"SCRIPT") and re.search(r"\bmath\.random\b", text):
             raise Refused("math.random is not explored; let the client choose")
-        if words[0] == b"TIME" and self._check.ticks_ms is None:
+        if _reads_clock(words) and self._check.ticks_ms is None:
             raise Refused(f"it reads the server's clock; {TICKS_REMEDY}")
 
     @contextlib.contextmanager
@@ -75,5 +82,8 @@ class Commands:
         for name in sorted(re.findall(rb"cmdstat_(\S+?):", self._admin.ask("INFO", "commandstats").raw())):
             if name not in (b"config|resetstat", b"select"):
                 self.admit(name.upper().split(b"|"))
-        if re.search(rb"\bdb[1-9]", self._admin.ask("INFO", "keyspace").raw()):
+        if self.has_written_another_database():
             self.admit([b"SELECT"])
+
+    def has_written_another_database(self) -> bool:
+        return bool(re.search(rb"\bdb[1-9]", self._admin.ask("INFO", "keyspace").raw()))

@@ -29,7 +29,8 @@ _CONTENTS = """
         for _, group in ipairs(kind == 'stream' and redis.call('XINFO', 'GROUPS', key) or {}) do
             groups[#groups + 1] = {group[2], 'delivered up to ' .. group[8]}
             for _, entry in ipairs(redis.call('XPENDING', key, group[2], '-', '+', group[6])) do
-                groups[#groups + 1] = {group[2] .. ', ' .. entry[1], 'pending at ' .. entry[2]}
+                local count = entry[4] == 1 and '' or ' after ' .. entry[4] .. ' deliveries'
+                groups[#groups + 1] = {group[2] .. ', ' .. entry[1], 'pending at ' .. entry[2] .. count}
             end
         end
         -- A HyperLogLog caches its count in its header when it is read.

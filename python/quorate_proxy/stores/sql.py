@@ -26,7 +26,10 @@ _REFUSED = [
     (r"\b(pg_backend_pid|txid_\w+|pg_current_xact_id\w*|xmin|pg_stat_activity|pg_locks)\b", "use a column instead"),
 ]
 CLOCK = re.compile(
-    r"\b(now\s*\(|current_(timestamp|date|time)\b|localtime(stamp)?\b|(clock|statement|transaction)_timestamp\b)", re.I
+    r"\b(now\s*\(|current_(timestamp|date|time)\b|localtime(stamp)?\b|(clock|statement|transaction)_timestamp\b)"
+    # With one argument, `age` counts from today.
+    r"|\bage\s*\(([^(),]|\([^()]*\))*\)",
+    re.I,
 )
 _HARMLESS = re.compile(r"(BEGIN|START TRANSACTION|SHOW|SAVEPOINT|SET(?! CONSTRAINTS))\b.*", re.I)
 _HARMLESS_WITHOUT_LOCKS = re.compile(

@@ -48,10 +48,50 @@ class Races(Shells):
 
     def test_one_tick_may_fall_within_two_clients(self):
         self.shells([f"r set {it}1 x ex 99; r set {it}2 x ex 99" for it in "ab"], 'ticks = ["31s"]')
-        self.check(0)
+        self.assertNotIn("clock goes back", self.check(0))
+
+    def test_times_out_of_order_have_a_warning(self):
+        self.shells(["r rpush log $(r time | head -1) >&2"] * 2, 'ticks = ["5s"]')
+        self.check(0, "only if the clock goes back")
+
+    def test_failures_differ_by_their_output(self):
+        reader = "for key in a b; do [ $(r exists $key) = 1 ] || { echo no $key; exit 1; }; done"
+        self.shells(["r set a 1; r set b 1", reader], 'race_failures = "violation"')
+        self.check(1, "fails only in a race: it prints `no b`")
+
+    def test_claims_are_counted_and_an_idle_time_needs_ticks(self):
+        setup = json.dumps(redis("xadd s 1 a 1", "xgroup create s g 0", "xreadgroup group g dead streams s '>'"))
+        self.shells(["if r xpending s g | grep -q dead; then r xclaim s g me 0 1 >&2; fi"] * 2, f"setup = {setup}")
+        self.check(1, "after 3 deliveries")
+        self.shells(["r xautoclaim s g me 30000 0"], f"setup = {setup}")
+        self.check(2, "reads the server's clock")
+
+    def test_set_up_keeps_to_the_first_database(self):
+        self.shells(["r incr n"], f'setup = "{redis("-n 1 set a 1")}"')
+        self.check(2, "outside database 0")
+
+    def test_condition_has_the_settings_of_clients_and_restoring_fires_no_trigger(self):
+        schema = """create schema own; create table log (day date); create table own.log (day date);
+            create function note() returns trigger language plpgsql as
+                'begin insert into own.log values (current_date); return new; end';
+            create trigger note after insert on item for each row execute function note();
+            alter table item enable always trigger note;
+            alter database postgres set search_path = own, public;
+            alter role quorate set timezone = 'America/New_York'"""
+        condition = 'finally = { sql = "select count(*), min(day) - current_date from log" }'
+        self.spec([psql("insert into item default values")], condition, "ticks = []", schema=f"{SCHEMA}; {schema}")
+        self.check(1, "`finally` finds (1, 0)")
 
 
 class Long(Shells):
+    def test_renamed_ids_are_an_assumption(self):
+        self.spec([psql("insert into item default values", "update item set a = lastval() where id = 1")] * 2)
+        self.check(0, "the order of new ids has no meaning")
+
+    def test_age_since_today_needs_ticks(self):
+        self.spec([psql("select age(until, until) from item", "select age(max(until)) from item")])
+        self.check(2, "sends `select age(max(until))", "reads the server's clock")
+
     def test_lock_that_is_polled_with_a_new_token_each_time(self):
         client = f'until [ "$(r set lock {UUID} nx $lease)" = OK ]; do sleep 0.1; done; {ADD}; r del lock'
         self.shells([client] * 2)
