@@ -161,9 +161,10 @@ class Outcomes:
                 return True
             return False
 
-        if is_among(itertools.chain(self._serial.all(), self._serial.like(state))):
+        if is_among(run for run in self._serial.like(state) if not run.is_stale):
             return None
-        if count := sum(is_among([run]) for run in self._serial.regroupings(state)):
+        count = sum(is_among([run]) for run in self._serial.regroupings(state))
+        if count or is_among(run for run in self._serial.like(state) if run.is_stale):
             # If every order ends like this, it does not matter whose times are earlier.
             if count < math.factorial(len(state.clients)):
                 self._backwards = self._backwards or state

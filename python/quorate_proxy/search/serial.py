@@ -17,6 +17,16 @@ class SerialRun(NamedTuple):
     #: These clients have ended, and the others have not begun.
     order: tuple[int, ...]
     state: State
+    #: A client has begun with an earlier time than the one before it has seen.
+    is_stale: bool = False
+
+
+def _begins_stale(state: State, move: Move | Tick) -> bool:
+    if isinstance(move, Tick) or move.kind is Kind.SEE_TIME:
+        return False
+    own = state.clients[move.client].history
+    latest_ms = max(it.history.now_ms for it in state.clients if it.history)
+    return bool(own and not own.parent and own.now_ms < latest_ms)
 
 
 class SerialRuns:
@@ -33,18 +43,19 @@ class SerialRuns:
         # The last of the order is the client that runs.
         waiting = [SerialRun((), start)]
         while waiting:
-            order, state = run = waiting.pop()
-            if (key := (state.key, frozenset(order), order[-1:])) in seen:
+            order, state, is_stale = run = waiting.pop()
+            if (key := (state.key, frozenset(order), order[-1:], is_stale)) in seen:
                 continue
             seen.add(key)
             if all(state.clients[ix].is_done() for ix in order):
                 yield run
             moves: list[Move | Tick] = [Tick(ms) for ms in state.ticks_ms[:1]]
             moves += self._moves.of(state, order[-1]) if order else []
-            waiting += [SerialRun(order, self._moves.take(state, move)) for move in moves]
+            for move in moves:
+                waiting.append(SerialRun(order, self._moves.take(state, move), is_stale or _begins_stale(state, move)))
             if not order or state.clients[order[-1]].is_done() or takes_turns and self._waits(state, order[-1]):
                 others = [ix for ix in reversed(self._clients) if not state.clients[ix].is_done()]
-                waiting += [SerialRun((*(it for it in order if it != ix), ix), state) for ix in others]
+                waiting += [SerialRun((*(it for it in order if it != ix), ix), state, is_stale) for ix in others]
 
     def _waits(self, state: State, ix: int) -> bool:
         is_blocked = state.blockers(ix) or self._world.blocking(state, ix) is not Blocking.NOT
@@ -69,9 +80,9 @@ class SerialRuns:
         return self._runs[lives]
 
     def like(self, final: State) -> Iterator[SerialRun]:
-        """Further runs that share the random numbers of this one."""
+        """The runs that share the random numbers of this one."""
         for lives in itertools.product(*(range(client.life + 1) for client in final.clients)):
-            yield from self.all(lives) if any(lives) else ()
+            yield from self.all(lives if any(lives) else ())
 
     def regroupings(self, final: State) -> Iterator[SerialRun]:
         """Runs that share the times of this one. Their clock may go back between two clients."""

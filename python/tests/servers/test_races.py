@@ -54,6 +54,13 @@ class Races(Shells):
         self.shells(["r rpush log $(r time | head -1) >&2"] * 2, 'ticks = ["5s"]')
         self.check(0, "only if the clock goes back")
 
+    def test_old_time_of_a_client_over_a_new_one_has_a_warning(self):
+        client = "now=$(date +%s); r set last $now; echo $now"
+        self.shells([client] * 2, 'ticks = ["5s"]', 'client_time = "ticks"')
+        self.check(0, "only if the clock goes back")
+        self.shells([client, client.replace("last", "other")], 'ticks = ["5s"]', 'client_time = "ticks"')
+        self.assertNotIn("clock goes back", self.check(0))
+
     def test_failures_differ_by_their_output(self):
         reader = "for key in a b; do [ $(r exists $key) = 1 ] || { echo no $key; exit 1; }; done"
         self.shells(["r set a 1; r set b 1", reader], 'race_failures = "violation"')
