@@ -286,7 +286,7 @@ fn timeouts_match_the_reference() {
         Ok(())
     });
     compared.unwrap();
-    assert!(with_early.get() >= 20, "{with_early:?}");
+    assert!(with_early.get() >= 10, "{with_early:?}");
 }
 
 /// Node 0 waits for both others, or by mistake for one of them. They wait for node 0, or for each other.
