@@ -12,7 +12,7 @@ from ..check import Caveat
 from ..text import shortened
 from . import sql
 from .pgtables import Ask
-from .store import TICKS_REMEDY, Footprint, Request
+from .store import MESSAGES, TICKS_REMEDY, Footprint, Request
 
 #: Smaller ids belong to what `initdb` has made.
 _FIRST_OID = 16384
@@ -48,7 +48,14 @@ _CONTROL = re.compile(r"(BEGIN|START|COMMIT|END|ROLLBACK|ABORT|SAVEPOINT|RELEASE
 _SELECT_INTO = re.compile(r"(?<!INSERT )(?<!MERGE )\bINTO\b", re.I)
 _WRITE = re.compile(r"\b(insert|(?<!for )(?<!key )update|delete|merge)\b")
 _TARGET = re.compile(r'\b(?:insert into|update|delete from|merge into) (?:only )?(?:"?\w+"?\.)?"?(\w+)')
-_NOW = re.compile(r"'(now|today)'\s*::\s*(time|date)|\b(timestamp(tz)?|date|zone)\s*'(now|today)'", re.I)
+_SOURCES = re.compile(
+    r"(?<!delete )(?<!is distinct )(?<!not distinct )\b(?:from|join|using) \(*(?:only )?"
+    r'((?:[\w".]+(?: as)?(?: [\w"]+)? ?, ?)*[\w".]+)'
+)
+_NOTIFY = re.compile(r'\bnotify [\w"]|\bpg_notify"?\s*\(')
+_NOW = re.compile(
+    r"'(now|today)'\s*::\s*(time|date)|(\b(timestamp(tz)?|date|zone)|(?<![-<>=#@])[<>]=?)\s*'(now|today)'", re.I
+)
 _CUSTOM_SETTING = re.compile(r"""\b(re)?set\s+(local\s+|session\s+)?"?\w+"?\.|set_config\s*\((?!'\w+')""", re.I)
 
 
@@ -62,7 +69,7 @@ class Reach(NamedTuple):
     compounds: list[str]
     #: The statements that write a table and also read it without a lock.
     self_reads: list[str]
-    #: What a verdict cannot cover in the functions and triggers that it reaches.
+    #: What a verdict cannot cover in the functions, triggers and views that it reaches.
     caveats: list[Caveat]
     sets_sequence: bool
     #: Whether `DISCARD ALL` undoes it. A custom setting stays defined.
@@ -83,10 +90,12 @@ def _code(text: str) -> str:
     return f"{code} {text.lower()}" if re.search(r"\bexecute\b|(^|; )do\b", code) else code
 
 
-def _reads_its_target(statement: str) -> bool:
-    text = statement.lower()
-    sources = re.findall(r'(?<!delete )\b(?:from|join|using) (?:only )?(?:"?\w+"?\.)?"?(\w+)', text)
-    return not re.search(r"\bfor (no key )?update\b", text) and bool(set(sources) & set(_TARGET.findall(text)))
+def _reads_its_target(code: str) -> bool:
+    # A row that does not exist cannot be locked.
+    if re.search(r"\bfor (no key )?update\b", code) and not re.search(r"\bnot \(?exists\b", code):
+        return False
+    sources = {name for tables in _SOURCES.findall(code) for name in _words(tables)}
+    return bool(sources & set(_TARGET.findall(code)))
 
 
 def _by_name(rows: list[list[str]]) -> dict[str, str]:
@@ -150,13 +159,22 @@ class Catalog:
             written=frozenset(_words(code) if _WRITE.search(code) else ()),
             reads_clock=bool(sql.CLOCK.search(re.sub(r'"\w+"', "?", self._expanded(own, False)))),
             compounds=compounds,
-            self_reads=[shortened(it, 100) for it in work if _reads_its_target(it)],
-            caveats=[it for name in sorted(_calls(code) & set(self._functions)) for it in self._caveats(name)],
+            self_reads=[shortened(it, 100) for it in work if _reads_its_target(self._expanded(it.lower(), True))],
+            caveats=list(self._caveats(code)),
             sets_sequence="setval" in _calls(code),
             is_discardable=footprint is not Footprint.UNKNOWN and not any(map(_CUSTOM_SETTING.search, texts)),
         )
 
-    def _caveats(self, function: str) -> Iterator[Caveat]:
+    def _caveats(self, code: str) -> Iterator[Caveat]:
+        if _NOTIFY.search(code):
+            yield MESSAGES
+        for name in _words(code):
+            if found := re.search(sql.RANDOM, self._on_read.get(name, "")):
+                yield Caveat("warning", f"reading `{name}` calls {found[1]}(), whose values are not explored")
+        for name in _calls(code) & set(self._functions):
+            yield from self._function_caveats(name)
+
+    def _function_caveats(self, function: str) -> Iterator[Caveat]:
         body = self._functions[function]
         if found := re.search(sql.RANDOM, body):
             yield Caveat("warning", f"the function `{function}` calls {found[1]}(), whose values are not explored")

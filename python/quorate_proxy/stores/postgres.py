@@ -40,6 +40,8 @@ DATABASE = "postgres"
 #: looks for a deadlock only when the search lets this time pass for it.
 DEADLOCK_TIMEOUTS_MS = (1000, 3_600_000)
 IDLE_LINKS_MAX = 40
+#: Wrong syntax, grouping or types, and names that are unknown or ambiguous.
+_INVALID_CODES = {"42601", "42803", "42804", "22P02", "42703", "42704", "42883", "42P01", "42P10", "42702", "42725"}
 SETTINGS = {
     "listen_addresses": "",
     "fsync": "off",
@@ -258,6 +260,8 @@ class Postgres(Store):
                 raise Refused(f"the server neither answers within {PATIENCE_SECONDS} s nor waits for a lock")
         if isinstance(action, Request) and reply.endswith(Frame(b"Z", b"I").encoded()):
             self._note_autocommit(action)
+        if (error := error_of(reply)) and error.get("C") in _INVALID_CODES:
+            self.note_invalid(error.get("M", ""))
         return pgwire.repeatable(reply, self._last_table)
 
     def _note_autocommit(self, request: Request) -> None:

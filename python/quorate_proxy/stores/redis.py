@@ -19,6 +19,7 @@ from .store import Blocking, Fact, Footprint, Request, Row, Session, Signal, Sto
 
 _HANDSHAKE = {b"HELLO", b"CLIENT", b"PING", b"INFO", b"SELECT"}
 _UNORDERED = {b"KEYS", b"SMEMBERS", b"SUNION", b"SINTER", b"SDIFF"}
+_INVALID = re.compile(rb"-WRONGTYPE|-ERR (wrong number|unknown (sub)?command|syntax error|.*user_script)")
 _NOTHING = (b"*-1\r\n", b"_\r\n")
 
 
@@ -54,7 +55,7 @@ class Redis(Store):
         if int(self._admin.ask("TIME").items()[0].raw()) != EPOCH_MS // 1000:
             raise Refused("the server's clock cannot be controlled; TMPDIR must be a folder that allows programs")
         self._connections: dict[Session, _Connection] = {}
-        self._commands = Commands(self._admin, check)
+        self._commands = Commands(self._admin, check, self.caveats)
         #: Every script that was ever sent, by its name.
         self._scripts: dict[bytes, bytes] = {}
         self._infos: dict[bytes, bytes] = {}
@@ -137,6 +138,9 @@ class Redis(Store):
         else:
             reply = connection.link.send(action.data)
         connection.note(words[0], reply)
+        for part in [reply, *reply.items()]:
+            if _INVALID.match(part.data) and not self.is_handshake(action):
+                self.note_invalid(shown(part.raw()).partition(", with args")[0])
         return self._repeatable(session, words, reply)
 
     @staticmethod

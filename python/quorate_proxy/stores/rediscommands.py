@@ -4,9 +4,9 @@ import contextlib
 import re
 from collections.abc import Iterator
 
-from ..check import Check, Refused
+from ..check import Caveat, Check, Refused
 from .resp import Link
-from .store import TICKS_REMEDY, Blocking, Request
+from .store import MESSAGES, TICKS_REMEDY, Blocking, Request
 
 SCRIPTS = (b"EVAL", b"EVAL_RO", b"EVALSHA", b"EVALSHA_RO", b"FCALL", b"FCALL_RO")
 #: These read and write only keys, scripts and their own connection, unless `_REFUSED` has them.
@@ -54,9 +54,10 @@ def _reads_clock(words: list[bytes]) -> bool:
 
 
 class Commands:
-    def __init__(self, admin: Link, check: Check) -> None:
+    def __init__(self, admin: Link, check: Check, caveats: set[Caveat]) -> None:
         self._admin = admin
         self._check = check
+        self._caveats = caveats
         known = _OTHERS | {it.raw().lower() for name in _CATEGORIES for it in admin.ask("ACL", "CAT", name).items()}
         known |= {name.partition(b"|")[0] for name in known}
         #: A command that the server lacks gets its error.
@@ -73,6 +74,8 @@ class Commands:
             raise Refused("math.random is not explored; let the client choose")
         if _reads_clock(words) and self._check.ticks_ms is None:
             raise Refused(f"it reads the server's clock; {TICKS_REMEDY}")
+        if words[0] in (b"PUBLISH", b"SPUBLISH"):
+            self._caveats.add(MESSAGES)
 
     @contextlib.contextmanager
     def admitting_calls(self) -> Iterator[None]:

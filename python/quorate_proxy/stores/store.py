@@ -22,6 +22,7 @@ ROWS_MAX = 10_000
 #: The user and the group that own nothing.
 UNPRIVILEGED = 65_534
 TICKS_REMEDY = 'say how time may pass, as in `ticks = ["30s"]`, or let it stand still with `ticks = []`'
+MESSAGES = Caveat("not-explored", "lost or repeated messages of NOTIFY and PUBLISH, which are no part of an outcome")
 
 
 class Statement(NamedTuple):
@@ -181,6 +182,11 @@ class Store(ABC):
     def failure(self, what: str) -> Refused:
         lines = self.home.with_suffix(".log").read_text(errors="replace").strip().splitlines()
         return Refused(f"{what}: {shortened(' '.join(lines[-2:])) or 'it has printed nothing'}")
+
+    def note_invalid(self, error: str) -> None:
+        """psql and redis-cli may exit with 0 after a typo, and a request that never runs has no race."""
+        text = f"the server rejects a request as invalid, so its effect was not checked: {shortened(error, 200)}"
+        self.caveats.add(Caveat("warning", text))
 
     def await_start(self, server: "subprocess.Popen[bytes]", greet: Callable[[], None]) -> None:
         deadline = time.monotonic() + PATIENCE_SECONDS

@@ -91,6 +91,25 @@ class Races(Shells):
 
 
 class Long(Shells):
+    def test_messages_and_invalid_requests_are_named(self):
+        self.shells(["r publish mail 1; r hset h 1"])
+        self.check(0, "repeated messages", "was not checked: ERR wrong number of arguments")
+        self.spec(["psql -c 'update item set b = 1' -c 'notify mail'"])
+        self.check(0, "repeated messages", 'was not checked: column "b"')
+
+    def test_reads_through_views_and_of_missing_rows_are_named(self):
+        view = "create view pick as select id from item where random() < 2"
+        sources = ["pick", "item for update", "pg_am m, item"]
+        inserts = [f"insert into item select where not exists (select from {it})" for it in sources]
+        claim = "update item set a = 1 where id = (select id from item limit 1 for update)"
+        self.spec([psql(*inserts), psql(claim)], schema=f"{SCHEMA}; {view}")
+        printed = self.check(0, "`pick` calls random()", *(f"`{it}` ran as one step" for it in inserts))
+        self.assertNotIn("`update", printed)
+
+    def test_comparison_with_now_needs_ticks(self):
+        self.spec([psql("select '{}'::json->>'now' <> 'now'", "select from item where until > 'now'")])
+        self.check(2, "sends `select from item", "reads the server's clock")
+
     def test_renamed_ids_are_an_assumption(self):
         self.spec([psql("insert into item default values", "update item set a = lastval() where id = 1")] * 2)
         self.check(0, "the order of new ids has no meaning")
