@@ -7,7 +7,7 @@ fn needs_cli(what: &str) -> String {
 
 pub(super) mod loading {
     use crate::cli::models::Wanted;
-    use crate::cli::watch::Stamps;
+    use crate::cli::stamps::Stamps;
     use crate::cli::{Error, Session, Streams};
     use crate::exit::Exit;
 

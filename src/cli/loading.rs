@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use super::client_files::{ClientFiles, FILES_MAX};
 use super::models::Wanted;
-use super::watch::Stamps;
+use super::stamps::Stamps;
 use super::{Error, Session, Streams};
 use crate::cluster::Entry;
 use crate::exit::Exit;

@@ -36,6 +36,7 @@ mod loading;
 mod models;
 mod output;
 mod saved;
+mod stamps;
 mod start;
 mod stream;
 mod terminal;

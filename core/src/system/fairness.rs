@@ -223,6 +223,17 @@ pub struct FairInstance {
     pub number: u32,
 }
 
+/// What the transitions of a state do not show about its timers.
+#[derive(Clone, Debug, Default)]
+pub struct TimerClaims {
+    /// A transition by its index, and a running timer that it sets again.
+    pub(crate) renewed: Vec<(usize, FairInstance)>,
+    /// The timers that an event can set again forever without leaving the state. Such an event is no transition.
+    pub(crate) postponed: Vec<FairInstance>,
+    /// The timers that wait for an answer. One that stays set must fire, whatever is left of the budget.
+    pub(crate) deadlines: Vec<FairInstance>,
+}
+
 /// A reusable buffer for the instances that are enabled in a state.
 #[derive(Clone, Debug, Default)]
 pub struct FairInstances {

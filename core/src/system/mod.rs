@@ -47,14 +47,14 @@ pub use declared::{
 pub use declared::{Compiled, Excerpt, Handler};
 pub use evidence::Evidence;
 pub use explain::{Explain, SecondSearch, SecondSystems};
+#[doc(hidden)]
+pub use fairness::TimerClaims;
 pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level};
 pub use label::Label;
 pub use labeller::{Labelled, Labeller};
 pub use linearization::Linearization;
 #[doc(hidden)]
 pub use nodes::{Cause, Delivery, EventSystem, Faults, Handling, NodeLife, NodeStep, NodeSystem, Receipt};
-#[doc(hidden)]
-pub use obligations::TimerClaims;
 pub(crate) use obligations::{Obligation, Obligations, may_stop};
 pub use observable::{ObservableCard, ObservableKind};
 pub use observation::Observation;

@@ -1,18 +1,9 @@
 //! What [fairness](super::Fairness) demands in one state, and which steps meet the demands. The search of the graph,
 //! random walks and replay all ask here.
 
-use super::{ActionKind, FairInstance, FairInstances, Fairness, Level, Successors, TransitionSystem, Word};
-
-/// What the transitions of a state do not show about its timers.
-#[derive(Clone, Debug, Default)]
-pub struct TimerClaims {
-    /// A transition by its index, and a running timer that it sets again.
-    pub(crate) renewed: Vec<(usize, FairInstance)>,
-    /// The timers that an event can set again forever without leaving the state. Such an event is no transition.
-    pub(crate) postponed: Vec<FairInstance>,
-    /// The timers that wait for an answer. One that stays set must fire, whatever is left of the budget.
-    pub(crate) deadlines: Vec<FairInstance>,
-}
+use super::{
+    ActionKind, FairInstance, FairInstances, Fairness, Level, Successors, TimerClaims, TransitionSystem, Word,
+};
 
 /// An instance, and its level: weak or strong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

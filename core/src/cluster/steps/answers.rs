@@ -16,19 +16,11 @@ use crate::cluster::rules::message_of;
 use crate::system::{StepKind, Successors, Word};
 
 /// With more states ahead, the answer counts as possible.
-const AHEAD_STATES_MAX: usize = 256;
+pub(super) const AHEAD_STATES_MAX: usize = 256;
 /// The messages that the quick test follows.
 const EXCHANGED_MAX: usize = 16;
 
 type State = SmallVec<[Word; 12]>;
-
-impl Steps {
-    /// What the limit on the states ahead has left out, if it was reached.
-    pub(crate) fn omitted_timeouts(&self) -> Option<String> {
-        let phrase = || format!("timeouts beyond the budget, where no answer came within {AHEAD_STATES_MAX} states");
-        self.has_presumed_answer.load(Ordering::Relaxed).then(phrase)
-    }
-}
 
 /// A timer of a node that waits for an answer. In its methods, `Break` means that the answer can come.
 pub(super) struct Wait<'a> {
