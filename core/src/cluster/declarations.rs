@@ -90,6 +90,13 @@ fn shown(steps: &Steps, node: usize, kind: Kind, number: u32) -> Option<ShownNod
 /// The line at which a handler fails in the step to `state`, or at the start.
 fn failure(steps: &Steps, before: Option<&[Word]>, state: &[Word]) -> Option<Grounds> {
     let node = (0..steps.rules().node_count()).find(|node| steps.words().state(*node, state[*node]).has_failed())?;
+    // A refusal has its place, and its handler may block again.
+    if let Life::Failed(how) = steps.words().state(node, state[node]).life
+        && let Some(Breakdown::Refusal(refusal)) = &steps.graphs().lists().whole_failure(how).breakdown
+    {
+        let (file, line) = refusal.place()?;
+        return Some(Grounds { line: Some(line), file: Some(file.to_owned()), ..Grounds::default() });
+    }
     let earlier = steps.words().state(node, before.unwrap_or(state)[node]);
     let reason = match before {
         None => Reason::Start,
