@@ -405,7 +405,7 @@ class Redis(Store):
     async def watch(self, *names: Any) -> Session:
         """`WATCH`. Pass the result to `multi`. Until then, a further call of this task adds its keys.
 
-        A call with the same keys as the first is the next attempt of a loop, and begins anew.
+        A call with the same keys as the first is the next attempt of a loop, and starts over.
         """
         session, opens = _watching(only_remote(self, "watch"), names)
         await session.call(ignored, ("WATCH", *names), opens=opens)
@@ -436,7 +436,7 @@ class Redis(Store):
         if type(watch) is not Session or watch.store is not self:
             refuse("the first argument of `multi` is what `watch` of this server has returned, or None")
         if watch.is_replaced:
-            refuse("this task has watched the same keys again, which begins anew; pass the last result of `watch`")
+            refuse("this task has watched the same keys again, which starts over; pass the last result of `watch`")
         _remember(self, None)
         return watch.call(_results, ("MULTI", *commands), *names)
 
