@@ -34,6 +34,7 @@ class Locker(Node):
     async def run(self):
         async with db.transaction() as tx:
             row = await tx.get("counter", 1, for_update=True)
+            assert row
             await tx.update("counter", 1, n=row["n"] + 1)
 
 
@@ -41,7 +42,7 @@ class Swapper(Node):
     async def run(self):
         while True:
             found = await etcd.get("n")
-            if await etcd.put("n", found.value + 1, if_modified=found.modified):
+            if found and await etcd.put("n", found.value + 1, if_modified=found.modified):
                 return
 
 
@@ -54,4 +55,4 @@ client.many(2, name="client")
 
 @no_deadlock
 def counted():
-    assert redis.get("n") + db.row("counter", 1)["n"] + etcd.get("n").value == 2, "an update is lost"
+    assert redis.get("n") + db.rows["counter", 1]["n"] + etcd.get("n").value == 2, "an update is lost"

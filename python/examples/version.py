@@ -13,7 +13,7 @@ class Api(Node):
     async def book(self):
         while True:
             show = await db.get("show", 1)
-            if show["seats"] == 0:
+            if not show or show["seats"] == 0:
                 raise SoldOut
             unchanged = {} if NO_VERSION else {"version": show["version"]}
             if await db.update("show", 1, unchanged, seats=show["seats"] - 1, version=show["version"] + 1):
@@ -21,7 +21,7 @@ class Api(Node):
 
 
 class Client(Node):
-    has_seat = None
+    has_seat: bool | None = None
 
     async def run(self):
         try:

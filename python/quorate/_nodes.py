@@ -14,10 +14,27 @@ from ._values import NodeId, Opaque, Record, decode, encode, encode_named
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
-    from typing import Any, ClassVar, TypeVar, overload
+    from typing import Any, ClassVar, overload
+    from typing import Generic as Generic
+
+    from typing_extensions import Self, TypeVar
+
+    from ._types import Reply as Reply
 
     Value = TypeVar("Value")
     Function = TypeVar("Function", bound=Callable[..., Any])
+    Role = TypeVar("Role", covariant=True, default=Any)
+else:
+    Role = None
+
+    class Generic:
+        """Allows `Ref[Server]` without the import of `typing`."""
+
+        __slots__ = ()
+
+        def __class_getitem__(cls, _):
+            return cls
+
 
 SAVE_ENDS = (("done", True), ("failed", False), ("in-doubt", False), ("in-doubt", True))
 """How a save that can fail ends, and whether the value is stored."""
@@ -37,12 +54,21 @@ class Durable:
         self.first, self.is_buffered = first, is_buffered
 
 
-def durable(first: Value, *, buffered: bool = False) -> Value:
+if TYPE_CHECKING:
+
+    @overload
+    def durable(first: None, *, buffered: bool = ...) -> Any: ...
+
+    @overload
+    def durable(first: Value, *, buffered: bool = ...) -> Value: ...
+
+
+def durable(first: Any, *, buffered: bool = False) -> Any:
     """A field that `self.save()` writes to the disk, and that a restart reads from it.
 
     A power failure may lose what is saved in a `buffered` field, until `self.sync()`.
     """
-    return Durable(first, buffered)  # type: ignore[return-value]
+    return Durable(first, buffered)
 
 
 def label(text: str) -> Callable[[Function], Function]:
@@ -162,7 +188,7 @@ def prepare(kind: Any) -> None:
     kind._actions = {name: actions[method] for name, method in kind._methods.items() if method in actions}
 
 
-class local:  # noqa: N801
+class Local:
     """A method of a store that runs in the caller, as in a client library. There its `self` is the reference."""
 
     def __init__(self, function: Any) -> None:
@@ -170,6 +196,14 @@ class local:  # noqa: N801
 
     def __get__(self, instance: Any, owner: Any = None) -> Any:
         return self if instance is None else partial(call_checked, instance, self.__wrapped__)
+
+
+if TYPE_CHECKING:
+
+    def local(function: Function) -> Function: ...
+
+else:
+    local = Local
 
 
 def call_checked(instance: Any, function: Any, /, *args: Any, **named: Any) -> Any:
@@ -200,7 +234,7 @@ def _texts(options: list[dict[str, Any]]) -> set[str]:
     return {repr([(name, encode(decode(fields[name]))) for name in sorted(fields)]) for fields in options}
 
 
-class Ref(NodeId):
+class Ref(NodeId, Generic[Role]):
     """A node, as others see it. Handlers send it messages, and properties read its fields."""
 
     __slots__ = ("_name", "_role", "_role_name", "index")
@@ -209,6 +243,8 @@ class Ref(NodeId):
     _role: Any
     index: int
     """Its place among the nodes of its role, from 0."""
+    up: bool
+    """In a property: False from a crash to the restart."""
 
     def __init__(self, role: type[Node], index: int, role_name: str, name: str) -> None:
         slots = {"_id": len(context.nodes), "_role": role, "_role_name": role_name, "index": index, "_name": name}
@@ -243,7 +279,7 @@ class Ref(NodeId):
             return context.scene.attribute(self, self, name)
         if name in role._methods:
             return partial(_call, self, name)
-        if type(method := getattr(role, name, None)) is local:
+        if type(method := getattr(role, name, None)) is Local:
             return method.__get__(self)
         if name in role._fields or name == "up":
             refuse(f"only a property can read `{name}` of {self}; send it a message")
@@ -255,7 +291,7 @@ class Node(Record):
     """The base of a role. Each class attribute is a field, and each node gets its own copy of the value."""
 
     __slots__ = ("me", "sender")
-    me: Ref
+    me: Ref[Self]
     """This node, as a value for messages and fields."""
     sender: Ref
     """The sender of the message that is being handled. None at the start, in a timer and after a choice."""
@@ -298,7 +334,7 @@ class Node(Record):
     @classmethod
     def _unknown(cls, name: str) -> str:
         """The end of the message about a handler that does not exist."""
-        return suggestion(name, [*cls._methods, *(it for it in dir(cls) if type(getattr(cls, it)) is local)])
+        return suggestion(name, [*cls._methods, *(it for it in dir(cls) if type(getattr(cls, it)) is Local)])
 
     @classmethod
     def _has_own_code(cls) -> bool:
@@ -306,17 +342,17 @@ class Node(Record):
         return not cls._is_store or any(not it.__module__.startswith("quorate.") for it in cls._methods.values())
 
     @property
-    def peers(self) -> list[Ref]:
+    def peers(self) -> list[Ref[Self]]:
         """The other nodes of this role."""
         return [node for node in context.nodes if node._role_name == self.me._role_name and node is not self.me]
 
     @classmethod
-    def one(cls, *, name: str | None = None, **firsts: Any) -> Ref:
+    def one(cls, *, name: str | None = None, **firsts: Any) -> Ref[Self]:
         """Adds one node of this role. Its name is that of the class, in lower case. `firsts` are values for fields."""
         return cls.many(1, name=name, **firsts)[0]
 
     @classmethod
-    def many(cls, count: int, symmetric: bool = False, *, name: str | None = None, **firsts: Any) -> list[Ref]:
+    def many(cls, count: int, symmetric: bool = False, *, name: str | None = None, **firsts: Any) -> list[Ref[Self]]:
         """Adds nodes of this role. If they are `symmetric`, `--reduce symmetry` may exchange them."""
         only_while_loading("adding nodes")
         role = name or cls.__name__.lower()

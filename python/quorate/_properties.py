@@ -19,6 +19,8 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
     from typing import Any, TypeVar, overload
 
+    from ._nodes import Node
+
     Function = TypeVar("Function", bound=Callable[[], Any])
     Value = TypeVar("Value")
 
@@ -246,7 +248,7 @@ def before(subject: Value) -> Value:
     return view  # type: ignore[no-any-return]
 
 
-def saved(node: Ref) -> Any:
+def saved(node: Ref | Node) -> Any:
     """In a property: the durable fields of a node as they are on its disk."""
     return View(node, is_disk=True)
 

@@ -17,7 +17,7 @@ from types import CodeType, FunctionType, ModuleType
 
 from ._context import context
 from ._history import Recorder, kinds
-from ._nodes import Ref, local
+from ._nodes import Local, Ref
 from ._rewrite import returning
 from ._values import classes, is_value_class
 
@@ -115,7 +115,7 @@ class Reach:
             self._pending.append(kinds["history"])
         elif kind is FunctionType:
             self._visit_function(value)
-        elif kind is local:
+        elif kind is Local:
             self._pending.append(value.__wrapped__)
         elif kind is ModuleType:
             self._scopes.append((vars(value), _is_followed(value.__name__)))

@@ -7,18 +7,20 @@ from typing import Any, NamedTuple
 from .._context import refuse
 from .._nodes import local
 from .._values import known
-from ._node import Store, as_list, command, form, missing_attribute
+from ._node import Store, as_list, command, form, incomplete
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from .._types import Reply
 
 
 @known
+@incomplete
 class Object(NamedTuple):
     """Equal contents have equal tags, as in S3."""
 
     content: Any
     etag: Any
-
-    def __getattr__(self, name: str) -> Any:
-        return missing_attribute(self, name)
 
 
 @known
@@ -67,11 +69,11 @@ class Bucket(Store):
         return self._contents  # type: ignore[no-any-return]
 
     @local
-    def get(self, key: str) -> Object | None:
+    def get(self, key: str) -> Reply[Object | None]:
         return command(self, _object, ("Get", key))
 
     @local
-    def put(self, key: str, content: Any, *, if_match: Any = None, if_none_match: bool = False) -> Any:
+    def put(self, key: str, content: Any, *, if_match: Any = None, if_none_match: bool = False) -> Reply[Any]:
         """The new tag. `if_match` is the tag that the object must have. With `if_none_match` it must be missing."""
         if if_none_match and if_match is not None:
             refuse("`if_match` and `if_none_match` exclude each other")
@@ -79,10 +81,10 @@ class Bucket(Store):
         return command(self, _written, ("Put", key, content, condition))
 
     @local
-    def delete(self, key: str, *, if_match: Any = None) -> Any:
+    def delete(self, key: str, *, if_match: Any = None) -> Reply[Any]:
         return command(self, _written, ("Delete", key, if_match))
 
     @local
-    def list_keys(self, prefix: str = "") -> list[str]:
+    def list_keys(self, prefix: str = "") -> Reply[list[str]]:
         """In their order."""
         return command(self, as_list, ("List", prefix))

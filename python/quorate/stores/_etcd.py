@@ -10,7 +10,7 @@ from .._environment import milliseconds
 from .._mentions import mentions
 from .._nodes import local
 from .._values import decode, encode, known
-from ._node import Store, as_is, caveat, command, form, missing_attribute, only_remote
+from ._node import Store, as_is, caveat, command, form, incomplete, only_remote
 from ._released import check_uses_as_pairs
 from ._session import Stream, open_stream
 
@@ -18,11 +18,14 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Awaitable, Iterable
 
+    from .._types import Reply
+
 _RELATIONS = {"==": "Equal", "!=": "NotEqual", "<": "Less", ">": "Greater"}
 _TARGETS = ("value", "created", "modified", "version")
 
 
 @known
+@incomplete
 class KeyValue(NamedTuple):
     """A key. In the event of a deletion, `value` is None and `modified` is the revision of the deletion."""
 
@@ -33,30 +36,23 @@ class KeyValue(NamedTuple):
     version: int
     lease: Any
 
-    def __getattr__(self, name: str) -> Any:
-        return missing_attribute(self, name)
-
 
 @known
+@incomplete
 class ResponseHeader(NamedTuple):
     """`revision` is that of the whole store."""
 
     revision: int
 
-    def __getattr__(self, name: str) -> Any:
-        return missing_attribute(self, name)
-
 
 @known
+@incomplete
 class RangeResponse(NamedTuple):
     """Keys, and when they were read. A watch from `header.revision + 1` misses no change."""
 
     header: ResponseHeader
     kvs: tuple[KeyValue, ...]
     count: int  # type: ignore[assignment]
-
-    def __getattr__(self, name: str) -> Any:
-        return missing_attribute(self, name)
 
 
 @known
@@ -186,51 +182,51 @@ class Etcd(Store):
         return keys
 
     @local
-    def get(self, key: Any) -> KeyValue | None:
+    def get(self, key: Any) -> Reply[KeyValue | None]:
         return command(self, _only_key, _txn([], [("get", key)]))
 
     @local
-    def get_prefix(self, prefix: Any, oldest_first: bool = False) -> list[KeyValue]:
+    def get_prefix(self, prefix: Any, oldest_first: bool = False) -> Reply[list[KeyValue]]:
         """In the order of the keys, or of their creation."""
         if oldest_first not in (True, False):
             refuse(f"`oldest_first` is True or False, not {oldest_first!r}")
         return command(self, _found, _txn([], [("get_prefix", prefix)]), oldest_first)
 
     @local
-    def get_response(self, key: Any) -> RangeResponse:
+    def get_response(self, key: Any) -> Reply[RangeResponse]:
         return command(self, _response, _txn([], [("get", key)]))
 
     @local
-    def get_prefix_response(self, key_prefix: Any) -> RangeResponse:
+    def get_prefix_response(self, key_prefix: Any) -> Reply[RangeResponse]:
         return command(self, _response, _txn([], [("get_prefix", key_prefix)]))
 
     @local
-    def put(self, key: Any, value: Any, lease: Any = None, if_modified: int | None = None) -> bool:
+    def put(self, key: Any, value: Any, lease: Any = None, if_modified: int | None = None) -> Reply[bool]:
         """With `if_modified`, only if the key was last put in that revision, which is 0 for a missing key."""
         return command(self, _succeeded, _txn(_unchanged(key, if_modified), [("put", key, value, lease)]))
 
     @local
-    def put_if_not_exists(self, key: Any, value: Any, lease: Any = None) -> bool:
+    def put_if_not_exists(self, key: Any, value: Any, lease: Any = None) -> Reply[bool]:
         return command(self, _succeeded, _txn([(key, "created", "==", 0)], [("put", key, value, lease)]))
 
     @local
-    def replace(self, key: Any, old: Any, new: Any) -> bool:
+    def replace(self, key: Any, old: Any, new: Any) -> Reply[bool]:
         """Puts `new` if the key has the value `old`."""
         return command(self, _succeeded, _txn([(key, "value", "==", old)], [("put", key, new)]))
 
     @local
-    def delete(self, key: Any, if_modified: int | None = None) -> int:
+    def delete(self, key: Any, if_modified: int | None = None) -> Reply[int]:
         """The number of keys that were deleted."""
         return command(self, _deleted, _txn(_unchanged(key, if_modified), [("delete", key)]))
 
     @local
-    def delete_prefix(self, prefix: Any) -> int:
+    def delete_prefix(self, prefix: Any) -> Reply[int]:
         return command(self, _deleted, _txn([], [("delete_prefix", prefix)]))
 
     @local
     def transaction(
         self, compare: Iterable[Any], success: Iterable[Any] = (), failure: Iterable[Any] = ()
-    ) -> tuple[bool, list[list[KeyValue]]]:
+    ) -> Reply[tuple[bool, list[list[KeyValue]]]]:
         """`transaction([("k", "version", "==", 0)], [("put", "k", 1)], [("get", "k")])`.
 
         Returns whether the conditions held, and for each operation the keys that it has read, replaced or deleted.
@@ -238,23 +234,23 @@ class Etcd(Store):
         return command(self, _branch, _txn(compare, success, failure))
 
     @local
-    def grant(self, ttl: float | None = None) -> Any:
+    def grant(self, ttl: float | None = None) -> Reply[Any]:
         """A new lease, for `ttl` seconds. Without a time only `revoke` ends it."""
         return command(self, as_is, ("Grant", None if ttl is None else milliseconds(ttl)))
 
     @local
-    def keep_alive(self, lease: Any) -> Any:
+    def keep_alive(self, lease: Any) -> Reply[Any]:
         return command(self, as_is, ("KeepAlive", lease))
 
     @local
-    def revoke(self, lease: Any) -> Any:
+    def revoke(self, lease: Any) -> Reply[Any]:
         """Ends a lease, and deletes its keys."""
         return command(self, as_is, ("Revoke", lease))
 
     @local
     def watch(
         self, prefix: Any, existing: bool | None = None, *, start_revision: int | None = None
-    ) -> Awaitable[Stream]:
+    ) -> Awaitable[Stream[KeyValue]]:
         """Like `watch_prefix`. Without `start_revision`, the keys that exist come first, unless `existing` is false."""
         if existing is None and start_revision is None:
             existing = True
@@ -265,6 +261,6 @@ class Etcd(Store):
         )
 
     @local
-    def watch_prefix(self, key_prefix: Any, *, start_revision: int | None = None) -> Awaitable[Stream]:
+    def watch_prefix(self, key_prefix: Any, *, start_revision: int | None = None) -> Awaitable[Stream[KeyValue]]:
         """A `KeyValue` for each change from now on, or from this revision on."""
         return open_stream(only_remote(self, "watch_prefix"), _watch(key_prefix, False, start_revision), _event)

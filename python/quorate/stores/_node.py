@@ -20,8 +20,13 @@ if TYPE_CHECKING:
     from collections.abc import Callable, Iterator
     from typing import Any, ClassVar, TypeVar
 
+    from typing_extensions import Self
+
+    from .._types import Reply
+
     Json = dict[str, Any]
     Result = TypeVar("Result")
+    Class = TypeVar("Class", bound=type)
     Form = TypeVar("Form", bound=Callable[..., Any])
 
 _ANSWERS_MAX = 50_000
@@ -105,8 +110,13 @@ def caveat(kind: str, text: str) -> None:
         emit("caveat", kind, text)
 
 
-def missing_attribute(value: Any, name: str) -> Any:
-    """The `__getattr__` of a class that has only some attributes of the real client's."""
+def incomplete(kind: Class) -> Class:
+    """Marks a class that has only some attributes of the real client's. A type checker does not see `__getattr__`."""
+    kind.__getattr__ = _missing_attribute  # type: ignore[attr-defined]
+    return kind
+
+
+def _missing_attribute(value: Any, name: str) -> Any:
     if name.startswith("_"):
         raise AttributeError(name)
     has = [it for it in dir(type(value)) if it[0] != "_" and it not in dir(tuple)]
@@ -127,7 +137,9 @@ class Queued:
     """Stands for the store while a command is built for a transaction."""
 
 
-def command(on: Any, its_form: Callable[..., Result], request: Any, *arguments: Any, blocks: bool = False) -> Result:
+def command(
+    on: Any, its_form: Callable[..., Result], request: Any, *arguments: Any, blocks: bool = False
+) -> Reply[Result]:
     """Sends or executes a command outside of any session. With `blocks`, a late reply is no fault."""
     caller = "here", its_form.__name__, *arguments
     result: Any
@@ -174,10 +186,22 @@ class Store(Node):
                 refuse(f"rename `{name}` in `{cls.__name__}`: every store has that name; give first contents to `one`")
         super().__init_subclass__()
 
-    def __getattr__(self, name: str) -> Any:
-        if name.startswith("_"):
-            raise AttributeError(name)
-        self._unknown(name)
+    if TYPE_CHECKING:
+        # To a type checker, the reference to a store is the store, so that it has the signatures of the commands.
+        index: int
+        up: bool
+
+        @classmethod
+        def one(cls, *, name: str | None = None, **firsts: Any) -> Self: ...  # type: ignore[override]
+
+        def _notify(self, session: Any, event: str, path: str | None = None) -> None: ...
+
+    else:
+
+        def __getattr__(self, name):
+            if name.startswith("_"):
+                raise AttributeError(name)
+            self._unknown(name)
 
     @property
     def _contents(self) -> Any:
@@ -199,7 +223,9 @@ class Store(Node):
         return {}
 
     @classmethod
-    def many(cls, count: int, symmetric: bool = False, *, name: str | None = None, **firsts: Any) -> list[Ref]:
+    def many(  # type: ignore[override]
+        cls, count: int, symmetric: bool = False, *, name: str | None = None, **firsts: Any
+    ) -> list[Self]:
         """Adds independent servers, each with these first contents."""
         code = cls._configure.__code__
         options = code.co_varnames[1 : code.co_argcount]
@@ -209,7 +235,7 @@ class Store(Node):
                 refuse(f"`{cls.__name__}` has no option `{key}`{near}")
         given = cls._configure(**{key: firsts.pop(key) for key in options if key in firsts})
         kind: Any = type(cls.__name__, (cls,), {**given, "__module__": cls.__module__})
-        return super(Store, kind).many(count, symmetric, name=name, **firsts)
+        return super(Store, kind).many(count, symmetric, name=name, **firsts)  # type: ignore[return-value]
 
     @classmethod
     def _omissions(cls) -> list[str]:

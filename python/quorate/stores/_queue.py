@@ -9,7 +9,9 @@ from ._node import Store, as_is, command, flag, number
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Literal, overload
+
+    from .._types import Reply
 
 _VISIBILITY = 30
 
@@ -57,12 +59,20 @@ class Queue(Store):
         return _Messages(sorted(dict.items(messages))) if context.phase is PROPERTY else messages
 
     @local
-    def put(self, body: Any) -> int:
+    def put(self, body: Any) -> Reply[int]:
         """The number of the message."""
         return command(self, number, ("Put", body))
 
+    if TYPE_CHECKING:
+
+        @overload
+        def receive(self, visibility: float = ..., *, wait: Literal[True] = ...) -> Reply[tuple[int, Any]]: ...
+
+        @overload
+        def receive(self, visibility: float = ..., *, wait: bool) -> Reply[tuple[int, Any] | None]: ...
+
     @local
-    def receive(self, visibility: float = _VISIBILITY, *, wait: bool = True) -> Any:
+    def receive(self, visibility: float = _VISIBILITY, *, wait: bool = True) -> Reply[Any]:
         """The number and the body of the oldest visible message, which is hidden for `visibility` seconds.
 
         Without `wait`, None if there is none.
@@ -70,16 +80,16 @@ class Queue(Store):
         return command(self, as_is, ("Receive" if wait else "TryReceive", milliseconds(visibility)), blocks=wait)
 
     @local
-    def ack(self, number: int) -> bool:
+    def ack(self, number: int) -> Reply[bool]:
         """Deletes a message, also if another consumer has it by now. Whether it existed."""
         return command(self, flag, ("Ack", number))
 
     @local
-    def nack(self, number: int) -> bool:
+    def nack(self, number: int) -> Reply[bool]:
         """Makes a message visible at once. Whether it was hidden."""
         return command(self, flag, ("Extend", number, 0))
 
     @local
-    def extend(self, number: int, visibility: float) -> bool:
+    def extend(self, number: int, visibility: float) -> Reply[bool]:
         """Hides a message for this time from now on, if it is hidden."""
         return command(self, flag, ("Extend", number, milliseconds(visibility)))

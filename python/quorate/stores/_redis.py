@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from .._context import refuse, suggestion
 from .._environment import milliseconds, note_duration
-from .._nodes import label, local
+from .._nodes import Local, label, local
 from .._order import items_of
 from .._tasks.waits import running
 from .._values import known
@@ -16,8 +16,9 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Awaitable
     from datetime import timedelta
-    from typing import Any
+    from typing import Any, Literal, overload
 
+    from .._types import Reply
     from ._session import Stream
 
     Time = int | timedelta
@@ -156,7 +157,7 @@ class Redis(Store):
         return self._contents["data"]  # type: ignore[no-any-return]
 
     @local
-    def execute_command(self, *words: Any) -> Any:
+    def execute_command(self, *words: Any) -> Reply[Any]:
         """Any command that the model has, with the plain reply: `execute_command("GETSET", "k", 1)`."""
         if not words or type(words[0]) is not str or words[0].upper() in ("MULTI", "WATCH", "SUBSCRIBE"):
             refuse("expected the name of a command; for sessions use `watch`, `multi` and `subscribe`")
@@ -168,11 +169,11 @@ class Redis(Store):
 
     @local
     @formerly(key="name")
-    def get(self, name: Any) -> Any:
+    def get(self, name: Any) -> Reply[Any]:
         return command(self, as_is, ("GET", name))
 
     @local
-    def mget(self, keys: Any, *args: Any) -> list[Any]:
+    def mget(self, keys: Any, *args: Any) -> Reply[list[Any]]:
         """`keys` is a list, or the first key."""
         if type(keys) is tuple and not args:
             caveat("warning", "`mget` has taken a tuple for one key, and redis-py takes it for several; pass a list")
@@ -180,17 +181,46 @@ class Redis(Store):
         return command(self, as_list, ("MGET", *names)) if names else command(self, _no_items, ("PING",))
 
     @local
-    def mset(self, mapping: dict[Any, Any]) -> bool:
+    def mset(self, mapping: dict[Any, Any]) -> Reply[bool]:
         return command(self, _is_set, ("MSET", *_flat(mapping)))
 
     @local
-    def getset(self, name: Any, value: Any) -> Any:
+    def getset(self, name: Any, value: Any) -> Reply[Any]:
         return command(self, as_is, ("GETSET", name, value))
 
     @local
     @formerly(key="name")
-    def getdel(self, name: Any) -> Any:
+    def getdel(self, name: Any) -> Reply[Any]:
         return command(self, as_is, ("GETDEL", name))
+
+    if TYPE_CHECKING:
+
+        @overload
+        def set(
+            self,
+            name: Any,
+            value: Any,
+            ex: Time | None = ...,
+            px: Time | None = ...,
+            nx: bool = ...,
+            xx: bool = ...,
+            keepttl: bool = ...,
+            get: Literal[False] = ...,
+        ) -> Reply[bool]: ...
+
+        @overload
+        def set(
+            self,
+            name: Any,
+            value: Any,
+            ex: Time | None = ...,
+            px: Time | None = ...,
+            nx: bool = ...,
+            xx: bool = ...,
+            keepttl: bool = ...,
+            *,
+            get: bool,
+        ) -> Reply[Any]: ...
 
     @local
     @formerly(key="name")
@@ -205,7 +235,7 @@ class Redis(Store):
         xx: bool = False,
         keepttl: bool = False,
         get: bool = False,
-    ) -> Any:
+    ) -> Reply[Any]:
         """Whether the key was set, or with `get` its old value. It lives `ex` seconds, or `px` milliseconds.
 
         Where redis-py returns None for a key that it has not set, this returns False.
@@ -219,66 +249,66 @@ class Redis(Store):
         return command(self, as_is if get else _is_set, ("SET", name, value, *flags, *times))
 
     @local
-    def setex(self, name: Any, time: Time, value: Any) -> bool:
+    def setex(self, name: Any, time: Time, value: Any) -> Reply[bool]:
         return command(self, _is_set, ("SETEX", name, _whole(time, 1), value))
 
     @local
-    def psetex(self, name: Any, time_ms: Time, value: Any) -> bool:
+    def psetex(self, name: Any, time_ms: Time, value: Any) -> Reply[bool]:
         return command(self, _is_set, ("PSETEX", name, _whole(time_ms, 1000), value))
 
     @local
     @formerly(key="name")
-    def setnx(self, name: Any, value: Any) -> bool:
+    def setnx(self, name: Any, value: Any) -> Reply[bool]:
         return command(self, flag, ("SETNX", name, value))
 
     @local
     @formerly(key="name")
-    def incr(self, name: Any, amount: int = 1) -> int:
+    def incr(self, name: Any, amount: int = 1) -> Reply[int]:
         return command(self, number, ("INCR", name) if amount == 1 else ("INCRBY", name, amount))
 
     @local
     @formerly(key="name")
-    def decr(self, name: Any, amount: int = 1) -> int:
+    def decr(self, name: Any, amount: int = 1) -> Reply[int]:
         return command(self, number, ("DECR", name) if amount == 1 else ("DECRBY", name, amount))
 
     incrby = incr
     decrby = decr
 
     @local
-    def unlink(self, *names: Any) -> int:
+    def unlink(self, *names: Any) -> Reply[int]:
         return command(self, number, ("UNLINK", *names))
 
     @local
-    def delete(self, *names: Any) -> int:
+    def delete(self, *names: Any) -> Reply[int]:
         return command(self, number, ("DEL", *names))
 
     @local
-    def exists(self, *names: Any) -> int:
+    def exists(self, *names: Any) -> Reply[int]:
         return command(self, number, ("EXISTS", *names))
 
     @local
     @formerly(key="name", ex="time")
-    def expire(self, name: Any, time: Time) -> bool:
+    def expire(self, name: Any, time: Time) -> Reply[bool]:
         return command(self, flag, ("EXPIRE", name, _whole(time, 1)))
 
     @local
     @formerly(key="name", px="time")
-    def pexpire(self, name: Any, time: Time) -> bool:
+    def pexpire(self, name: Any, time: Time) -> Reply[bool]:
         return command(self, flag, ("PEXPIRE", name, _whole(time, 1000)))
 
     @local
     @formerly(key="name")
-    def persist(self, name: Any) -> bool:
+    def persist(self, name: Any) -> Reply[bool]:
         return command(self, flag, ("PERSIST", name))
 
     @local
     @formerly(key="name", field="key")
-    def hget(self, name: Any, key: Any) -> Any:
+    def hget(self, name: Any, key: Any) -> Reply[Any]:
         return command(self, as_is, ("HGET", name, key))
 
     @local
     @formerly(key="name")
-    def hgetall(self, name: Any) -> dict[Any, Any]:
+    def hgetall(self, name: Any) -> Reply[dict[Any, Any]]:
         return command(self, _pairs, ("HGETALL", name))
 
     @local
@@ -290,114 +320,116 @@ class Redis(Store):
         value: Any = None,
         mapping: dict[Any, Any] | None = None,
         items: list[Any] | None = None,
-    ) -> int:
+    ) -> Reply[int]:
         pair = () if key is None else (key, value)
         return command(self, number, ("HSET", name, *(items or ()), *pair, *_flat(mapping or {})))
 
     @local
-    def hlen(self, name: Any) -> int:
+    def hlen(self, name: Any) -> Reply[int]:
         return command(self, number, ("HLEN", name))
 
     @local
     @formerly(key="name", field="key")
-    def hsetnx(self, name: Any, key: Any, value: Any) -> bool:
+    def hsetnx(self, name: Any, key: Any, value: Any) -> Reply[bool]:
         return command(self, flag, ("HSETNX", name, key, value))
 
     @local
     @formerly(key="name", field="key")
-    def hincrby(self, name: Any, key: Any, amount: int = 1) -> int:
+    def hincrby(self, name: Any, key: Any, amount: int = 1) -> Reply[int]:
         return command(self, number, ("HINCRBY", name, key, amount))
 
     @local
     @formerly(key="name", field="key")
-    def hexists(self, name: Any, key: Any) -> bool:
+    def hexists(self, name: Any, key: Any) -> Reply[bool]:
         return command(self, flag, ("HEXISTS", name, key))
 
     @local
     @formerly(key="name")
-    def hdel(self, name: Any, *keys: Any) -> int:
+    def hdel(self, name: Any, *keys: Any) -> Reply[int]:
         return command(self, number, ("HDEL", name, *keys))
 
     @local
     @formerly(key="name")
-    def lpush(self, name: Any, *values: Any) -> int:
+    def lpush(self, name: Any, *values: Any) -> Reply[int]:
         return command(self, number, ("LPUSH", name, *values))
 
     @local
     @formerly(key="name")
-    def rpush(self, name: Any, *values: Any) -> int:
+    def rpush(self, name: Any, *values: Any) -> Reply[int]:
         return command(self, number, ("RPUSH", name, *values))
 
     @local
     @formerly(key="name")
-    def lpop(self, name: Any) -> Any:
+    def lpop(self, name: Any) -> Reply[Any]:
         return command(self, as_is, ("LPOP", name))
 
     @local
     @formerly(key="name")
-    def rpop(self, name: Any) -> Any:
+    def rpop(self, name: Any) -> Reply[Any]:
         return command(self, as_is, ("RPOP", name))
 
     @local
     @formerly(source="first_list", destination="second_list")
-    def lmove(self, first_list: Any, second_list: Any, src: str = "LEFT", dest: str = "RIGHT") -> Any:
+    def lmove(self, first_list: Any, second_list: Any, src: str = "LEFT", dest: str = "RIGHT") -> Reply[Any]:
         return command(self, as_is, ("LMOVE", first_list, second_list, src, dest))
 
     @local
-    def blpop(self, keys: Any, timeout: float | None = 0) -> Any:
+    def blpop(self, keys: Any, timeout: float | None = 0) -> Reply[tuple[Any, Any] | None]:
         """Waits for an item in a list, or in any of several. Returns its key and the item, or None after `timeout`."""
         return command(self, as_is, ("BLPOP", *_keys(keys), _seconds(timeout)), blocks=True)
 
     @local
-    def brpop(self, keys: Any, timeout: float | None = 0) -> Any:
+    def brpop(self, keys: Any, timeout: float | None = 0) -> Reply[tuple[Any, Any] | None]:
         return command(self, as_is, ("BRPOP", *_keys(keys), _seconds(timeout)), blocks=True)
 
     @local
-    def blmove(self, first_list: Any, second_list: Any, timeout: float, src: str = "LEFT", dest: str = "RIGHT") -> Any:
+    def blmove(
+        self, first_list: Any, second_list: Any, timeout: float, src: str = "LEFT", dest: str = "RIGHT"
+    ) -> Reply[Any]:
         return command(self, as_is, ("BLMOVE", first_list, second_list, src, dest, _seconds(timeout)), blocks=True)
 
     @local
     @formerly(key="name")
-    def lrem(self, name: Any, count: int, value: Any) -> int:
+    def lrem(self, name: Any, count: int, value: Any) -> Reply[int]:
         return command(self, number, ("LREM", name, count, value))
 
     @local
     @formerly(key="name")
-    def llen(self, name: Any) -> int:
+    def llen(self, name: Any) -> Reply[int]:
         return command(self, number, ("LLEN", name))
 
     @local
     @formerly(key="name")
-    def lrange(self, name: Any, start: int, end: int) -> list[Any]:
+    def lrange(self, name: Any, start: int, end: int) -> Reply[list[Any]]:
         return command(self, as_list, ("LRANGE", name, start, end))
 
     @local
     @formerly(key="name")
-    def sadd(self, name: Any, *values: Any) -> int:
+    def sadd(self, name: Any, *values: Any) -> Reply[int]:
         return command(self, number, ("SADD", name, *values))
 
     @local
     @formerly(key="name")
-    def srem(self, name: Any, *values: Any) -> int:
+    def srem(self, name: Any, *values: Any) -> Reply[int]:
         return command(self, number, ("SREM", name, *values))
 
     @local
     @formerly(key="name", member="value")
-    def sismember(self, name: Any, value: Any) -> bool:
+    def sismember(self, name: Any, value: Any) -> Reply[bool]:
         return command(self, flag, ("SISMEMBER", name, value))
 
     @local
     @formerly(key="name")
-    def scard(self, name: Any) -> int:
+    def scard(self, name: Any) -> Reply[int]:
         return command(self, number, ("SCARD", name))
 
     @local
-    def publish(self, channel: Any, message: Any) -> int:
+    def publish(self, channel: Any, message: Any) -> Reply[int]:
         """The number of subscribers. A message without one is gone."""
         return command(self, number, ("PUBLISH", channel, message))
 
     @local
-    def subscribe(self, channel: Any) -> Awaitable[Stream]:
+    def subscribe(self, channel: Any) -> Awaitable[Stream[Any]]:
         """The messages from now on. The channel `__keyspace__` gets each key that is written or expires."""
         return open_stream(only_remote(self, "subscribe"), ("SUBSCRIBE", channel), _payload)
 
@@ -419,14 +451,14 @@ class Redis(Store):
         return True
 
     @local
-    def multi(self, watch: Session | None, *calls: tuple[Any, ...]) -> Any:
+    def multi(self, watch: Session | None, *calls: tuple[Any, ...]) -> Reply[list[Any]]:
         """Runs calls such as `("set", "k", 1)` in one step. `watch` is the result of `watch`, or None.
 
         Raises `WatchError` if a watched key was written.
         """
         commands, names = [], []
         for name, *args in calls:
-            if name in ("multi", "subscribe", "unwatch", "watch") or type(vars(Redis).get(name)) is not local:
+            if name in ("multi", "subscribe", "unwatch", "watch") or type(vars(Redis).get(name)) is not Local:
                 refuse(f"`{name}` is no command for a transaction{suggestion(name, vars(Redis))}; add a method instead")
             words, its_form = vars(Redis)[name].__get__(Queued())(*args)
             commands.append(words)
@@ -438,14 +470,14 @@ class Redis(Store):
         if watch.is_replaced:
             refuse("this task has watched the same keys again, which starts over; pass the last result of `watch`")
         _remember(self, None)
-        return watch.call(_results, ("MULTI", *commands), *names)
+        return watch.call(_results, ("MULTI", *commands), *names)  # type: ignore[return-value]
 
     @label("DEL {key} if it is {value}")
-    def compare_and_delete(self, key: Any, value: Any) -> bool:
+    def compare_and_delete(self, key: Any, value: Any) -> Reply[bool]:
         """The script that releases a lock only for its owner."""
-        return bool(self.get(key) == value and self.delete(key))
+        return bool(self.get(key) == value and self.delete(key))  # type: ignore[return-value]
 
     @label("PEXPIRE {key} {px} if it is {value}")
-    def compare_and_expire(self, key: Any, value: Any, px: int) -> bool:
+    def compare_and_expire(self, key: Any, value: Any, px: int) -> Reply[bool]:
         """The script that renews a lock only for its owner."""
-        return bool(self.get(key) == value and self.pexpire(key, px))
+        return bool(self.get(key) == value and self.pexpire(key, px))  # type: ignore[return-value]

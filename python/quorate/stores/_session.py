@@ -3,15 +3,21 @@
 from __future__ import annotations
 
 from .._context import refuse
-from .._nodes import local
+from .._nodes import Generic, local
 from .._tasks import CancelledError, send, shield, spawn
 from .._tasks.waits import current_loop, running
-from ._node import form, missing_attribute
+from ._node import form, incomplete
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
     from typing import Any
+
+    from typing_extensions import TypeVar
+
+    Event = TypeVar("Event", covariant=True, default=Any)
+else:
+    Event = None
 
 
 @form
@@ -19,12 +25,12 @@ def ignored(_: Any) -> None:
     return None
 
 
+@incomplete
 class Session:
     """A connection of one task. A driver closes it if a call on it is abandoned, and never uses it again."""
 
     is_replaced = False
     """Whether its task has opened another in its place."""
-    __getattr__ = missing_attribute
 
     def __init__(self, store: Any, *purpose: Any) -> None:
         if running.task is None:
@@ -48,25 +54,24 @@ class Session:
             raise
 
 
-class Stream:
+@incomplete
+class Stream(Generic[Event]):
     """Events in their own order, which is independent of all answers. A timeout of the reader loses none."""
 
     def __init__(self, session: Session, its_form: str) -> None:
         self.session, self.form = session, its_form
         self.pending: Any = None
 
-    __getattr__ = missing_attribute
-
-    def __aiter__(self) -> Stream:
+    def __aiter__(self) -> Stream[Event]:
         return self
 
-    async def __anext__(self) -> Any:
+    async def __anext__(self) -> Event:
         if not self.session.is_open:
             raise StopAsyncIteration
         if self.pending is None:
             self.pending = spawn(self.session.store.execute_blocking(None, (self.form,), self.session.name, "never"))
         try:
-            event = await shield(self.pending)
+            event: Event = await shield(self.pending)
         except ConnectionError:
             self.pending = None
             raise

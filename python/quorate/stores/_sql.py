@@ -9,13 +9,15 @@ from .._ambient import has_token, note_order
 from .._context import PROPERTY, context, refuse, suggestion
 from .._nodes import actions, background, labels, local
 from .._values import Encoded, decode, known
-from ._node import Store, as_list, caveat, command, flag, form, missing_attribute, number, only_remote
+from ._node import Store, as_list, caveat, command, flag, form, incomplete, number, only_remote
 from ._session import Session, ignored
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
     from typing import Any, TypeVar
+
+    from .._types import Reply
 
     Result = TypeVar("Result")
     Row = dict[str, Any]
@@ -106,7 +108,7 @@ def _select(for_update: bool, skip_locked: bool, nowait: bool) -> Any:
     return ("SelectForUpdate", (waiting,)) if for_update else ("Select",)
 
 
-def _run(on: Any, its_form: Callable[..., Result], statement: Any) -> Result:
+def _run(on: Any, its_form: Callable[..., Result], statement: Any) -> Reply[Result]:
     if type(on) is not Transaction:
         return command(on, its_form, statement)
     if on.session is None:
@@ -137,13 +139,13 @@ class Statements:
     @local
     def get(
         self, table: str, id: Any, for_update: bool = False, *, skip_locked: bool = False, nowait: bool = False
-    ) -> Row | None:
+    ) -> Reply[Row | None]:
         """The row with this primary key, or None."""
         if id is None:
             refuse("a primary key cannot be None")
         if context.phase is PROPERTY:
-            return Sql.row(self, table, id)  # type: ignore[arg-type]
-        return _run(self, _only_row, _rows(_select(for_update, skip_locked, nowait), table, id))  # type: ignore[no-any-return]
+            return Sql.row(self, table, id)  # type: ignore[arg-type, return-value]
+        return _run(self, _only_row, _rows(_select(for_update, skip_locked, nowait), table, id))
 
     @local
     def select(
@@ -155,42 +157,41 @@ class Statements:
         limit: int | None = None,
         skip_locked: bool = False,
         nowait: bool = False,
-    ) -> list[Row]:
+    ) -> Reply[list[Row]]:
         """The rows that match, in the order of `id`."""
         return _run(self, as_list, _rows(_select(for_update, skip_locked, nowait), table, None, where, None, limit))
 
     @local
-    def insert(self, table: str, /, id: Any, **columns: Any) -> None:
+    def insert(self, table: str, /, id: Any, **columns: Any) -> Reply[None]:
         """Raises `IntegrityError` if the key exists."""
         verb = "InsertInSavepoint" if type(self) is Transaction and self.savepoints else "Insert"
         return _run(self, _inserted, _rows((verb,), table, id, None, columns))
 
     @local
-    def insert_or_ignore(self, table: str, /, id: Any, **columns: Any) -> bool:
+    def insert_or_ignore(self, table: str, /, id: Any, **columns: Any) -> Reply[bool]:
         """`ON CONFLICT DO NOTHING`. Whether the row was inserted."""
         return _run(self, flag, _rows(("InsertOrNothing",), table, id, None, columns))
 
     @local
-    def update(self, table: str, /, id: Any = ..., where: Where = None, **columns: Any) -> int:
+    def update(self, table: str, /, id: Any = ..., where: Where = None, **columns: Any) -> Reply[int]:
         """The number of rows. A new value may be a function of the old row: `n=lambda row: row["n"] + 1`."""
         if not columns:
             refuse("an update needs a column to set, as in `update(table, id, state='done')`")
         return _run(self, number, _rows(("Update",), table, _key(id, where), where, columns))
 
     @local
-    def delete(self, table: str, id: Any = ..., where: Where = None) -> int:
+    def delete(self, table: str, id: Any = ..., where: Where = None) -> Reply[int]:
         """The number of rows."""
         return _run(self, number, _rows(("Delete",), table, _key(id, where), where))
 
 
+@incomplete
 class Transaction(Statements):
     """The block commits at its end, and rolls back after an exception."""
 
     def __init__(self, db: Any, level: str, savepoints: bool) -> None:
         self.db, self.level, self.savepoints = db, level, savepoints
         self.session: Session | None = None
-
-    __getattr__ = missing_attribute
 
     async def __aenter__(self) -> Transaction:
         self.session = Session(self.db)
@@ -206,12 +207,12 @@ class Transaction(Statements):
         self.session.is_open = False
 
     @local
-    def advisory_lock(self, key: int) -> bool:
+    def advisory_lock(self, key: int) -> Reply[bool]:
         """`pg_advisory_xact_lock`, with a key from 0 to 255."""
         return _run(self, flag, ("Advisory", ("TransactionLock",), key))
 
     @local
-    def try_advisory_lock(self, key: int) -> bool:
+    def try_advisory_lock(self, key: int) -> Reply[bool]:
         """The same without waiting. Whether the lock was taken."""
         return _run(self, flag, ("Advisory", ("TryTransactionLock",), key))
 

@@ -15,11 +15,14 @@ from .._nodes import Ref, action, durable, label, local, message
 from .._tasks import send
 from .._tasks.waits import current_loop, running
 from .._values import decode, encode, known
-from ._node import Store, caveat, command, form, missing_attribute, only_remote
+from ._node import Store, caveat, command, form, incomplete, only_remote
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
+    from typing import Literal, overload
+
+    from .._types import Reply
 
     Json = dict[str, Any]
     Watcher = Callable[["WatchedEvent"], Any] | None
@@ -64,6 +67,7 @@ class SessionExpiredError(ZookeeperError):
 
 
 @known
+@incomplete
 class ZnodeStat(NamedTuple):
     """The metadata of a node. `ephemeralOwner` is the `session_id()` of its owner, or 0."""
 
@@ -73,9 +77,6 @@ class ZnodeStat(NamedTuple):
     cversion: int
     ephemeralOwner: Any  # noqa: N815
     numChildren: int  # noqa: N815
-
-    def __getattr__(self, name: str) -> Any:
-        return missing_attribute(self, name)
 
 
 @known
@@ -153,13 +154,13 @@ def _ancestors(path: str) -> list[str]:
     return [path[:place] for place, char in enumerate(path) if char == "/" and place]
 
 
-def _request(store: Any, part: str, request: Any, watch: Any = None) -> Any:
+def _request(store: Any, part: str, request: Any, watch: Any = None) -> Reply[Any]:
     is_remote = type(store) is Ref and context.phase is not PROPERTY
     session = _client(store, request[0]).session_id() if is_remote else None
     return command(store, _znode, (session, request), part, session, watch)
 
 
-def _read(store: Any, part: str, name: str, path: str, watch: Watcher) -> Any:
+def _read(store: Any, part: str, name: str, path: str, watch: Watcher) -> Reply[Any]:
     if name == "Children":
         caveat("not-explored", "other orders of the result of `get_children`, if the model does not sort it")
     if watch is None:
@@ -210,6 +211,32 @@ class ZooKeeper(Store):
         """The data of each node but the root, by path."""
         return {path: data for path, (data, _) in sorted(dict.items(self._contents["nodes"])) if path != "/"}
 
+    if TYPE_CHECKING:
+
+        @overload
+        def create(
+            self,
+            path: str,
+            value: Any = ...,
+            acl: None = ...,
+            ephemeral: bool = ...,
+            sequence: bool = ...,
+            makepath: bool = ...,
+            include_data: Literal[False] = ...,
+        ) -> Reply[str]: ...
+
+        @overload
+        def create(
+            self,
+            path: str,
+            value: Any = ...,
+            *,
+            ephemeral: bool = ...,
+            sequence: bool = ...,
+            makepath: bool = ...,
+            include_data: Literal[True],
+        ) -> Reply[tuple[str, ZnodeStat]]: ...
+
     @local
     def create(
         self,
@@ -230,7 +257,7 @@ class ZooKeeper(Store):
         return (_create_with_parents if makepath else _request)(self, "both" if include_data else "value", request)
 
     @local
-    async def ensure_path(self, path: str) -> Any:
+    async def ensure_path(self, path: str) -> bool | str:
         """Creates what is missing of the node and its parents. Returns True, or the path if it has created that."""
         if await self.exists(path):
             return True
@@ -239,26 +266,38 @@ class ZooKeeper(Store):
         return True
 
     @local
-    def delete(self, path: str, version: int = -1) -> Any:
+    def delete(self, path: str, version: int = -1) -> Reply[bool]:
         return _request(self, "done", ("Delete", _path(path), None if version == -1 else version))
 
     @local
-    def set(self, path: str, value: Any, version: int = -1) -> Any:
+    def set(self, path: str, value: Any, version: int = -1) -> Reply[ZnodeStat]:
         """The new `ZnodeStat`."""
         return _request(self, "stat", ("Set", _path(path), value, None if version == -1 else version))
 
     @local
-    def exists(self, path: str, watch: Watcher = None) -> Any:
+    def exists(self, path: str, watch: Watcher = None) -> Reply[ZnodeStat | None]:
         """A `ZnodeStat`, or None. `watch` is a public method of the caller, which gets one `WatchedEvent`."""
         return _read(self, "stat or none", "Exists", path, watch)
 
     @local
-    def get(self, path: str, watch: Watcher = None) -> Any:
+    def get(self, path: str, watch: Watcher = None) -> Reply[tuple[Any, ZnodeStat]]:
         """The data and the `ZnodeStat`."""
         return _read(self, "both", "Get", path, watch)
 
+    if TYPE_CHECKING:
+
+        @overload
+        def get_children(
+            self, path: str, watch: Watcher = ..., include_data: Literal[False] = ...
+        ) -> Reply[list[str]]: ...
+
+        @overload
+        def get_children(
+            self, path: str, watch: Watcher = ..., *, include_data: Literal[True]
+        ) -> Reply[tuple[list[str], ZnodeStat]]: ...
+
     @local
-    def get_children(self, path: str, watch: Watcher = None, include_data: bool = False) -> Any:
+    def get_children(self, path: str, watch: Watcher = None, include_data: bool = False) -> Reply[Any]:
         """The names, unsorted. With `include_data`, also the `ZnodeStat` of the parent."""
         return _read(self, "both" if include_data else "value", "Children", path, watch)
 
