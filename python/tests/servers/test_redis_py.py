@@ -12,10 +12,10 @@ import redis
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[up]) for up in (1, 2)]
 
-from quorate import stores  # noqa: E402
+from quorate import _nodes, stores  # noqa: E402
 from support import StoreCase  # noqa: E402
 
-METHODS = {name: it.__wrapped__ for name, it in vars(stores.Redis).items() if type(it).__name__ == "local"}
+METHODS = {name: it.__wrapped__ for name, it in vars(stores.Redis).items() if isinstance(it, _nodes.Local)}
 OWN = {"multi", "subscribe"}
 """redis-py has these on other objects, so no call of its client can mean them."""
 COMMANDS = sorted(METHODS.keys() - OWN - {"execute_command", "unwatch", "watch"})
