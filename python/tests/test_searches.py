@@ -55,6 +55,26 @@ class Searches(Case):
         self.quorate("check lamport_mutex.py --assume clocks-bounded --search commuting", 2, "an assumption")
         self.quorate("check turns.py --search commuting --fairness progress", 3, "cannot decide it")
 
+    def test_auto_gives_walks_a_share_after_slow_calls_with_any_threads(self):
+        self.model("""
+            class Writer(Node):
+                digits = ()
+                def start(self):
+                    self.choose(self.add, range(3))
+                def add(self, digit):
+                    self.digits += (digit,)
+                    self.start()
+            writer = Writer.one()
+            @always
+            def short():
+                assert len(writer.digits) < 12
+        """)
+        one, two = (self.report(f"check model.py --threads {threads}", 1) for threads in (1, 2))
+        self.assertEqual(one["properties"][0]["search"], "walks")
+        self.assertLess(one["statistics"]["distinct"], 10_000)
+        self.assertEqual(one["statistics"]["distinct"], two["statistics"]["distinct"])
+        self.assertEqual(one["properties"], two["properties"])
+
     def test_lamports_mutex_has_the_count_of_tlc(self):
         report = self.report("check lamport_mutex.py --assume clocks-bounded --search full")
         self.assertEqual(report["statistics"]["distinct"], 724_274)

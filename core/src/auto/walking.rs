@@ -17,6 +17,8 @@ use crate::system::PropertySet;
 /// The walks of one batch. A batch is the unit after which findings count, so it does not depend on the threads.
 const BURSTS_PER_BATCH: u64 = 1 << 8;
 const MIXED_PER_BATCH: u64 = 1 << 5;
+/// Beside other searches the first batch is smaller by this factor, because a whole one takes seconds in Python.
+const FIRST_BATCH_DIVISOR: u64 = 16;
 const MIXED_STEPS_MAX: u32 = 200;
 /// Work is counted in steps of the full search: for a step of a mixed walk, and for one of a burst.
 const MIXED_STEP_WORK: u64 = 200;
@@ -43,6 +45,8 @@ pub(super) struct Walking<'a> {
     found: Found,
     statistics: Statistics,
     is_stopped: bool,
+    /// By how much the first batch of each series is smaller.
+    first_divisor: u64,
 }
 
 /// The walks of one kind.
@@ -58,7 +62,12 @@ struct Series {
 }
 
 impl<'a> Walking<'a> {
-    pub(super) fn new(task: &'a Task<'a>) -> Self {
+    /// Walks that share the work with other searches.
+    pub(super) fn beside(task: &'a Task<'a>) -> Self {
+        Self { first_divisor: FIRST_BATCH_DIVISOR, ..Self::alone(task) }
+    }
+
+    fn alone(task: &'a Task<'a>) -> Self {
         let (bursts, mixed, of_nodes) =
             (Series::default(), Series::default(), task.decidable(Method::Reduced).unwrap_or_default());
         Self {
@@ -69,6 +78,7 @@ impl<'a> Walking<'a> {
             found: Found::default(),
             statistics: Statistics::default(),
             is_stopped: false,
+            first_divisor: 1,
         }
     }
 
@@ -131,9 +141,10 @@ impl<'a> Walking<'a> {
         let (found_before, open) = (self.found(), part.own(wanted.intersection(self.of_nodes).without(self.found())));
         while self.found() == found_before && self.open(wanted, self.bursts.credit).is_some() {
             let (first, value_count) = (self.bursts.walk_count, nodes.value_count());
+            let walk_count = self.bursts.next_batch(BURSTS_PER_BATCH, self.first_divisor);
             let batch = parallel::map(lanes.iter().enumerate(), |(lane, bursts)| {
                 let mut bursts = bursts.lock().expect("one thread has the lane");
-                let numbers = (first + lane as u64..first + BURSTS_PER_BATCH).step_by(lanes.len());
+                let numbers = (first + lane as u64..first + walk_count).step_by(lanes.len());
                 let (mut steps, mut paths) = (0, Vec::new());
                 for number in numbers {
                     let (count, found) = bursts.walk(number, open);
@@ -150,10 +161,10 @@ impl<'a> Walking<'a> {
                 let _ = part.own(self.found()).contains(*ix) || self.task.confirm(part, *ix, path, &mut self.found);
             }
             self.bursts.spend(
-                BURSTS_PER_BATCH,
+                walk_count,
                 steps * BURST_STEP_WORK + (nodes.value_count() - value_count) * VALUE_CALLS * nodes.call_work(),
             );
-            self.count(BURSTS_PER_BATCH, steps);
+            self.count(walk_count, steps);
             if !self.has_room(nodes.value_count(), bytes) {
                 return false;
             }
@@ -163,12 +174,14 @@ impl<'a> Walking<'a> {
     }
 
     fn walk_mixed(&mut self, part: &Part, open: PropertySet) {
+        let walk_count = self.mixed.next_batch(MIXED_PER_BATCH, self.first_divisor);
+        let code_work = part.system().code_work();
         let settings = WalkSettings {
             threads: self.task.settings().threads,
             strategy: WalkStrategy::Mixed,
             steps_max: MIXED_STEPS_MAX,
             first_walk: self.mixed.walk_count,
-            walks_max: MIXED_PER_BATCH,
+            walks_max: walk_count,
             stop_at_violation: false,
             states_max: 0,
             ..WalkSettings::default()
@@ -181,8 +194,9 @@ impl<'a> Walking<'a> {
             let ix = hit.property_ix;
             let _ = part.own(self.found()).contains(ix) || self.task.confirm(part, ix, &hit.path, &mut self.found);
         }
-        self.mixed.spend(MIXED_PER_BATCH, walked.steps * MIXED_STEP_WORK);
-        self.count(MIXED_PER_BATCH, walked.steps);
+        // The work of a step includes calls of compiled code.
+        self.mixed.spend(walk_count, (walked.steps * MIXED_STEP_WORK).max(part.system().code_work() - code_work));
+        self.count(walk_count, walked.steps);
     }
 
     /// A walk counts as one more step, so that walks without steps end too.
@@ -207,6 +221,11 @@ impl Series {
         })
     }
 
+    /// The walks of its next batch. They double up to `walks_max`.
+    fn next_batch(&self, walks_max: u64, first_divisor: u64) -> u64 {
+        self.walk_count.clamp(walks_max / first_divisor, walks_max)
+    }
+
     fn spend(&mut self, walks: u64, work: u64) {
         self.walk_count += walks;
         self.credit -= (walks + work) as i64;
@@ -216,7 +235,7 @@ impl Series {
 /// Walks alone.
 pub(super) fn explore(task: &Task<'_>) -> Decisions {
     task.progress().phase(Phase::Walks);
-    let (limits, mut walking) = (task.settings().limits, Walking::new(task));
+    let (limits, mut walking) = (task.settings().limits, Walking::alone(task));
     let steps_max = limits.states.or(limits.time.is_none().then_some(STEPS_BY_DEFAULT)).unwrap_or(u64::MAX);
     let ended = parallel::with_threads(task.settings().threads, || {
         for share in 0.. {

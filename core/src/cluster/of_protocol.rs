@@ -82,6 +82,7 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn has_sound_paths(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool;
         fn observation(&self) -> Option<Observation>;
         fn calls(&self) -> u64;
+        fn code_work(&self) -> u64;
         fn learned(&self) -> u64;
         fn represents_by_content(&self) -> bool;
         fn fingerprint(&self) -> Option<u64>;

@@ -89,6 +89,11 @@ impl TransitionSystem for AnyCluster {
         self.levels.add(self.steps.words(), distinct);
     }
 
+    fn code_work(&self) -> u64 {
+        // Otherwise the threads decide which member of an orbit is expanded.
+        if self.represents_by_content() { self.steps.graphs().code_work() } else { 0 }
+    }
+
     fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
         let observation =
             self.twins.compare_all(self.steps.graphs(), should_continue)?.map(|it| self.observation.get_or_init(|| it));

@@ -66,6 +66,13 @@ pub trait TransitionSystem: Send + Sync {
         crate::compat::defer!(self.end_level(distinct));
     }
 
+    /// An estimate of the work in the model's own code so far, in steps of the full search. It depends only on the set
+    /// of states that were expanded, and not on threads or time.
+    #[doc(hidden)]
+    fn code_work(&self) -> u64 {
+        0
+    }
+
     // ---- Deadlocks and liveness
 
     /// The [`PropertyKind::LeadsTo`] properties in `open` whose trigger holds in `state`. By default the trigger holds

@@ -147,7 +147,7 @@ impl UndecidedArg {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum MethodArg {
-    /// The full search; after a million states, the others beside it
+    /// The full search; after about a second of work, the others beside it
     Auto,
     /// Every reachable state: all kinds of property, exact counts, shortest counterexamples
     Full,

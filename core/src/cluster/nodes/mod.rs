@@ -42,6 +42,12 @@ use crate::store::Interner;
 use crate::store::memo::PairMemo;
 use crate::system::Word;
 
+/// The work of one call of compiled code, and of code in another process, in steps of the full search.
+const CALL_WORK: u64 = 60;
+const DYNAMIC_CALL_WORK: u64 = 1_500;
+/// About this many calls of a node's handlers have the same effect.
+const CALLS_PER_RESULT: u64 = 2;
+
 /// By node, actor state and input.
 type Reactions = HashMap<(usize, u32, Input), Reaction, FxBuildHasher>;
 
@@ -120,6 +126,17 @@ impl NodeGraphs {
 
     pub(crate) fn calls(&self) -> u64 {
         self.calls.load(Ordering::Relaxed)
+    }
+
+    /// The work of calling the model's code once, in steps of the full search.
+    pub(crate) fn call_work(&self) -> u64 {
+        if self.behaviour.is_dynamic() { DYNAMIC_CALL_WORK } else { CALL_WORK }
+    }
+
+    /// The work of all calls so far. It is estimated from their distinct results, because two threads may make one call.
+    pub(crate) fn code_work(&self) -> u64 {
+        let results = self.nodes.iter().map(|graph| graph.effects.len().max(graph.states.len()));
+        results.sum::<usize>() as u64 * CALLS_PER_RESULT * self.call_work()
     }
 
     /// The name of a node.
