@@ -67,9 +67,11 @@ class Searches(Case):
             writer = Writer.one()
             @always
             def short():
-                assert len(writer.digits) < 12
+                assert len(writer.digits) < 10
         """)
-        one, two = (self.report(f"check model.py --threads {threads}", 1) for threads in (1, 2))
+        # An expected violation is not analysed, which would visit all states.
+        self.write("spec.toml", 'protocol = "model.py"\n[[check]]\nname = "a"\nexpect = { short = "violated" }\n')
+        one, two = (self.report(f"check spec.toml --threads {threads}") for threads in (1, 2))
         self.assertEqual(one["properties"][0]["search"], "walks")
         self.assertLess(one["statistics"]["distinct"], 10_000)
         self.assertEqual(one["statistics"]["distinct"], two["statistics"]["distinct"])

@@ -30,6 +30,8 @@ use crate::trace::Bounds;
 
 /// State limit of one search for a shortcut.
 const SHORTCUT_STATES_MAX: usize = 6_000;
+/// Limit on the work in the model's code of one pass of such searches, in steps. Each new state may be a call of Python.
+const SHORTCUTS_CODE_WORK_MAX: u64 = 1 << 23;
 /// Iterations of that search between checks of the limits.
 const LIMIT_CHECK_INTERVAL: usize = 64;
 /// Longer paths skip the removal of pairs, which is quadratic.
@@ -201,8 +203,9 @@ impl Shrinking<'_> {
     fn take_shortcuts(&mut self) {
         let path = self.cache.path(&self.start, &self.schedule).expect("the schedule was followed");
         let places: HashMap<&State, usize, FxBuildHasher> = path.states.iter().zip(0..).collect();
+        let code_work_max = self.cache.system.code_work() + SHORTCUTS_CODE_WORK_MAX;
         for from in (0..self.schedule.len()).rev() {
-            if !self.is_within_limits() {
+            if !self.is_within_limits() || self.cache.system.code_work() > code_work_max {
                 return;
             }
             if let Some((across, to)) = self.shortcut(&path.states[from], from, &places) {
