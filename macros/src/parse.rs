@@ -275,6 +275,9 @@ fn property(input: ParseStream<'_>, attrs: Vec<Attribute>, kind: Ident) -> Resul
     let arguments = inner.parse_terminated(Ident::parse, Token![,])?.into_iter().collect();
     let fairness = take_word(input, "under").then(|| input.call(Expr::parse_without_eager_brace)).transpose()?;
     let returns = input.parse::<Option<Token![->]>>()?.map(|_| input.parse()).transpose()?;
+    if kind == "refines" && returns.is_none() {
+        return Err(input.error("expected the type of the abstract state before the body, as in `-> Commit { ... }`"));
+    }
     let (mut request, mut body) = (None, block(input)?);
     if let Some(arrow) = input.parse::<Option<Token![=>]>>()? {
         if kind != "leads_to" {

@@ -112,9 +112,10 @@ pub(crate) struct Property {
 }
 
 /// The keywords that begin a property, with the variant of `PropertyKind`.
-pub(crate) const KINDS: [(&str, &str); 8] = [
+pub(crate) const KINDS: [(&str, &str); 9] = [
     ("always", "Always"),
     ("always_step", "AlwaysStep"),
+    ("refines", "AlwaysStep"),
     ("sometimes", "Sometimes"),
     ("no_deadlock", "NoDeadlock"),
     ("eventually", "Eventually"),

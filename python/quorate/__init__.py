@@ -31,6 +31,7 @@ from ._tasks import CancelledError, Task, choose, quorum, send, shield, sleep, s
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from ._refinement import refines
     from ._tasks.aio import Event, Lock, asynccontextmanager, gather, timeout, wait_for
 else:
 
@@ -38,6 +39,10 @@ else:
         """Each start compiles what it imports, so these wait for their first use."""
         if name not in __all__:
             raise AttributeError(f"module 'quorate' has no attribute {name!r}")
+        if name == "refines":
+            from ._refinement import refines
+
+            return refines
         from ._tasks import aio
 
         return getattr(aio, name)
@@ -82,6 +87,7 @@ __all__ = [
     "param",
     "pool",
     "quorum",
+    "refines",
     "saved",
     "send",
     "shield",

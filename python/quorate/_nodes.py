@@ -101,9 +101,26 @@ def task(method: Function) -> Function:
 
 
 class Action:
-    def __init__(self, when: Callable[[Any], object] | None, times: int | None, is_fair: bool) -> None:
-        self.when, self.times = when, times
+    def __init__(self, method: Any, when: Any, over: Any, times: int | None, is_fair: bool) -> None:
+        self.names = parameters(method)[1]
+        self.when = when
+        self.over = over
+        self.times = times
         self.is_fair = is_fair
+
+    def arguments(self, node: Any) -> list[dict[str, Any]]:
+        """The encoded arguments of each call that is possible now."""
+        if self.when is not None and not self.when(node):
+            return []
+        if self.over is None:
+            return [{}]
+        calls = []
+        for item in self.over(node):
+            values = (item,) if len(self.names) == 1 else item
+            if not isinstance(values, tuple | list) or len(values) != len(self.names):
+                refuse(f"`over` gives {item!r}; expected a tuple with `{'`, `'.join(self.names)}`")
+            calls.append(encode_named(dict(zip(self.names, values, strict=True))))
+        return calls
 
 
 if TYPE_CHECKING:
@@ -113,25 +130,36 @@ if TYPE_CHECKING:
 
     @overload
     def action(
-        *, when: Callable[[Any], object] = ..., times: int = ..., fair: bool = ...
+        *,
+        when: Callable[[Any], object] = ...,
+        over: Callable[[Any], Iterable[Any]] = ...,
+        times: int = ...,
+        fair: bool = ...,
     ) -> Callable[[Function], Function]: ...
 
 
-def action(method: Any = None, /, *, when: Any = None, times: int | None = None, fair: bool = True) -> Any:
-    """Marks a method without parameters that runs by itself, at any moment.
+def action(
+    method: Any = None, /, *, when: Any = None, over: Any = None, times: int | None = None, fair: bool = True
+) -> Any:
+    """Marks a method that runs by itself, at any moment.
 
     It runs only while `when(self)` is true, and at most `times` times between two restarts. Deadlocks and
     liveness assume that it does run. With `fair=False` it never has to, like a user, an operator or an eviction.
+
+    If it has parameters, `over(self)` lists the arguments with which it can run now: values for one parameter, and
+    tuples for several. Each is explored, and has its own fairness.
     """
     if method is None:
-        return partial(action, when=when, times=times, fair=fair)
-    if not hasattr(method, "__code__") or parameters(method)[1]:
-        refuse("an action is a method with no parameter but `self`; give options as `@action(when=..., times=...)`")
+        return partial(action, when=when, over=over, times=times, fair=fair)
+    if not hasattr(method, "__code__") or parameters(method)[1] and over is None:
+        refuse("an action is a method with no parameter but `self`, unless `@action(over=...)` lists its arguments")
+    if over is not None and not (callable(over) and parameters(method)[1]):
+        refuse("`over` is a function of the node, `lambda self: ...`, for an action with parameters")
     if when is not None and not callable(when) or times is not None and (type(times) is not int or times < 0):
         refuse("`when` is a function of the node, `lambda self: ...`, and `times` a whole number from 0")
     if type(fair) is not bool:
         refuse(f"`fair` is True or False, not {fair!r}")
-    actions[method] = Action(when, times, fair)
+    actions[method] = Action(method, when, over, times, fair)
     return method
 
 

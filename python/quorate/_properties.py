@@ -141,6 +141,8 @@ class Scene:
     def __init__(self, condition: Condition, request: dict[str, Any]) -> None:
         self.condition, self.request = condition, request
         self.is_step = "before" in request
+        self.end = "scene"
+        """The end of the step that `node.field` reads."""
         self._firsts: dict[tuple[Any, ...], Any] = {}
         """By each path into a scene that this run has read: the value if the scene lacks it."""
         self._paths: dict[tuple[Any, ...], None] = {}
@@ -189,7 +191,7 @@ class Scene:
         """An attribute of a node or of the history. `view` is the subject, or a `View` of it."""
         kind = kinds["history"] if type(subject) is Recorder else subject._role
         is_view = type(view) is View
-        end = "before" if is_view and view._is_earlier else "scene"
+        end = "before" if is_view and view._is_earlier else self.end
         if name not in kind._fields and (name != "up" or type(subject) is Recorder):
             if name in ("me", "index") and type(subject) is Ref:
                 return subject if name == "me" else subject.index
@@ -269,13 +271,24 @@ def in_flight() -> list[Message]:
         refuse("only a property can read the messages in flight")
     messages = []
     context.scene.require("in_flight" in context.scene.request["scene"], "in_flight")
-    for sent in context.scene.get("scene", ("in_flight",)):
+    for sent in context.scene.get(context.scene.end, ("in_flight",)):
         ((tag, fields),) = sent["message"].items()
         receiver = context.nodes[sent["to"]]
         name = "return" if tag == RETURN else receiver._role._handlers[tag].__name__
         arguments = {key: decode(value) for key, value in fields.items() if key != "await" and key[0] != "~"}
         messages.append(Message(context.nodes[sent["from"]], receiver, name, arguments))
     return messages
+
+
+def new_name(function: Any, name: str) -> str:
+    """The name for a further condition: `name`, or else that of its function."""
+    only_while_loading("a property")
+    if type(function) is not FunctionType or function.__code__.co_argcount > len(function.__defaults__ or ()):
+        refuse("a property is a function without arguments, outside of any class")
+    name = name or function.__name__.replace("_", "-")
+    if name in conditions:
+        refuse(f"the property `{name}` exists already")
+    return name
 
 
 class _Decorator:
@@ -315,13 +328,11 @@ class _Decorator:
         when: Any = None,
         guard: bool = False,
     ) -> Any:
-        only_while_loading("a property")
-        for each in (function, when or function):
-            if type(each) is not FunctionType or each.__code__.co_argcount > len(each.__defaults__ or ()):
-                refuse("a property is a function without arguments, outside of any class")
-        name = name or function.__name__.replace("_", "-")
-        if name in conditions:
-            refuse(f"the property `{name}` exists already")
+        name = new_name(function, name)
+        if when is not None:
+            new_name(when, f"{name}:when")
+            if self._kind == "always-step":
+                refuse("only `leads_to` has a `when`")
         card: dict[str, Any] = {"name": name, "about": " ".join((function.__doc__ or "").split())}
         if self._kind != "assumption":
             card["kind"] = self._kind

@@ -112,7 +112,8 @@ def _handle(node: Any, loop: Loop, op: str, value: Json, agenda: Agenda) -> None
         if op == "choice":
             loop.choices.pop(fields.get("~key", name), None)
         elif "~action" in fields:
-            agenda.enabled.discard(name := fields["~action"])
+            name = fields["~action"]
+            agenda.enabled.pop(_action_key(name, encode_named(arguments_of(fields))), None)
             if actions[node._methods[name]].times is not None:
                 loop.action_counts[name] = loop.action_counts.get(name, 0) + 1
         _call(node, loop, op, tag, fields)
@@ -160,6 +161,10 @@ def _copies_of_state(node: Any, arguments: Json) -> Iterator[tuple[str, Any, Any
                     yield name, copy, encode(copy)
 
 
+def _action_key(name: str, arguments: Json) -> tuple[str, str]:
+    return name, repr(sorted(arguments.items()))
+
+
 class Agenda:
     """The choices and the timers that follow from the state of a node. A step must emit their changes."""
 
@@ -169,16 +174,18 @@ class Agenda:
         self.taken: str | None = None
         """The key of the choice that this step closes."""
         self.awaited = {task.key: loop.awaited(task) for task in loop.tasks.values() if task.deadlines}
-        self.enabled = set() if is_start else self.enabled_actions()
-        """The actions whose timers are set."""
+        self.enabled = {} if is_start else self.enabled_actions()
+        """The timers of actions that are set."""
 
-    def enabled_actions(self) -> set[str]:
-        enabled, counts = set(), self.loop.action_counts
+    def enabled_actions(self) -> dict[tuple[str, str], Json]:
+        enabled, counts = {}, self.loop.action_counts
         for name, action in self.node._actions.items():
             is_running = any(task.name == name for task in self.loop.tasks.values())
             if not is_running and (action.times is None or counts.get(name, 0) < action.times):
                 context.function = self.node._methods[name]
-                enabled.update([name] if action.when is None or action.when(self.node) else [])
+                marks = {"~action": name, **({} if action.is_fair else {"~optional": True})}
+                for arguments in action.arguments(self.node):
+                    enabled[_action_key(name, arguments)] = {message_name(name): {**arguments, **marks}}
         return enabled
 
     def update(self) -> None:
@@ -189,9 +196,8 @@ class Agenda:
             if [(id(task), id(it)) for task, it in old] != [(id(task), id(it)) for task, it in new]:
                 options = [[task.resumption()] if it is None else it.options(task) for task, it in new]
                 emit("choose", key, sorted((option for some in options for option in some), key=repr))
-        for name in sorted(enabled ^ self.enabled):
-            fields = {"~action": name, **({} if self.node._actions[name].is_fair else {"~optional": True})}
-            emit("set_timer" if name in enabled else "cancel_timer", {message_name(name): fields})
+        for call in sorted(enabled.keys() ^ self.enabled.keys()):
+            emit("set_timer" if call in enabled else "cancel_timer", enabled.get(call) or self.enabled[call])
         if settings.has_timeouts:
             for task in self.loop.ordered():
                 self._update_timeouts(task)

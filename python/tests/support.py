@@ -15,6 +15,8 @@ from pathlib import Path
 PYTHON = Path(__file__).resolve().parent.parent
 QUORATE = str(Path(os.environ.get("QUORATE", PYTHON.parent / "target/quick/quorate")).resolve())
 
+slow = unittest.skipUnless(os.environ.get("QUORATE_TEST_ALL_CHECKS"), "`.ci/long protocols` runs it")
+
 
 class Case(unittest.TestCase):
     def setUp(self):

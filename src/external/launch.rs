@@ -41,6 +41,7 @@ const LIBRARY: &[(&str, &str)] = &modules![
     "_properties",
     "_purity",
     "_reach",
+    "_refinement",
     "_revision",
     "_rewrite",
     "_safeguards",

@@ -58,6 +58,7 @@
 //! | `connect client, server => Msg::Closed;` | the nodes of two roles have [connections](crate::model::Protocol::closed), and get this notice when one closes. The network becomes `Fifo` |
 //! | `symmetric client;` | roles whose nodes are interchangeable. Declared data gets its [`Rename`](crate::model::Rename) |
 //! | `always name(server, client) { … }` | a property |
+//! | `refines name(server) -> Commit { … }` | a [`Refinement`]: the body maps the nodes to an [`Abstract`] state |
 //! | `assume name(server) { … }` | an [assumption](crate::model::Assumption) that a check can name |
 //! | `labels { … }` | the table of [`labels!`](crate::labels) |
 //! | `properties more();` | an expression for further [`Property`](crate::model::Property)s in the long form: a `Vec<Property<Name>>` |
@@ -109,11 +110,13 @@
 mod context;
 mod found;
 mod member;
+mod refinement;
 mod seen;
 mod setup;
 
 pub use context::Context;
 pub use member::Member;
+pub use refinement::{Abstract, Refinement};
 pub use seen::{Change, Seen};
 pub use setup::{NoChoice, NoTimer};
 

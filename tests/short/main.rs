@@ -14,6 +14,7 @@ mod kafka;
 mod notes;
 mod parts;
 mod python;
+mod refinement;
 #[allow(dead_code, deprecated, reason = "the long form of the counter, as it was released")]
 #[path = "../released/counter.rs"]
 mod released_counter;

@@ -319,7 +319,10 @@ impl Declared {
         let reads_any = reads.is_some() || *reads_history || *reads_in_flight;
         let mistakes = [
             (kind.is_some() != is_property, "a property needs a `kind`, and nothing else has one"),
-            (when.is_some() && *kind != Some(PropertyKind::LeadsTo), "only `leads-to` has a `when`"),
+            (
+                when.is_some() && !matches!(kind, Some(PropertyKind::LeadsTo | PropertyKind::AlwaysStep)),
+                "only `leads-to` and `always-step` have a `when`",
+            ),
             (*reads_disk && reads.is_none(), "`reads_disk` needs the fields in `reads`"),
             (*reads_history && self.history.is_none(), "it reads the history, and there is none"),
             (*linearizable && self.object.is_none(), "`linearizable` needs an `object`"),

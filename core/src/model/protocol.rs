@@ -300,7 +300,8 @@ pub struct Property<P: Protocol> {
     /// The condition.
     pub condition: Condition<P>,
     /// For a `leads_to` property: the states that contain a request. `None` means every state in which something is
-    /// missing. For an `always_possible` property: the states from which the goal must be reachable.
+    /// missing. For an `always_possible` property: the states from which the goal must be reachable. For an
+    /// `always_step` property: evidence against the initial state, which the first step that it sees then reports.
     pub asked: Option<Condition<P>>,
 }
 

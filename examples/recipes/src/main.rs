@@ -3,12 +3,24 @@
 mod actors;
 mod lease;
 mod lock;
+mod refinement;
 mod register;
 mod retry;
 mod store;
 mod vote;
 
-quorate::main!(actors::Echo, lease::Lease, lock::Lock, register::Register, retry::Retry, store::Shared, vote::Vote);
+quorate::main!(
+    actors::Echo,
+    lease::Lease,
+    lock::Lock,
+    register::Register,
+    retry::Retry,
+    store::Shared,
+    vote::Vote,
+    refinement::commit::TwoPhase,
+    refinement::paxos::Paxos,
+    refinement::fence::Fenced
+);
 
 #[test]
 fn the_recipes_meet_their_specs() {

@@ -1,8 +1,8 @@
 //! The conditions of properties and assumptions, with their caches.
 
 use std::ops::Range;
-use std::sync::RwLock;
 use std::sync::atomic::AtomicBool;
+use std::sync::{OnceLock, RwLock};
 
 use hashbrown::HashSet;
 use rustc_hash::FxBuildHasher;
@@ -11,7 +11,7 @@ use crate::behaviour::{ConditionInfo, Outline, Reads};
 use crate::store::memo::PairMemo;
 use crate::store::table::Table;
 use crate::store::{Chunks, Interner};
-use crate::system::{KnownFindings, PropertyCard, PropertyKind, PropertySet, ShowsIn};
+use crate::system::{Evidence, KnownFindings, PropertyCard, PropertyKind, PropertySet, ShowsIn};
 
 /// The built-in property: no handler panics, and none gives two results for one event. A panic in a witness or an
 /// assumption also violates it.
@@ -45,6 +45,8 @@ pub(super) struct CachedCondition {
     pub(super) has_panicked: AtomicBool,
     /// For a liveness condition: whether it has found nothing in some state, and whether it has found something in one.
     pub(super) results: [AtomicBool; 2],
+    /// For the trigger of a step property: its evidence in the initial state.
+    pub(super) found_at_start: OnceLock<Option<Evidence>>,
 }
 
 /// The bits of a packed cache key, for all nodes together.
@@ -133,6 +135,7 @@ impl Conditions {
                 symmetric: RwLock::default(),
                 has_panicked: AtomicBool::new(false),
                 results: Default::default(),
+                found_at_start: OnceLock::new(),
             });
         }
         conditions.of_history = conditions.reading(Reads::History);

@@ -108,7 +108,17 @@ impl Judge {
 
     /// A step property's evidence, before ids are replaced by names.
     pub(crate) fn evidence_of_step(&self, before: &[Word], after: &[Word], property_ix: usize) -> Option<Evidence> {
-        self.with_step_views(before, after, property_ix, |from, to| self.evaluate_step(property_ix, from, to))
+        self.with_step_views(before, after, property_ix, |from, to| {
+            self.evidence_of_start(property_ix).or_else(|| self.evaluate_step(property_ix, from, to))
+        })
+    }
+
+    /// The trigger of a step property is a claim about the initial state. If it is false, every run is a counterexample.
+    /// So every step that the property sees has this evidence, and no search needs a rule for it.
+    fn evidence_of_start(&self, property_ix: usize) -> Option<Evidence> {
+        let condition_ix = self.conditions.triggers[property_ix]?;
+        let found = &self.conditions.remembered[condition_ix].found_at_start;
+        found.get_or_init(|| self.evidence_in(&self.words.initial(), condition_ix)).clone()
     }
 
     /// Calls `judge` with what a step property reads before and after a step, unless the step does not change that.
