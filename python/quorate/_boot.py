@@ -15,8 +15,11 @@ import os  # noqa: E402
 def main():
     # type: () -> None
     # The model gets neither end of the connection: what it prints goes to standard error.
-    requests, answers = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
-    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
+    # A debugger needs the input of the terminal, and then the output is a socket for both directions.
+    is_debugged = sys.argv[2:] == ["debug"]
+    requests, answers = os.fdopen(os.dup(1 if is_debugged else 0), "rb"), os.fdopen(os.dup(1), "wb")
+    if not is_debugged:
+        os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     os.dup2(2, 1)
     sys.stdout = sys.stderr
     sources = dict(json.loads(requests.readline().decode("utf-8")))
@@ -56,7 +59,7 @@ def main():
 
     from quorate._serve import serve
 
-    serve(sys.argv[1], requests, answers)
+    serve(sys.argv[1], requests, answers, is_debugged)
 
 
 if __name__ == "__main__":

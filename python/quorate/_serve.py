@@ -13,6 +13,7 @@ from ._declare import chosen
 from ._history import comparable, kinds
 from ._labels import declarations
 from ._load import Loader
+from ._mentions import mentions
 from ._nodes import deliver, parameters
 from ._order import orders
 from ._probes import reached
@@ -289,15 +290,52 @@ class _Server:
         return {"error": f"{text} ({source_line(*own[-1])})" if own else text}
 
 
+class _Debugged(_Server):
+    """Serves `replay --debug`. It gets each step of the run once, and then the property."""
+
+    def describe(self, request: Json) -> Json:
+        # Once the folder of the model is on the path, a file there could hide a module of the debugger.
+        import pdb  # noqa: F401
+
+        answer = super().describe(request)
+        if "breakpoint" not in mentions.called:
+            print("note: the model has no `breakpoint()`; add one to a handler or a property")
+        return answer
+
+    def source(self, request: Json) -> Json:
+        try:
+            self.call({**request, "op": request["step"]})
+        except BaseException as error:
+            print(self.explain(error)["error"])
+        return {"source": []}
+
+    def call(self, request: Json) -> Json:
+        from bdb import BdbQuit
+
+        try:
+            return self.run(request, _first_order)
+        except (BdbQuit, SystemExit):
+            sys.breakpointhook = _ignore
+            return {}
+        finally:
+            sys.settrace(None)
+
+
 def _first_order(_: int) -> int:
     return 0
 
 
-def serve(path: str, requests: BinaryIO, answers: BinaryIO) -> None:
-    server = _Server(path, answers)
+def _ignore(*_: object, **__: object) -> None:
+    """What `breakpoint()` does in a search, which has no terminal and runs each call several times."""
+
+
+def serve(path: str, requests: BinaryIO, answers: BinaryIO, is_debugged: bool = False) -> None:
+    server = (_Debugged if is_debugged else _Server)(path, answers)
     context.ask = lambda line: server.ask(requests, line)
-    signal.signal(signal.SIGPROF, server.tick)
-    signal.setitimer(signal.ITIMER_PROF, TICK_SECONDS, TICK_SECONDS)
+    if not is_debugged:
+        sys.breakpointhook = _ignore
+        signal.signal(signal.SIGPROF, server.tick)
+        signal.setitimer(signal.ITIMER_PROF, TICK_SECONDS, TICK_SECONDS)
     for line in requests:
         server.write(server.answer(_from_json(line.decode())[0]))
     signal.setitimer(signal.ITIMER_PROF, 0)

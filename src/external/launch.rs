@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use super::process::{Failure, Limits, Process};
+use super::process::{Failure, Limits, Process, Purpose};
 
 macro_rules! modules {
     ($($name:literal),*) => { [$(($name, include_str!(concat!("../../python/quorate/", $name, ".py")))),*] };
@@ -16,7 +16,7 @@ macro_rules! modules {
 
 /// The package `quorate`. It is sent to each interpreter, so that nothing has to be installed, and no other package of
 /// that name is used.
-const LIBRARY: &[(&str, &str)] = &modules![
+pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "__init__",
     "_ambient",
     "_context",
@@ -72,7 +72,8 @@ const LIBRARY: &[(&str, &str)] = &modules![
     "stores/_session",
     "stores/_source",
     "stores/_sql",
-    "stores/_zookeeper"
+    "stores/_zookeeper",
+    "testing"
 ];
 
 /// Reads [`LIBRARY`] from the first line of the input, and runs it.
@@ -89,6 +90,7 @@ pub(super) struct Launcher {
     boot: &'static str,
     /// For the programs of a spec: what their process reads before its first request.
     programs: Option<String>,
+    purpose: Purpose,
     limits: Limits,
     /// Whether a limit on time or memory has ended a process while it loaded.
     is_cut: AtomicBool,
@@ -132,6 +134,7 @@ impl Launcher {
             interpreter,
             boot: BOOT,
             programs: None,
+            purpose: Purpose::Model,
             limits,
             is_cut,
             calls,
@@ -149,7 +152,21 @@ impl Launcher {
         boot: &'static str,
         preamble: String,
     ) -> Result<Self, String> {
-        Ok(Self { name, python: Some(python_at(python)?), boot, programs: Some(preamble), ..self })
+        Ok(Self {
+            name,
+            python: Some(python_at(python)?),
+            boot,
+            programs: Some(preamble),
+            purpose: Purpose::Programs,
+            ..self
+        })
+    }
+
+    /// Starts the same model under Python's debugger, which waits for the user without a limit.
+    #[cfg(feature = "cli")]
+    pub(super) fn of_debugger(&self) -> Result<Self, String> {
+        let limits = Limits { timeout: Duration::MAX, load_time: None, memory_bytes: None, ..self.limits.clone() };
+        Ok(Self { purpose: Purpose::Debugger, ..Self::new(&self.file, self.python.as_deref(), limits)? })
     }
 
     /// Whether a process keeps the states, and owns a server. An instance then has only one.
@@ -178,10 +195,11 @@ impl Launcher {
         if self.python.is_some() {
             // With one seed, code outside the model iterates over its sets in the same order in every process.
             command.args(["-B", "-c", self.boot]).arg(&self.file).env("PYTHONHASHSEED", "0");
+            command.args((self.purpose == Purpose::Debugger).then_some("debug"));
             preamble = self.programs.clone().unwrap_or_else(|| format!("{}\n", json!(LIBRARY)));
             advice = "; install Python 3.10 or newer, or name it in QUORATE_PYTHON";
         }
-        let process = Process::start(command, self.limits.clone(), self.keeps_states());
+        let process = Process::start(command, self.limits.clone(), self.purpose);
         Ok((process.map_err(|error| format!("cannot start {}: {error}{advice}", program.display()))?, preamble))
     }
 

@@ -11,12 +11,14 @@
 //! | `process` | one child: lines with limits on time and size, and its end |
 //! | `launch` | the command that starts a child, and the Python library |
 //! | `pool` | the children of one instance, and what happens if one fails |
+//! | `debugger` | a further child, in which `breakpoint()` stops |
 //! | `edits` | a model with other source texts, and its safeguards |
 //! | `programs`, `programs_entry` | the checks of unmodified programs in a spec, whose one process keeps a server |
 //! | `stores` | the requests of a child to the models of servers |
 //! | `wire` | requests and answers |
 
 pub(crate) mod activity;
+mod debugger;
 #[cfg(feature = "cli")]
 mod edits;
 mod launch;
@@ -35,6 +37,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+#[cfg(feature = "cli")]
+pub(crate) use self::launch::LIBRARY;
 use self::launch::Launcher;
 use self::process::Limits;
 #[cfg(feature = "cli")]
@@ -97,6 +101,15 @@ impl Loader {
     /// If there is no such file.
     pub fn load(&self, file: &Path) -> Result<Model, String> {
         Ok(Model(Arc::new(Program::new(Launcher::new(file, self.python.as_deref(), self.limits.clone())?))))
+    }
+
+    /// Like [`load`](Self::load), for a file in Python. The source of a step and the grounds of a finding then come from
+    /// a process in which `breakpoint()` stops.
+    #[cfg(feature = "cli")]
+    pub(crate) fn load_with_debugger(&self, file: &Path) -> Result<Model, String> {
+        let mut program = Program::new(Launcher::new(file, self.python.as_deref(), self.limits.clone())?);
+        program.debugger = Some(Arc::new(program.launcher().of_debugger()?));
+        Ok(Model(Arc::new(program)))
     }
 }
 

@@ -65,6 +65,16 @@ fn is_slow(error: &io::Error) -> bool {
     matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut | ErrorKind::Interrupted)
 }
 
+/// What a child is for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Model,
+    /// It has a descendant that outlives it to end a server, and closes the stream when that is done.
+    Programs,
+    /// It reads the terminal, so it keeps the input and the process group of quorate. Its output is the socket.
+    Debugger,
+}
+
 trait Stream: Read + Write + Send {}
 
 impl<T: Read + Write + Send> Stream for T {}
@@ -78,7 +88,6 @@ pub(super) struct Process {
     guard: Child,
     memory: memory::Child,
     limits: Limits,
-    /// Whether it has a descendant that outlives it to end a server, and closes the stream when that is done.
     cleans_up: bool,
     is_loading: bool,
     /// When the request was sent, and when the limits were last checked.
@@ -90,7 +99,7 @@ impl Process {
     /// The child's input and output are one socket, because a pipe has no timeouts. It has a process group of its own,
     /// so that Ctrl-C reaches only quorate, which still needs the model for its report.
     #[cfg(unix)]
-    pub(super) fn start(mut command: Command, limits: Limits, cleans_up: bool) -> io::Result<Self> {
+    pub(super) fn start(mut command: Command, limits: Limits, purpose: Purpose) -> io::Result<Self> {
         use std::os::fd::OwnedFd;
         use std::os::unix::process::CommandExt;
         use std::process::Stdio;
@@ -98,18 +107,22 @@ impl Process {
         let (ours, theirs) = std::os::unix::net::UnixStream::pair()?;
         ours.set_read_timeout(Some(POLL_INTERVAL))?;
         ours.set_write_timeout(Some(POLL_INTERVAL))?;
-        command.stdin(OwnedFd::from(theirs.try_clone()?)).stdout(OwnedFd::from(theirs));
+        command.stdout(OwnedFd::from(theirs.try_clone()?));
         let mut guard = Command::new("/bin/sh");
         guard.args(["-c", "trap '' HUP INT TERM; read line; kill -s KILL 0"]).process_group(0);
         let mut guard = guard.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn()?;
-        let child = command.process_group(guard.id() as i32).spawn().inspect_err(|_| drop(guard.wait()))?;
+        if purpose != Purpose::Debugger {
+            command.stdin(OwnedFd::from(theirs)).process_group(guard.id() as i32);
+        }
+        let child = command.spawn().inspect_err(|_| drop(guard.wait()))?;
+        let cleans_up = purpose == Purpose::Programs;
         let (memory, now) = (memory::Child::new(child.id()), Instant::now());
         let stream = BufReader::new(Box::new(ours) as _);
         Ok(Self { child, stream, guard, memory, limits, cleans_up, is_loading: true, sent: now, checked: now })
     }
 
     #[cfg(not(unix))]
-    pub(super) fn start(_: Command, _: Limits, _: bool) -> io::Result<Self> {
+    pub(super) fn start(_: Command, _: Limits, _: Purpose) -> io::Result<Self> {
         Err(io::Error::other("models in a child process need a Unix system, such as Linux or WSL"))
     }
 

@@ -9,6 +9,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json, json};
 use sha2::{Digest, Sha256};
 
+use super::debugger::Debugger;
 use super::launch::Launcher;
 use super::pool::{CallError, Pool, VERSION, excerpt};
 use crate::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Judgement, Outcome, Setting, Term};
@@ -22,6 +23,8 @@ const PROBES_MAX: i64 = 1 << 20;
 /// All instances of a model.
 pub(super) struct Program {
     pub(super) launcher: Arc<Launcher>,
+    /// Starts the [`Debugger`] of each instance, if there is to be one.
+    pub(super) debugger: Option<Arc<Launcher>>,
     /// The source files as the first process has read them. Later ones get these texts, so an edit during a run has
     /// no effect on it.
     files: Mutex<Map<String, Json>>,
@@ -31,7 +34,7 @@ pub(super) struct Program {
 
 impl Program {
     pub(super) fn new(launcher: Launcher) -> Self {
-        Self { launcher: Arc::new(launcher), files: Mutex::default(), inputs: Mutex::default() }
+        Self { launcher: Arc::new(launcher), debugger: None, files: Mutex::default(), inputs: Mutex::default() }
     }
 
     pub(super) fn launcher(&self) -> &Launcher {
@@ -94,6 +97,7 @@ impl Program {
         for (key, value) in setting {
             request[key] = value;
         }
+        let debugger = self.debugger.as_ref().map(|launcher| Debugger::new(launcher, &request));
         let (pool, mut answer) = Pool::new(&self.launcher, request)?;
         self.texts().extend(answer["files"].as_object().cloned().unwrap_or_default());
         let inputs = answer["inputs"].as_array().into_iter().flatten().filter_map(Json::as_str);
@@ -114,6 +118,7 @@ impl Program {
         let offers = |key: &str| answer[key] == true;
         Ok(Arc::new(Instance {
             pool,
+            debugger,
             description,
             has_labels: offers("labels"),
             has_probes: offers("probes"),
@@ -133,6 +138,7 @@ fn without_position(error: &str) -> &str {
 
 struct Instance {
     pool: Pool,
+    debugger: Option<Debugger>,
     description: Description,
     has_labels: bool,
     has_probes: bool,
@@ -231,10 +237,15 @@ impl Instance {
         (op, fields)
     }
 
+    /// Runs a handler or a property once more, for a reader.
+    fn repeat(&self, request: &Term) -> Option<Term> {
+        self.debugger.as_ref().map_or(Some(&self.pool), Debugger::pool)?.call(request).ok()
+    }
+
     /// A model that cannot show its code must not cost the run.
     fn source(&self, (step, fields): Request) -> Option<Vec<Excerpt>> {
         let fields = fields.into_iter().chain([("op", "source".into()), ("step", step.into())]);
-        let answer = self.has_sources.then(|| self.pool.call(&Term::record(fields)))?.ok()?;
+        let answer = self.has_sources.then(|| self.repeat(&Term::record(fields)))??;
         parsed(&answer["source"])
     }
 
@@ -363,7 +374,7 @@ impl Handlers for Instance {
     fn grounds(&self, condition: &str, scene: &Term, before: Option<&Term>) -> Option<Grounds> {
         let mut fields = vec![("op", "explain".into()), ("condition", condition.into()), ("scene", scene.clone())];
         fields.extend(before.map(|before| ("before", before.clone())));
-        parsed(&self.explains.then(|| self.pool.call(&Term::record(fields)))?.ok()?["finding"])
+        parsed(&self.explains.then(|| self.repeat(&Term::record(fields)))??["finding"])
     }
 
     /// Unlike a label, a caveat must not get lost: the verdict would claim too much.

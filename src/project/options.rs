@@ -103,7 +103,13 @@ impl ModelOptions {
 
     /// The command line of a check with these options that searches for some properties alone, or for all.
     pub(crate) fn command(&self, protocol: &str, properties: &[String]) -> String {
-        let mut words: Vec<String> = ["quorate", "check", protocol].map(str::to_owned).to_vec();
+        let words = self.arguments(properties);
+        command_line(["quorate", "check", protocol].into_iter().chain(words.iter().map(String::as_str)))
+    }
+
+    /// The words of [`command`](Self::command) after the protocol.
+    pub(crate) fn arguments(&self, properties: &[String]) -> Vec<String> {
+        let mut words = Vec::new();
         for (option, values) in [("--deviation", &self.deviations), ("-p", &self.params), ("--assume", &self.assume)] {
             words.extend(values.iter().flat_map(|value| [option.to_owned(), value.clone()]));
         }
@@ -113,7 +119,7 @@ impl ModelOptions {
         }
         words.extend(properties.iter().flat_map(|name| ["--property".to_owned(), name.clone()]));
         words.extend(self.keep_going.then(|| "--keep-going".to_owned()));
-        command_line(words.iter().map(String::as_str))
+        words
     }
 
     pub(crate) fn deviations(&self) -> &[String] {

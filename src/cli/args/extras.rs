@@ -112,6 +112,12 @@ pub(crate) struct NewArgs {
     /// Write a model in Python instead, which needs no compiler
     #[arg(long)]
     pub(crate) python: bool,
+    /// Write the Python library instead, for editors, type checkers and pytest
+    ///
+    /// NAME is a virtual environment, or another folder in which they look for packages, such as `.`. Checks never use
+    /// this copy. Run the command again after an upgrade.
+    #[arg(long, conflicts_with_all = ["python", "quorate"])]
+    pub(crate) library: bool,
     /// Where the crate or its workflow gets quorate: a folder, or a git URL with an optional `#REVISION` [default: the source of this program]
     #[arg(long, value_name = "FOLDER|URL")]
     pub(crate) quorate: Option<String>,

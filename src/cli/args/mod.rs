@@ -163,6 +163,13 @@ pub(crate) struct ReplayArgs {
     /// If a step is no longer possible, take the most similar one
     #[arg(long)]
     pub(crate) lenient: bool,
+    /// For a model in Python: run each step once, and then the property, and stop at `breakpoint()`
+    ///
+    /// `continue` goes on to the next breakpoint, and `quit` runs the rest without stopping. PYTHONBREAKPOINT chooses
+    /// another debugger. All other commands ignore `breakpoint()`.
+    #[cfg(feature = "cli")]
+    #[arg(long, conflicts_with = "lenient")]
+    pub(crate) debug: bool,
 }
 
 #[derive(Args, Debug)]

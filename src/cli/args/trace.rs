@@ -57,6 +57,11 @@ pub(crate) enum TraceCommand {
         /// Rust path of the catalogue in the crate that contains the test
         #[arg(long, value_name = "PATH", default_value_t = catalogue_path().to_owned())]
         catalogue: String,
+        /// Print a test that fails while the bug is there, and passes with the fix
+        ///
+        /// It checks the property in the instance of the trace, so it also fails if only this one run is gone.
+        #[arg(long)]
+        regression: bool,
     },
     /// Check whether a protocol allows the log of a running system
     ///

@@ -2,6 +2,8 @@
 
 mod audit;
 mod check;
+#[cfg(feature = "cli")]
+mod debug;
 mod explore;
 #[cfg(feature = "cli")]
 mod extras;
@@ -53,6 +55,8 @@ fn dispatch(session: &Session<'_>, cli: Cli, command: String, streams: &mut Stre
         Command::Simulate(args) => simulate::simulate(session, &args, streams),
         Command::Trace(command) => trace::trace(session, &command, streams),
         Command::Explore(_) => unreachable!("the explorer loads its models itself"),
+        #[cfg(feature = "cli")]
+        Command::Replay(args) if args.debug => debug::debug(session, &args, streams),
         Command::Replay(args) => replay::replay(session, &args, streams),
         Command::Report(ReportCommand::Merge(args)) => merge::merge(session, &args, command, streams),
         Command::List(args) => list::list(session, &args, streams),

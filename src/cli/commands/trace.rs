@@ -11,9 +11,12 @@ use crate::cli::{Error, Session, Streams};
 use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::program;
+use crate::project::ModelOptions;
+use crate::project::models::is_spec;
 use crate::report::labelled_comparison;
 use crate::report::style::{FAINT, paint};
-use crate::report::traces::{Retold, TraceFormat, python_test};
+use crate::report::traces::{Retold, TraceFormat, python_regression_test, python_test, rust_regression_test};
+use crate::spec::CheckRequest;
 use crate::trace::{
     Code, Labels, NO_RETURN_STATES_MAX, Trace, analysed_within, minimise_within, story, story_labelled, test_source,
 };
@@ -28,7 +31,12 @@ pub(super) fn trace(session: &Session<'_>, command: &TraceCommand, streams: &mut
         TraceCommand::Convert { trace, to, out } => {
             put(session, out.as_deref(), &converted(session, trace, to)?, streams)
         }
-        TraceCommand::ToTest { trace, catalogue } => put(session, None, &as_test(session, trace, catalogue)?, streams),
+        TraceCommand::ToTest { trace, catalogue, regression: false } => {
+            put(session, None, &as_test(session, trace, catalogue)?, streams)
+        }
+        TraceCommand::ToTest { trace, catalogue, regression: true } => {
+            put(session, None, &as_regression_test(session, trace, catalogue, streams)?, streams)
+        }
         TraceCommand::Check(args) => logs::check(session, args, streams),
         TraceCommand::Template(args) => logs::template(session, args, streams),
         TraceCommand::Compare(args) => logs::compare(session, args, streams),
@@ -102,8 +110,38 @@ fn as_test(session: &Session<'_>, source: &str, catalogue: &str) -> Result<Strin
     let replayed = replay_saved(session, source)?;
     let (trace, code) = (&replayed.trace, code(&replayed));
     Ok(match session.workspace().entry(&trace.instance.protocol).and_then(Entry::file) {
-        Some(file) => python_test(trace, &Labels::in_system(trace, &*replayed.system), &code, file, &program::name()),
+        Some(file) => python_test(trace, &Labels::in_system(trace, &*replayed.system), &code, file),
         None => test_source(trace, &code, catalogue),
+    })
+}
+
+/// A test that replays the run would pass after any edit that renames a step. So this one searches the instance.
+fn as_regression_test(
+    session: &Session<'_>,
+    source: &str,
+    catalogue: &str,
+    streams: &mut Streams<'_>,
+) -> Result<String, Error> {
+    let Replayed { system, property_ix, trace, .. } = replay_saved(session, source)?;
+    let entry = session.workspace().protocol(&trace.instance.protocol)?;
+    let kind = system.properties()[property_ix].kind;
+    if kind.is_witness() {
+        let property = &trace.property;
+        return Err(Error::Usage(format!("--regression needs a counterexample, and this trace reaches `{property}`")));
+    }
+    if let Some(spec) = entry.file().filter(|file| is_spec(file.as_ref())) {
+        return Err(Error::Usage(format!("--regression needs a model; the test of programs is `check {spec}`")));
+    }
+    if kind.assumes_fairness() {
+        streams.note("a trace does not contain `--fairness`; if the check had it, add it to the options of the test");
+    }
+    let plain = ModelOptions::default().check(session.workspace(), entry.card().name)?;
+    let check = CheckRequest { instance: trace.instance.clone(), ..plain };
+    let options = ModelOptions::of(&check, entry).arguments(std::slice::from_ref(&trace.property));
+    let labels = Labels::in_system(&trace, &*system);
+    Ok(match entry.file() {
+        Some(file) => python_regression_test(&trace, &labels, &options, file),
+        None => rust_regression_test(&trace, &labels, &options, catalogue),
     })
 }
 

@@ -4,8 +4,11 @@
 //! |---|---|
 //! | `origin` | where the crate gets quorate from |
 //! | `python` | a model in Python instead of a crate |
+//! | `library` | a copy of the Python library, for editors |
 //! | `templates/` | the files of every such crate, and the protocol that `new` starts with |
 
+#[cfg(feature = "cli")]
+pub(crate) mod library;
 mod origin;
 #[cfg(feature = "cli")]
 pub(crate) mod python;

@@ -2,21 +2,21 @@
 //!
 //! [`TRACE_FORMATS`] lists them. Some need every state in full, so all of them take a replayed trace.
 
+#[cfg(feature = "commands")]
+mod as_test;
 mod html;
 mod itf;
 mod markdown;
 mod mermaid;
-#[cfg(feature = "commands")]
-mod python_test;
 mod shiviz;
 
+#[cfg(feature = "commands")]
+pub(crate) use as_test::{python_regression_test, python_test, rust_regression_test};
 pub(crate) use html::page_run;
 pub use html::run;
 #[cfg(feature = "explorer")]
 pub(crate) use html::{all_options, test_export};
 pub use markdown::LIMIT_CHARS as MARKDOWN_LIMIT_CHARS;
-#[cfg(feature = "commands")]
-pub(crate) use python_test::python_test;
 
 use crate::engine::Path;
 use crate::system::{Explain, Snapshot};

@@ -1,0 +1,158 @@
+"""A model among the tools of a Python project: tests, the debugger, and editors."""
+
+import os
+import shlex
+import subprocess
+import sys
+import venv
+
+from support import PYTHON, QUORATE, Case, slow
+
+RACE = """
+    from quorate import *
+    from quorate import stores
+
+    class Client(Node):
+        done = False
+
+        async def run(self):
+            number = int(await redis.get("count") or 0)
+            await redis.set("count", number + 1)
+            self.done = True
+
+    redis, clients = stores.Redis.one(), Client.many(param("clients", 1))
+
+    @always
+    def counted():
+        assert int(redis.get("count") or 0) >= sum(client.done for client in clients), "an update is lost"
+
+    @sometimes
+    def ends():
+        return clients[0].done
+"""
+FIXED = RACE.replace('redis.set("count", number + 1)', 'redis.incr("count")')
+
+
+class ProjectCase(Case):
+    def python(self, *arguments, program=sys.executable, **variables):
+        env = self.env | {"QUORATE": QUORATE, "PYTHONPATH": str(PYTHON)} | variables
+        return subprocess.run([program, "-B", *arguments], cwd="/", env=env, capture_output=True, text=True, timeout=90)
+
+    def counterexample(self, source=RACE):
+        self.write("race.py", source)
+        self.quorate("check race.py -p clients=2 --network fifo --property counted --trace-dir traces", 1)
+        [trace] = (self.folder / "traces").glob("*counted*.json")
+        return f"{shlex.quote(str(trace))} --load race.py"
+
+
+class Testing(ProjectCase):
+    def call(self, arguments, **variables):
+        """The standard error of a test that calls `check` from a folder below the model."""
+        test = self.write("tests/test_it.py", f"from quorate.testing import check\nassert check({arguments})['checks']")
+        return " ".join(self.python(str(test), **variables).stderr.split())
+
+    def test_a_check_passes_or_fails_with_its_counterexample(self):
+        self.write("race.py", RACE)
+        self.assertEqual(self.call("'race.py', property=['counted', 'ends'], keep_going=True, verbose=False"), "")
+        failure = self.call("'race.py', params={'clients': 2}, crashes={'total': 1, 'of': ['client']}")
+        for text in ("CheckFailed", "an update is lost", "client1 -> redis: SET count 1", "crashes="):
+            self.assertIn(text, failure)
+
+    def test_a_spec_fails_where_it_differs(self):
+        self.write("race.py", RACE)
+        spec = 'protocol = "../race.py"\n[[check]]\nname = "two"\nparams.clients = 2\n'
+        self.write("specs/race.toml", spec + 'expect.counted = "violated"')
+        self.assertEqual(self.call("'specs'"), "")
+        self.write("specs/race.toml", spec)
+        self.assertRegex(self.call("'specs/race.toml'"), "CheckFailed.*an update is lost")
+
+    @slow
+    def test_no_verdict_is_neither_a_pass_nor_a_violation(self):
+        self.write("race.py", FIXED)
+        self.assertRegex(self.call("'race.py', params={'clients': 3}, max_states=2"), "CheckError.*exits with 3")
+        self.assertRegex(self.call("'race.py', params={'client': 2}"), "CheckError.*`clients`")
+        self.assertRegex(self.call("'race.py'", QUORATE=str(self.folder / "none")), "CheckError: there is no program")
+
+    @slow
+    def test_a_warning_reaches_the_test(self):
+        self.write("race.py", RACE.replace("self.done = True", "self.done = True\n            if number: print(1)"))
+        self.assertRegex(self.call("'race.py'"), "test_it.py:2: CheckWarning.*race.py:11")
+
+
+class Regression(ProjectCase):
+    def test_the_test_fails_until_the_bug_is_fixed(self):
+        source = self.quorate(f"trace to-test --regression {self.counterexample()}", 0, '"--network", "fifo"')
+        test = str(self.write("tests/test_bug.py", source))
+        # The second edit only removes the recorded run.
+        for model, code in ((RACE, 1), (RACE.replace('"count"', '"sum"'), 1), (FIXED, 0)):
+            self.write("race.py", model)
+            ran = self.python(test, PYTHONPATH="")
+            self.assertEqual((ran.returncode, "an update is lost" in ran.stderr), (code, bool(code)), ran.stderr)
+
+    @slow
+    def test_a_witness_is_refused(self):
+        self.write("race.py", RACE)
+        self.quorate("check race.py --property ends --trace-dir traces", 0)
+        [trace] = (self.folder / "traces").glob("*.json")
+        self.quorate(f"trace to-test --regression traces/{trace.name} --load race.py", 2, "needs a counterexample")
+
+
+class Debugger(ProjectCase):
+    STOPPING = RACE.replace("await redis.set", "breakpoint()\n            await redis.set").replace(
+        "assert int", "breakpoint()\n        assert int"
+    )
+
+    def debug(self, trace, commands):
+        self.env.pop("PYTHONBREAKPOINT", None)
+        process = subprocess.run(
+            [QUORATE, "replay", "--debug", *shlex.split(trace)],
+            input=commands,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            cwd=self.folder,
+            env=self.env,
+            text=True,
+            timeout=90,
+        )
+        self.assertEqual(process.returncode, 0, process.stdout)
+        return process.stdout
+
+    def test_it_stops_once_in_each_step_of_the_run_and_in_the_property(self):
+        trace = self.counterexample()
+        self.write("race.py", self.STOPPING)
+        printed = self.debug(trace, "p self.me, number\nc\n" * 2 + "p [it.done for it in clients]\nc\n")
+        self.assertRegex(
+            printed, r"(?s)step 2 of 8.*\(client0, 0\).*step \d.*\(client1, 0\).*is violated.*\[True, True\]"
+        )
+        self.assertEqual(printed.count("(Pdb)"), 6, printed)
+
+    def test_a_search_ignores_breakpoints_and_quit_skips_the_rest(self):
+        printed = self.debug(self.counterexample(self.STOPPING), "q\ny\n")
+        self.assertEqual(printed.count("(Pdb)"), 1, printed)
+        self.assertIn("step 8 of 8", printed)
+
+    @slow
+    def test_a_model_without_a_breakpoint_gets_a_note(self):
+        self.assertIn("the model has no `breakpoint()`", self.debug(self.counterexample(), ""))
+
+
+class Library(ProjectCase):
+    def test_a_virtual_environment_gets_the_whole_library(self):
+        venv.create(self.folder / "env", symlinks=True)
+        self.quorate("new --library env", 0, "site-packages/quorate written")
+        [package] = self.folder.glob("env/lib/*/site-packages/quorate")
+        (package / "stale.py").touch()
+        self.quorate("new --library env", 0)
+
+        def files(folder):
+            return {it.relative_to(folder) for it in folder.rglob("*") if it.suffix in (".py", ".typed")}
+
+        self.assertEqual({it.name for it in files(package) ^ files(PYTHON / "quorate")}, {"_boot.py"})
+        code = "from quorate import *; import quorate.stores, quorate.testing as it; print(it.__file__)"
+        ran = self.python("-c", code, program=os.fspath(self.folder / "env/bin/python"), PYTHONPATH="")
+        self.assertIn("site-packages/quorate/testing.py", ran.stdout, ran.stderr)
+
+    def test_another_package_of_that_name_is_kept(self):
+        other = self.write("quorate/__init__.py", "mine")
+        self.quorate("new --library .", 2, "exists, and this command has not written it")
+        self.assertEqual(other.read_text(), "mine")
