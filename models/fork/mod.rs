@@ -21,7 +21,7 @@ pub(crate) const COMMAND: Subcommand = Subcommand::new(Args::command, run);
 /// Copy a protocol of the library into a folder of its own, to change it
 ///
 /// The folder is a crate with the protocol's source, the helpers that it uses, its spec, a test and a workflow for CI.
-/// With `--python` it has one short file and a spec, and needs no compiler.
+/// With `--python` it has one short file, a spec and a workflow, and needs no compiler.
 #[derive(Parser)]
 #[command(name = "fork")]
 struct Args {
@@ -31,9 +31,9 @@ struct Args {
     name: Option<PathBuf>,
     /// Write one file in Python: for etcd-lock, lease-lock, paxos, raft, redis-lock, redlock, three-phase-commit,
     /// two-phase-commit, version-column and zookeeper-lock
-    #[arg(long, conflicts_with = "quorate")]
+    #[arg(long)]
     python: bool,
-    /// Where the crate gets quorate: a folder, or a git URL with an optional `#REVISION` [default: the source of this program]
+    /// Where the crate or the workflow gets quorate: a folder, or a git URL with an optional `#REVISION` [default: the source of this program]
     #[arg(long, value_name = "FOLDER|URL")]
     quorate: Option<String>,
 }
@@ -41,7 +41,7 @@ struct Args {
 fn run(invocation: &mut Invocation<'_>) -> io::Result<Exit> {
     let args = Args::from_arg_matches(invocation.args).map_err(io::Error::other)?;
     let advice = match args.python {
-        true => python::write(&args.protocol, args.name.as_deref(), invocation.folder)?,
+        true => python::write(&args.protocol, args.name.as_deref(), args.quorate.as_deref(), invocation.folder)?,
         #[cfg(feature = "default")]
         false => rust::write(&args.protocol, args.name, args.quorate.as_deref(), invocation.folder)?,
         #[cfg(not(feature = "default"))]

@@ -1,10 +1,11 @@
-//! `fork --python`: a protocol as one file in Python, with its spec.
+//! `fork --python`: a protocol as one file in Python, with its spec and a workflow for CI.
 
 use std::fs;
 use std::io;
 use std::path::Path;
 
 use include_dir::{Dir, include_dir};
+use quorate::project::Origin;
 use quorate::report::command_line;
 
 /// `two_phase_commit.py` and `specs/two-phase-commit.toml` for each protocol. A fork has the same layout.
@@ -28,8 +29,9 @@ fn find(wanted: &str) -> io::Result<&'static str> {
 }
 
 /// Writes the files into `folder`, which is relative to `base`. Returns what to print: the next commands.
-pub(super) fn write(protocol: &str, folder: Option<&Path>, base: &Path) -> io::Result<String> {
+pub(super) fn write(protocol: &str, folder: Option<&Path>, origin: Option<&str>, base: &Path) -> io::Result<String> {
     let name = find(protocol)?;
+    let (workflow, note) = Origin::workflow_for_models(origin, base).map_err(io::Error::other)?;
     let folder = folder.unwrap_or(Path::new(name));
     let (root, shown) = (base.join(folder), folder.display().to_string());
     if root.exists() && !root.read_dir().is_ok_and(|mut files| files.next().is_none()) {
@@ -38,14 +40,16 @@ pub(super) fn write(protocol: &str, folder: Option<&Path>, base: &Path) -> io::R
     let (model, spec) = (format!("{}.py", name.replace('-', "_")), format!("specs/{name}.toml"));
     let shipped =
         [&model, &spec].into_iter().filter_map(|path| Some((path.as_str(), FILES.get_file(path)?.contents())));
-    for (path, contents) in shipped.chain([(".gitignore", &b"/quorate-out\n/.quorate\n"[..])]) {
-        let written = fs::create_dir_all(root.join("specs")).and_then(|()| fs::write(root.join(path), contents));
+    let others = [(".gitignore", "/quorate-out\n/.quorate\n"), (".github/workflows/check.yml", &workflow)];
+    for (path, contents) in shipped.chain(others.map(|(path, text)| (path, text.as_bytes()))) {
+        let file = root.join(path);
+        let written = fs::create_dir_all(file.parent().unwrap_or(&root)).and_then(|()| fs::write(&file, contents));
         written.map_err(|error| io::Error::other(format!("cannot write {}: {error}", folder.join(path).display())))?;
     }
     let enter = command_line(["cd", &shown].into_iter());
     Ok(format!(
-        "{shown} written, 3 files\n  {enter}\n  quorate check {model} --watch\n  quorate check\n\
+        "{shown} written, 4 files\n  {enter}\n  quorate check {model} --watch\n  quorate check\n\
          The protocol is in {model}. `quorate check` runs {spec}, with its faults and deviations.\n\
-         After a change, `quorate check --against library` says what it has changed.\n"
+         After a change, `quorate check --against library` says what it has changed.\n{note}"
     ))
 }

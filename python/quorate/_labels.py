@@ -75,7 +75,7 @@ def declarations(role: Any) -> Json:
     names = {tag: name for tag, name in _NAMES.items() if tag not in role._handlers}
     if not role._is_store:
         return {"fields": list(role._fields), "names": names}
-    return {"store": role._kind, "names": {**names, **_STORE_NAMES, **role._shown_as}}
+    return {"store": role._kind, "names": {**names, **_STORE_NAMES, **role._shown_as}, "tokens": role._tokens}
 
 
 def _roles(node: int | None) -> list[Any]:

@@ -284,10 +284,10 @@ class _Server:
             places.append((error.filename or "", error.lineno or 0))
         own = [place for place in places if place[0] in context.files]
         text = text[:1000].encode(errors="replace").decode()
+        place = {"file": context.files[own[-1][0]], "line": own[-1][1]} if own else {}
         if is_refusal and context.phase is not LOADING:
-            place = {"file": context.files[own[-1][0]], "line": own[-1][1]} if own else {}
             return {"error": text, "refused": True, **place}
-        return {"error": f"{text} ({source_line(*own[-1])})" if own else text}
+        return {"error": f"{text} ({source_line(*own[-1])})" if own else text, **place}
 
 
 class _Debugged(_Server):

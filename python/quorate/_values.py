@@ -28,6 +28,8 @@ constants: list[tuple[str, Any]] = []
 """The model's global objects that are compared by identity, each with the name of its variable."""
 constant_numbers: dict[int, int] = {}
 """The places in `constants`, by identity."""
+tokens: dict[str, str] = {}
+"""The pairs that the model's stores hand out as opaque values, by their first member: the words before the second."""
 _names: dict[Any, str | None] = {}
 
 
@@ -56,6 +58,15 @@ class Opaque:
 
 class Encoded(Opaque):
     """A value that stays JSON until something needs it. A store passes its contents on without reading them."""
+
+
+class Token(tuple):  # type: ignore[type-arg]
+    """A pair that begins with one of `tokens`. It differs from other tuples only in how it is printed."""
+
+    __slots__ = ()
+
+    def __repr__(self) -> str:
+        return f"<{tokens[self[0]]} {self[1]!r}>"
 
 
 def _same(one: Any, other: Any) -> bool:
@@ -172,7 +183,7 @@ def encode(value: Any, seen: set[int] | None = None) -> Any:
         return {"#node": value._id}
     if kind is Encoded:
         return value.json
-    if kind is tuple:
+    if kind is tuple or kind is Token:
         return {"#tuple": [encode(item, seen) for item in value]}
     if kind is FrozenSet or kind is frozenset:
         return {"#frozenset": sorted([_encode_key(item, seen) for item in items_of(value)], key=repr)}
@@ -282,7 +293,8 @@ def decode(value: Any) -> Any:
     if tag == "#node":
         return context.nodes[items]
     if tag == "#tuple":
-        return tuple(map(decode, items))
+        is_token = tokens and len(items) == 2 and type(items[0]) is str and items[0] in tokens
+        return (Token if is_token else tuple)(map(decode, items))
     if tag == "#set":
         return Set(map(decode, items))
     if tag == "#frozenset":

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from string import Template
 from typing import Any
+from urllib.parse import unquote
 
 from support import Case
 
@@ -38,6 +39,7 @@ class Reports(Case):
             **reports,
             **{name: " ".join(strings(json.loads(reports[name]))) for name in ("json", "sarif")},
             "jsonl": " ".join(strings([json.loads(line) for line in reports["jsonl"].splitlines()])),
+            "github": unquote(reports["github"]),
             "junit": html.unescape(reports["junit"]),
             "markdown": html.unescape(reports["markdown"].replace("\\", "")),
             "html": " ".join(strings(page_data(reports["html"])["checks"])),
@@ -154,6 +156,7 @@ class Caveats(Reports):
             "not explored: a third client",
             "not explored: a full disk",
             "bob comes second",
+            "two clients",
             "2 request bob -> server: INCR",
         )
 
@@ -209,7 +212,8 @@ class Caveats(Reports):
 
     def test_one_node_has_several_lanes(self) -> None:
         command = f"check {self.program()} -p most=1"
-        self.quorate(command, 1, "client ann: ./add.sh", "1 request ann -> server: INCR")
+        self.quorate(command, 1, "client bob: ./add.sh with two clients 1 request ann -> server: INCR")
+        self.quorate(f"check {self.program()}", 0, "holds in every run (counter; two clients)")
         self.quorate(f"{command} --verbose", 1, "checked counter; two clients")
         self.quorate(f"{command} --output markdown", 1, "participant n1 as bob", "n0->>n2: INCR")
 
@@ -235,6 +239,70 @@ class Caveats(Reports):
         self.write("shop.py", source.format(-1))
         cause = "the base first differs at step 1: shelf changes `data[stock] 1 -> -1` and in the base it changes"
         self.assert_in_every_format(self.reports("check shop.py --against old/shop.py", 1), cause)
+
+
+class Mistakes(Reports):
+    def test_a_model_that_does_not_load_has_every_report_at_its_line(self) -> None:
+        self.write("models/broken.py", "from quorate import Node\n\nclass Server(Node)\n    pass\n")
+        self.write("specs/broken.toml", 'protocol = "../models/broken.py"\n[[check]]\nname = "one"\n')
+        for target in ("models/broken.py", "specs/broken.toml"):
+            reports = self.reports(f"check {target}", 2)
+            self.assert_in_every_format(reports, "expected ':'")
+            self.assertIn("::error file=models/broken.py,line=3,", reports["github"])
+
+    def test_a_mistake_in_a_spec_has_every_report_at_its_line(self) -> None:
+        self.model(COUNTER)
+        self.write("spec.toml", 'protocol = "model.py"\n[[check]]\nname = "one"\nparams.time = 1\n')
+        reports = self.reports("check spec.toml", 2)
+        self.assert_in_every_format(reports, "did you mean `times`?")
+        self.assertIn("::error file=spec.toml,line=4,", reports["github"])
+
+
+COUNTER = """
+    class Server(Node):
+        count = 0
+
+        def add(self):
+            self.count += 1
+
+    class Client(Node):
+        @action(times=param("times", 1, low=0))
+        def ask(self):
+            server.add()
+
+    server, client = Server.one(), Client.one()
+
+    @always
+    def few():
+        assert server.count < 99
+
+    @assumption
+    def quiet():
+        return server.count == 0
+"""
+
+
+class Green(Reports):
+    """A result is plainly green only if nothing limits it."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.model(COUNTER)
+
+    def test_an_assumption_that_rules_out_every_delivery_is_a_warning(self) -> None:
+        reports = self.reports("check model.py --assume quiet", 0)
+        self.assert_in_every_format(reports, "the assumptions rule out every delivery")
+        self.assertIn("as expected, with 1 warning", reports["markdown"].splitlines()[0])
+        self.assertNotIn("warning", "".join(self.reports("check model.py", 0)[it] for it in ("text", "markdown")))
+
+    def test_the_last_line_names_a_fault_that_never_happened(self) -> None:
+        self.quorate("check model.py -p times=0 --loss 1", 0, "warnings; never happened: drop")
+        self.assertNotIn("never happened", self.quorate("check model.py --loss 1", 0))
+
+    def test_the_summary_of_many_checks_counts_the_undecided_ones(self) -> None:
+        check = '[[check]]\nname = "n{}"\nundecided = "allowed"\nlimits.states = 2\n'
+        self.write("spec.toml", 'protocol = "model.py"\n' + "".join(map(check.format, range(21))))
+        self.quorate("check spec.toml", 0, "warning: some properties are undecided in 21 checks")
 
 
 BILLING = """
@@ -316,6 +384,35 @@ class Texts(Reports):
         texts.append(self.quorate("replay trace.json --load model.py", 1, "worker0 now sends SET mutex"))
         for text in texts:
             self.assertIsNone(INTERNALS.search(text), text)
+
+    def test_the_tag_of_an_object_is_in_words_and_only_in_a_model_with_a_bucket(self) -> None:
+        source = """
+            from quorate import stores
+
+            class Writer(Node):
+                tag = None
+
+                async def run(self):
+                    mine = {}
+                    await sleep()
+                    self.me.keep(mine)
+
+                def keep(self, tag):
+                    self.tag = tag
+
+            writer, store = Writer.one(), stores.{}.one()
+
+            @always
+            def untagged():
+                assert writer.tag is None
+        """
+        self.model(source.format('await store.put("head", 1)', "Bucket"))
+        reports = self.reports("check model.py --verbose", 1)
+        self.assertIn('tag none -> "the tag of 1"', reports["text"])
+        for name in ("text", "junit", "sarif", "markdown", "github"):
+            self.assertIsNone(INTERNALS.search(reports[name]), reports[name])
+        self.model(source.format('("Digest", 1)', "Redis"))
+        self.quorate("check model.py", 1, "keep(tag=('Digest', 1))", "tag none -> [Digest, 1]")
 
     def test_a_liveness_failure_has_its_values_and_its_stuck_tasks(self) -> None:
         self.model("""

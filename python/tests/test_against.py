@@ -71,6 +71,10 @@ class Repository(Case):
     def tearDown(self):
         self.assertEqual(list(self.temporary.iterdir()), [])
 
+    def quorate(self, command, code, *texts):
+        """Neighbours take long, and have tests of their own."""
+        return super().quorate(command + " --neighbour-time 0" * ("--against" in command), code, *texts)
+
     def git(self, *args):
         command = ["git", "-c", "user.name=a", "-c", "user.email=a@example.invalid", *args]
         return subprocess.run(command, cwd=self.folder, env=self.env, capture_output=True, text=True, check=True).stdout
@@ -284,3 +288,20 @@ class Workflows(Repository):
         self.assertIn("::error file=demo.py,line=22", self.bash(script, INPUT_AGAINST=base, **inputs).stdout)
         printed = self.bash(script, INPUT_AGAINST="0" * 39 + "1", **inputs).stdout
         self.assertRegex(printed, "(?s)cannot be fetched.*::error file=specs/demo.toml")
+
+    def test_a_fork_has_a_workflow_and_none_has_a_path_of_this_machine(self):
+        self.write("../bin/cargo", '#!/bin/sh\necho "cargo $*"\n').chmod(0o755)
+        self.env["PATH"] = f"{self.folder.parent / 'bin'}:{self.env['PATH']}"
+        self.quorate("fork --python raft ../named --quorate https://example.invalid/q", 0, "4 files")
+        workflow = (self.folder / "../named/.github/workflows/check.yml").read_text()
+        self.assertIn("--git https://example.invalid/q quorate-models", workflow)
+        for command in ("fork --python raft", "new --python"):
+            folder = self.folder.parent / command.split()[0]
+            self.quorate(f"{command} {folder} --quorate {PYTHON.parent}", 0, "repository variable QUORATE_GIT")
+            workflow = (folder / ".github/workflows/check.yml").read_text()
+            self.assertNotIn(str(PYTHON.parent), workflow)
+            script = textwrap.dedent(workflow.split("run: |\n")[1].split("      - name")[0])
+            unset = self.bash(script, SOURCE="")
+            self.assertEqual((unset.returncode, unset.stdout[:9]), (1, "::error::"))
+            printed = self.bash(script, SOURCE="https://example.invalid/q#12").stdout
+            self.assertIn("--git https://example.invalid/q --rev 12 quorate-models", printed)

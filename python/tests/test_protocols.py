@@ -121,5 +121,5 @@ class Protocols(Case):
 
     def test_a_protocol_without_a_file_is_refused(self):
         self.quorate("fork --python zab", 2, "`zab` is not among the protocols in Python", "paxos, raft")
-        self.quorate("fork --python raft --quorate .", 2, "cannot be used with")
+        self.quorate("fork --python raft --quorate .", 2, "neither a git URL nor a folder")
         self.assertEqual(list(self.folder.iterdir()), [])

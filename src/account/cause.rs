@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::cluster::{Entry, Instance, find_entry};
 use crate::model::{Environment, FAULTS, WithinSteps};
 use crate::running::places_of_panic;
-use crate::system::{Action, Breakdown, StepKind};
+use crate::system::{Action, Breakdown, Meaning, StepKind};
 use crate::text::numbers::counted;
 use crate::text::visible::{cut, visible};
 use crate::trace::{Contrast, Ending, Labels, NoReturn, Outcome, Phrase, Replay, Step, Trace, replay};
@@ -184,12 +184,17 @@ pub(super) fn faults(trace: &Trace, labels: &Labels, catalogue: &[&dyn Entry]) -
     let entry = find_entry(catalogue, &trace.instance.protocol);
     let is_own_fault = |step: &Step| entry.is_some_and(|entry| entry.is_fault(&step.action));
     let kinds = trace.steps.iter().enumerate().map(|(ix, step)| (labels.kind(ix, &step.action), step, ix + 1));
-    let mut faults = kinds.filter(|(_, step, at)| labels.is_fault(at - 1, &step.action) || is_own_fault(step));
+    // A run has many forged messages, so they are only counted.
+    let (forged, kinds): (Vec<_>, Vec<_>) =
+        kinds.partition(|(_, step, _)| labels.meaning(&step.action) == Some(Meaning::Forged));
+    let mut faults =
+        kinds.into_iter().filter(|(_, step, at)| labels.is_fault(at - 1, &step.action) || is_own_fault(step));
     let named = faults.by_ref().take(FAULTS_MAX);
     let mut parts: Vec<String> =
         named.map(|(kind, step, at)| format!("{} at step {at}", fault(kind, &labels.action(&step.action)))).collect();
     let others = faults.count() as u64;
     parts.extend((others > 0).then(|| format!("and the run has {}", counted(others, "more fault"))));
+    parts.extend((!forged.is_empty()).then(|| format!("faulty nodes forge {}", counted(forged.len() as u64, "step"))));
     (!parts.is_empty()).then(|| parts.join(", "))
 }
 

@@ -89,8 +89,8 @@ pub(crate) fn caveats(checked: &CheckResult) -> Vec<Caveat> {
     let observation =
         outcome.observation.map(|it| Caveat::note(Origin::Observation, "observed", it.clause().to_owned()));
     let is_known = checked.check.place.is_some();
-    let settings =
-        settings(&checked.check).map(|it| Caveat { is_known, ..Caveat::note(Origin::Setting, "setting", it) });
+    let settings = outcome.setting.clone().into_iter().chain(settings(&checked.check));
+    let settings = settings.map(|it| Caveat { is_known, ..Caveat::note(Origin::Setting, "setting", it) });
     let omitted = outcome.not_explored.iter().map(|phrase| format!("not explored: {phrase}"));
     let omitted = omitted.map(|sentence| Caveat::note(Origin::NotExplored, "not-explored", sentence));
     let unused = checked.unused_steps().into_iter().map(|kind| format!("allowed, but never happened: {}", kind.word()));

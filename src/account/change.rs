@@ -5,7 +5,7 @@ use super::finding::Finding;
 use super::run::RunResult;
 use crate::exit::Exit;
 use crate::program;
-use crate::run::against::{Answer, Basis, Change, Divergence, Flip, Place, Runs, Shown, Side};
+use crate::run::against::{Answer, Basis, Change, Divergence, Flip, Place, Regression, Runs, Shown, Side, Survey};
 use crate::run::{CheckResult, Failure};
 use crate::system::Action;
 use crate::text::numbers::{count, counted};
@@ -16,84 +16,106 @@ use crate::trace::{Labels, Phrase, Trace, brief_labelled};
 /// The lines of a hunk, and the verdicts, that are shown; the others are counted.
 const LINES_MAX: usize = 6;
 
+/// What has happened between the base and the new version.
+#[derive(Clone, Copy)]
+pub(crate) enum Topic<'a> {
+    /// Checks have other results.
+    Change(&'a Change),
+    /// An edit has made no check fail, so their neighbours were searched.
+    Survey(&'a Survey),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Level {
+    Note,
+    Warning,
+    Error,
+}
+
 /// A change in words.
 pub(crate) struct ChangeAccount<'a> {
-    pub(crate) change: &'a Change,
-    /// The check that shows it.
-    pub(crate) checked: &'a CheckResult,
-    /// The worst of its checks.
-    pub(crate) exit: Exit,
+    pub(crate) topic: Topic<'a>,
+    /// The word before the title.
+    pub(crate) word: &'static str,
+    /// What has happened, in a few words.
+    pub(crate) title: String,
+    pub(crate) level: Level,
+    pub(crate) place: Option<&'a Place>,
+    /// The checks that it belongs to. At least one, and the first shows it best.
+    pub(crate) check_ixs: Vec<usize>,
     /// Which verdicts or counts have changed, a line each.
     pub(crate) verdicts: Vec<String>,
     /// A new counterexample.
     pub(crate) finding: Option<Finding<'a>>,
-    /// What the base does instead, or how the runs differ.
+    /// What the base does instead, how the runs differ, or what was searched.
     pub(crate) sentence: String,
     /// The run that only one version allows, a line for each step.
     pub(crate) steps: Vec<String>,
-    /// What to do about locked counts.
-    pub(crate) advice: Option<String>,
+    /// What to do, in lines.
+    pub(crate) advice: Vec<String>,
 }
 
 impl<'a> ChangeAccount<'a> {
     pub(super) fn of(change: &'a Change, run: &RunResult<'a>) -> Self {
-        let checks = || change.checks.iter().map(|changed| &run.checks[changed.check_ix]);
-        let checked = &run.checks[change.checks[0].check_ix];
-        let mut finding = None;
+        let check_ixs: Vec<usize> = change.checks.iter().map(|changed| changed.check_ix).collect();
+        let checks = || check_ixs.iter().map(|ix| &run.checks[*ix]);
+        let checked = &run.checks[check_ixs[0]];
+        let (finding, sentence) = shown(&change.shown, checked, run);
         let mut steps = Vec::new();
-        let mut advice = None;
-        let sentence = match &change.shown {
-            Shown::Violation { property_ix, divergence, undone } => {
-                let found = checked.outcome().and_then(|outcome| outcome.traces[*property_ix].as_ref());
-                finding = found.map(|trace| Finding::of(trace, run.catalogue));
-                let clauses = finding.iter().flat_map(|Finding { trace, labels, .. }| {
-                    let undone = undone.as_ref().map(|it| diverges(it, "the model without these lines", trace, labels));
-                    [
-                        Some(diverges(divergence, "the base", trace, labels)),
-                        undone,
-                        faults(trace, labels, run.catalogue),
-                    ]
-                });
-                clauses.flatten().collect::<Vec<_>>().join("; ") + "."
+        let mut advice = Vec::new();
+        if let Shown::Runs(runs) = &change.shown {
+            if let Runs::Only(_, run) = runs {
+                steps.extend(run.iter().enumerate().map(|(ix, it)| format!("{:>5}  {}", ix + 1, visible(it))));
             }
-            Shown::Runs(runs) => {
-                if let Runs::Only(_, run) = runs {
-                    steps.extend(run.iter().enumerate().map(|(ix, it)| format!("{:>5}  {}", ix + 1, visible(it))));
-                }
-                let failures = || checks().filter_map(CheckResult::outcome).flat_map(|outcome| &outcome.failures);
-                let is_count = |failure: &Failure| matches!(failure, Failure::CountMoved { .. });
-                advice = failures().any(is_count).then(|| {
-                    let also = if failures().all(is_count) { "" } else { "change the expected verdicts, and " };
-                    format!("If the change is intended, {also}run `{} check --update-lock`.", program::name())
-                });
-                runs_differ(runs, checked)
-            }
-        };
-        let verdicts = verdicts(change, run, finding.as_ref().is_some_and(|it| it.labels.breakdown().is_some()));
-        let exit = checks().map(CheckResult::exit).fold(Exit::Expected, Exit::and);
-        Self { change, checked, exit, verdicts, finding, sentence, steps, advice }
-    }
-
-    /// What has happened, in a few words.
-    pub(crate) fn title(&self) -> String {
-        let what = match (&self.finding, self.change.checks.iter().any(|changed| !changed.flips.is_empty())) {
+            let failures = || checks().filter_map(CheckResult::outcome).flat_map(|outcome| &outcome.failures);
+            let is_count = |failure: &Failure| matches!(failure, Failure::CountMoved { .. });
+            advice.extend(failures().any(is_count).then(|| {
+                let also = if failures().all(is_count) { "" } else { "change the expected verdicts, and " };
+                format!("If the change is intended, {also}run `{} check --update-lock`.", program::name())
+            }));
+        }
+        let what = match (&finding, change.checks.iter().any(|changed| !changed.flips.is_empty())) {
             (Some(Finding { trace, .. }), _) => format!("{} is now violated", trace.property),
             (None, true) => "a verdict has changed".to_owned(),
             (None, false) => "only counts have changed".to_owned(),
         };
-        format!("{}: {what}", visible(&self.checked.check.instance.protocol))
+        Self {
+            topic: Topic::Change(change),
+            word: "CHANGED",
+            title: format!("{}: {what}", visible(&checked.check.instance.protocol)),
+            level: match checks().map(CheckResult::exit).fold(Exit::Expected, Exit::and) {
+                Exit::Expected => Level::Note,
+                Exit::Undecided | Exit::Interrupted => Level::Warning,
+                _ => Level::Error,
+            },
+            place: change.place.as_ref(),
+            verdicts: verdicts(change, run, finding.as_ref().is_some_and(|it| it.labels.breakdown().is_some())),
+            check_ixs,
+            finding,
+            sentence,
+            steps,
+            advice,
+        }
+    }
+
+    /// The neighbour of a check that the edit breaks.
+    pub(crate) fn regression(&self) -> Option<&'a Regression> {
+        if let Topic::Survey(survey) = self.topic { survey.regression.as_ref() } else { None }
     }
 
     /// Why the place may be wrong.
     pub(crate) fn doubt(&self) -> Option<String> {
-        let Basis::Guess(count) = self.change.place.as_ref()?.basis else { return None };
-        Some(format!("This is a guess among {count} changed places."))
+        match self.place?.basis {
+            Basis::Guess(count) => Some(format!("This is a guess among {count} changed places.")),
+            Basis::First(count) => Some(format!("This is the first of {count} changed places.")),
+            Basis::Only | Basis::Fails | Basis::Undone => None,
+        }
     }
 
     /// The title, the changed lines and the cause, for a format that shows the counterexample elsewhere.
     pub(crate) fn summary(&self) -> Vec<String> {
-        let mut lines = vec![self.title()];
-        if let Some(place) = &self.change.place {
+        let mut lines = vec![self.title.clone()];
+        if let Some(place) = self.place {
             lines.push(format!("{}:{}", visible(&place.file), place.line));
             lines.extend(diff(place));
         }
@@ -118,6 +140,29 @@ impl<'a> ChangeAccount<'a> {
         }
         lines
     }
+}
+
+/// The new counterexample of a check, if it has one, and the sentence about the difference.
+pub(super) fn shown<'a>(shown: &Shown, checked: &'a CheckResult, run: &RunResult<'a>) -> (Option<Finding<'a>>, String) {
+    let (property_ix, divergence, undone) = match shown {
+        Shown::Violation { property_ix, divergence, undone } => (property_ix, divergence, undone),
+        Shown::Runs(runs) => return (None, runs_differ(runs, checked)),
+    };
+    let found = checked.outcome().and_then(|outcome| outcome.traces[*property_ix].as_ref());
+    let finding = found.map(|trace| Finding::of(trace, run.catalogue));
+    let clauses = finding.iter().flat_map(|Finding { trace, labels, .. }| {
+        let undone = undone.as_ref().map(|it| diverges(it, "the model without these lines", trace, labels));
+        [Some(diverges(divergence, "the base", trace, labels)), undone, faults(trace, labels, run.catalogue)]
+    });
+    let sentence = clauses.flatten().collect::<Vec<_>>().join("; ") + ".";
+    (finding, sentence)
+}
+
+/// Such as `agreement: holds -> violated in 12 steps`.
+pub(super) fn flipped(Flip { property, before, after, steps }: &Flip) -> String {
+    let [before, after] = [before, after].map(|answer| answer.map_or("absent", Answer::word));
+    let steps = steps.map(|steps| format!(" in {}", counted(steps.into(), "step"))).unwrap_or_default();
+    format!("{}: {before} -> {after}{steps}", visible(property))
 }
 
 /// The changed lines, with `-` and `+`.
@@ -158,11 +203,7 @@ fn verdicts(change: &Change, run: &RunResult<'_>, is_failure: bool) -> Vec<Strin
         _ => None,
     };
     flips.sort_by_key(|(flip, ..)| Some(&flip.property) != shown);
-    let line = |(Flip { property, before, after, steps }, check_ix, more): &(&Flip, usize, usize)| {
-        let [before, after] = [before, after].map(|answer| answer.map_or("absent", Answer::word));
-        let steps = steps.map(|steps| format!(" in {}", counted(steps.into(), "step"))).unwrap_or_default();
-        format!("{}: {before} -> {after}{steps}{}", visible(property), within(*check_ix, *more))
-    };
+    let line = |(flip, check_ix, more): &(&Flip, usize, usize)| flipped(flip) + &within(*check_ix, *more);
     let room = if is_failure { 1 } else { LINES_MAX };
     let mut lines: Vec<String> = flips.iter().take(room).map(line).collect();
     lines.extend((flips.len() > room).then(|| format!("and {}", counted((flips.len() - room) as u64, "more verdict"))));

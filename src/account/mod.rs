@@ -6,10 +6,11 @@
 //! | file | contains |
 //! |---|---|
 //! | `run`, `whole` | a run that has ended; its account, and that of each check |
+//! | `unstarted` | a run whose model does not load, or whose spec is wrong |
 //! | `reasons` | why a check did not pass |
 //! | `finding`, `cause` | a counterexample with its steps, its place and its values; its cause |
 //! | `caveat`, `shared` | what limits the verdicts of a check; the caveats of several checks, each once |
-//! | `change` | what has changed since a base, and why |
+//! | `change`, `survey` | what has changed since a base, and why; what an edit does beside the checks |
 
 mod cause;
 mod caveat;
@@ -18,15 +19,20 @@ mod finding;
 mod reasons;
 mod run;
 mod shared;
+mod survey;
+mod unstarted;
 mod whole;
 
 pub(crate) use cause::{Cause, deviations};
 pub(crate) use caveat::{Caveat, Origin, STALE_MESSAGES, SYMMETRY, caveats};
 #[cfg(feature = "explorer")]
 pub(crate) use caveat::{missed_witnesses, onward_caveats};
-pub(crate) use change::{ChangeAccount, diff};
+pub(crate) use change::{ChangeAccount, Level, Topic, diff};
 pub(crate) use finding::{Finding, open_command};
-pub(crate) use reasons::{OUT_OF_TIME, UnsupportedRow, error_text, failing_traces, failures_first, trace_of};
+pub(crate) use reasons::{
+    OUT_OF_TIME, UnsupportedRow, error_text, failing_traces, failure_text, failures_first, trace_of,
+};
 pub(crate) use run::RunResult;
 pub(crate) use shared::{Shared, shared};
+pub(crate) use unstarted::unstarted;
 pub(crate) use whole::{Account, CheckAccount};

@@ -61,12 +61,20 @@ pub(crate) fn reasons(checked: &CheckResult) -> Vec<Reason> {
         (CheckConclusion::OutOfTime, _) => return only("out-of-time", OUT_OF_TIME),
         _ => return only("not-run", "the run was interrupted"),
     };
-    let reason = |failure: &Failure| {
-        let name = failure.property_ix().map(|ix| format!("{}: ", outcome.properties[ix].name)).unwrap_or_default();
-        Reason { word: failure.word(), text: format!("{name}{failure}") }
-    };
+    let reason = |failure: &Failure| Reason { word: failure.word(), text: failure_text(checked, outcome, failure) };
     let (wrong, others): (Vec<_>, Vec<_>) = outcome.failures.iter().partition(|one| one.exit() == Exit::Differs);
     wrong.into_iter().chain(others).map(reason).collect()
+}
+
+/// A failure, after the name of its property. One that comes from a property which is not tested says why that is.
+pub(crate) fn failure_text(checked: &CheckResult, outcome: &CheckOutcome, failure: &Failure) -> String {
+    let name = failure.property_ix().map(|ix| format!("{}: ", outcome.properties[ix].name)).unwrap_or_default();
+    let untested = match failure {
+        Failure::Undecided { property_ix, .. } => checked.not_tested(*property_ix),
+        Failure::WitnessMissing { property_ix } => checked.options_for(*property_ix).map(|it| format!("it needs {it}")),
+        _ => None,
+    };
+    untested.map_or_else(|| format!("{name}{failure}"), |reason| format!("{name}not tested: {reason}"))
 }
 
 /// Why a check has no verdicts, for a terminal. A refusal quotes the model's code.

@@ -3,7 +3,7 @@
 use std::cell::OnceCell;
 
 use super::caveat::{Caveat, caveats};
-use super::change::ChangeAccount;
+use super::change::{ChangeAccount, Level};
 use super::finding::Finding;
 use super::reasons::{Reason, failing_traces, reasons, severity};
 use super::run::RunResult;
@@ -55,7 +55,9 @@ impl<'a> Account<'a> {
             }
         };
         let checks = run.checks.iter().enumerate().map(check).collect();
-        let changes = run.followup.changes().iter().map(|change| ChangeAccount::of(change, &run)).collect();
+        let changes = run.followup.changes().iter().map(|change| ChangeAccount::of(change, &run));
+        let surveys = run.followup.surveys().iter().map(|survey| ChangeAccount::of_survey(survey, &run));
+        let changes = changes.chain(surveys).collect();
         shared.retain(|one| !one.caveat.is_known);
         Self { run, checks, changes, caveats: shared }
     }
@@ -67,10 +69,15 @@ impl<'a> Account<'a> {
         sorted
     }
 
+    /// How many changes against the base are warnings.
+    pub(crate) fn warned_change_count(&self) -> usize {
+        self.changes.iter().filter(|change| change.level == Level::Warning).count()
+    }
+
     /// The changes that show in a check.
     pub(crate) fn changes_of(&self, check: &CheckAccount<'_>) -> impl Iterator<Item = &ChangeAccount<'a>> {
         let index = check.index;
-        self.changes.iter().filter(move |one| one.change.checks.iter().any(|changed| changed.check_ix == index))
+        self.changes.iter().filter(move |one| one.check_ixs.contains(&index))
     }
 }
 

@@ -40,6 +40,7 @@ pub(super) fn with_models(
             programs => programs?,
         };
         let mut is_cut = false;
+        let mut place = None;
         let mut load = || -> Result<(Model, Box<dyn Entry>), String> {
             // Traces have only the name of the file.
             if let Some((_, other)) = loaded.iter().find(|(_, it)| protocol_name(path) == it.card().name) {
@@ -55,7 +56,10 @@ pub(super) fn with_models(
                 }
                 stamps.clients().push(files);
             }
-            let entry = model.entry().inspect_err(|_| is_cut = model.is_cut())?;
+            let entry = model.entry().inspect_err(|_| {
+                is_cut = model.is_cut();
+                place = model.failure_place();
+            })?;
             Ok(match programs {
                 Some(_) => (model, Box::new(ProgramsEntry::new(entry, &file))),
                 None => (model, Box::new(entry.in_file(&file, spellings))),
@@ -67,8 +71,10 @@ pub(super) fn with_models(
                 streams.note(&format!("{file}: {error}"));
                 return Ok(Exit::Interrupted);
             }
-            Err(error) if *is_needed && is_cut => return Err(Error::Undecided(format!("{file}: {error}"))),
-            Err(error) if *is_needed => return Err(Error::Usage(format!("{file}: {error}"))),
+            Err(reason) if *is_needed => {
+                let place = place.map(|(name, line)| (path.with_file_name(name).display().to_string(), line));
+                return Err(Error::NotLoaded { model: file, reason, place, is_cut });
+            }
             Err(error) => streams.note(&format!("{file} is not loaded: {error}")),
         }
     }

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use super::loading::with_models;
 use super::models::Named;
 use super::stamps::Stamps;
 use super::{Error, Session, Streams};
@@ -27,7 +26,7 @@ pub(super) fn watch(
     session: &Session<'_>,
     named: &dyn Fn() -> Named,
     streams: &mut Streams<'_>,
-    check: &dyn Fn(&Session<'_>, &mut Streams<'_>) -> Result<Exit, Error>,
+    check: impl Fn(&Session<'_>, &Named, Option<&Stamps>, &mut Streams<'_>) -> Exit,
 ) -> Result<Exit, Error> {
     let stamps = Stamps::default();
     while !session.is_interrupted() {
@@ -48,9 +47,7 @@ pub(super) fn watch(
                 is_over.store(true, Ordering::Relaxed);
             });
             let round = session.with(session.catalogue, &is_over);
-            if let Err(error) = with_models(&round, named.models(), streams, Some(&stamps), check) {
-                streams.error(&error);
-            }
+            check(&round, &named, Some(&stamps), streams);
             let waiting = paint(FAINT, "waiting for a change; Ctrl-C stops");
             let written = writeln!(streams.out).and_then(|()| streams.out.flush());
             let written = written.and_then(|()| writeln!(streams.err, "{waiting}"));

@@ -161,6 +161,7 @@ impl From<&Check> for CheckRequest {
             aliases,
             method,
             not_tested,
+            named_in_expect: Vec::new(),
             programs: None,
         }
     }
@@ -186,6 +187,7 @@ impl From<CheckRequest> for Check {
             aliases,
             method,
             not_tested,
+            named_in_expect: _,
             programs: _,
         } = request;
         tags.extend(method.map(|method| SEARCH.to_owned() + method.word()));

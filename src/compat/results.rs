@@ -172,6 +172,7 @@ impl From<&Outcome> for CheckOutcome {
             census: None,
             not_explored: outcome.not_explored().into_iter().map(str::to_owned).collect(),
             observation: outcome.observation(),
+            setting: None,
         }
     }
 }

@@ -148,7 +148,7 @@ fn protocol(entry: &dyn Entry) -> ProtocolCard {
 }
 
 /// The instance with all defaults and these deviations.
-fn default_instance(entry: &dyn Entry, deviations: Vec<String>) -> Result<Instance, String> {
+pub(super) fn default_instance(entry: &dyn Entry, deviations: Vec<String>) -> Result<Instance, String> {
     let plain = Instance {
         protocol: entry.card().name.to_owned(),
         params: indexmap::IndexMap::new(),

@@ -176,7 +176,7 @@ impl<'c> Router<'c> {
         let _permit = self.replays.acquire();
         let run = self.runs.open(&request.code)?;
         let entry = self.runs.entry(&run.instance.protocol)?;
-        let check = request.check(&run.instance, &self.contents.checks, self.runs.memory_bytes);
+        let check = request.check(entry, &run.instance, &self.contents.checks, self.runs.memory_bytes);
         let onward = request.from.map(|at| self.runs.in_new_system(&run, at)).transpose()?;
         let (id, search) = self.searches.add()?;
         scope.spawn(move || match onward {

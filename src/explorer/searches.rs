@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
+use super::library::default_instance;
 use super::onward::{Future, Onward};
 use super::response::HttpError;
 use super::runs::Runs;
@@ -18,7 +18,7 @@ use crate::engine::{Decisions, Ended, Limits, Path, Paths, Progress, Settings, S
 use crate::model::Reductions;
 use crate::project::SelectedProperties;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Job, Runner};
-use crate::spec::{CheckRequest, Expected, Size};
+use crate::spec::{CheckRequest, Expected};
 use crate::system::{Explain, FairnessOverride, PropertyCard, PropertySet};
 use crate::trace::{Code, Trace};
 
@@ -54,19 +54,19 @@ pub(super) struct SearchRequest {
 
 impl SearchRequest {
     /// The check to run. An index from an old address is ignored if it now belongs to another instance.
-    pub(super) fn check(&self, instance: &Instance, known: &[CheckRequest], memory_bytes: u64) -> CheckRequest {
+    pub(super) fn check(
+        &self,
+        entry: &dyn Entry,
+        instance: &Instance,
+        known: &[CheckRequest],
+        memory_bytes: u64,
+    ) -> CheckRequest {
         let known = self.check.and_then(|ix| known.get(ix)).filter(|check| check.instance == *instance);
+        // What a protocol says about its defaults applies only to a check that is named after them.
+        let is_default = default_instance(entry, Vec::new()).is_ok_and(|default| default == *instance);
+        let name = if is_default { CheckRequest::UNNAMED } else { "as in the explorer" };
         CheckRequest {
-            name: String::new(),
-            place: None,
-            cell: None,
-            size: Size::Small,
-            tags: Vec::new(),
-            aliases: Vec::new(),
-            not_tested: indexmap::IndexMap::new(),
-            method: None,
             programs: known.and_then(|check| check.programs.clone()),
-            instance: instance.clone(),
             limits: Limits {
                 states: Some(self.states.unwrap_or(2_000_000).min(STATES_MAX)),
                 depth: known.and_then(|check| check.limits.depth),
@@ -77,9 +77,7 @@ impl SearchRequest {
             reductions: known.map_or(Reductions::NONE, |check| check.reductions),
             undecided_allowed: true,
             expect: known.map(|check| check.expect.clone()).unwrap_or_default(),
-            shapes: IndexMap::new(),
-            lock: None,
-            source: None,
+            ..CheckRequest::of_instance(name.to_owned(), instance.clone())
         }
     }
 }
@@ -237,7 +235,8 @@ impl Search {
             check.expect = others.map(|card| (card.name, Expected::Anything)).collect();
             let runner =
                 Runner::default().paths(Paths::All).stop_when(if first { StopWhen::Violated } else { StopWhen::Never });
-            let checked = runner.check_one(&Job::of(check, entry), &Reporter { search: self, stopping });
+            let mut checked = runner.check_one(&Job::of(check, entry), &Reporter { search: self, stopping });
+            checked.apply_hints(entry, &[]);
             match &checked.conclusion {
                 CheckConclusion::Searched(outcome) => {
                     let verdicts = (0..outcome.properties.len()).map(|ix| result(runs, &checked, outcome, ix));

@@ -94,6 +94,8 @@ pub(super) struct Launcher {
     limits: Limits,
     /// Whether a limit on time or memory has ended a process while it loaded.
     is_cut: AtomicBool,
+    /// The file and the line at which a process has first failed to load.
+    failure_place: OnceLock<(String, usize)>,
     calls: AtomicU64,
     /// Those of the calls that evaluate a property or an assumption.
     property_calls: AtomicU64,
@@ -126,7 +128,7 @@ impl Launcher {
         let is_python = file.extension().is_some_and(|extension| extension == "py");
         let python = is_python.then(|| python_at(python));
         let name = file.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        let (interpreter, is_cut, calls, property_calls, waited_us) = Default::default();
+        let (interpreter, is_cut, failure_place, calls, property_calls, waited_us) = Default::default();
         Ok(Self {
             file: absolute(file)?,
             name,
@@ -137,6 +139,7 @@ impl Launcher {
             purpose: Purpose::Model,
             limits,
             is_cut,
+            failure_place,
             calls,
             property_calls,
             waited_us,
@@ -212,6 +215,15 @@ impl Launcher {
     #[cfg(feature = "commands")]
     pub(super) fn is_cut(&self) -> bool {
         self.is_cut.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn failed_at(&self, file: String, line: usize) {
+        self.failure_place.get_or_init(|| (file, line));
+    }
+
+    #[cfg(feature = "commands")]
+    pub(super) fn failure_place(&self) -> Option<(String, usize)> {
+        self.failure_place.get().cloned()
     }
 
     pub(super) fn count_call(&self, is_of_property: bool, waited: Duration) {

@@ -131,6 +131,12 @@ impl Model {
         self.0.launcher().is_cut()
     }
 
+    /// Where it has failed to load, if it has said so: a path from its folder, and a line.
+    #[cfg(feature = "commands")]
+    pub(crate) fn failure_place(&self) -> Option<(String, usize)> {
+        self.0.launcher().failure_place()
+    }
+
     /// The source files that the model has reported so far.
     pub fn files(&self) -> Vec<PathBuf> {
         self.0.files()

@@ -92,7 +92,12 @@ fn greet(launcher: &Launcher, request: &str) -> Result<(Process, Json), String> 
     let line = process.receive().map_err(|failure| launcher.not_loaded(&sent.err().unwrap_or(failure)))?;
     let answer: Json = serde_json::from_slice(&line).map_err(|error| invalid(&line, &error))?;
     match (answer["error"].as_str(), &answer["version"]) {
-        (Some(error), _) => Err(visible(error).into()),
+        (Some(error), _) => {
+            if let Some((file, line)) = answer["file"].as_str().zip(answer["line"].as_u64().filter(|line| *line > 0)) {
+                launcher.failed_at(excerpt(file), line as usize);
+            }
+            Err(visible(error).into())
+        }
         (None, version) if *version == VERSION => Ok((process, answer)),
         (None, version) => {
             Err(format!("it answers with version {}; expected {VERSION}", excerpt(&version.to_string())))

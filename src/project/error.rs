@@ -17,6 +17,19 @@ pub enum Error {
     /// Specs, or ad hoc options, are wrong.
     #[error("{}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"))]
     Mistakes(Vec<Mistakes>),
+    /// A model in a file does not load.
+    #[error("{model}: {reason}")]
+    #[non_exhaustive]
+    NotLoaded {
+        /// Its file.
+        model: String,
+        /// Why not.
+        reason: String,
+        /// The file and the line of the mistake, if the model has named them.
+        place: Option<(String, usize)>,
+        /// Whether a limit on time or memory has ended it.
+        is_cut: bool,
+    },
     /// A trace is wrong.
     #[error(transparent)]
     Trace(#[from] TraceError),
@@ -52,7 +65,8 @@ impl Error {
     pub fn exit(&self) -> Exit {
         match self {
             Self::Usage(_) | Self::Mistakes(_) | Self::Trace(_) | Self::File { .. } => Exit::Usage,
-            Self::Undecided(_) => Exit::Undecided,
+            Self::Undecided(_) | Self::NotLoaded { is_cut: true, .. } => Exit::Undecided,
+            Self::NotLoaded { .. } => Exit::Usage,
             Self::Gone(_) => Exit::Differs,
             Self::Internal(_) => Exit::Internal,
             Self::NothingSelected(_) => Exit::NothingSelected,

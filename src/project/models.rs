@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use toml_edit::{DocumentMut, Item, TableLike};
 
 use super::workspace::Workspace;
+use crate::cluster::Entry;
 use crate::spec::Programs;
 
 /// Files with these endings are data, even on a file system on which everything is executable.
@@ -83,6 +84,19 @@ pub(super) fn are_loaded(workspace: Workspace<'_>, spec: &Path) -> bool {
     in_spec(workspace, spec).iter().all(|(name, path)| {
         workspace.entry(name).is_some_and(|entry| entry.file().is_none_or(|file| is_at(file, path)))
     })
+}
+
+/// The value of the key `protocol` that a new check of `entry` needs in a spec. `None` if that is the spec's default.
+pub(crate) fn protocol_key(workspace: Workspace<'_>, spec: Option<&Path>, entry: &dyn Entry) -> Option<String> {
+    // A pipe can be read only once.
+    let text = spec.filter(|spec| workspace.path(spec).is_file()).and_then(|spec| workspace.read(spec).ok());
+    let document = text.and_then(|file| file.text.parse::<DocumentMut>().ok()).unwrap_or_default();
+    let default = document.get("protocol").and_then(|name| workspace.entry(name.as_str()?));
+    if default.is_some_and(|default| default.card().name == entry.card().name) {
+        return None;
+    }
+    let spec = spec.unwrap_or(Path::new("specs/new.toml"));
+    Some(entry.file().map_or_else(|| entry.card().name.to_owned(), |file| seen_from(workspace, spec, file)))
 }
 
 /// How a spec names a model. Both paths are relative to the workspace.

@@ -115,6 +115,11 @@ impl Selection {
         Self { purpose, ..self }
     }
 
+    /// The settings that apply in a project.
+    pub(crate) fn settings(&self, root: Option<&Root>) -> Result<Profile, Error> {
+        Ok(self.overrides.clone().or(&profile::defaults(self.profile.as_deref(), &self.variables, root)?))
+    }
+
     /// Finds and reads the checks. `note` receives remarks for the user.
     pub(crate) fn plan<'a>(
         &self,
@@ -122,8 +127,7 @@ impl Selection {
         note: &mut dyn FnMut(&str),
     ) -> Result<CheckPlan<'a>, Error> {
         let root = find::root(workspace)?;
-        let defaults = profile::defaults(self.profile.as_deref(), &self.variables, root.as_ref())?;
-        let mut profile = self.overrides.clone().or(&defaults);
+        let mut profile = self.settings(root.as_ref())?;
         profile::note_unknown(&self.variables, note);
         let mut inputs = find::project_file(workspace, root.as_ref());
         let (mut model, mut properties, mut incident) = (None, self.properties.clone(), None);

@@ -82,6 +82,8 @@ pub(crate) struct CheckOutcome {
     pub(crate) not_explored: Vec<String>,
     /// If the protocol has real nodes: what is known about their observation.
     pub(crate) observation: Option<Observation>,
+    /// The model's own faults and bounds in words, if it has no use for those of the environment.
+    pub(crate) setting: Option<String>,
 }
 
 impl CheckResult {

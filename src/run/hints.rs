@@ -26,12 +26,15 @@ fn command(entry: &dyn Entry, options: &str) -> String {
 impl CheckResult {
     /// Notes the properties that are off, and why the defaults are violated. A witness that is off is missed only if
     /// a spec expects it, or if it is among the `named` properties.
-    pub(super) fn apply_hints(&mut self, entry: &dyn Entry, named: &[String]) {
+    pub(crate) fn apply_hints(&mut self, entry: &dyn Entry, named: &[String]) {
         let Self { check, conclusion: CheckConclusion::Searched(outcome) } = self else { return };
         let hints = entry.hints(&check.instance);
         for property_ix in 0..outcome.properties.len() {
             let property = outcome.properties[property_ix].name.clone();
             let Some(options) = hints.options_for(&property) else { continue };
+            // A spec that names a witness which is off expects it to be unreachable, or fails.
+            let is_claim = !outcome.properties[property_ix].kind.is_witness();
+            let is_named = named.contains(&property) || is_claim && check.named_in_expect.contains(&property);
             match outcome.verdict(property_ix) {
                 Verdict::Holds => outcome.warnings.retain(|warning| warning.property() != Some(&property)),
                 Verdict::Unreachable if check.place.is_none() => {
@@ -40,9 +43,9 @@ impl CheckResult {
                 }
                 _ => continue,
             }
-            outcome.warnings.push(Warning::Off { property, options: options.to_owned() });
+            outcome.warnings.push(Warning::Off { property, options: options.to_owned(), is_named });
         }
-        let is_violated = outcome.failures.iter().any(|failure| matches!(failure, Failure::Violated { .. }));
+        let is_violated = (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Violated);
         // The reason is about the first violation, which need not be that of a named property.
         if is_violated
             && named.is_empty()
@@ -57,7 +60,7 @@ impl CheckResult {
     pub(crate) fn options_for(&self, property_ix: usize) -> Option<&str> {
         let name = &self.outcome()?.properties[property_ix].name;
         self.warnings().iter().find_map(|warning| match warning.bare() {
-            Warning::Off { property, options } if property == name => Some(options.as_str()),
+            Warning::Off { property, options, .. } if property == name => Some(options.as_str()),
             _ => None,
         })
     }

@@ -153,6 +153,7 @@ pub(crate) fn search_with(
         Ok(_) | Err(_) => (system, None),
     };
     let consuming = consuming(&check.instance);
+    let setting = whole.declarations().and_then(crate::system::Declarations::setting);
     let system_for = |property_ix: usize| -> (&dyn Explain, &Instance) {
         let search = decisions.deciding(property_ix);
         match &search.system {
@@ -261,6 +262,7 @@ pub(crate) fn search_with(
         census,
         not_explored,
         observation,
+        setting,
     };
     CheckResult { check, conclusion: CheckConclusion::Searched(Box::new(outcome)) }
 }
@@ -318,6 +320,7 @@ pub(super) fn unfinished(
         census,
         not_explored,
         observation,
+        setting: None,
     }
 }
 

@@ -7,9 +7,11 @@ use serde::{Deserialize, Serialize};
 use super::confirm::coverage::{Unused, after_proof};
 use crate::auto::Decided;
 use crate::cluster::Entry;
-use crate::engine::{Decisions, Limits, Method, Paths, Progress, Settings, StopWhen, Verdict, decide};
+use crate::engine::{Decisions, Limits, Method, Paths, Progress, Settings, Statistics, StopWhen, Verdict, decide};
 use crate::spec::CheckRequest;
-use crate::system::{Caveat, Explain, Lines, Oversight, PropertyCard, PropertyKind, PropertySet, ShowsIn, Vacuity};
+use crate::system::{
+    ActionKind, Caveat, Explain, Lines, Oversight, PropertyCard, PropertyKind, PropertySet, ShowsIn, Vacuity,
+};
 
 /// If the search with a deviation needs more states than this, the property counts as tested.
 const DEVIANT_STATES_MAX: u64 = 1 << 20;
@@ -25,9 +27,17 @@ pub enum Warning {
         /// What it lacked.
         reason: Vacuity,
     },
-    /// A property is about a feature or a fault that is off.
+    /// A property is about a feature or a fault that is off. That is a warning if the user has named it.
     #[doc(hidden)]
-    Off { property: String, options: String },
+    Off {
+        property: String,
+        options: String,
+        #[serde(default)]
+        is_named: bool,
+    },
+    /// The assumptions rule out every delivery.
+    #[doc(hidden)]
+    NoDelivery,
     /// The defaults are violated on purpose. The protocol holds with `command`.
     #[doc(hidden)]
     Intended { reason: String, command: Option<String> },
@@ -80,7 +90,7 @@ impl Warning {
     /// The keyword used in reports.
     pub fn word(&self) -> &'static str {
         match self {
-            Self::NotTested { .. } | Self::Off { .. } => "not-tested",
+            Self::NotTested { .. } | Self::Off { .. } | Self::NoDelivery => "not-tested",
             Self::Intended { .. } => "intended",
             Self::OfCode { .. } => "code",
             Self::NeverActed { .. } => "never-acted",
@@ -105,7 +115,7 @@ impl Warning {
         matches!(
             self,
             Self::OfCode { .. }
-                | Self::Off { .. }
+                | Self::Off { is_named: false, .. }
                 | Self::Intended { .. }
                 | Self::UnusedAssumption { .. }
                 | Self::Retransmission { .. }
@@ -117,7 +127,7 @@ impl Warning {
 
     /// Whether the spec or the protocol expects it.
     pub(crate) fn is_known(&self) -> bool {
-        matches!(self, Self::Known { .. } | Self::Off { .. })
+        matches!(self, Self::Known { .. } | Self::Off { is_named: false, .. })
     }
 
     /// The warning without the spec's reason.
@@ -166,7 +176,8 @@ impl fmt::Display for Warning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NotTested { property, reason } => write!(f, "{property} is not tested: {reason}"),
-            Self::Off { property, options } => write!(f, "{property} is not tested: it needs {options}"),
+            Self::Off { property, options, .. } => write!(f, "{property} is not tested: it needs {options}"),
+            Self::NoDelivery => f.write_str("no message ever arrives: the assumptions rule out every delivery"),
             Self::Intended { reason, command } => {
                 write!(f, "the defaults are violated on purpose: {reason}")?;
                 command.iter().try_for_each(|command| write!(f, ". This check holds: {command}"))
@@ -237,6 +248,12 @@ pub(super) fn warnings_of(
             true => Unused { certain: system.unused(), unconfirmed: Vec::new() },
             false => after_proof(system, decisions, searched.unused(), progress),
         };
+        let Statistics { actions, ruled_out, .. } = decisions.statistics();
+        let deliveries = ActionKind::Deliver as usize;
+        // The handlers of these messages count as run, so no other warning shows this.
+        let is_mute = decisions.has_seen_all() && ruled_out[deliveries] > 0 && actions[deliveries] == 0;
+        let is_assumed = !check.instance.environment.protocol_assumptions().is_empty();
+        warnings.extend((is_mute && is_assumed).then_some(Warning::NoDelivery));
         warnings.extend(certain.into_iter().map(Warning::Oversight));
         warnings.extend(unconfirmed.into_iter().map(Warning::NotSeenToRun));
     }

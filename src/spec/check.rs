@@ -83,6 +83,8 @@ pub(crate) struct CheckRequest {
     pub(crate) shapes: IndexMap<String, Vec<String>>,
     /// Why it knowingly does not test a property, a deviation or an assumption, by name.
     pub(crate) not_tested: IndexMap<String, String>,
+    /// The properties that its `expect` has by name, and not by default or through `*`.
+    pub(crate) named_in_expect: Vec<String>,
     /// The counts recorded by an earlier run.
     pub(crate) lock: Option<Lock>,
     /// The source of a published count or trace length.
@@ -92,6 +94,31 @@ pub(crate) struct CheckRequest {
 impl CheckRequest {
     /// The name of a check without a spec and without options.
     pub(crate) const UNNAMED: &str = "with all defaults";
+
+    /// A check without a spec, limits or expectations.
+    pub(crate) fn of_instance(name: String, instance: Instance) -> Self {
+        Self {
+            name,
+            place: None,
+            cell: None,
+            size: Size::default(),
+            tags: Vec::new(),
+            aliases: Vec::new(),
+            method: None,
+            instance,
+            programs: None,
+            limits: Limits::default(),
+            fairness: FairnessOverride::default(),
+            reductions: Reductions::NONE,
+            undecided_allowed: false,
+            expect: IndexMap::new(),
+            shapes: IndexMap::new(),
+            not_tested: IndexMap::new(),
+            named_in_expect: Vec::new(),
+            lock: None,
+            source: None,
+        }
+    }
 
     /// Its name, unless that says nothing.
     pub(crate) fn telling_name(&self) -> &str {

@@ -51,6 +51,13 @@ pub(super) fn read(
     properties.iter().zip(named).map(expected).collect()
 }
 
+/// The properties that a check names. [`read`] reports its mistakes.
+pub(super) fn named(node: Option<&Node>, names: Option<&Names<'_>>) -> Vec<String> {
+    let Some((Form::Section(entries), names)) = node.map(|node| &node.form).zip(names) else { return Vec::new() };
+    let known = || names.properties.iter().map(|card| card.name.as_str());
+    entries.iter().filter_map(|entry| meant(&entry.key, known())).map(str::to_owned).collect()
+}
+
 /// The expectation for a property that the check does not name. A check that expects a violation ignores all other
 /// properties except `handlers-behave`, and one by the reduced search ignores deadlocks and liveness.
 fn unnamed(card: &PropertyCard, violation: bool, method: Option<Method>) -> Expected {

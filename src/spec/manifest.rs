@@ -234,6 +234,7 @@ impl<'c> SpecContext<'_, 'c> {
             expect,
             shapes,
             not_tested,
+            named_in_expect: expect::named(section.get("expect"), names),
             lock,
             source,
             ..common(name, instance)
@@ -258,24 +259,11 @@ fn common(reader: &mut Reader, section: &Section<'_>) -> impl FnOnce(String, Ins
     let limits = section.get("limits").map(|node| limits(reader, node)).unwrap_or_default();
     let undecided = section.get("undecided").and_then(|node| reader.word(node, "value of `undecided`:", UNDECIDED));
     move |name, instance| CheckRequest {
-        name,
-        place: None,
-        cell: None,
         size: size.unwrap_or_default(),
         tags,
-        aliases: Vec::new(),
-        method: None,
-        instance,
-        programs: None,
         limits,
-        fairness: Default::default(),
-        reductions: Reductions::NONE,
         undecided_allowed: undecided.unwrap_or_default(),
-        expect: IndexMap::new(),
-        shapes: IndexMap::new(),
-        not_tested: IndexMap::new(),
-        lock: None,
-        source: None,
+        ..CheckRequest::of_instance(name, instance)
     }
 }
 

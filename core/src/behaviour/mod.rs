@@ -272,6 +272,7 @@ pub(crate) trait Declaring {
     fn has_internals(&self) -> bool;
     fn fields(&self, node: usize) -> &[String];
     fn name_for_readers(&self, node: usize, name: &str) -> Option<&str>;
+    fn token_words(&self, tag: &str) -> Option<&str>;
     /// The caption for each node that can handle the input.
     fn captions(&self, input: Input) -> Vec<(usize, Caption)>;
     /// A state or a storage of a node, as readers see it.

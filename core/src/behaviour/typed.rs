@@ -422,7 +422,13 @@ impl<P: Protocol> Behaviour for Typed<P> {
     }
 
     fn caption(&self, input: Input) -> Caption {
-        let is_action = matches!(input, Input::Timer(timer) if self.0.is_action(self.timer(timer)));
+        let meaning = match input {
+            Input::Message(_) => None,
+            Input::Timer(timer) => self.0.timer_meaning(self.timer(timer)),
+            Input::Option { options, place } => {
+                self.0.is_forged(&self.options(options)[place as usize]).then_some(Meaning::Forged)
+            }
+        };
         let label = match input {
             Input::Message(message) => {
                 let message = &self.message(message).msg;
@@ -431,7 +437,7 @@ impl<P: Protocol> Behaviour for Typed<P> {
             Input::Timer(timer) => self.0.timer_label(self.timer(timer)).or_else(|| words::label(self.timer(timer))),
             Input::Option { options, place } => self.0.choice_label(&self.options(options)[place as usize]),
         };
-        Caption { meaning: is_action.then_some(Meaning::Action), ..label.into() }
+        Caption { meaning, ..label.into() }
     }
 
     fn note(&self, step: &StepView<'_>) -> Option<String> {

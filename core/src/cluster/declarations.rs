@@ -34,6 +34,10 @@ impl Declarations for Steps {
         declaring(self)?.name_for_readers(node, name)
     }
 
+    fn token_words(&self, tag: &str) -> Option<&str> {
+        declaring(self)?.token_words(tag)
+    }
+
     fn node(&self, state: &[Word], node: usize) -> Option<ShownNode> {
         shown(self, node, Kind::State, self.words().state(node, state[node]).actor_state()?)
     }

@@ -105,6 +105,9 @@ pub(crate) struct Role {
     /// What readers call its internal fields, messages and timers.
     #[serde(default)]
     pub(crate) names: BTreeMap<String, String>,
+    /// The pairs that it hands out as opaque values, by their first member: the words before the second.
+    #[serde(default)]
+    pub(crate) tokens: BTreeMap<String, String>,
 }
 
 /// A property, its trigger, or an assumption, with what it reads.

@@ -268,6 +268,18 @@ pub trait Protocol: Sized + Send + Sync + 'static {
         false
     }
 
+    /// What a timer stands for, if it is no timeout.
+    #[doc(hidden)]
+    fn timer_meaning(&self, timer: &<Self::Actor as Actor>::Timer) -> Option<crate::system::Meaning> {
+        self.is_action(timer).then_some(crate::system::Meaning::Action)
+    }
+
+    /// Whether an option stands for what a Byzantine node sends to the node that chooses. Reports call its step
+    /// `FORGED`, and count it as a fault.
+    fn is_forged(&self, choice: &<Self::Actor as Actor>::Random) -> bool {
+        false
+    }
+
     /// Like [`message_label`](Self::message_label), for a chosen option. It replaces the key of the choice too.
     fn choice_label(&self, choice: &<Self::Actor as Actor>::Random) -> Option<String> {
         None

@@ -109,6 +109,7 @@ quorate::protocol! {
         message {
             Msg { kind, value } => "{kind:?} {value}",
         }
+        forged { _ }
         choice {
             Lie { said: Msg { kind, value }, voices } => "receives {kind:?} {value} from {voices} faulty",
         }

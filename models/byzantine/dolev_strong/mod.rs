@@ -123,8 +123,9 @@ quorate::protocol! {
         timer {
             Resend => "resends",
         }
+        forged { _ }
         choice {
-            chains => ("forged: {}", signed(chains)),
+            chains => ("the faulty send {}", signed(chains)),
         }
     }
 

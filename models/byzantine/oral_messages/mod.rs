@@ -139,7 +139,9 @@ quorate::protocol! {
         timer {
             Resend => "resends",
         }
+        forged { _ }
         choice {
+            orders if orders.is_empty() => "a traitor says nothing",
             orders => "a traitor says {orders:?}",
         }
     }

@@ -207,6 +207,7 @@ quorate::protocol! {
             Timer::ViewChange => "suspects the primary",
             Timer::Resend => "resends",
         }
+        forged { _ }
         choice {
             Lie::PrePrepare(seq, request) => "the faulty send PRE-PREPARE n {seq}: {request}",
             Lie::Prepare(seq) => "the faulty send PREPARE n {seq}",

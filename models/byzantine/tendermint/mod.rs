@@ -150,6 +150,7 @@ quorate::protocol! {
             Timer::Gossip => "gossips its messages",
         }
         action { Timer::Gossip }
+        forged { _ }
         choice {
             message => "the faulty send {message}",
         }

@@ -131,3 +131,35 @@ fn a_check_that_may_stay_undecided_is_never_plainly_green() {
         assert_check(&format!("{allowed} --max-depth 2 --output {format}"), 0, &["some properties are undecided"]);
     }
 }
+
+#[test]
+fn a_named_property_that_is_off_has_its_options_in_every_format() {
+    for format in ["junit", "sarif", "markdown", "github"] {
+        let named = |property| format!("two-phase-commit -p participants=2 --property {property} --output {format}");
+        assert_check(&named("work-kept"), 3, &["work-kept: not tested: it needs -p lost"]);
+        assert_check(&named("prepared-alone"), 3, &["prepared-alone: not tested: it needs --crashes 1"]);
+    }
+}
+
+#[test]
+fn a_property_that_is_off_is_a_warning_only_if_a_spec_or_an_option_names_it() {
+    let folder = Empty::new("named-and-off");
+    let warns = |expected: &str, options: &[&str]| {
+        let expect =
+            format!("commit-after-restart = 'unreachable', prepared-alone = 'unreachable', {expected} = 'holds'");
+        let spec = format!(
+            "protocol = 'two-phase-commit'\n[[check]]\nname = 'a'\nparams.participants = 2\nexpect = {{ {expect} }}"
+        );
+        std::fs::write(folder.0.join("a.toml"), spec).unwrap();
+        let (code, out, err) = folder.run(&[&["check", "a.toml"], options].concat());
+        assert_eq!(code, Some(0), "{out}{err}");
+        out.contains("warning: work-kept is not tested: it needs")
+    };
+    assert!(warns("work-kept", &[]) && warns("agreement", &["--property", "work-kept"]));
+    assert!(!warns("agreement", &[]) && !warns("'*'", &[]));
+}
+
+#[test]
+fn a_forged_message_is_a_fault() {
+    assert_check("bracha --deviation echo-small", 1, &["1  FORGED    process0: receives Initial a", "forge 4 steps"]);
+}

@@ -16,6 +16,7 @@ from .._values import (
     Handle,
     NodeId,
     Opaque,
+    Token,
     constant_numbers,
     encode,
     is_plain_class,
@@ -114,7 +115,7 @@ class Writer:
         kind = type(value)
         if kind in _SCALARS or kind is int and -(2**63) <= value < 2**63:
             return value
-        if kind is tuple:
+        if kind is tuple or kind is Token:
             return {"#tuple": [self.value(item) for item in value]}
         if isinstance(value, NodeId):
             return {"#node": value._id}

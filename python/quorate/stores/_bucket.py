@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 
 from .._context import refuse
 from .._nodes import local
-from .._values import known
+from .._values import Token, known, tokens
 from ._node import Store, as_list, command, form, incomplete
 
 TYPE_CHECKING = False
@@ -50,16 +50,18 @@ class Bucket(Store):
 
     _kind = "bucket"
     _shown_as = {"stored": "objects"}
+    _tokens = {"Digest": "the tag of"}
 
     @classmethod
     def _configure(cls, objects: Any = None) -> dict[str, Any]:
+        tokens.update(cls._tokens)
         return {"_first_commands": [("Put", key, it, ("Always",)) for key, it in dict.items(objects or {})]}
 
     @classmethod
     def _label_answer(cls, name: str, value: Any, error: BaseException | None) -> str | None:
         if name == "execute" and type(value) is Object:
             return f"returns {value.content!r} with its tag"
-        if name == "execute" and type(value) is tuple:
+        if name == "execute" and type(value) is Token:
             return f"returns the tag of {value[1]!r}"
         return super()._label_answer(name, value, error)
 

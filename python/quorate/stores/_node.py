@@ -175,6 +175,7 @@ class Store(Node):
     _blocking = ("execute_blocking",)
     _encoded_field = "stored"
     _kind: ClassVar[str]
+    _tokens: ClassVar[dict[str, str]] = {}
     _first_stored: ClassVar[Any] = None
     _method_caveat: ClassVar[str | None] = "a method runs several commands in one step, and the server has no scripts"
     _first_commands: ClassVar[Any] = ()

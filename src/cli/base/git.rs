@@ -94,6 +94,10 @@ impl Checkout {
         Ok(Self { top, copy })
     }
 
+    pub(super) fn top(&self) -> &Path {
+        &self.top
+    }
+
     /// Where a path of the working tree is in the copy.
     pub(super) fn path(&self, own: &Path) -> Option<PathBuf> {
         Some(self.copy.path().join(own.strip_prefix(&self.top).ok()?))

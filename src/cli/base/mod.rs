@@ -23,7 +23,7 @@ use crate::program;
 use crate::project::CheckPlan;
 use crate::run::against::{Base, Edits, Program, Version};
 use crate::run::source::Texts;
-use crate::run::source::hunks::hunks;
+use crate::run::source::hunks::{former, hunks, old_text};
 use crate::text::visible::visible;
 
 /// What a word of `--against` names. Paths are absolute.
@@ -89,6 +89,8 @@ impl Bases {
             }
             _ => {}
         }
+        let this_program = || std::env::current_exe().and_then(std::fs::read).ok();
+        let is_other_program = matches!(&first.1, Named::Program(file) if std::fs::read(file).ok() != this_program());
         for (protocol, entry) in protocols {
             let own = entry.file().map(|file| absolute(&session.folder.join(file)));
             let folder = own.as_deref().and_then(Path::parent).map_or_else(|| crate_folder(session), Path::to_owned);
@@ -105,14 +107,19 @@ impl Bases {
                     bases.programs.push(library);
                     base
                 }
-                (_, Some(own)) if revision.is_some() => match copy(own).filter(|old| old.is_file()) {
-                    Some(old) => of_model(session, entry, &old),
-                    None => Err(format!("the base has no {}", program::target(entry))),
-                },
+                (_, Some(own)) if revision.is_some() => {
+                    match bases.checkouts.get(&folder).and_then(|it| former_model(it, own)) {
+                        Some(old) => of_model(session, entry, &old),
+                        None => Err(format!("the base has no {}", program::target(entry))),
+                    }
+                }
                 (Named::Program(_), _) => {
+                    let edits = match copy(&folder) {
+                        Some(old) => rust_edits(session, &old, &folder),
+                        None => Edits { are_hidden: own.is_none() && is_other_program, ..Edits::default() },
+                    };
                     let version =
                         Version::Program(Rc::clone(&bases.programs[0]), own.map(|it| it.display().to_string()));
-                    let edits = copy(&folder).map(|old| rust_edits(session, &old, &folder)).unwrap_or_default();
                     Ok(Base { version, edits })
                 }
                 (Named::Revision | Named::Model(_), _) => Err(format!(
@@ -135,6 +142,17 @@ fn absolute(file: &Path) -> PathBuf {
     folder.zip(file.file_name()).map_or_else(|| file.to_owned(), |(folder, name)| folder.join(name))
 }
 
+/// A model's file in a revision: at the same path, or else the one that it was renamed from.
+fn former_model(checkout: &Checkout, own: &Path) -> Option<PathBuf> {
+    if let Some(same) = checkout.path(own).filter(|old| old.is_file()) {
+        return Some(same);
+    }
+    let root = checkout.path(checkout.top())?;
+    let old = sources(&root, own.extension()?.to_str()?);
+    let gone = old.iter().filter(|(name, _)| !checkout.top().join(name).exists());
+    Some(root.join(former(&std::fs::read_to_string(own).ok()?, gone)?))
+}
+
 /// The nearest folder with a manifest of Cargo, or else the working directory.
 fn crate_folder(session: &Session<'_>) -> PathBuf {
     let here = session.folder.canonicalize().unwrap_or_else(|_| session.folder.clone());
@@ -155,9 +173,9 @@ fn of_model(session: &Session<'_>, entry: &dyn Entry, old: &Path) -> Result<Base
     let edits = if own.texts().is_empty() {
         // A model in another language may not report its files.
         let text = |path: &Path| Texts::from_iter(std::fs::read_to_string(path).map(|text| (name.to_owned(), text)));
-        Edits { folder, hunks: hunks(&text(old), &text(&session.folder.join(file))), source: None }
+        Edits { folder, hunks: hunks(&text(old), &text(&session.folder.join(file))), ..Edits::default() }
     } else {
-        Edits { folder, hunks: hunks(&texts, &own.texts()), source: Some(own) }
+        Edits { folder, hunks: hunks(&texts, &own.texts()), source: Some(own), are_hidden: false }
     };
     Ok(Base { version, edits })
 }
@@ -200,7 +218,9 @@ fn sources(root: &Path, extension: &str) -> Texts {
         for member in folder.read_dir().into_iter().flatten().flatten() {
             let path = member.path();
             if member.file_type().is_ok_and(|kind| kind.is_dir()) {
-                open.push(path);
+                // Cargo marks its output folder as a cache.
+                let is_output = path.join("CACHEDIR.TAG").exists() || member.file_name() == ".git";
+                open.extend((!is_output).then_some(path));
             } else if path.extension().is_some_and(|it| it == extension) {
                 let name = path.strip_prefix(root).ok().and_then(Path::to_str).map(str::to_owned);
                 texts.extend(name.zip(std::fs::read_to_string(&path).ok()));
@@ -210,11 +230,12 @@ fn sources(root: &Path, extension: &str) -> Texts {
     texts
 }
 
-/// The changes in the Rust files that both folders have. `own` is the working directory, or above it.
+/// The changes in the Rust files that both folders have, under any name. `own` is the working directory, or above it.
 fn rust_edits(session: &Session<'_>, old: &Path, own: &Path) -> Edits {
     let old = sources(old, "rs");
-    let new = old.keys().filter_map(|name| Some((name.clone(), std::fs::read_to_string(own.join(name)).ok()?)));
+    let all = sources(own, "rs");
+    let new = all.clone().into_iter().filter(|(name, _)| old_text(name, &old, &all).is_some());
     let here = session.folder.canonicalize().unwrap_or_default();
     let folder = here.strip_prefix(own).map(|below| below.iter().map(|_| "..").collect()).unwrap_or_default();
-    Edits { folder, hunks: hunks(&old, &new.collect()), source: None }
+    Edits { folder, hunks: hunks(&old, &new.collect()), ..Edits::default() }
 }

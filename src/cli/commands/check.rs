@@ -1,25 +1,30 @@
 //! `quorate check`: visits every reachable state, and compares the verdicts with those expected.
 
-use std::path::Path;
-use std::time::Instant;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
+use crate::account::unstarted;
 use crate::cli::args::CheckArgs;
 use crate::cli::base::Bases;
 use crate::cli::hardware::Acquired;
+use crate::cli::models::Named;
 use crate::cli::output::finish::{Report, print_failure};
-use crate::cli::output::{Outputs, artifacts};
+use crate::cli::output::{Destination, Outputs, artifacts};
 use crate::cli::saved::timings;
 use crate::cli::terminal::progress::shown;
 use crate::cli::{Session, Streams};
 use crate::engine::Paths;
 use crate::exit::Exit;
-use crate::project::{CheckPlan, Error};
+use crate::project::{CheckPlan, Error, find};
 use crate::report::Table;
 use crate::report::numbers::counted;
 use crate::run::share::Assignment;
 use crate::run::{
     EventListener, Followup, Job, RunEvent, Runner, against, causes, checkpoints, note_on_size, restrictions_of,
 };
+
+/// The default of `--neighbour-time`.
+const NEIGHBOUR_TIME: Duration = Duration::from_secs(30);
 
 pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let mut selected = session.load(args.selection(), streams)?;
@@ -79,13 +84,51 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     });
     let base = args.followup.against.join(" and ");
     let followup = Followup {
-        comparison: bases.map(|bases| against::compare(&base, &bases.by_protocol, &jobs, &checked, explainer)),
+        comparison: bases.map(|bases| {
+            let time = args.followup.neighbour_time.unwrap_or(NEIGHBOUR_TIME);
+            against::compare(&base, &bases.by_protocol, &jobs, &checked, explainer, session.workspace(), time)
+        }),
         causes: causes::search(&jobs, &checked, args.followup.counterexamples.map_or(1, usize::from), explainer),
     };
     for (_, checked) in checked.iter().enumerate().filter(|(ix, _)| defers && !followup.explains(*ix)) {
         print_failure(session, checked, &mut outputs, streams);
     }
     Ok(report.finish(checked, followup, &mut outputs, streams))
+}
+
+/// Prints an error of `check`. If it is a mistake in a file, each report has it too, in the place of an earlier run's.
+pub(super) fn fail(
+    session: &Session<'_>,
+    args: &CheckArgs,
+    named: &Named,
+    error: &Error,
+    streams: &mut Streams<'_>,
+) -> Exit {
+    let exit = streams.error(error);
+    let checked = unstarted(error);
+    if checked.is_empty() {
+        return exit;
+    }
+    // Without `quorate.toml`, the options and the variables still name reports.
+    let root = find::root(session.workspace()).ok().flatten();
+    let Ok(profile) = args.selection().variables(session.variables.clone()).settings(root.as_ref()) else {
+        return exit;
+    };
+    let mut inputs = find::project_file(session.workspace(), root.as_ref());
+    inputs.extend(named.files().cloned());
+    inputs.extend(checked.iter().filter_map(|checked| Some(PathBuf::from(&checked.check.place.as_ref()?.0))));
+    match Outputs::open(session, profile.outputs.as_deref().unwrap_or_default(), &[], &inputs) {
+        Ok(mut outputs) => {
+            // The terminal has the error already.
+            outputs.texts.iter_mut().for_each(Destination::silence_stream);
+            checked.iter().for_each(|checked| print_failure(session, checked, &mut outputs, streams));
+            checked.iter().for_each(|checked| outputs.row(streams, checked));
+            let report = Report { session, args, artifacts: None, local: None, started: Instant::now(), earlier_us: 0 };
+            report.documents(checked, exit, &mut outputs, streams);
+            outputs.errors.report(exit, streams)
+        }
+        Err(error) => exit.and(streams.error(&error)),
+    }
 }
 
 /// Removes the checks of other runners. `None` without `--share`.

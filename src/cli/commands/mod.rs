@@ -19,9 +19,10 @@ mod simulate;
 mod trace;
 mod variants;
 
-use crate::cli::args::{CheckArgs, Cli, Command, ReportCommand};
+use crate::cli::args::{Cli, Command, ReportCommand};
 use crate::cli::loading::with_models;
 use crate::cli::models::Named;
+use crate::cli::stamps::Stamps;
 use crate::cli::watch::watch;
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
@@ -33,14 +34,18 @@ pub(super) fn run(
     command: String,
     streams: &mut Streams<'_>,
 ) -> Result<Exit, Error> {
-    if let Some(Command::Check(args)) = &mut cli.command {
+    if let Command::Check(args) = cli.command.get_or_insert_with(|| Command::Check(Box::default())) {
         args.command.clone_from(&command);
     }
     match &cli.command {
-        Some(Command::Check(args)) if args.watch => {
-            watch(session, &|| Named::by(session, &cli), streams, &|session, streams| {
-                check::check(session, args, streams)
-            })
+        Some(Command::Check(args)) => {
+            let once = |session: &Session<'_>, named: &Named, stamps: Option<&Stamps>, streams: &mut Streams<'_>| {
+                let check = |session: &Session<'_>, streams: &mut Streams<'_>| check::check(session, args, streams);
+                let checked = with_models(session, named.models(), streams, stamps, check);
+                checked.unwrap_or_else(|error| check::fail(session, args, named, &error, streams))
+            };
+            let named = || Named::by(session, &cli);
+            if args.watch { watch(session, &named, streams, once) } else { Ok(once(session, &named(), None, streams)) }
         }
         Some(Command::Explore(args)) => explore::explore(session, &|| Named::by(session, &cli), args, streams),
         _ => with_models(session, Named::by(session, &cli).models(), streams, None, |session, streams| {
@@ -51,12 +56,11 @@ pub(super) fn run(
 
 fn dispatch(session: &Session<'_>, cli: Cli, command: String, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     match cli.command.unwrap_or_else(|| Command::Check(Box::default())) {
-        Command::Check(args) => check::check(session, &CheckArgs { command, ..*args }, streams),
         Command::Simulate(args) => simulate::simulate(session, &args, streams),
         Command::Trace(command) => trace::trace(session, &command, streams),
-        Command::Explore(_) => unreachable!("the explorer loads its models itself"),
         #[cfg(feature = "cli")]
         Command::Replay(args) if args.debug => debug::debug(session, &args, streams),
+        Command::Check(_) | Command::Explore(_) => unreachable!("these load their models themselves"),
         Command::Replay(args) => replay::replay(session, &args, streams),
         Command::Report(ReportCommand::Merge(args)) => merge::merge(session, &args, command, streams),
         Command::List(args) => list::list(session, &args, streams),

@@ -53,7 +53,9 @@ pub(crate) fn write_artifacts<'r>(
 
 pub(crate) fn traces<'r>(run: &RunResult<'r>) -> impl Iterator<Item = (&'r CheckRequest, &'r Trace)> + use<'r> {
     let RunResult { checks, followup, .. } = *run;
-    let own = checks.iter().flat_map(|checked| checked.traces().map(move |trace| (&checked.check, trace)));
+    let regressions = followup.surveys().iter().filter_map(|survey| Some(&survey.regression.as_ref()?.checked));
+    let own =
+        checks.iter().chain(regressions).flat_map(|checked| checked.traces().map(move |trace| (&checked.check, trace)));
     own.chain(
         followup.causes.iter().flat_map(|it| it.others.iter().map(|(trace, _)| (&checks[it.check_ix].check, trace))),
     )

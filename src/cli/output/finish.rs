@@ -55,8 +55,8 @@ impl Report<'_> {
     /// Writes all outputs. A write error is reported last, and does not stop the other outputs.
     pub(crate) fn finish(
         &self,
-        mut checked: Vec<CheckResult>,
-        mut followup: Followup,
+        checked: Vec<CheckResult>,
+        followup: Followup,
         outputs: &mut Outputs,
         streams: &mut Streams<'_>,
     ) -> Exit {
@@ -69,19 +69,16 @@ impl Report<'_> {
         let is_cut = session.is_interrupted() && (followup.comparison.is_some() || !followup.causes.is_empty());
         let of_workers = of_workers.and(if is_cut { Exit::Interrupted } else { Exit::Expected });
         let exit = checked.iter().fold(of_workers, |exit, checked| exit.and(checked.exit()));
-        let (command, catalogue) = (args.command.as_str(), session.catalogue);
-        let elapsed_us = self.earlier_us + self.started.elapsed().as_micros() as u64;
-        let run = RunResult { checks: &checked, exit, command, elapsed_us, catalogue, followup: &followup };
-        let account = Account::of(run);
+        let account = self.account(&checked, &followup, exit);
         outputs.text(streams, &self.text(&account, outputs));
         outputs.end(streams, &account, |format| !names_files_from_root(format));
         outputs.statistics(streams, &statistics::as_json(&checked));
         if let Some(folder) = &args.report.trace_dir {
-            outputs.errors.record(artifacts::write_traces(session, folder, artifacts::traces(&run), streams));
+            outputs.errors.record(artifacts::write_traces(session, folder, artifacts::traces(&account.run), streams));
         }
         let mut pages = Vec::new();
         if let Some(folder) = self.artifacts {
-            outputs.errors.record(artifacts::write_artifacts(session, folder, &run, &mut pages));
+            outputs.errors.record(artifacts::write_artifacts(session, folder, &account.run, &mut pages));
         }
         if github::is_here(session) {
             outputs.errors.record(github::summarise(session, &account, &pages));
@@ -89,19 +86,53 @@ impl Report<'_> {
         if args.update_lock {
             outputs.errors.record(locks::write(session.workspace(), &checked, streams.err));
         }
-        repository::name_from_root(session, &mut checked, &mut followup);
-        let run = RunResult { checks: &checked, exit, command, elapsed_us, catalogue, followup: &followup };
-        let account = Account::of(run);
-        outputs.end(streams, &account, names_files_from_root);
-        if github::is_here(session) {
-            github::annotate(&account, outputs, streams);
-        }
+        self.annotate(checked, followup, exit, outputs, streams);
         let exit = match (self.has_files(outputs), outputs.errors.is_closed) {
             (false, true) => exit.and(Exit::Interrupted),
             (false, false) if !outputs.are_read() => exit.and(Exit::Usage),
             _ => exit,
         };
         outputs.errors.report(exit, streams)
+    }
+
+    /// Writes only the reports for machines and the summary, for a run that has not started.
+    pub(crate) fn documents(
+        &self,
+        checked: Vec<CheckResult>,
+        exit: Exit,
+        outputs: &mut Outputs,
+        streams: &mut Streams<'_>,
+    ) {
+        let followup = Followup::NONE;
+        let account = self.account(&checked, &followup, exit);
+        outputs.end(streams, &account, |format| !names_files_from_root(format));
+        if github::is_here(self.session) {
+            outputs.errors.record(github::summarise(self.session, &account, &[]));
+        }
+        self.annotate(checked, followup, exit, outputs, streams);
+    }
+
+    fn account<'r>(&'r self, checks: &'r [CheckResult], followup: &'r Followup, exit: Exit) -> Account<'r> {
+        let (command, catalogue) = (self.args.command.as_str(), self.session.catalogue);
+        let elapsed_us = self.earlier_us + self.started.elapsed().as_micros() as u64;
+        Account::of(RunResult { checks, exit, command, elapsed_us, catalogue, followup })
+    }
+
+    /// Writes the formats that name files from the root of the repository.
+    fn annotate(
+        &self,
+        mut checked: Vec<CheckResult>,
+        mut followup: Followup,
+        exit: Exit,
+        outputs: &mut Outputs,
+        streams: &mut Streams<'_>,
+    ) {
+        repository::name_from_root(self.session, &mut checked, &mut followup);
+        let account = self.account(&checked, &followup, exit);
+        outputs.end(streams, &account, names_files_from_root);
+        if github::is_here(self.session) {
+            github::annotate(&account, outputs, streams);
+        }
     }
 
     fn text(&self, account: &Account<'_>, outputs: &Outputs) -> String {
@@ -131,7 +162,7 @@ impl Report<'_> {
         let has_stories = self.args.verbose || selected.is_some_and(|selected| selected.model.is_some());
         let text = report::followup::terminal::around(&text, account, layout, has_stories);
         let closing = match run.checks {
-            [one] if selected.is_some_and(|selected| selected.model.is_some()) => report::closing_line(one),
+            [one] if selected.is_some_and(|selected| selected.model.is_some()) => report::closing_line(one, account),
             _ => String::new(),
         };
         format!("{story}{text}{statistics}{closing}")

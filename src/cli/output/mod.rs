@@ -51,6 +51,13 @@ impl Destination {
         Ok(stream.flush()?)
     }
 
+    /// Discards what would go to standard output or standard error.
+    pub(crate) fn silence_stream(&mut self) {
+        if matches!(self, Self::Out | Self::Err) {
+            *self = Self::Nowhere;
+        }
+    }
+
     /// Writes the text. After an error, records it and disables this destination.
     fn try_write(&mut self, streams: &mut Streams<'_>, text: &str, errors: &mut WriteErrors) {
         let result = self.write(streams, text);

@@ -12,8 +12,11 @@ use crate::run::{CheckResult, Followup};
 pub(crate) fn name_from_root(session: &Session<'_>, checked: &mut [CheckResult], followup: &mut Followup) {
     let Some(root) = root(session) else { return };
     let specs = checked.iter_mut().filter_map(|checked| Some(&mut checked.check.place.as_mut()?.0));
-    let changes = followup.comparison.iter_mut().flat_map(|comparison| &mut comparison.changes);
-    for file in specs.chain(changes.filter_map(|change| Some(&mut change.place.as_mut()?.file))) {
+    let places = followup.comparison.iter_mut().flat_map(|comparison| {
+        let changes = comparison.changes.iter_mut().map(|change| &mut change.place);
+        changes.chain(comparison.surveys.iter_mut().map(|survey| &mut survey.place))
+    });
+    for file in specs.chain(places.flatten().map(|place| &mut place.file)) {
         if let Some(name) = from(&root, &session.folder.join(&*file)) {
             *file = name;
         }

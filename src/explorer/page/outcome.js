@@ -42,7 +42,7 @@ function toneAndText(run, search) {
   const proof = proofOf(run, search);
   if (proof) return [isPlain(search) ? "good" : "warned", `${where[0].toUpperCase()}${where.slice(1)}, ${proof} (${scope}).`];
   const names = (/** @type {string} */ word) => status.verdicts
-    .filter(({ property, verdict }) => verdict === word && property !== HANDLERS_BEHAVE).map(({ property }) => property);
+    .filter((one) => one.verdict === word && !one.not_tested && one.property !== HANDLERS_BEHAVE).map(({ property }) => property);
   const [held, open] = [names("holds"), names("undecided")];
   const parts = [held.length && `Holds: ${held.join(", ")}.`, open.length && `Undecided: ${open.join(", ")}.`];
   return ["", [`No violation found ${where} (${scope}).`, ...parts].filter(Boolean).join(" ")];

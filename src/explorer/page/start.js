@@ -89,10 +89,12 @@ export function Library({ fail }) {
   </main>`;
 }
 
+const isWarned = (check) => check.warned || warningsOf(check).length > 0;
+
 function ReportRow({ check }) {
   const [first, ...others] = (check.runs ?? []).map((index) => offline.runs[index]);
   const cause = !check.expected && first?.explanation?.cause;
-  return html`<li class=${!check.expected ? "bad" : warningsOf(check).length ? "warned" : "good"}>
+  return html`<li class=${!check.expected ? "bad" : isWarned(check) ? "warned" : "good"}>
     <b>${check.status ?? (check.expected ? "ok" : "FAILED")}</b>
     ${first ? html`
       <a class="cover" href=${`#${first.telling.code}`}>${check.title}</a>` : html`<span>${check.title}</span>`}
@@ -108,7 +110,7 @@ export function Report() {
   const [field, matches] = useFilter("Find a check");
   const { title, checks, runs } = offline;
   const failed = checks.filter((check) => !check.expected).length;
-  const warned = checks.filter((check) => warningsOf(check).length).length;
+  const warned = checks.filter(isWarned).length;
   const summary = [failed && `${failed} did not pass`, warned && `${warned} with warnings`].filter(Boolean).join(", ");
   const linked = new Set(checks.flatMap((check) => check.runs ?? []));
   return html`<main class="start">

@@ -56,7 +56,9 @@ impl NewCrate {
             return Err(Error::Usage(format!("`{name}` is reserved in Rust or by quorate: choose another name")));
         }
         let dependencies = vec![origin.dependency("quorate", r#", default-features = false, features = ["commands"]"#)];
-        let workflow = include_str!("templates/workflow.yml").replace("PROGRAM", &name);
+        let find_source = if origin.is_local() { include_str!("templates/find-source.yml") } else { "" };
+        let workflow =
+            include_str!("templates/workflow.yml").replace("PROGRAM", &name).replace("FIND_SOURCE\n", find_source);
         let new =
             Self { folder: folder.to_owned(), name, origin, dependencies, files: BTreeMap::new(), engine_level: "2" };
         Ok(new

@@ -85,19 +85,47 @@ impl Origin {
     /// The text of a workflow for GitHub Actions that installs quorate from here, and checks models in Python.
     #[doc(hidden)]
     pub fn python_workflow(&self) -> String {
-        let source = match &self.0 {
-            Source::Checkout(root) => format!("--path {}", shell_word(&root.join("models").to_string_lossy())),
-            Source::Package(quorate) => {
-                format!("--path {}", shell_word(&beside(quorate, "quorate-models").to_string_lossy()))
-            }
-            Source::Git { url, revision } => {
-                let revision = revision.as_ref().map(|revision| format!(" --rev {}", shell_word(revision)));
-                format!("--git {}{} quorate-models", shell_word(url), revision.unwrap_or_default())
-            }
-            Source::Registry => format!("--version {} quorate-models", env!("CARGO_PKG_VERSION")),
-        };
-        include_str!("templates/workflow-python.yml").replace("SOURCE", &source)
+        python_workflow(self.install_options().as_deref())
     }
+
+    /// The options of `cargo install`, if they work on other machines.
+    fn install_options(&self) -> Option<String> {
+        match &self.0 {
+            Source::Git { url, revision } if !self.is_local() => {
+                let revision = revision.as_ref().map(|revision| format!(" --rev {}", shell_word(revision)));
+                Some(format!("--git {}{}", shell_word(url), revision.unwrap_or_default()))
+            }
+            Source::Registry => Some(format!("--version {}", env!("CARGO_PKG_VERSION"))),
+            Source::Checkout(_) | Source::Package(_) | Source::Git { .. } => None,
+        }
+    }
+
+    /// The workflow of a folder with models in Python, and a note if it needs a setting. `named` and `base` are as for
+    /// [`find`](Self::find). A model needs no source of quorate, and a binary from a wheel has none.
+    ///
+    /// # Errors
+    /// If a named folder does not have quorate.
+    #[doc(hidden)]
+    pub fn workflow_for_models(named: Option<&str>, base: &Path) -> Result<(String, &'static str), Error> {
+        let origin = Self::find(named, base);
+        let origin = if named.is_some() { Some(origin?) } else { origin.ok() };
+        let options = origin.and_then(|origin| origin.install_options());
+        let note = "note: the workflow needs a git URL of quorate: set the repository variable QUORATE_GIT, or name one \
+                    with `--quorate`\n";
+        Ok((python_workflow(options.as_deref()), if options.is_some() { "" } else { note }))
+    }
+}
+
+/// Without `options`, the workflow takes a URL from a variable of the repository, and fails with advice if that is not set.
+fn python_workflow(options: Option<&str>) -> String {
+    let install = match options {
+        Some(options) => {
+            format!("        run: |\n          cargo install --locked --no-default-features {options} quorate-models\n")
+        }
+        None => include_str!("templates/install-from-variable.yml").to_owned(),
+    };
+    let key = if options.is_some() { "" } else { "-${{ vars.QUORATE_GIT }}" };
+    include_str!("templates/workflow-python.yml").replace("KEY", key).replace("INSTALL\n", &install)
 }
 
 fn by_path(path: &Path) -> String {

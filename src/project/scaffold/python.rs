@@ -7,8 +7,9 @@ use crate::program;
 use crate::project::{Error, Workspace};
 use crate::text::shell::shell_word;
 
-/// Returns what to print: the next commands. The workflow needs an `origin`.
-pub(crate) fn write_python(workspace: Workspace<'_>, folder: &Path, origin: Option<&Origin>) -> Result<String, Error> {
+/// Returns what to print: the next commands. `origin` names where the workflow gets quorate.
+pub(crate) fn write_python(workspace: Workspace<'_>, folder: &Path, origin: Option<&str>) -> Result<String, Error> {
+    let (workflow, note) = Origin::workflow_for_models(origin, &workspace.path(""))?;
     let (name, shown) = (folder.file_name().unwrap_or_default().to_string_lossy(), folder.display().to_string());
     let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-_".contains(letter);
     if !name.starts_with(|letter: char| letter.is_ascii_alphabetic()) || !name.chars().all(is_plain) {
@@ -25,19 +26,6 @@ pub(crate) fn write_python(workspace: Workspace<'_>, folder: &Path, origin: Opti
     workspace.write(&folder.join(format!("specs/{name}.toml")), spec)?;
     workspace.write(&folder.join(".gitignore"), "/quorate-out\n/.quorate\n")?;
     let (enter, check) = (shell_word(&shown), format!("{} check", program::name()));
-    if let Some(origin) = origin {
-        workspace.write(&folder.join(".github/workflows/check.yml"), origin.python_workflow())?;
-    }
-    let (count, note) = match origin {
-        Some(origin) if !origin.is_local() => (4, ""),
-        Some(_) => (
-            4,
-            "note: the workflow has quorate from a folder of this machine; for CI, name a git URL with `--quorate`\n",
-        ),
-        None => (
-            3,
-            "note: no workflow for CI, because the source of this program is unknown; name a git URL with `--quorate`\n",
-        ),
-    };
-    Ok(format!("{shown} written, {count} files\n  cd {enter}\n  {check}\n  {check} {model} --watch\n{note}"))
+    workspace.write(&folder.join(".github/workflows/check.yml"), workflow)?;
+    Ok(format!("{shown} written, 4 files\n  cd {enter}\n  {check}\n  {check} {model} --watch\n{note}"))
 }

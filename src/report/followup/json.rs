@@ -3,42 +3,69 @@
 use serde_json::{Value as Json, json};
 
 use crate::account::RunResult;
-use crate::account::{Account, ChangeAccount};
-use crate::run::against::{Basis, Changed, Runs, Shown, Side};
+use crate::account::{Account, ChangeAccount, Topic};
+use crate::run::against::{Basis, Change, Changed, Regression, Runs, Shown, Side, Survey};
 use crate::run::causes::Novelty;
 
 /// `None` without a base.
 pub(in crate::report) fn against(account: &Account<'_>) -> Option<Json> {
     let comparison = account.run.followup.comparison.as_ref()?;
     let skipped = comparison.skipped.iter().map(|(check, reason)| json!({ "check": check, "reason": reason }));
+    let (mut changes, mut edits) = (Vec::new(), Vec::new());
+    for message in &account.changes {
+        match message.topic {
+            Topic::Change(own) => changes.push(change(message, own)),
+            Topic::Survey(own) => edits.push(survey(message, own)),
+        }
+    }
     Some(json!({
         "base": comparison.base,
-        "changes": account.changes.iter().map(change).collect::<Json>(),
+        "changes": changes,
+        "edits": edits,
         "unchanged": comparison.same,
         "not_compared": skipped.collect::<Json>(),
     }))
 }
 
-fn change(message: &ChangeAccount<'_>) -> Json {
+fn change(message: &ChangeAccount<'_>, change: &Change) -> Json {
     let check = |Changed { check_ix, flips, counts, .. }: &Changed| {
         let counts = counts.map(|[before, after]| json!({ "before": before, "after": after }));
         json!({ "check": check_ix, "verdicts": flips, "counts": counts })
     };
-    let checks: Json = message.change.checks.iter().map(check).collect();
-    let mut change = json!({ "title": message.title(), "sentence": message.sentence, "checks": checks });
-    if let Some(place) = &message.change.place {
+    described(message, &change.checks.iter().map(check).collect::<Json>(), Some(&change.shown))
+}
+
+fn survey(message: &ChangeAccount<'_>, survey: &Survey) -> Json {
+    let mut edit = described(message, &json!(survey.check_ixs), survey.regression.as_ref().map(|it| &it.shown));
+    edit["noticed"] = json!(survey.is_noticed);
+    edit["neighbours"] = json!({ "cleared": survey.cleared_count, "undecided": survey.open_count });
+    if let Some(Regression { changed, difference, spec, .. }) = &survey.regression {
+        edit["regression"] = json!({
+            "check": changed.check_ix,
+            "difference": difference,
+            "verdicts": changed.flips,
+            "spec": spec,
+            "trace": message.finding.as_ref().map(|finding| finding.trace),
+        });
+    }
+    edit
+}
+
+fn described(message: &ChangeAccount<'_>, checks: &Json, shown: Option<&Shown>) -> Json {
+    let mut change = json!({ "title": message.title, "sentence": message.sentence, "checks": checks });
+    if let Some(place) = message.place {
         let is_guess = matches!(place.basis, Basis::Guess(_));
         change["place"] = json!({ "file": place.file, "line": place.line, "guess": is_guess });
     }
-    match &message.change.shown {
-        Shown::Violation { divergence, .. } => {
+    match shown {
+        Some(Shown::Violation { divergence, .. }) => {
             change["property"] = json!(message.finding.as_ref().map(|finding| &finding.trace.property));
             change["diverges"] = json!(divergence.step());
         }
-        Shown::Runs(Runs::Only(side, steps)) => {
+        Some(Shown::Runs(Runs::Only(side, steps))) => {
             change["run"] = json!({ "only_in": if *side == Side::New { "new" } else { "base" }, "steps": steps });
         }
-        Shown::Runs(_) => {}
+        Some(Shown::Runs(_)) | None => {}
     }
     change
 }

@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 
 use crate::account::RunResult;
-use crate::account::{Account, ChangeAccount, Finding, diff};
+use crate::account::{Account, ChangeAccount, Finding, Level, Topic, diff};
 use crate::exit::Exit;
 use crate::report::Layout;
 use crate::report::numbers::counted;
@@ -20,12 +20,12 @@ pub(crate) fn around(report: &str, account: &Account<'_>, layout: Layout<'_>, ha
     let blocks = changes.chain(run.followup.causes.iter().map(|causes| others(causes, run, layout)));
     let mut parts: Vec<String> = blocks.collect();
     parts.insert(if has_stories { 0 } else { parts.len() }, report.to_owned());
-    parts.extend(Some(totals(run)).filter(|totals| !totals.is_empty()));
+    parts.extend(Some(totals(account)).filter(|totals| !totals.is_empty()));
     parts.join("\n")
 }
 
 fn change(message: &ChangeAccount<'_>, layout: Layout<'_>, is_printed: bool) -> String {
-    let (width, place) = (layout.width.saturating_sub(2), message.change.place.as_ref());
+    let (width, place) = (layout.width.saturating_sub(2), message.place);
     let paragraph = |label: &str, text: &str| {
         wrapped_within(width, &paint(FAINT, label), label.len(), if label.is_empty() { 0 } else { 7 }, text)
     };
@@ -39,7 +39,7 @@ fn change(message: &ChangeAccount<'_>, layout: Layout<'_>, is_printed: bool) -> 
     }
     body.push('\n');
     match &message.finding {
-        Some(_) if is_printed => body += &paragraph("cause:", &message.sentence),
+        Some(_) if is_printed && message.regression().is_none() => body += &paragraph("cause:", &message.sentence),
         Some(finding @ Finding { trace, labels, .. }) => {
             body += &(brief_labelled(trace, labels, width) + &paragraph("cause:", &message.sentence));
             if let Some(command) = finding.open_command(|code| layout.short_name(code)) {
@@ -49,8 +49,9 @@ fn change(message: &ChangeAccount<'_>, layout: Layout<'_>, is_printed: bool) -> 
         None => body += &paragraph("", &message.sentence),
     }
     body.extend(message.steps.iter().chain(&message.advice).map(|line| format!("{line}\n")));
-    let word = paint(if message.exit == Exit::Expected { DOUBTFUL } else { BAD }, "CHANGED");
-    format!("{word}  {}\n{}", paint(STRONG, message.title()), indented(&body))
+    let is_bad = message.level == Level::Error || message.regression().is_some();
+    let word = paint(if is_bad { BAD } else { DOUBTFUL }, message.word);
+    format!("{word}  {}\n{}", paint(STRONG, &message.title), indented(body.trim_start_matches('\n')))
 }
 
 fn indented(text: &str) -> String {
@@ -84,7 +85,8 @@ fn others(causes: &Causes, run: &RunResult<'_>, layout: Layout<'_>) -> String {
 }
 
 /// What the comparison has covered. It is empty without a base.
-fn totals(run: &RunResult<'_>) -> String {
+fn totals(account: &Account<'_>) -> String {
+    let run = &account.run;
     let Some(comparison) = &run.followup.comparison else { return String::new() };
     let changed: usize = comparison.changes.iter().map(|change| change.checks.len()).sum();
     let failing = comparison.same.iter().filter(|ix| run.checks[**ix].exit() == Exit::Differs).count();
@@ -98,6 +100,11 @@ fn totals(run: &RunResult<'_>) -> String {
         counts.iter().filter(|(count, _)| *count > 0).map(|(count, word)| format!("{count} {word}")).collect();
     let checks = counted(run.checks.len() as u64, "check");
     let mut text = format!("{checks} against {}: {}\n", visible(&comparison.base), counts.join(", "));
+    // The last lines must not look as if all were well.
+    for one in account.changes.iter().filter(|one| matches!(one.topic, Topic::Survey(_)) && one.level == Level::Warning)
+    {
+        text += &format!("{}: {}\n", paint(DOUBTFUL, "warning"), one.title);
+    }
     let mut reasons: IndexMap<&str, Vec<usize>> = IndexMap::new();
     comparison.skipped.iter().for_each(|(ix, reason)| reasons.entry(reason).or_default().push(*ix));
     for (reason, checks) in reasons {

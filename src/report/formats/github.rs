@@ -3,11 +3,12 @@
 //!
 //! The syntax follows GitHub's "Workflow commands". A message escapes `%` and line ends, a property also `:` and `,`.
 
-use crate::account::{Account, ChangeAccount, CheckAccount, Finding};
+use crate::account::{Account, ChangeAccount, CheckAccount, Finding, Level, Topic};
 use crate::exit::Exit;
 use crate::report::numbers::counted;
 use crate::report::plain;
 use crate::run::{CheckConclusion, CheckResult};
+use crate::sort::Arrange;
 use crate::spec::CheckRequest;
 use crate::text::visible::{cut, visible};
 use crate::text::wrap::WIDTH;
@@ -20,17 +21,21 @@ const MESSAGE_BYTES_MAX: usize = 4096;
 const TRUNCATED: &str = "… (the log has the rest)";
 
 pub(in crate::report) fn annotations(account: &Account<'_>) -> String {
-    let changes = &account.changes[..account.changes.len().min(ANNOTATIONS_MAX / 2)];
+    let mut changes: Vec<&ChangeAccount<'_>> = account.changes.iter().collect();
+    changes.arrange_by_key(|change| change.level == Level::Note);
+    changes.truncate(ANNOTATIONS_MAX / 2);
     let mut checks = account.failures_first();
     checks.retain(|check| {
         let checked = check.result;
         let is_failed = checked.exit() != Exit::Expected && !matches!(checked.conclusion, CheckConclusion::Skipped);
-        let is_shown = |one: &ChangeAccount<'_>| changes.iter().any(|shown| std::ptr::eq(shown.change, one.change));
+        let is_shown = |one: &ChangeAccount<'_>| {
+            matches!(one.topic, Topic::Change(_)) && changes.iter().any(|shown| std::ptr::eq(*shown, one))
+        };
         is_failed && !(check.is_explained && account.changes_of(check).any(is_shown))
     });
     let room = ANNOTATIONS_MAX - changes.len();
     let (shown, omitted) = checks.split_at(if checks.len() > room { room - 1 } else { checks.len() });
-    let mut text: String = changes.iter().map(of_change).collect();
+    let mut text: String = changes.iter().map(|change| of_change(account, change)).collect();
     text.extend(shown.iter().map(|check| annotation(check)));
     if let Some(worst) = omitted.first() {
         let count = format!("{} did not pass:", counted(omitted.len() as u64, "more check"));
@@ -67,14 +72,15 @@ fn annotation(check: &CheckAccount<'_>) -> String {
     format!("::{} {place}title={title}::{}\n", level(checked), message(&truncated(&lines)))
 }
 
-fn of_change(change: &ChangeAccount<'_>) -> String {
-    let level = match change.exit {
-        Exit::Expected => "notice",
-        Exit::Undecided | Exit::Interrupted => "warning",
-        _ => "error",
+fn of_change(account: &Account<'_>, change: &ChangeAccount<'_>) -> String {
+    let level = match change.level {
+        Level::Note => "notice",
+        Level::Warning => "warning",
+        Level::Error => "error",
     };
-    let line = change.change.place.as_ref().map(|place| format!("file={},line={},", property(&place.file), place.line));
-    let (place, title) = (line.unwrap_or_else(|| place(&change.checked.check)), property(&change.title()));
+    let line = change.place.map(|place| format!("file={},line={},", property(&place.file), place.line));
+    let place = line.unwrap_or_else(|| place(&account.run.checks[change.check_ixs[0]].check));
+    let title = property(&change.title);
     format!("::{level} {place}title={title}::{}\n", message(&truncated(&change.lines())))
 }
 

@@ -4,13 +4,14 @@
 
 use std::time::Instant;
 
-use crate::account::{Account, ChangeAccount, CheckAccount, RunResult, failing_traces, open_command};
+use crate::account::{Account, ChangeAccount, CheckAccount, Level, RunResult, failing_traces, open_command};
 use crate::exit::Exit;
 use crate::report::numbers::counted;
 use crate::report::traces::{Retold, page_run};
 use crate::report::viewer::{Page, PageCheck, PageRun};
 use crate::report::{plain, status_word, verdicts};
 use crate::run::CheckResult;
+use crate::run::against::Regression;
 use crate::trace::{Bounds, Code, NO_RETURN_STATES_MAX, Outcome, Trace, analysed_within, retake};
 
 /// Traces of failures on one page. Further rows show the command that opens their trace.
@@ -29,7 +30,11 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
             traces = checked.traces().filter(|trace| trace.verdict == Outcome::Violated).collect();
             limit = EXPECTED_MAX;
         }
-        for trace in traces {
+        let mut traces: Vec<_> = traces.into_iter().map(|trace| (checked, trace, limit)).collect();
+        for Regression { checked, .. } in account.changes_of(check).filter_map(ChangeAccount::regression) {
+            traces.extend(checked.traces().map(|trace| (checked, trace, FAILURES_MAX)));
+        }
+        for (checked, trace, limit) in traces {
             match (page.runs.len() < limit).then(|| replayed(run, checked, trace)).flatten() {
                 Some(replayed) => {
                     row.runs.push(page.runs.len());
@@ -89,6 +94,7 @@ fn row(account: &Account<'_>, check: &CheckAccount<'_>) -> PageCheck {
         runs: Vec::new(),
         commands: Vec::new(),
         caveats: check.caveats.clone(),
+        warned: account.changes_of(check).any(|change| change.level == Level::Warning),
         changes: account.changes_of(check).map(ChangeAccount::summary).collect(),
     }
 }

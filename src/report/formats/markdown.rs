@@ -6,7 +6,7 @@ use crate::account::{Account, Cause, ChangeAccount, CheckAccount, Finding, Share
 use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::report::grid::{Grid, grids, words};
-use crate::report::numbers::{count, elapsed};
+use crate::report::numbers::{count, counted, elapsed};
 use crate::report::terminal::table::totals;
 use crate::report::traces::mermaid;
 use crate::report::{plain, status_word, verdicts};
@@ -36,7 +36,11 @@ pub(crate) fn report_with_artifacts(account: &Account<'_>, artifacts: &[Artifact
         let command = finding.open_command(str::to_owned).map(|command| format!("```sh\n{command}\n```\n\n"));
         page.into_iter().chain(command).collect()
     };
-    let mut text = format!("# quorate: {}\n", ending(run.exit));
+    let warning_count =
+        account.caveats.iter().filter(|one| !one.caveat.is_note()).count() + account.warned_change_count();
+    let is_warned = run.exit == Exit::Expected && warning_count > 0;
+    let warnings = is_warned.then(|| format!(", with {}", counted(warning_count as u64, "warning")));
+    let mut text = format!("# quorate: {}{}\n", ending(run.exit), warnings.unwrap_or_default());
     text += &plain(&totals(run.checks, run.elapsed_us));
     text.extend(account.changes.iter().map(change));
     for check in account.failures_first().into_iter().filter(|check| check.result.exit() != Exit::Expected) {
@@ -126,8 +130,8 @@ fn failure(of_check: &CheckAccount<'_>, links: &dyn Fn(&Finding<'_>) -> String) 
 }
 
 fn change(message: &ChangeAccount<'_>) -> String {
-    let mut text = format!("\n## CHANGED {}\n\n", cell(&message.title()));
-    if let Some(place) = &message.change.place {
+    let mut text = format!("\n## {} {}\n\n", message.word, cell(&message.title));
+    if let Some(place) = message.place {
         text += &format!("{}:{}\n\n{}\n", code(&place.file), place.line, fenced("diff", &diff(place)));
     }
     text + &fenced("text", &message.lines())

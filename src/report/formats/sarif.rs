@@ -6,7 +6,9 @@
 use indexmap::IndexMap;
 use serde_json::{Value as Json, json};
 
-use crate::account::{Account, Caveat, ChangeAccount, CheckAccount, Finding, OUT_OF_TIME, trace_of};
+use crate::account::{
+    Account, Caveat, ChangeAccount, CheckAccount, Finding, Level, OUT_OF_TIME, failure_text, trace_of,
+};
 use crate::exit::Exit;
 use crate::run::against::Place;
 use crate::run::{CheckConclusion, CheckOutcome, Failure};
@@ -111,25 +113,25 @@ fn results(of_check: &CheckAccount<'_>, rules: &mut Rules) -> Vec<Json> {
 
 /// A change is located at its line, and its checks are related locations.
 fn of_change(account: &Account<'_>, change: &ChangeAccount<'_>, rules: &mut Rules) -> Json {
-    let check = &change.checked.check;
+    let check = &account.run.checks[change.check_ixs[0]].check;
     let rule = match &change.finding {
         Some(Finding { trace, .. }) => {
             rules.ix(&format!("{}/{}", check.instance.protocol, trace.property), &trace.claim)
         }
         None => rules.ix("quorate/changed", "The verdicts and counts are those of the base"),
     };
-    let level = match change.exit {
-        Exit::Expected => "note",
-        Exit::Undecided | Exit::Interrupted => "warning",
-        _ => "error",
+    let level = match change.level {
+        Level::Note => "note",
+        Level::Warning => "warning",
+        Level::Error => "error",
     };
-    let mut result = result(check, rules, rule, level, "changed", "", change.finding.as_ref());
-    result["message"] = message(&format!("{}\n{}", change.title(), change.lines().join("\n")));
-    if let Some(Place { file, line, .. }) = &change.change.place {
+    let mut result = result(check, rules, rule, level, &change.word.to_lowercase(), "", change.finding.as_ref());
+    result["message"] = message(&format!("{}\n{}", change.title, change.lines().join("\n")));
+    if let Some(Place { file, line, .. }) = change.place {
         let region = json!({ "startLine": line, "startColumn": 1, "endLine": line + 1, "endColumn": 1 });
         result["locations"] =
             json!([{ "physicalLocation": { "artifactLocation": { "uri": uri(file) }, "region": region } }]);
-        let checks = change.change.checks.iter().map(|changed| &account.run.checks[changed.check_ix].check);
+        let checks = change.check_ixs.iter().map(|ix| &account.run.checks[*ix].check);
         let places: IndexMap<_, _> =
             checks.filter_map(|check| Some((check.place.as_ref()?, location(check)))).collect();
         result["relatedLocations"] = places.into_values().collect();
@@ -161,9 +163,8 @@ fn of_failure(of_check: &CheckAccount<'_>, outcome: &CheckOutcome, failure: &Fai
         None => rules.ix("quorate/count-moved", "The state count and depth match the lock"),
     };
     let level = if failure.exit() == Exit::Differs { "error" } else { "warning" };
-    let name = card.map(|card| format!("{}: ", card.name)).unwrap_or_default();
     let finding = trace_of(outcome, failure).and_then(|trace| of_check.finding(trace));
-    let mut lines = vec![format!("{name}{failure}")];
+    let mut lines = vec![failure_text(of_check.result, outcome, failure)];
     lines.extend(finding.into_iter().flat_map(Finding::explanation));
     result(check, rules, rule, level, failure.word(), &lines.join("\n"), finding)
 }

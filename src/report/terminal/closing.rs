@@ -2,6 +2,7 @@
 
 use indexmap::IndexMap;
 
+use crate::account::Account;
 use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::Verdict;
 use crate::exit::Exit;
@@ -9,6 +10,7 @@ use crate::report::numbers::counted;
 use crate::report::searches::undecided;
 use crate::report::style::{BAD, DOUBTFUL, GOOD, paint};
 use crate::run::{CheckOutcome, CheckResult};
+use crate::system::StepKind;
 use crate::text::visible::visible;
 use crate::trace;
 
@@ -34,7 +36,7 @@ pub(super) fn off_line(checked: &CheckResult, outcome: &CheckOutcome, property_i
 
 /// The last line of `quorate check PROTOCOL`. A check that could not be searched ends with its error.
 #[cfg_attr(not(feature = "commands"), allow(dead_code, reason = "only the command line prints it"))]
-pub(crate) fn closing_line(checked: &CheckResult) -> String {
+pub(crate) fn closing_line(checked: &CheckResult, account: &Account<'_>) -> String {
     let Some(outcome) = checked.outcome() else { return String::new() };
     let all = || 0..outcome.properties.len();
     let names = |verdict: Verdict| {
@@ -50,16 +52,21 @@ pub(crate) fn closing_line(checked: &CheckResult) -> String {
         _ if !violated.is_empty() => (BAD, format!("{} violated", subject(&violated))),
         (Exit::Differs, _) => (BAD, "no verdict, because the model breaks a rule of the search".to_owned()),
         (Exit::Expected, _) if holding > 0 || cut.is_none() && !checked.tests_nothing() => {
-            let warning_count = checked.warnings().iter().filter(|warning| !warning.is_note()).count() as u64;
+            let warning_count =
+                checked.warnings().iter().filter(|warning| !warning.is_note()).count() + account.warned_change_count();
+            let unused = Vec::from_iter(checked.unused_steps().into_iter().map(StepKind::word));
             let mut answer = match holding {
                 0 => "nothing fails".to_owned(),
                 1 => "1 property holds".to_owned(),
                 _ => format!("{holding} properties hold"),
             };
-            answer += &format!(" in every run ({})", trace::setting(&checked.check.instance));
+            let instance = &checked.check.instance;
+            let own = outcome.setting.as_ref().map(|own| format!("{}; {own}", instance.protocol));
+            answer += &format!(" in every run ({})", own.unwrap_or_else(|| trace::setting(instance)));
             answer.extend(cut.map(|_| "; the others are undecided"));
-            answer.extend((warning_count > 0).then(|| format!(", with {}", counted(warning_count, "warning"))));
-            (if warning_count > 0 || cut.is_some() { DOUBTFUL } else { GOOD }, answer)
+            answer.extend((warning_count > 0).then(|| format!(", with {}", counted(warning_count as u64, "warning"))));
+            answer.extend((!unused.is_empty()).then(|| format!("; never happened: {}", unused.join(", "))));
+            (if warning_count > 0 || cut.is_some() || !unused.is_empty() { DOUBTFUL } else { GOOD }, answer)
         }
         (_, Some(cut)) => (DOUBTFUL, format!("undecided, because {}", undecided(outcome, cut))),
         _ if !unreached.is_empty() => (DOUBTFUL, format!("undecided, because {} never reached", subject(&unreached))),

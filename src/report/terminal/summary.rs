@@ -7,9 +7,7 @@ use indexmap::IndexMap;
 use super::caveats::{line, notes, of_searches};
 use super::start::family_lines;
 use super::table::{Table, total_line};
-use crate::account::RunResult;
-use crate::account::Shared;
-use crate::account::failures_first;
+use crate::account::{Origin, RunResult, Shared, caveats, failures_first};
 use crate::cluster::{Entry, find_entry};
 use crate::exit::Exit;
 use crate::report::catalogue::families::by_family;
@@ -74,6 +72,14 @@ fn remarks(checks: &[CheckResult], wanted: &dyn Fn(&Warning) -> bool) -> String 
     if unused > 0 {
         text +=
             &format!("{}: an allowed fault never happened in {}\n", paint(DOUBTFUL, "note"), counted(unused, "check"));
+    }
+    let undecided = number(&|checked| caveats(checked).iter().any(|caveat| caveat.origin == Origin::Undecided));
+    if undecided > 0 {
+        let count = counted(undecided, "check");
+        text += &format!(
+            "{}: some properties are undecided in {count}, where that is allowed\n",
+            paint(DOUBTFUL, "warning")
+        );
     }
     let known = number(&|checked| checked.warnings().iter().any(Warning::is_known));
     let warnings = all.iter().filter(|one| !one.caveat.is_note()).count().saturating_sub(WARNINGS_MAX);

@@ -61,7 +61,11 @@ impl Ids<'_> {
                 arrow(from, "->>", to, &message.to_string())
             }
             Action::Drop { from, to, message } => arrow(from, "-x", to, &format!("{message} (lost)")),
-            Action::Timeout { node, timer } if meaning == Some(Meaning::Action) => note(node, &timer.to_string()),
+            Action::Timeout { node, timer }
+                if matches!(meaning, Some(Meaning::Action | Meaning::Invoke | Meaning::Return)) =>
+            {
+                note(node, &timer.to_string())
+            }
             Action::Timeout { node, timer } => note(node, &format!("timeout: {timer}")),
             Action::Choose { node, .. } => note(node, &action.subject()[node.len() + 2..]),
             Action::Corrupt { from, to, message, arrives } => {

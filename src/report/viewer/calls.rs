@@ -1,10 +1,8 @@
 //! The calls of clients, if the history contains [`Operations`](crate::model::Operations).
-//!
-//! They are recognised by shape: a map from nodes to lists of records with `operation`, `after` and `answer`.
 
 use serde::Serialize;
 
-use super::diagram::Event;
+use crate::model;
 use crate::system::Value;
 
 /// One call of one client.
@@ -38,61 +36,47 @@ pub(super) fn add_calls(calls: &mut Vec<Call>, row: usize, history: &Value) {
     }
 }
 
-/// In a recorded history each step is a call or a return. It is replayed with timers, which readers need not see.
-pub(super) fn show_as_history(calls: &[Call], events: &mut [Event], sentences: Vec<&mut String>) {
-    let kind = |row: usize| {
-        let is_invoked = calls.iter().any(|call| call.invoked == row);
-        let returns = calls.iter().any(|call| call.returned == Some(row));
-        (is_invoked != returns).then_some(if returns { "return" } else { "invoke" })
-    };
-    let client = |row| calls.iter().find(|call| call.invoked == row || call.returned == Some(row));
-    if events.iter().zip(1..).any(|(event, row)| event.kind != "local" || !event.is_local || kind(row).is_none()) {
-        return;
-    }
-    for ((event, sentence), row) in events.iter_mut().zip(sentences).zip(1..) {
-        let (Some(kind), Some(call)) = (kind(row), client(row)) else { continue };
-        event.kind = kind;
-        *sentence = format!("{}: {}", call.client, event.label);
-    }
-}
-
 fn in_history(value: &Value) -> Vec<Call> {
     match value {
-        Value::Map(entries) if entries.iter().any(|(_, of_key)| has_calls(of_key)) => {
-            entries.iter().flat_map(|(client, of_client)| of_one(&client.to_string(), of_client)).collect()
-        }
+        Value::Map(entries) => entries.iter().flat_map(|(client, calls)| of_client(client, calls)).collect(),
         Value::Record { fields, .. } => fields.iter().flat_map(|(_, field)| in_history(field)).collect(),
-        Value::Unit
-        | Value::None
-        | Value::Bool(_)
-        | Value::Int(_)
-        | Value::Text(_)
-        | Value::Node(_)
-        | Value::Name(_)
-        | Value::Seq(_)
-        | Value::Tuple(_)
-        | Value::Map(_)
-        | Value::Variant { .. } => Vec::new(),
+        _ => Vec::new(),
     }
 }
 
-fn has_calls(value: &Value) -> bool {
-    matches!(value, Value::Seq(members) if members.iter().any(|member| call_parts(member).is_some()))
-}
-
-fn of_one(client: &str, value: &Value) -> Vec<Call> {
-    let Value::Seq(members) = value else { return Vec::new() };
+fn of_client(client: &Value, calls: &Value) -> Vec<Call> {
+    let Value::Seq(calls) = calls else { return Vec::new() };
     let call = |(turn, member): (usize, &Value)| {
-        let (operation, answer) = call_parts(member)?;
-        Some(Call { client: client.to_owned(), turn, operation, answer, invoked: 0, returned: None })
+        let model::Call { operation, answer, .. } = model::Call::of_shown(member)?;
+        Some(Call { client: client.to_string(), turn, operation, answer, invoked: 0, returned: None })
     };
-    members.iter().enumerate().filter_map(call).collect()
+    calls.iter().enumerate().filter_map(call).collect()
 }
 
-fn call_parts(value: &Value) -> Option<(Value, Option<Value>)> {
-    let Value::Record { fields, .. } = value else { return None };
-    let field = |name: &str| fields.iter().find(|(field, _)| field == name).map(|(_, value)| value.clone());
-    field("after")?;
-    let has_returned = field("returned") == Some(Value::Bool(true));
-    Some((field("operation")?, field("answer").filter(|answer| has_returned || *answer != Value::None)))
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use super::*;
+    use crate::Id;
+    use crate::model::{CallFact, History, Operations};
+    use crate::system::words::for_display;
+
+    #[test]
+    fn a_record_with_the_name_and_the_fields_of_a_call_is_no_call() {
+        #[derive(Serialize)]
+        struct Call {
+            operation: u8,
+            after: u8,
+            answer: u8,
+            returned: bool,
+        }
+        let own = BTreeMap::from([(Id::from(0), vec![Call { operation: 1, after: 0, answer: 2, returned: true }])]);
+        assert_eq!(in_history(&for_display(|| Value::of(&own))), []);
+        let mut real = Operations::<u8, Option<u8>>::default();
+        real.record(&CallFact::Invoked(Id::from(0), 1));
+        real.record(&CallFact::Returned(Id::from(0), None));
+        let calls = in_history(&for_display(|| Value::of(&real)));
+        assert_eq!(Vec::from_iter(calls.into_iter().map(|call| call.answer)), [Some(Value::None)]);
+    }
 }

@@ -123,6 +123,8 @@ pub(crate) struct PageCheck {
     /// Commands that open the traces for which the page has no room.
     pub(crate) commands: Vec<String>,
     pub(crate) caveats: Vec<Caveat>,
+    /// Whether one of the changes is a warning.
+    pub(crate) warned: bool,
     /// Against a base: the lines of each change, after its title.
     pub(crate) changes: Vec<Vec<String>>,
 }

@@ -69,7 +69,7 @@ pub(crate) fn labelled_options(
     let possible = (0..successors.len()).map(|index| {
         let action = system.action(state, index).written();
         let text = labels.action(&action).subject();
-        let fault = successors.kind(index).is_fault() || labels.meaning(&action) == Some(Meaning::Fault);
+        let fault = successors.kind(index).is_fault() || labels.meaning(&action).is_some_and(Meaning::is_fault);
         Possible { index, kind: kind(&action, labels), fault, action, text }
     });
     let possible: Vec<Possible> = possible.collect();

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use serde_json::Value as Json;
 
-use super::calls::{Call, add_calls, show_as_history};
+use super::calls::{Call, add_calls};
 use super::diagram::Diagram;
 use super::findings::{OrderTold, PropertyTold, flags, orders, properties};
 use super::nodes::{NodeView, displayed};
@@ -168,9 +168,7 @@ impl RunView {
         let properties = properties(system, path);
         let mut diagram = Diagram::labelled(&snapshots, &taken, &causes, keeps_delivered, loop_to, labels);
         diagram.flags = flags(&properties);
-        let mut steps: Vec<_> =
-            taken.into_iter().enumerate().map(|(ix, step)| describe_step(ix, step, labels)).collect();
-        show_as_history(&calls, &mut diagram.events, steps.iter_mut().map(|step| &mut step.sentence).collect());
+        let steps = taken.into_iter().enumerate().map(|(ix, step)| describe_step(ix, step, labels)).collect();
         Self {
             version: TELLING_VERSION,
             quorate: env!("CARGO_PKG_VERSION"),

@@ -15,7 +15,7 @@ pub(super) fn cut(text: &str, chars_max: usize) -> String {
 /// What a step is: what the model declares, or else the kind of its action.
 pub(super) fn kind(action: &Action, labels: &Labels) -> &'static str {
     match labels.meaning(action) {
-        Some(Meaning::Fault) => "fault",
+        Some(meaning) if meaning.is_fault() => "fault",
         Some(meaning) => meaning.word(),
         None => action.kind().word(),
     }

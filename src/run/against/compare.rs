@@ -1,34 +1,20 @@
 //! Compares each check with its base, and groups the checks by the lines that have changed them.
 
 use std::collections::BTreeMap;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use indexmap::IndexMap;
+
+use super::case::{Base, Case, EXPLAINING_TIME, Shown, Subject, guarded, timer};
 use super::changed::Changed;
-use super::divergence::{self, Divergence};
-use super::locate::{Basis, Clues, Edits, Place};
-use super::runs::{self, Runs, Side};
-use super::version::{Answer, Answers, Question, Version};
-use super::walker::Local;
-use crate::cluster::Instance;
-use crate::engine::Limits;
+use super::locate::{Basis, Place};
+use super::runs::Runs;
+use super::survey::{Survey, Surveyor};
 use crate::exit::Exit;
+use crate::project::Workspace;
 use crate::run::board::Job;
-use crate::run::checked::{CheckOutcome, CheckResult};
+use crate::run::checked::CheckResult;
 use crate::run::runner::Runner;
-use crate::running;
-use crate::system::Breakdown;
-use crate::trace::{Labels, Trace};
-
-/// The base of a check without a time limit gets this, or ten times what the new version took.
-const BASE_TIME: Duration = Duration::from_secs(60);
-/// The time for locating the lines of one check, and that for the runs of one change.
-const EXPLAINING_TIME: Duration = Duration::from_secs(10);
-
-/// The earlier version of one protocol.
-pub(crate) struct Base {
-    pub(crate) version: Version,
-    pub(crate) edits: Edits,
-}
 
 /// The result of comparing all checks.
 #[derive(Clone, Debug)]
@@ -41,6 +27,8 @@ pub(crate) struct Comparison {
     pub(crate) same: Vec<usize>,
     /// The checks that were not compared, each with the reason.
     pub(crate) skipped: Vec<(usize, String)>,
+    /// One for each edited source whose checks have caught nothing.
+    pub(crate) surveys: Vec<Survey>,
 }
 
 /// What some changed lines do.
@@ -52,32 +40,6 @@ pub(crate) struct Change {
     pub(crate) shown: Shown,
 }
 
-#[derive(Clone, Debug)]
-pub(crate) enum Shown {
-    /// A new violation in the first check.
-    Violation {
-        property_ix: usize,
-        divergence: Divergence,
-        /// Where the new version without the changed lines diverges, if that is at another step.
-        undone: Option<Box<Divergence>>,
-    },
-    /// The runs of the first check, or of all if they do not differ.
-    Runs(Runs),
-}
-
-/// A changed check, before it is grouped.
-struct Case<'a> {
-    changed: Changed,
-    job: &'a Job<'a>,
-    base: &'a Base,
-    /// The instance of the base.
-    instance: Instance,
-    place: Option<Place>,
-    violation: Option<Shown>,
-    /// The least shows a change best: an unexpected violation, a panic, a short run, a changed verdict, no deviation, few states.
-    rank: (bool, bool, usize, bool, bool, u64),
-}
-
 /// `results` are those of `jobs`. `bases` has, by protocol, its base or the reason why it has none.
 pub(crate) fn compare(
     name: &str,
@@ -85,9 +47,11 @@ pub(crate) fn compare(
     jobs: &[Job<'_>],
     results: &[CheckResult],
     runner: Runner<'_>,
+    workspace: Workspace<'_>,
+    neighbour_time: Duration,
 ) -> Comparison {
-    let mut comparison =
-        Comparison { base: name.to_owned(), changes: Vec::new(), same: Vec::new(), skipped: Vec::new() };
+    let (changes, same, skipped, surveys) = Default::default();
+    let mut comparison = Comparison { base: name.to_owned(), changes, same, skipped, surveys };
     let mut cases: Vec<Case<'_>> = Vec::new();
     for (ix, (job, checked)) in jobs.iter().zip(results).enumerate() {
         let compared = match (&bases[&job.check.instance.protocol], checked.outcome()) {
@@ -117,23 +81,41 @@ pub(crate) fn compare(
         }
     }
     comparison.changes = groups.into_iter().map(|group| change(group, runner)).collect();
+    let edits = comparison.uncaught_edits(bases, jobs, results);
+    let time = neighbour_time / edits.len().max(1) as u32;
+    let surveyor = Surveyor { bases, jobs, results, runner, workspace, time };
+    let edits = edits.into_iter().take_while(|_| !runner.interrupt().is_set());
+    comparison.surveys = edits.map(|(check_ixs, is_noticed)| surveyor.survey(check_ixs, is_noticed)).collect();
     comparison
 }
 
-/// The code of either version may panic.
-fn guarded<T>(work: impl FnOnce() -> Result<T, String>) -> Result<T, String> {
-    running::attempt(work).unwrap_or_else(|breakdown| {
-        Err(match breakdown {
-            Breakdown::Panic(message) => message,
-            Breakdown::Refusal(refusal) => refusal.to_string(),
-        })
-    })
-}
-
-/// Whether there is time left of `time` from now, and of the whole run.
-fn timer<'r>(runner: Runner<'r>, time: Duration) -> impl Fn() -> bool + 'r {
-    let (started, time) = (Instant::now(), runner.limits(Limits { time: Some(time), ..Limits::default() }).time);
-    move || !runner.interrupt().is_set() && Some(started.elapsed()) < time
+impl Comparison {
+    /// For each edited source that has made no check fail by a verdict: its compared checks, and whether one has changed.
+    fn uncaught_edits(
+        &self,
+        bases: &BTreeMap<String, Result<Base, String>>,
+        jobs: &[Job<'_>],
+        results: &[CheckResult],
+    ) -> Vec<(Vec<usize>, bool)> {
+        // The protocols that are compiled into this program have one source.
+        let mut sources: IndexMap<Option<&str>, Vec<usize>> = IndexMap::new();
+        jobs.iter().enumerate().for_each(|(ix, job)| sources.entry(job.entry.file()).or_default().push(ix));
+        let changed = |ix: usize| self.changes.iter().flat_map(|it| &it.checks).find(|it| it.check_ix == ix);
+        let is_compared = |ix: &usize| self.same.contains(ix) || changed(*ix).is_some();
+        let has_caught = |ix: &usize| {
+            let may_have_flipped = changed(*ix).map_or(!is_compared(ix), |it| !it.flips.is_empty());
+            may_have_flipped && results[*ix].exit() == Exit::Differs
+        };
+        let is_edited =
+            |ix: &usize| bases[&jobs[*ix].check.instance.protocol].as_ref().is_ok_and(|it| it.edits.exist());
+        let uncaught = sources.into_values().filter(|check_ixs| !check_ixs.iter().any(has_caught));
+        let edit = |mut check_ixs: Vec<usize>| {
+            check_ixs.retain(is_compared);
+            let is_noticed = check_ixs.iter().any(|ix| changed(*ix).is_some());
+            (is_noticed || check_ixs.iter().any(is_edited)).then_some((check_ixs, is_noticed))
+        };
+        uncaught.filter_map(edit).collect()
+    }
 }
 
 fn change(mut group: Vec<Case<'_>>, runner: Runner<'_>) -> Change {
@@ -160,121 +142,4 @@ fn change(mut group: Vec<Case<'_>>, runner: Runner<'_>) -> Change {
     });
     let place = group[0].place.take();
     Change { checks: group.into_iter().map(|case| case.changed).collect(), place, shown }
-}
-
-impl Case<'_> {
-    fn runs(&self, runner: Runner<'_>, length_max: usize, goes_on: &dyn Fn() -> bool) -> Result<Runs, String> {
-        let new = || Local::new(self.job.entry, &self.job.check.instance);
-        let base = || self.base.version.walker(&self.instance, runner);
-        let (side, run) = match runs::only_in_one(&mut [&mut new()?, &mut *base()?], length_max, goes_on)? {
-            Runs::Only(side, run) => (side, run),
-            Runs::Same => return Ok(Runs::Same),
-            Runs::SameUpTo(steps) => return Ok(Runs::SameUpTo(steps)),
-            Runs::Unknown(reason) => return Err(reason),
-        };
-        // Labels are slow in a system that was searched.
-        let of_base = if side == Side::Base { runs::worded(&mut *base()?, &run)? } else { None };
-        let worded = of_base.map_or_else(|| runs::worded(&mut new()?, &run), |it| Ok(Some(it)))?;
-        Ok(Runs::Only(side, worded.unwrap_or_else(|| run.iter().map(ToString::to_string).collect())))
-    }
-}
-
-/// A check that has verdicts, and the base of its protocol.
-#[derive(Clone, Copy)]
-struct Subject<'a> {
-    ix: usize,
-    job: &'a Job<'a>,
-    checked: &'a CheckResult,
-    outcome: &'a CheckOutcome,
-    base: &'a Base,
-    runner: Runner<'a>,
-}
-
-impl<'a> Subject<'a> {
-    /// `None` if the base has the same result.
-    fn case(self, earlier: &[Case<'_>]) -> Result<Option<Case<'a>>, String> {
-        let Self { job, outcome, base, runner, .. } = self;
-        let (new, statistics) = (&Answers::of(&job.check, outcome), outcome.decisions.statistics());
-        let time = BASE_TIME.max(Duration::from_micros(statistics.elapsed_us.saturating_mul(10)));
-        let question = Question { job, new, runner, time };
-        let old = base.version.answers(question).map_err(|reason| format!("the base cannot run it: {reason}"))?;
-        let is_open =
-            |answers: &Answers| answers.is_cut && answers.verdicts.iter().any(|(_, it)| *it == Answer::Undecided);
-        let undecided = || Err(format!("{} is undecided", if is_open(new) { "the new version" } else { "the base" }));
-        let Some(changed) = Changed::of(self.ix, outcome, &old, new) else {
-            return if is_open(new) || is_open(&old) { undecided() } else { Ok(None) };
-        };
-        let violation = self.violation(&changed);
-        let diverge = |version: &Version, instance: &Instance| {
-            let (_, trace, labels) = violation.as_ref()?;
-            Some(guarded(|| self.diverge(trace, labels, version, instance)).unwrap_or_else(Divergence::Unknown))
-        };
-        let divergence = diverge(&base.version, &old.instance);
-        let is_unknown = changed.flips.iter().all(|flip| flip.before == Some(Answer::Undecided));
-        if is_unknown && matches!(divergence, Some(Divergence::Never | Divergence::Unknown(_))) {
-            return undecided();
-        }
-        let property = violation.as_ref().map(|(_, trace, _)| trace.property.as_str());
-        let panic = violation.as_ref().and_then(|(.., labels)| match labels.breakdown()? {
-            Breakdown::Panic(_) => labels.finding()?.place(),
-            Breakdown::Refusal(_) => None,
-        });
-        let step = violation.as_ref().zip(divergence.as_ref().and_then(Divergence::step));
-        let action = step.map(|((_, trace, _), step)| trace.steps[step - 1].action.subject()).unwrap_or_default();
-        let words = match &divergence {
-            Some(Divergence::Effects { here, there, .. } | Divergence::Start { here, there, .. }) => {
-                [here, there].map(|it| it.as_ref().map(ToString::to_string).unwrap_or_default()).join(" ")
-            }
-            _ => changed.flips.iter().map(|flip| format!("{} ", flip.property)).collect(),
-        };
-        let suspects: Vec<_> = earlier.iter().filter_map(|case| Some(&case.place.as_ref()?.hunk)).collect();
-        let goes_on = timer(runner, EXPLAINING_TIME);
-        let is_undone = |version: &Version| {
-            let answers = version.answers(Question { time: EXPLAINING_TIME / 2, ..question }).ok()?;
-            Some(changed.is_undone_in(&answers, property)).filter(|is_undone| *is_undone || !is_open(&answers))
-        };
-        let clues = Clues { panic, words: &format!("{words} {action}"), suspects: &suspects };
-        let (place, without) = base.edits.locate(&clues, &is_undone, &goes_on).unzip();
-        let undone = without.flatten().and_then(|version| diverge(&version, &job.check.instance));
-        let undone =
-            undone.filter(|it| it.step().is_some() && it.step() != divergence.as_ref().and_then(Divergence::step));
-        let steps = violation.as_ref().map_or(usize::MAX, |(_, trace, _)| trace.steps.len());
-        let is_harmless = violation.is_none() || self.checked.exit() == Exit::Expected;
-        let rank = (
-            is_harmless,
-            panic.is_none(),
-            steps,
-            changed.flips.is_empty(),
-            !job.check.instance.deviations.is_empty(),
-            statistics.distinct,
-        );
-        let violation = violation.as_ref().zip(divergence).map(|((property_ix, ..), divergence)| Shown::Violation {
-            property_ix: *property_ix,
-            divergence,
-            undone: undone.map(Box::new),
-        });
-        Ok(Some(Case { changed, job, base, instance: old.instance, place, violation, rank }))
-    }
-
-    /// The new violation to show: a failure of the code, of which others may be consequences, or else the shortest.
-    fn violation(self, changed: &Changed) -> Option<(usize, &'a Trace, Labels)> {
-        let is_new = |trace: &Trace| changed.flips.iter().any(|it| it.property == trace.property && it.steps.is_some());
-        let traces = self.outcome.traces.iter().enumerate().filter_map(|(ix, trace)| Some((ix, trace.as_ref()?)));
-        let labelled = traces.filter(|(_, it)| is_new(it)).map(|(ix, it)| (ix, it, Labels::of(it, &[self.job.entry])));
-        labelled.min_by_key(|(_, trace, labels)| (labels.breakdown().is_none(), trace.steps.len()))
-    }
-
-    fn diverge(
-        self,
-        trace: &Trace,
-        labels: &Labels,
-        other: &Version,
-        instance: &Instance,
-    ) -> Result<Divergence, String> {
-        // A counterexample of liveness may consume the messages that its check leaves in flight.
-        let mut instance = instance.clone();
-        instance.environment.no_op = trace.instance.environment.no_op;
-        let mut own = Local::new(self.job.entry, &trace.instance)?;
-        divergence::divergence(trace, labels, &mut own, &mut *other.walker(&instance, self.runner)?)
-    }
 }

@@ -1,6 +1,7 @@
 //! What is found out about the results of checks after their searches.
 
 use super::compare::{Change, Comparison};
+use super::survey::Survey;
 use crate::run::causes::Causes;
 
 /// Checks are named by their index among the results of the run.
@@ -16,6 +17,11 @@ impl Followup {
     /// The changes against a base, if there is one.
     pub(crate) fn changes(&self) -> &[Change] {
         self.comparison.as_ref().map_or(&[], |comparison| &comparison.changes)
+    }
+
+    /// What was found beside the checks that have caught nothing.
+    pub(crate) fn surveys(&self) -> &[Survey] {
+        self.comparison.as_ref().map_or(&[], |comparison| &comparison.surveys)
     }
 
     /// Whether a change accounts for every failure of a check.

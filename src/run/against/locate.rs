@@ -1,13 +1,14 @@
 //! Finds the changed lines that account for a changed result.
 
+use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use super::version::Version;
 use crate::run::source::ModelSource;
-use crate::run::source::hunks::Hunk;
+use crate::run::source::hunks::{Hunk, with_old_lines};
 
-/// The most hunks that are undone for one check.
+/// The most versions that are tried for one check.
 const TRIALS_MAX: usize = 24;
 
 /// The differences between the sources of two versions.
@@ -18,6 +19,8 @@ pub(crate) struct Edits {
     pub(crate) hunks: Vec<Hunk>,
     /// The new version, if it can be run with a hunk undone.
     pub(crate) source: Option<Box<dyn ModelSource>>,
+    /// Whether the versions differ in sources that are not at hand.
+    pub(crate) are_hidden: bool,
 }
 
 /// A changed line.
@@ -41,6 +44,19 @@ pub(crate) enum Basis {
     Undone,
     /// Among this many, it has the most words in common with the difference.
     Guess(usize),
+    /// It is the first of this many, and there is no difference to account for.
+    First(usize),
+}
+
+/// What a check finds in a version without some of the edits.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Trial {
+    /// The result of the base.
+    Cured,
+    NotCured,
+    Undecided,
+    /// It does not load, or it raises and the base does not. Its verdicts then mean nothing.
+    Broken,
 }
 
 /// What is known about a changed result.
@@ -58,33 +74,41 @@ fn words(text: &str) -> BTreeSet<String> {
 }
 
 impl Edits {
-    /// Also returns the version without the hunk, if it was run. `is_undone` is `None` if a version is undecided.
+    /// Whether the code differs.
+    pub(super) fn exist(&self) -> bool {
+        self.are_hidden || !self.hunks.is_empty()
+    }
+
+    pub(super) fn first(&self) -> Option<Place> {
+        let basis = if self.hunks.len() == 1 { Basis::Only } else { Basis::First(self.hunks.len()) };
+        self.hunks.first().map(|hunk| self.place(hunk, hunk.line(), basis))
+    }
+
+    fn place(&self, hunk: &Hunk, line: usize, basis: Basis) -> Place {
+        Place { file: self.folder.join(&hunk.file).display().to_string(), line, hunk: hunk.clone(), basis }
+    }
+
+    /// Also returns the version without the hunk, if that has the result of the base.
     pub(super) fn locate(
         &self,
         clues: &Clues<'_>,
-        is_undone: &dyn Fn(&Version) -> Option<bool>,
+        trial: &dyn Fn(&Version) -> Trial,
         goes_on: &dyn Fn() -> bool,
     ) -> Option<(Place, Option<Version>)> {
-        let place = |hunk: &Hunk, line, basis| Place {
-            file: self.folder.join(&hunk.file).display().to_string(),
-            line,
-            hunk: hunk.clone(),
-            basis,
-        };
         for hunk in &self.hunks {
             if let Some((file, line)) = clues.panic
                 && Path::new(&hunk.file).ends_with(file)
                 && hunk.lines().contains(&(line as usize))
             {
-                return Some((place(hunk, line as usize, Basis::Fails), None));
+                return Some((self.place(hunk, line as usize, Basis::Fails), None));
             }
         }
+        let trials = self.source.as_deref().map(|source| Trials { source, trial, goes_on, count: Cell::new(0) });
         if let [hunk] = &self.hunks[..] {
             // A data file or a library may have changed too.
-            let source = self.source.as_ref().filter(|_| !clues.suspects.contains(&hunk) && goes_on());
-            let undone = source.and_then(|source| source.entry_with(&hunk.undone_in(&source.texts())).ok());
-            let is_harmless = undone.is_some_and(|undone| is_undone(&Version::Model(undone)) == Some(false));
-            return (!is_harmless).then(|| (place(hunk, hunk.line(), Basis::Only), None));
+            let trials = trials.filter(|_| !clues.suspects.contains(&hunk));
+            let is_harmless = trials.is_some_and(|trials| trials.run(&[hunk], &[]).0 == Trial::NotCured);
+            return (!is_harmless).then(|| (self.place(hunk, hunk.line(), Basis::Only), None));
         }
         let wanted = words(clues.words);
         let mut hunks: Vec<&Hunk> = self.hunks.iter().collect();
@@ -92,16 +116,60 @@ impl Edits {
             let shared = words(&[hunk.removed.join(" "), hunk.added.join(" ")].join(" ")).intersection(&wanted).count();
             std::cmp::Reverse((self.source.is_some() && clues.suspects.contains(hunk), shared))
         });
-        if let Some(source) = &self.source {
-            let texts = source.texts();
-            for hunk in hunks.iter().take(TRIALS_MAX).take_while(|_| goes_on()) {
-                // The other hunks may need this one.
-                let Ok(undone) = source.entry_with(&hunk.undone_in(&texts)).map(Version::Model) else { continue };
-                if is_undone(&undone) == Some(true) {
-                    return Some((place(hunk, hunk.line(), Basis::Undone), Some(undone)));
-                }
+        let mut guess = None;
+        for hunk in &hunks {
+            match trials.as_ref().map_or((Trial::Undecided, None), |trials| trials.undo(hunk, &self.hunks)) {
+                (Trial::Cured, undone) => return Some((self.place(hunk, hunk.line(), Basis::Undone), undone)),
+                (Trial::NotCured, _) => {}
+                (Trial::Undecided | Trial::Broken, _) => guess = guess.or(Some(hunk)),
             }
         }
-        hunks.first().map(|hunk| (place(hunk, hunk.line(), Basis::Guess(hunks.len())), None))
+        guess.or(hunks.first()).map(|hunk| (self.place(hunk, hunk.line(), Basis::Guess(hunks.len())), None))
     }
+}
+
+/// Runs a check on versions between the base and the new one.
+struct Trials<'a> {
+    source: &'a dyn ModelSource,
+    trial: &'a dyn Fn(&Version) -> Trial,
+    goes_on: &'a dyn Fn() -> bool,
+    count: Cell<usize>,
+}
+
+impl Trials<'_> {
+    /// The old lines of a hunk may need a name that another has removed. That one's old lines are then restored beside
+    /// its new ones, provided that this alone cures nothing.
+    fn undo(&self, hunk: &Hunk, all: &[Hunk]) -> (Trial, Option<Version>) {
+        let alone = self.run(&[hunk], &[]);
+        if alone.0 != Trial::Broken {
+            return alone;
+        }
+        let texts = self.source.texts();
+        let kept: BTreeSet<&str> = texts.get(&hunk.file).map(|text| names(text).collect()).unwrap_or_default();
+        let gone: BTreeSet<&str> =
+            hunk.removed.iter().flat_map(|it| names(it)).filter(|it| !kept.contains(it)).collect();
+        let may_define = |other: &&Hunk| other.removed.iter().flat_map(|it| names(it)).any(|name| gone.contains(name));
+        for other in all.iter().filter(|other| *other != hunk && other.file == hunk.file).filter(may_define) {
+            match self.run(&[hunk], &[other]) {
+                (Trial::Broken, _) => {}
+                (Trial::Cured, _) if self.run(&[], &[other]).0 != Trial::NotCured => {}
+                result => return result,
+            }
+        }
+        alone
+    }
+
+    fn run(&self, undone: &[&Hunk], restored: &[&Hunk]) -> (Trial, Option<Version>) {
+        if self.count.replace(self.count.get() + 1) >= TRIALS_MAX || !(self.goes_on)() {
+            return (Trial::Undecided, None);
+        }
+        match self.source.entry_with(&with_old_lines(self.source.texts(), undone, restored)).map(Version::Model) {
+            Ok(version) => ((self.trial)(&version), Some(version)),
+            Err(_) => (Trial::Broken, None),
+        }
+    }
+}
+
+fn names(code: &str) -> impl Iterator<Item = &str> {
+    code.split(|letter: char| !letter.is_alphanumeric() && letter != '_').filter(|name| !name.is_empty())
 }

@@ -5,6 +5,8 @@
 //! | file | contains |
 //! |---|---|
 //! | `compare`, `followup` | the comparison of all checks; what reports get of it |
+//! | `case` | the comparison of one check |
+//! | `neighbours`, `survey` | the instances beside a check; searching them for what an edit breaks |
 //! | `version`, `program` | running a check on a model of this process, or in another program |
 //! | `changed` | the verdicts and counts that differ |
 //! | `walker` | single steps of a version |
@@ -12,22 +14,27 @@
 //! | `runs` | a shortest run that only one version allows |
 //! | `locate` | the changed lines that account for a result |
 
+mod case;
 mod changed;
 mod compare;
 mod divergence;
 mod followup;
 mod locate;
+mod neighbours;
 mod program;
 mod runs;
+mod survey;
 mod version;
 mod walker;
 
+pub(crate) use self::case::{Base, Shown};
 pub(crate) use self::changed::{Changed, Flip};
-pub(crate) use self::compare::{Base, Change, Shown, compare};
+pub(crate) use self::compare::{Change, compare};
 pub(crate) use self::divergence::Divergence;
 pub(crate) use self::followup::Followup;
 pub(crate) use self::locate::{Basis, Edits, Place};
 pub(crate) use self::program::Program;
 pub(crate) use self::runs::{Runs, Side};
+pub(crate) use self::survey::{Regression, Survey};
 pub(crate) use self::version::{Answer, Version};
 pub(super) use self::walker::essence;

@@ -18,6 +18,7 @@ use crate::run::checked::CheckOutcome;
 use crate::run::judge::lockable_counts;
 use crate::run::runner::Runner;
 use crate::spec::{self, CheckRequest, Expected, Lock, Source};
+use crate::trace::Labels;
 
 /// Another version of a protocol.
 pub(crate) enum Version {
@@ -63,18 +64,27 @@ pub(super) struct Answers {
     /// Whether the search has stopped at a violation, and whether it has reached a limit.
     pub(super) has_stopped: bool,
     pub(super) is_cut: bool,
+    /// Whether the model's code is known to fail.
+    pub(super) raises: bool,
 }
 
 impl Answers {
     pub(super) fn of(check: &CheckRequest, outcome: &CheckOutcome) -> Self {
         let cards = outcome.properties.iter().enumerate();
+        let handlers = outcome.properties.iter().position(|card| card.name == HANDLERS_BEHAVE);
         Self {
+            raises: handlers.is_some_and(|ix| outcome.verdict(ix) == Verdict::Violated),
             instance: check.instance.clone(),
             verdicts: cards.map(|(ix, card)| (card.name.clone(), Answer::of(outcome.verdict(ix)))).collect(),
             counts: lockable_counts(&outcome.decisions),
             has_stopped: outcome.decisions.first().ended == Ended::Stopped,
             is_cut: matches!(outcome.decisions.first().ended, Ended::Cut(_)),
         }
+    }
+
+    /// Whether a limit has left a property undecided.
+    pub(super) fn is_open(&self) -> bool {
+        self.is_cut && self.verdicts.iter().any(|(_, answer)| *answer == Answer::Undecided)
     }
 
     pub(super) fn verdict(&self, property: &str) -> Option<Answer> {
@@ -90,6 +100,8 @@ pub(super) struct Question<'a> {
     pub(super) runner: Runner<'a>,
     /// The time for each search, unless the check has a limit.
     pub(super) time: Duration,
+    /// With traces, a model's answers also say whether a property raises.
+    pub(super) paths: Paths,
 }
 
 impl Question<'_> {
@@ -159,9 +171,13 @@ fn in_model(entry: &dyn Entry, question: Question<'_>, with_expectations: bool) 
     named.retain(|name| name == HANDLERS_BEHAVE || entry.properties().iter().any(|card| card.name == *name));
     let selected = SelectedProperties::new(entry, named);
     let job = Job::of(check, if question.job.named.is_empty() { entry } else { &selected });
-    let checked = question.runner.paths(Paths::None).check_one(&job, &question.runner.interrupt());
+    let checked = question.runner.paths(question.paths).check_one(&job, &question.runner.interrupt());
     match (checked.outcome(), checked.conclusion.error()) {
-        (Some(outcome), _) => Ok(Answers::of(&checked.check, outcome)),
+        (Some(outcome), _) => {
+            let answers = Answers::of(&checked.check, outcome);
+            let raises = || checked.traces().any(|trace| Labels::of(trace, &[job.entry]).breakdown().is_some());
+            Ok(Answers { raises: answers.raises || raises(), ..answers })
+        }
         (None, Some((_, sentence))) => Err(sentence),
         (None, None) => Err("the run has ended before".to_owned()),
     }
@@ -227,6 +243,7 @@ fn in_program(
     let is_exact = matches!(method, Method::Auto | Method::Full)
         && ["complete", "stopped", "cut-depth"].contains(&row.ended.as_str());
     Ok(Answers {
+        raises: row.properties.iter().any(|row| row.name == HANDLERS_BEHAVE && row.verdict == Answer::Violated),
         instance: row.instance,
         verdicts: row.properties.into_iter().map(|row| (row.name, row.verdict)).collect(),
         counts: is_exact.then_some(Lock { states, depth }),

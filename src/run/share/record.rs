@@ -44,6 +44,9 @@ pub(crate) struct CheckDef {
     shapes: IndexMap<String, Vec<String>>,
     #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
     not_tested: IndexMap<String, String>,
+    /// Its warnings are in the outcome.
+    #[serde(skip)]
+    named_in_expect: Vec<String>,
     lock: Option<Lock>,
     source: Option<String>,
 }
@@ -86,6 +89,8 @@ struct OutcomeRecord {
     census: Option<Census>,
     not_explored: Vec<String>,
     observation: Option<Observation>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    setting: Option<String>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -168,11 +173,13 @@ impl OutcomeRecord {
             census: outcome.census.clone(),
             not_explored: outcome.not_explored.clone(),
             observation: outcome.observation,
+            setting: outcome.setting.clone(),
         }
     }
 
     fn restore(self, entry: &dyn Entry, instance: &Instance) -> Result<CheckOutcome, String> {
-        let Self { properties: records, searches, failures, warnings, census, not_explored, observation } = self;
+        let Self { properties: records, searches, failures, warnings, census, not_explored, observation, setting } =
+            self;
         let (mut properties, mut expected, mut findings, mut traces) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
         for one in records {
             properties.push(PropertyCard { name: one.name, kind: one.kind, about: one.about, fairness: one.fairness });
@@ -197,6 +204,7 @@ impl OutcomeRecord {
             census,
             not_explored,
             observation,
+            setting,
         })
     }
 }

@@ -1,5 +1,7 @@
 //! The places in which two versions of a source differ.
 
+use std::collections::BTreeSet;
+
 use super::model::Texts;
 use crate::text::subsequence::common;
 
@@ -24,7 +26,8 @@ fn is_code(line: &str) -> bool {
 
 /// The hunks of all new files, without those that change only comments and empty lines.
 pub(crate) fn hunks(old: &Texts, new: &Texts) -> Vec<Hunk> {
-    let of_file = |(file, text): (&String, &String)| between(file, old.get(file).map_or("", String::as_str), text);
+    let of_file =
+        |(file, text): (&String, &String)| between(file, old_text(file, old, new).map_or("", String::as_str), text);
     let has_code = |hunk: &Hunk| hunk.removed.iter().chain(&hunk.added).any(|line| is_code(line));
     new.iter().flat_map(of_file).filter(has_code).collect()
 }
@@ -56,18 +59,39 @@ impl Hunk {
     pub(crate) fn line(&self) -> usize {
         self.added.iter().position(|line| is_code(line)).map_or(self.at.max(1), |ix| self.at + 1 + ix)
     }
+}
 
-    /// The new texts, with the old lines of this hunk.
-    pub(crate) fn undone_in(&self, texts: &Texts) -> Texts {
-        let mut texts = texts.clone();
-        if let Some(text) = texts.get_mut(&self.file) {
-            let lines = || text.lines();
-            let old = self.removed.iter().map(String::as_str);
-            let undone = lines().take(self.at).chain(old).chain(lines().skip(self.at + self.added.len()));
-            *text = undone.flat_map(|line| [line, "\n"]).collect();
+/// The new texts with old lines: those of `undone` in the place of their new lines, and those of `restored` before them.
+pub(crate) fn with_old_lines(mut texts: Texts, undone: &[&Hunk], restored: &[&Hunk]) -> Texts {
+    let undone = undone.iter().map(|hunk| (hunk, hunk.added.len()));
+    let mut edits: Vec<_> = undone.chain(restored.iter().map(|hunk| (hunk, 0))).collect();
+    // An edit moves the lines below it.
+    edits.sort_by_key(|(hunk, _)| std::cmp::Reverse(hunk.at));
+    for (hunk, dropped_count) in edits {
+        if let Some(text) = texts.get_mut(&hunk.file) {
+            let old = hunk.removed.iter().map(String::as_str);
+            let lines = text.lines().take(hunk.at).chain(old).chain(text.lines().skip(hunk.at + dropped_count));
+            *text = lines.flat_map(|line| [line, "\n"]).collect();
         }
-        texts
     }
+    texts
+}
+
+/// The file among `gone` that `text` was renamed from: the most similar one, if they share half of their lines of code.
+pub(crate) fn former<'t>(text: &str, gone: impl Iterator<Item = (&'t String, &'t String)>) -> Option<&'t String> {
+    fn code(text: &str) -> BTreeSet<&str> {
+        text.lines().filter(|line| is_code(line)).collect()
+    }
+    let own = code(text);
+    let percent = |other: BTreeSet<&str>| 100 * own.intersection(&other).count() / own.len().max(other.len()).max(1);
+    let similar = gone.map(|(file, old)| (percent(code(old)), file)).filter(|(percent, _)| *percent >= 50);
+    similar.max_by_key(|(percent, _)| *percent).map(|(_, file)| file)
+}
+
+/// The old text of a file, under its own name or under a former one.
+pub(crate) fn old_text<'t>(file: &str, old: &'t Texts, new: &Texts) -> Option<&'t String> {
+    let gone = old.iter().filter(|(name, _)| !new.contains_key(*name));
+    old.get(file).or_else(|| old.get(former(new.get(file)?, gone)?))
 }
 
 #[cfg(test)]
@@ -87,7 +111,8 @@ mod tests {
         };
         for (old, new) in (0..256).flat_map(|old| (0..256).step_by(5).map(move |new| (text(old), text(new)))) {
             let (old, new) = (texts(&old), texts(&new));
-            assert_eq!(hunks(&old, &new).iter().rev().fold(new, |texts, hunk| hunk.undone_in(&texts)), old);
+            let all = hunks(&old, &new);
+            assert_eq!(with_old_lines(new, &Vec::from_iter(&all), &[]), old);
         }
     }
 

@@ -26,6 +26,10 @@ impl Declaring for Dynamic {
         self.code.code.description().0.node_roles().nth(node)?.names.get(name).map(String::as_str)
     }
 
+    fn token_words(&self, tag: &str) -> Option<&str> {
+        self.code.code.description().0.node_roles().find_map(|role| role.tokens.get(tag)).map(String::as_str)
+    }
+
     /// A timer or an option does not show its node, so each role is asked.
     fn captions(&self, input: Input) -> Vec<(usize, Caption)> {
         let can_handle = |node: &usize| match input {

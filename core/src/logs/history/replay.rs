@@ -14,7 +14,7 @@ use crate::model::{
     CallFact, Cause, DeviationCard, Deviations, Environment, Facts, NetworkKind, NoDeviation, Operations, ParamValue,
     Parameter, Params, Property, Protocol, ProtocolInfo, Reductions, Roster, Sequential, Step,
 };
-use crate::system::{Evidence, Explain, Linearization, ObservableCard, PropertyCard, Successors};
+use crate::system::{Evidence, Explain, Linearization, Meaning, ObservableCard, PropertyCard, Successors};
 use crate::trace::Code;
 
 const PROPERTY: &str = "linearizable";
@@ -248,8 +248,8 @@ impl Protocol for Clients {
         });
     }
 
-    fn is_action(&self, _: &Event) -> bool {
-        true
+    fn timer_meaning(&self, event: &Event) -> Option<Meaning> {
+        Some(if matches!(event, Event::Invoke(_)) { Meaning::Invoke } else { Meaning::Return })
     }
 
     fn timer_label(&self, event: &Event) -> Option<String> {

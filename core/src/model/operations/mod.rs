@@ -32,8 +32,8 @@ use serde::{Serialize, Serializer};
 use stateright::actor::Id;
 
 use super::{Datum, Gather, History, Rename, Renaming};
-use crate::system::Linearization;
 use crate::system::words::is_for_display;
+use crate::system::{Linearization, Value};
 
 /// The sequential behaviour of an object.
 pub trait Sequential: Clone + Ord {
@@ -61,11 +61,28 @@ pub struct Call<O, A> {
     pub answer: Option<A>,
 }
 
+/// The name of the type of a call in the explorer. No type of a model can have it.
+const SHOWN_CALL: &str = "quorate::Call";
+
+impl Call<Value, Value> {
+    /// The call that a part of a [displayed](crate::system::words::for_display) history is, without `after`.
+    #[doc(hidden)]
+    pub fn of_shown(value: &Value) -> Option<Self> {
+        let Value::Record { name, fields } = value else { return None };
+        let [(_, operation), _, (_, answer), (_, returned)] = &fields[..] else { return None };
+        (name == SHOWN_CALL).then(|| Self {
+            operation: operation.clone(),
+            after: BTreeMap::new(),
+            answer: (*returned == Value::Bool(true)).then(|| answer.clone()),
+        })
+    }
+}
+
 /// As plain data, an answer of `None` looks like no answer. So the explorer also gets `returned`.
 impl<O: Serialize, A: Serialize> Serialize for Call<O, A> {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
         let has_flag = is_for_display();
-        let mut call = to.serialize_struct("Call", 3 + usize::from(has_flag))?;
+        let mut call = to.serialize_struct(if has_flag { SHOWN_CALL } else { "Call" }, 3 + usize::from(has_flag))?;
         call.serialize_field("operation", &self.operation)?;
         call.serialize_field("after", &self.after)?;
         call.serialize_field("answer", &self.answer)?;

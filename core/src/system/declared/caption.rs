@@ -14,11 +14,24 @@ pub enum Meaning {
     Request,
     /// A fault that the model itself injects.
     Fault,
+    /// A message of a Byzantine node arrives. That is a fault too.
+    #[serde(skip_deserializing)]
+    Forged,
     /// Time passes.
     Time,
+    /// In a recorded history: a client makes a call.
+    #[serde(skip_deserializing)]
+    Invoke,
+    /// In a recorded history: a call returns.
+    #[serde(skip_deserializing)]
+    Return,
 }
 
 impl Meaning {
+    pub fn is_fault(self) -> bool {
+        matches!(self, Self::Fault | Self::Forged)
+    }
+
     /// The word before such a step. That of a fault is in capitals.
     pub fn word(self) -> &'static str {
         match self {
@@ -26,7 +39,10 @@ impl Meaning {
             Self::Timeout => "timeout",
             Self::Request => "request",
             Self::Fault => "FAULT",
+            Self::Forged => "FORGED",
             Self::Time => "tick",
+            Self::Invoke => "invoke",
+            Self::Return => "return",
         }
     }
 }

@@ -36,6 +36,9 @@ pub trait Declarations {
     /// What readers call an internal field, message or timer of a node.
     fn name_for_readers(&self, node: usize, name: &str) -> Option<&str>;
 
+    /// If a pair that begins with `tag` is an opaque value from a store: the words before its second member.
+    fn token_words(&self, tag: &str) -> Option<&str>;
+
     /// A node that is up, as readers see it.
     fn node(&self, state: &[u32], node: usize) -> Option<ShownNode>;
 

@@ -134,7 +134,7 @@ impl Value {
     }
 
     /// Replaces each value that this one contains directly, including the keys of a map.
-    fn map_members(self, map: &dyn Fn(Self) -> Self) -> Self {
+    pub(crate) fn map_members(self, map: &dyn Fn(Self) -> Self) -> Self {
         let all = |values: Vec<Self>| values.into_iter().map(map).collect();
         let named = |fields: Vec<(String, Self)>| fields.into_iter().map(|(name, value)| (name, map(value))).collect();
         match self {

@@ -181,6 +181,11 @@ impl Labels {
         self.setting.as_ref().map_or_else(|| setting(instance), |own| format!("{}; {own}", instance.protocol))
     }
 
+    /// The faults and bounds of a model that has clients, which the name of its check does not show.
+    pub(in crate::trace) fn own_setting(&self) -> Option<&str> {
+        self.setting.as_deref().filter(|_| self.lanes.iter().any(|lane| lane.command.is_some()))
+    }
+
     /// What a trace shows, as the start of a sentence, and its evidence.
     #[doc(hidden)]
     pub fn verdict(&self, trace: &Trace) -> (String, String) {
@@ -361,7 +366,7 @@ impl Labels {
     /// Whether the step with this index and action is a fault, of the environment or of the model.
     #[doc(hidden)]
     pub fn is_fault(&self, step_ix: usize, action: &Action) -> bool {
-        self.kind(step_ix, action).is_fault() || self.meaning(action) == Some(Meaning::Fault)
+        self.kind(step_ix, action).is_fault() || self.meaning(action).is_some_and(Meaning::is_fault)
     }
 
     /// The protocol's notes on the start, such as `server0, server1: leader of term 1`.

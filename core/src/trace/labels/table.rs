@@ -6,7 +6,8 @@
 /// in parentheses. Values without an arm get the default. `note` matches the states of a node before and after a step,
 /// and its arms are expressions of type `Option<String>`; for a note that needs more, implement
 /// [`step_note`](crate::model::Protocol::step_note). `action` has a pattern for the timers that are
-/// [no timeouts](crate::model::Protocol::is_action).
+/// [no timeouts](crate::model::Protocol::is_action), and `forged` one for the options that are
+/// [messages of a Byzantine node](crate::model::Protocol::is_forged).
 ///
 /// ```text
 /// quorate::labels! {
@@ -37,6 +38,12 @@ macro_rules! labels {
         #[allow(unreachable_patterns, reason = "the pattern may cover every timer")]
         fn is_action(&self, timer: &<Self::Actor as $crate::Actor>::Timer) -> bool {
             ::std::matches!(timer, $timers)
+        }
+    };
+    (@section forged { $options:pat }) => {
+        #[allow(unreachable_patterns, reason = "the pattern may cover every option")]
+        fn is_forged(&self, choice: &<Self::Actor as $crate::Actor>::Random) -> bool {
+            ::std::matches!(choice, $options)
         }
     };
     (@section note { $($states:pat $(if $guard:expr)? => $note:expr),* $(,)? }) => {

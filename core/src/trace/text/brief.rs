@@ -46,6 +46,7 @@ pub fn outline_labelled(trace: &Trace, labels: &Labels, width: usize) -> String 
         Some(Ending::Stop { .. } | Ending::Trap) | None => None,
     };
     commands(labels).for_each(|command| lines.paragraph(INDENT, "       client", &command));
+    labels.own_setting().iter().for_each(|setting| lines.paragraph(INDENT, "       with", setting));
     labels.start_notes().iter().for_each(|note| lines.paragraph(INDENT, "       start", note));
     write_rows(&rows(&trace.steps, labels, loop_from), width, &mut lines);
     match &trace.ending {

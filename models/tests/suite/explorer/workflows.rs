@@ -5,7 +5,7 @@ use std::path::Path;
 use quorate::spec::{self, Source};
 use quorate_models::CATALOGUE;
 use quorate_test_support::driver::{Browser, key};
-use quorate_test_support::server::Server;
+use quorate_test_support::server::{Server, TOKEN};
 use serde_json::Value as Json;
 
 use super::browser::raft;
@@ -21,6 +21,22 @@ fn quorate(args: &[&str]) -> String {
 fn counterexample(options: &str) -> String {
     let text = quorate(&format!("check {options} --verbose").split(' ').collect::<Vec<_>>());
     text.split_once("quorate explore ").unwrap().1.lines().next().unwrap().to_owned()
+}
+
+#[test]
+fn a_search_says_which_properties_are_off_and_which_violation_is_on_purpose() {
+    let server = Server::of(CATALOGUE);
+    let events = |options: &str| {
+        let order = serde_json::json!({ "code": counterexample(options), "first": false }).to_string();
+        let begun: Json =
+            serde_json::from_str(&server.post(&format!("/api/checks?token={TOKEN}"), &order).body).unwrap();
+        server.get(&format!("/api/checks/{}", begun["check"])).body
+    };
+    assert!(events("redlock").contains("the defaults are violated on purpose"));
+    let off = events("two-phase-commit -p participants=2 --deviation ignore-no");
+    assert!(off.contains("work-kept is not tested: it needs"), "{off}");
+    let other = events("redlock -p masters=1");
+    assert!(other.contains(r#""verdict":"violated""#) && !other.contains("on purpose"), "{other}");
 }
 
 const CHECKS: &str = r#"

@@ -14,14 +14,12 @@ pub(super) fn new(session: &Session<'_>, args: &NewArgs, streams: &mut Streams<'
         writeln!(streams.err, "{} written", package.display())?;
         return Ok(Exit::Expected);
     }
-    let origin = Origin::find(args.quorate.as_deref(), &session.folder);
     if args.python {
-        // A model needs no source of quorate, and a binary from a wheel has none.
-        let origin = if args.quorate.is_some() { Some(origin?) } else { origin.ok() };
-        write!(streams.err, "{}", write_python(session.workspace(), &args.name, origin.as_ref())?)?;
+        write!(streams.err, "{}", write_python(session.workspace(), &args.name, args.quorate.as_deref())?)?;
         return Ok(Exit::Expected);
     }
-    let advice = NewCrate::new(&args.name, origin?)?.with_first_protocol().write(&session.folder)?;
+    let origin = Origin::find(args.quorate.as_deref(), &session.folder)?;
+    let advice = NewCrate::new(&args.name, origin)?.with_first_protocol().write(&session.folder)?;
     write!(streams.err, "{advice}")?;
     Ok(Exit::Expected)
 }

@@ -7,7 +7,7 @@ import { useLayoutEffect, useRef } from "preact/hooks";
 import { after, cut, html, notation, plural } from "quorate/words";
 
 /** Whether the run is a recorded history, whose steps are nothing but calls and returns. @type {(run: Run) => boolean} */
-export const isHistory = (run) => run.diagram.events[0]?.kind === "invoke" && !run.sources?.excerpts.length;
+export const isHistory = (run) => run.diagram.events[0]?.kind === "invoke";
 
 /** @type {(value: Value) => string} */
 const textOf = (value) => cut(typeof value === "string" ? value : notation(value), 60);

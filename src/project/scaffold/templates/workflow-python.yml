@@ -18,11 +18,10 @@ jobs:
         uses: actions/cache@v4
         with:
           path: ~/.cargo/bin/quorate
-          key: quorate-${{ runner.os }}-${{ hashFiles('.github/workflows/check.yml') }}
+          key: quorate-${{ runner.os }}-${{ hashFiles('.github/workflows/check.yml') }}KEY
       - name: Install quorate, without its protocols in Rust
         if: steps.cache.outputs.cache-hit != 'true'
-        run: |
-          cargo install --locked --no-default-features SOURCE
+INSTALL
       - name: Check
         env:
           AGAINST: ${{ github.event_name == 'pull_request' && '--against=HEAD^' || '' }}

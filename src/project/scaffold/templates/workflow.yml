@@ -14,6 +14,7 @@ jobs:
         with:
           # A pull request is checked out as a merge, whose first parent is the base.
           fetch-depth: 2
+FIND_SOURCE
       - uses: Swatinem/rust-cache@v2
       - name: Build the base
         if: github.event_name == 'pull_request'

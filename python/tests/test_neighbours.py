@@ -1,0 +1,169 @@
+"""`check --against` looks beside the checks for what an edit breaks, and blames a line only with evidence."""
+
+import json
+import os
+import shutil
+import textwrap
+import unittest
+
+from support import PYTHON, Case
+from test_account import Reports
+from test_against import Repository
+
+ALL_CHECKS = bool(os.environ.get("QUORATE_TEST_ALL_CHECKS"))
+AGAINST = "--against old/shop.py"
+slow = unittest.skipUnless(ALL_CHECKS, "`.ci/long protocols` runs it")
+
+SHOP = """
+    from quorate import Node, always, param
+
+    LIMIT = 2
+
+
+    class Shop(Node):
+        sold = 0
+
+        def buy(self):
+            if self.sold < LIMIT:
+                self.sold += 1
+
+
+    class Buyer(Node):
+        def start(self):
+            shop.buy()
+
+
+    shop, buyers = Shop.one(), Buyer.many(param("buyers", 2, high=4))
+
+
+    @always
+    def not_oversold():
+        assert shop.sold <= LIMIT
+"""
+ONE_MORE = ("sold < LIMIT", "sold <= LIMIT")
+
+
+class Shop(Reports):
+    def versions(self, *edits, base=SHOP):
+        self.write("old/shop.py", base)
+        for old, new in edits:
+            self.assertIn(old, base)
+            base = base.replace(old, new)
+        self.write("shop.py", base)
+
+    def against(self, options, code, time="80s"):
+        options += f" --neighbour-time {time}"
+        return json.loads(self.quorate(f"check shop.py {AGAINST} {options} --output json", code))["against"]
+
+
+class Neighbours(Shop):
+    def test_a_broken_neighbour_is_in_every_format_and_the_result_is_not_plain(self):
+        self.versions(ONE_MORE)
+        reports = self.reports(f"check shop.py {AGAINST}", 0)
+        title = "no check notices this edit, but not-oversold is now violated with buyers = 3"
+        self.assert_in_every_format(reports, title, "params.buyers = 3")
+        self.assertRegex(reports["text"], r"result: 1 property holds .*, with 1 warning\n$")
+        self.assertIn("# quorate: every verdict is as expected, with 1 warning", reports["markdown"])
+        self.assertIn("::warning file=shop.py,line=10,", reports["github"])
+
+    def test_the_check_to_add_fails_with_the_edit_and_passes_without(self):
+        self.versions(ONE_MORE)
+        self.write("spec.toml", self.against("", 0)["edits"][0]["regression"]["spec"].replace("../", ""))
+        self.quorate("check spec.toml", 1, "not-oversold is violated")
+        self.versions()
+        self.quorate("check spec.toml", 0, "1 as expected")
+
+    def test_a_harmless_edit_is_unnoticed_and_breaks_nothing(self):
+        self.versions(("sold < LIMIT", "sold + 1 <= LIMIT"))
+        [edit] = self.against("", 0)["edits"]
+        self.assertEqual((edit["title"], edit.get("regression")), ("shop.py: no check notices this edit", None))
+        self.assertGreater(edit["neighbours"]["cleared"], 2)
+        self.assertEqual(edit["neighbours"]["undecided"], 0)
+        [edit] = self.against("", 0, time="0")["edits"]
+        self.assertEqual(edit["neighbours"]["cleared"], 0)
+        self.assertGreater(edit["neighbours"]["undecided"], 2)
+
+    def test_a_violation_that_the_base_has_too_is_not_reported(self):
+        self.versions(("sold <= LIMIT:", "sold < LIMIT + 1:"), base=SHOP.replace(*ONE_MORE))
+        self.assertNotIn("regression", self.against("", 0)["edits"][0])
+
+    def test_a_comment_and_a_caught_edit_need_no_neighbours(self):
+        self.versions(("LIMIT = 2\n", "# In stock.\n    LIMIT = 2\n"))
+        self.assertEqual(self.against("", 0)["edits"], [])
+        self.versions(ONE_MORE)
+        self.assertEqual(self.against("-p buyers=3", 1)["edits"], [])
+
+    def test_one_more_fault_is_a_neighbour(self):
+        self.versions(("sold <= LIMIT", "sold <= len(buyers)"), base=SHOP.replace("LIMIT = 2", "LIMIT = 9"))
+        self.assertEqual(self.against("", 0)["edits"][0]["regression"]["difference"], "a crash of buyer")
+
+
+class WeakSpecs(Case):
+    """`weak` has three forks as their specs once were: each of these mistakes passes all their checks."""
+
+    def assert_found(self, name, old, new, violated):
+        self.copy(f"tests/weak/{name}.py", "old")
+        model, spec = self.copy(f"tests/weak/{name}.py"), self.copy(f"tests/weak/{name}.toml")
+        self.assertEqual(model.read_text().count(old), 1)
+        model.write_text(model.read_text().replace(old, new))
+        selection = "" if ALL_CHECKS else "--name 'one term'"
+        command = f"check {spec.name} {selection} --against old/{model.name} --neighbour-time 80s --output json"
+        [edit] = json.loads(self.quorate(command, 0))["against"]["edits"]
+        [verdict] = edit["regression"]["verdicts"]
+        self.assertEqual((verdict["property"], verdict["before"], verdict["after"]), (violated, "holds", "violated"))
+        if ALL_CHECKS:
+            spec.write_text(f"{spec.read_text()}\n{edit['regression']['spec']}")
+            added = f"check {spec.name} --name ', with {edit['regression']['difference']}'"
+            self.quorate(added, 1, f"{violated} is violated")
+            shutil.copy(PYTHON / "tests/weak" / model.name, model)
+            self.quorate(added, 0, "1 as expected")
+
+    @slow
+    def test_a_follower_that_does_not_save(self):
+        old = "self.log[start:] = [entry]"
+        self.assert_found("raft", f"{old}\n            self.save()", old, "leader-completeness")
+
+    def test_half_as_a_majority(self):
+        self.assert_found("raft", "// 2 + 1", "// 2", "election-safety")
+
+    @slow
+    def test_the_oldest_vote(self):
+        self.assert_found("paxos", "max(votes)", "min(votes)", "agreement")
+
+    @slow
+    def test_a_release_without_a_comparison(self):
+        old = 'compare_and_delete("lock", self.me)'
+        self.assert_found("redlock", old, 'delete("lock")', "mutual-exclusion")
+
+
+class Blame(Shop):
+    def test_an_undo_that_raises_is_no_cure(self):
+        split = ("LIMIT = 2", "FOR_SALE = 2\n    IN_STOCK = 1"), ("< LIMIT", "< FOR_SALE"), ("<= LIMIT", "<= IN_STOCK")
+        self.versions(*split)
+        [change] = self.against("", 1)["changes"]
+        self.assertEqual(change["place"], {"file": "shop.py", "line": 25, "guess": False})
+        self.assertNotIn("NameError", change["sentence"])
+
+    def test_two_edits_that_each_break_it_are_a_guess(self):
+        self.versions(("+= 1", "+= 3"), ("<= LIMIT", "< LIMIT"))
+        self.assertTrue(self.against("", 1)["changes"][0]["place"]["guess"])
+
+
+class Renames(Repository):
+    def test_a_renamed_model_is_followed(self):
+        self.git("mv", "demo.py", "counter.py")
+        self.edit(("        self.save()\n", ""), file="counter.py")
+        [change] = self.changes("counter.py --crashes 1 --against HEAD")
+        line = self.line("self.number = new", "counter.py")
+        self.assertEqual(change["place"], {"file": "counter.py", "line": line, "guess": False})
+
+    def test_a_renamed_module_is_followed(self):
+        head, tail = textwrap.dedent(SHOP).split("class Buyer")
+        self.write("shop/store.py", head)
+        self.write("shop/model.py", f"from store import *\nclass Buyer{tail}")
+        self.commit()
+        self.git("mv", "shop/store.py", "shop/market.py")
+        self.edit(("from store", "from market"), file="shop/model.py")
+        self.edit(ONE_MORE, file="shop/market.py")
+        [change] = self.changes("shop/model.py -p buyers=3 --against HEAD")
+        self.assertEqual(change["place"], {"file": "shop/market.py", "line": 10, "guess": False})

@@ -1,0 +1,93 @@
+//! The instances that differ from that of a check in one parameter, or by one fault.
+
+use crate::cluster::{Entry, Instance};
+use crate::model::{Budget, Domain, FAULTS, Fault, ParamValue, Parameter};
+use crate::system::StepKind;
+
+/// How often such a difference shows a mistake. It decides the order of the searches.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Promise {
+    /// One more of a parameter, or one more crash.
+    High,
+    /// Another option, or one more lost message, duplicate or early timeout.
+    Medium,
+    /// One less of a parameter, or another fault.
+    Low,
+}
+
+pub(super) struct Neighbour {
+    pub(super) instance: Instance,
+    /// Such as `ballots = 3`, or `one more crash of acceptor`.
+    pub(super) difference: String,
+    pub(super) promise: Promise,
+}
+
+/// The protocol may refuse some of them.
+pub(super) fn neighbours(instance: &Instance, entry: &dyn Entry) -> Vec<Neighbour> {
+    let by_parameters = entry.parameters().into_iter().flat_map(|parameter| by_parameter(instance, &parameter));
+    let by_faults = FAULTS.into_iter().flat_map(|fault| by_fault(instance, entry, fault));
+    by_parameters.chain(by_faults).collect()
+}
+
+/// Whether two instances of one protocol differ at most in which defaults they spell out.
+pub(super) fn is_same(one: &Instance, other: &Instance, parameters: &[Parameter]) -> bool {
+    (&one.protocol, &one.deviations, &one.environment) == (&other.protocol, &other.deviations, &other.environment)
+        && parameters.iter().all(|parameter| value(one, parameter) == value(other, parameter))
+}
+
+fn value(instance: &Instance, parameter: &Parameter) -> ParamValue {
+    instance.params.get(parameter.name).cloned().unwrap_or_else(|| parameter.domain.default_value())
+}
+
+fn by_parameter(instance: &Instance, parameter: &Parameter) -> Vec<Neighbour> {
+    let own = value(instance, parameter);
+    let values: Vec<(ParamValue, Promise)> = match (&own, &parameter.domain) {
+        (ParamValue::Count(count), _) => vec![
+            (ParamValue::Count(count.saturating_add(1)), Promise::High),
+            (ParamValue::Count(count.saturating_sub(1)), Promise::Low),
+        ],
+        (ParamValue::Flag(flag), _) => vec![(ParamValue::Flag(!flag), Promise::Medium)],
+        (ParamValue::Choice(_), Domain::Choice { options, .. }) => {
+            options.iter().map(|(option, _)| (ParamValue::Choice((*option).to_owned()), Promise::Medium)).collect()
+        }
+        (ParamValue::Choice(_), _) => Vec::new(),
+    };
+    let neighbour = |(value, promise): (ParamValue, Promise)| {
+        let difference = format!("{} = {value}", parameter.name);
+        let mut instance = instance.clone();
+        instance.params.insert(parameter.name.to_owned(), value);
+        Neighbour { instance, difference, promise }
+    };
+    values.into_iter().filter(|(value, _)| *value != own && parameter.domain.contains(value)).map(neighbour).collect()
+}
+
+fn by_fault(instance: &Instance, entry: &dyn Entry, fault: Fault) -> Vec<Neighbour> {
+    let crashes = &instance.environment.crashes;
+    let can_happen = !fault.needs_crash() || crashes.total.allows_any();
+    let Some(bound) = fault.total(&instance.environment).bound().filter(|_| can_happen) else { return Vec::new() };
+    let mut raised = instance.clone();
+    fault.set_total(&mut raised.environment, Budget::AtMost(bound.saturating_add(1)));
+    let difference = format!("{} {}", if bound == 0 { "one" } else { "one more" }, fault.nouns[0]);
+    let promise = match fault.key {
+        "crashes" => Promise::High,
+        "loss" | "duplicates" | "timeouts" => Promise::Medium,
+        _ => Promise::Low,
+    };
+    let roles = entry.shape(instance).map(|(_, roles)| roles).unwrap_or_default();
+    if fault.step != Some(StepKind::Crash) || roles.len() < 2 || bound > 0 && crashes.of_roles.is_empty() {
+        return vec![Neighbour { instance: raised, difference, promise }];
+    }
+    // The base may survive the crash of one role and not that of another, which would hide the first.
+    let of_role = |role: &str| {
+        let mut instance = if bound == 0 { raised.clone() } else { instance.clone() };
+        let of_roles = &mut instance.environment.crashes.of_roles;
+        of_roles.retain(|_| bound > 0);
+        of_roles.push(role.to_owned());
+        Neighbour { instance, difference: format!("a crash of {role}"), promise }
+    };
+    let is_spared = |role: &str| bound == 0 || crashes.of_roles.iter().all(|other| other != role);
+    let spared = roles.iter().filter(|(role, count)| *count > 0 && is_spared(role));
+    let mut all: Vec<Neighbour> = spared.map(|(role, _)| of_role(role)).collect();
+    all.extend((bound > 0).then_some(Neighbour { instance: raised, difference, promise }));
+    all
+}
