@@ -107,6 +107,30 @@ class Audit(Case):
         self.assertEqual(found["model.py", 9, "self.count < 2"], ["undecided"])
         self.assertEqual(self.properties, {"positive": "undecided"})
 
+    def test_the_report_begins_with_what_is_undecided(self):
+        self.model(PING)
+        printed = self.quorate("audit model.py --loss 0 --max-states 50", 3)
+        self.assertRegex(printed, r"^model.py +1 of 3 safeguards undecided")
+        [audit] = json.loads(self.quorate("audit model.py --loss 0 --max-states 50 --output json", 3))
+        self.assertEqual(audit["undecided"], 1)
+
+    def test_searches_are_repeated_until_the_time_is_used_up(self):
+        self.model(PING)
+        started = time.monotonic()
+        self.audit("--loss 0 --max-time 6s", 3)
+        self.assertGreater(time.monotonic() - started, 5.5)
+
+    def test_a_violated_property_leaves_a_safeguard_undecided(self):
+        self.model(COUNTER + "\n    @always\n    def low():\n        assert server.number < 2\n")
+        self.assertEqual(self.audit("--loss 0")["model.py", 9, "self.asked"], ["undecided"])
+
+    def test_beyond_needs_no_spec(self):
+        self.model(COUNTER.replace("self.save(\n            )", "pass"))
+        beyond = "audit --beyond model.py --max-states 2000 --walks 10"
+        self.quorate(beyond, 1, "--crashes 1 --property counted")
+        self.quorate(f"{beyond} --crashes 1", 1, "itself violates counted")
+        self.quorate(f"{beyond} --deviation blind", 2, "remove --deviation")
+
     def test_a_model_too_large_for_the_full_search_gets_the_commuting_one(self):
         self.model(COUNTER.replace("many(2)", "many(3)"))
         self.quorate("check model.py --max-states 100", 3)

@@ -287,10 +287,10 @@ pub(crate) struct AuditArgs {
     /// Audit checks of these sizes: small, standard or stress [default: small]
     #[arg(long = "size", value_delimiter = ',', value_name = "SIZE", value_parser = size)]
     pub(crate) sizes: Vec<Size>,
-    /// Stop each run after this many distinct states
-    #[arg(long, value_name = "N", default_value_t = 300_000)]
-    pub(crate) max_states: u64,
-    /// Time limit for each run: `10s`, `5m`
+    /// Stop each run after this many distinct states [default: 300000; no limit for a model in Python with --max-time]
+    #[arg(long, value_name = "N")]
+    pub(crate) max_states: Option<u64>,
+    /// Time limit for each run: `10s`, `5m`; for a model in Python, for all runs together
     #[arg(long = "max-time", alias = "time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
     /// Memory limit for all runs together: `512M`, `2G` [default: three quarters of the free memory]
@@ -301,7 +301,8 @@ pub(crate) struct AuditArgs {
     pub(crate) names: Vec<String>,
     /// Look for violations just beyond the bounds instead: raise each parameter, and allow each fault
     ///
-    /// Starts from the first check of each protocol, or from those that `--name` selects.
+    /// Starts from the first check of each protocol, or from those that `--name` selects. A protocol without a spec
+    /// starts from its defaults. Options such as `-p clients=3` give another start.
     ///
     /// Each number is raised by one and by two, and each fault is allowed once. Lost saves, torn saves and power
     /// failures come with a crash, and power failures are tried only if the protocol declares the parts of its storage.

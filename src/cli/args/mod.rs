@@ -116,8 +116,9 @@ pub(crate) enum Command {
     ///
     /// A removal is "caught" if a property that held is violated, a `sometimes` property is no longer reached, or the
     /// code raises an error. If the model itself is undecided, it must have no violation within as many steps. A
-    /// removal is "untested" if every search was complete and no verdict has changed. It may also be undecided, or
-    /// impossible to check.
+    /// removal is "untested" if every search was complete and no verdict has changed. It is "undecided" if a limit has
+    /// ended a search, or if the model itself violates a property and no spec expects that. It may also be impossible
+    /// to check. Searches are repeated with more time until all have ended, or `--max-time` is used up.
     ///
     /// The model runs with the settings of its checks in the project's specs. Without a spec it runs with its defaults,
     /// with one crash, with one lost message and with one duplicate. Options such as `--crashes 1` give one setting

@@ -9,7 +9,7 @@ use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::report::audit::{json, safeguards, text};
 use crate::run::audit::Audit;
-use crate::run::audit::safeguards::SafeguardAudit;
+use crate::run::audit::safeguards::{STATES_DEFAULT, SafeguardAudit};
 
 pub(super) fn audit(session: &Session<'_>, args: &AuditArgs, streams: &mut Streams<'_>) -> Result<Exit, Error> {
     let (mut models, mut others) = (Vec::new(), Vec::new());
@@ -21,9 +21,14 @@ pub(super) fn audit(session: &Session<'_>, args: &AuditArgs, streams: &mut Strea
         }
     }
     let has_specs = models.is_empty() || !others.is_empty();
-    if has_specs && args.instance.options().is_any_given() {
+    let are_protocols = !others.is_empty() && others.iter().all(|target| session.workspace().entry(target).is_some());
+    if args.beyond && !args.instance.options().deviations().is_empty() {
+        return Err(Error::Usage("`audit --beyond` tries the protocol as it is; remove --deviation".to_owned()));
+    }
+    if has_specs && args.instance.options().is_any_given() && !(args.beyond && are_protocols) {
         return Err(Error::Usage(
-            "parameters and faults need a model in Python: `quorate audit model.py …`".to_owned(),
+            "parameters and faults need a model in Python, or --beyond and a protocol: `quorate audit model.py …`"
+                .to_owned(),
         ));
     }
     let (mut documents, mut exit) = (Vec::new(), Exit::Expected);
@@ -62,7 +67,8 @@ fn by_deviations(
     documents: &mut Vec<Json>,
     streams: &mut Streams<'_>,
 ) -> Result<Exit, Error> {
-    let audit = Audit::new(targets, args.max_states, args.time).only(args.sizes.clone(), args.names.clone());
+    let audit = Audit::new(targets, args.max_states.unwrap_or(STATES_DEFAULT), args.time);
+    let audit = audit.only(args.sizes.clone(), args.names.clone()).starting_from(args.instance.options());
     audit.memory(args.memory).beyond(args.beyond.then_some(args.walks)).run(
         session.workspace(),
         session.runner(),

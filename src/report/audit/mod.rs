@@ -12,7 +12,7 @@ use super::style::{BAD, DOUBTFUL, FAINT, GOOD, NAME, paint};
 use super::text::visible::visible;
 use crate::exit::Exit;
 use crate::run::audit::AuditResult;
-use crate::run::audit::beyond::{Beyond, Neighbour, Violation};
+use crate::run::audit::beyond::{Beyond, Neighbour, Violated, Violation};
 use crate::run::audit::vacuity::{Breaks, Row, Vacuity};
 
 /// The audit of one protocol as text.
@@ -27,7 +27,9 @@ pub fn text(result: &AuditResult, protocol: &str, is_verbose: bool) -> String {
 pub fn json(result: &AuditResult, protocol: &str) -> Json {
     match result {
         AuditResult::Vacuity(audit) => vacuity_json(audit, protocol),
-        AuditResult::Beyond(Beyond { neighbours }) => json!({ "protocol": protocol, "neighbours": neighbours }),
+        AuditResult::Beyond(Beyond { violated, neighbours }) => {
+            json!({ "protocol": protocol, "violated": violated, "neighbours": neighbours })
+        }
     }
 }
 
@@ -39,7 +41,13 @@ fn vacuity_json(Vacuity { checks, conditional }: &Vacuity, protocol: &str) -> Js
 fn vacuity(audit: &Vacuity, protocol: &str, is_verbose: bool) -> String {
     let rows = audit.rows();
     let width = rows.keys().map(|name| name.len()).max().unwrap_or_default();
-    let mut text = format!("{}\n", paint(NAME, protocol));
+    let mut text = paint(NAME, protocol);
+    let undecided = rows.values().filter(|row| row.undecided_count > 0 || row.exit() == Exit::Undecided).count();
+    if undecided > 0 {
+        text +=
+            &paint(DOUBTFUL, format!("  properties that are undecided in some check: {undecided} of {}", rows.len()));
+    }
+    text.push('\n');
     for (property, row) in rows {
         let _ = writeln!(text, "  {property:width$}  {}", summary(&row));
         for check in row.unbroken_in.iter().filter(|_| is_verbose) {
@@ -71,6 +79,10 @@ fn summary(row: &Row<'_>) -> String {
 
 fn beyond(audit: &Beyond, protocol: &str, is_verbose: bool) -> String {
     let mut text = String::new();
+    for Violated { check, property, steps } in &audit.violated {
+        let found = format!("`{}` itself violates {property} in {}", visible(check), counted((*steps).into(), "step"));
+        let _ = writeln!(text, "{}  {}", paint(NAME, protocol), paint(BAD, found));
+    }
     for neighbours in audit.neighbours.chunk_by(|one, next| one.check == next.check) {
         let (tried, check) = (counted(neighbours.len() as u64, "neighbour"), visible(&neighbours[0].check));
         let complete = neighbours.iter().filter(|neighbour| neighbour.complete).count();

@@ -7,7 +7,7 @@ use serde_json::{Value as Json, json};
 
 use crate::report::numbers::counted;
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, NAME, paint};
-use crate::run::audit::safeguards::{Catch, Fallible, Safeguards, SettingRow, Tested, Variant};
+use crate::run::audit::safeguards::{Catch, Fallible, Mask, Safeguards, SettingRow, Tested, Variant};
 use crate::run::source::{Becomes, Safeguard};
 use crate::text::visible::{cut, padded, visible, width};
 
@@ -17,14 +17,16 @@ const REASON_WIDTH_MAX: usize = 200;
 /// `file` is the path of the model.
 pub(crate) fn text(audit: &Safeguards, file: &str) -> String {
     let (removed, settings) = (counted(audit.safeguards.len() as u64, "safeguard"), audit.settings.len() as u64);
-    let mut text = format!("{}  {removed}, {}\n", paint(NAME, visible(file)), counted(settings, "setting"));
+    let undecided = audit.undecided_count();
+    let lead =
+        if undecided > 0 { paint(DOUBTFUL, format!("{undecided} of {removed} undecided")) } else { removed.clone() };
+    let mut text = format!("{}  {lead}, {}\n", paint(NAME, visible(file)), counted(settings, "setting"));
     text += &columns(audit.settings.iter().map(|row| [visible(&row.name).into_owned(), setting(row)]));
     let first = audit.settings.first().map_or("", |row| &row.name);
     let rows = audit.safeguards.iter().map(|(it, tested)| [place(it, file), edit(it), result(tested, first)]);
     text += &format!("\n{}\n", columns(rows));
     text += &columns(audit.properties.iter().map(|(name, it)| [name.clone(), fallible(it, file, first)]));
     let count = |is_it: fn(&Tested) -> bool| audit.safeguards.iter().filter(|(_, tested)| is_it(tested)).count();
-    let undecided = count(|it| matches!(it, Tested::Undecided { .. }));
     let counts = [
         (count(|it| matches!(it, Tested::Caught { .. })), "caught"),
         (count(|it| matches!(it, Tested::Untested { .. })), "untested"),
@@ -37,8 +39,12 @@ pub(crate) fn text(audit: &Safeguards, file: &str) -> String {
     if audit.properties.iter().any(|(_, it)| matches!(it, Fallible::Violated)) {
         let advice = "a property that is violated already catches nothing: mend the model, and audit it again";
         let _ = writeln!(text, "{}", paint(FAINT, advice));
+    } else if count(|it| matches!(it, Tested::Undecided { masked, .. } if !masked.is_empty())) > 0 {
+        let advice =
+            "a property catches nothing where it is violated already: mend the model, or expect that in a spec";
+        let _ = writeln!(text, "{}", paint(FAINT, advice));
     }
-    if undecided > 0 {
+    if count(|it| matches!(it, Tested::Undecided { checks, .. } if !checks.is_empty())) > 0 {
         let _ = writeln!(
             text,
             "{}",
@@ -88,10 +94,14 @@ fn edit(safeguard: &Safeguard) -> String {
     }
 }
 
-/// The setting of a catch is named unless it is the `first`.
+/// A setting is named unless it is the `first`.
+fn unless_first(setting: &str, first: &str) -> String {
+    if setting == first { String::new() } else { format!(" ({})", visible(setting)) }
+}
+
 fn catch(catch: &Catch, first: &str) -> String {
     let how = catch.steps.map_or("is not reached".to_owned(), |steps| format!("in {}", counted(steps.into(), "step")));
-    let setting = if catch.check == first { String::new() } else { format!(" ({})", visible(&catch.check)) };
+    let setting = unless_first(&catch.check, first);
     let clear = catch.clear_steps.map(|steps| format!(" [the model itself has no violation within {steps}]"));
     format!("{how}{setting}{}", clear.unwrap_or_default())
 }
@@ -114,6 +124,11 @@ fn result(tested: &Tested, first: &str) -> String {
                 paint(DOUBTFUL, "undecided"),
                 catches(violates, first)
             )
+        }
+        Tested::Undecided { checks, masked, .. } if checks.is_empty() => {
+            let cause =
+                masked.first().map(|Mask { property, check }| format!("{property}{}", unless_first(check, first)));
+            format!("{}: the model itself violates {}", paint(DOUBTFUL, "undecided"), cause.unwrap_or_default())
         }
         Tested::Undecided { checks, .. } => {
             format!("{} in {}", paint(DOUBTFUL, "undecided"), counted(checks.len() as u64, "setting"))
@@ -161,6 +176,7 @@ pub(crate) fn json(audit: &Safeguards, protocol: &str, file: &str) -> Json {
         json!({ "name": name, "result": result })
     });
     let mut document = super::vacuity_json(&audit.vacuity, protocol);
+    document["undecided"] = audit.undecided_count().into();
     document["settings"] = json!(audit.settings);
     document["safeguards"] = safeguards.collect();
     document["properties"] = properties.collect();

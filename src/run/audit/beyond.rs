@@ -12,7 +12,7 @@ use crate::engine::Verdict;
 use crate::model::{FAULTS, Fault, ParamValue, Parameter, Reductions};
 use crate::parallel;
 use crate::project::ModelOptions;
-use crate::spec::{CheckRequest, FAULT_KEYS};
+use crate::spec::{CheckRequest, Expected, FAULT_KEYS};
 
 /// How a neighbour differs from its check.
 enum Change {
@@ -73,10 +73,18 @@ fn count(instance: &Instance, parameter: &Parameter) -> Option<usize> {
 /// Tries the neighbours of the `selected` checks. `spec` has all checks of the protocol.
 pub(super) fn audit(probe: Probe<'_>, selected: &[&CheckRequest], spec: &[&CheckRequest], walks: u64) -> Beyond {
     let mut neighbours = Vec::new();
+    let mut violated = Vec::new();
+    let cards = probe.entry.properties();
     for check in selected {
         let mut properties = probe.claimed(check);
         properties.push(HANDLERS_BEHAVE.to_owned());
         let answers = probe.search(check, &properties).unwrap_or_default();
+        for Answer { property, steps, .. } in answers.iter().filter(|answer| answer.verdict == Verdict::Violated) {
+            let card = cards.iter().find(|card| card.name == *property);
+            if card.map_or(!check.expects_violation(property), |card| check.expected(card) == Expected::Holds) {
+                violated.push(Violated { check: check.name.clone(), property: property.clone(), steps: *steps });
+            }
+        }
         let unviolated = answers.into_iter().filter(|answer| answer.verdict != Verdict::Violated);
         let mut properties: Vec<String> = unviolated.map(|answer| answer.property).collect();
         let (of_disks, others): (Vec<_>, Vec<_>) =
@@ -92,7 +100,7 @@ pub(super) fn audit(probe: Probe<'_>, selected: &[&CheckRequest], spec: &[&Check
             }
         }
     }
-    Beyond { neighbours }
+    Beyond { violated, neighbours }
 }
 
 /// `None` if the protocol refuses the instance.
@@ -130,7 +138,16 @@ fn try_one(
 
 /// What happens just beyond the bounds of some checks.
 pub struct Beyond {
+    pub(crate) violated: Vec<Violated>,
     pub(crate) neighbours: Vec<Neighbour>,
+}
+
+/// A property that a check violates within its bounds, although it should hold. The neighbours leave it out.
+#[derive(Serialize)]
+pub(crate) struct Violated {
+    pub(crate) check: String,
+    pub(crate) property: String,
+    pub(crate) steps: u32,
 }
 
 /// A check with one larger parameter or one more fault.

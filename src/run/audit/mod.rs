@@ -22,7 +22,7 @@ use self::probe::Probe;
 use crate::exit::Exit;
 use crate::memory::Ceiling;
 use crate::parallel;
-use crate::project::{Error, Workspace, find};
+use crate::project::{Error, ModelOptions, Workspace, find};
 use crate::run::runner::Runner;
 use crate::spec::{CheckRequest, Size};
 use crate::text::visible::visible;
@@ -38,6 +38,8 @@ pub struct Audit {
     time: Option<Duration>,
     memory_bytes: Option<u64>,
     walks_beyond: Option<u64>,
+    /// The instance whose neighbours are tried, in the place of a spec's.
+    origin: ModelOptions,
 }
 
 /// The audit of one protocol. [`report::audit`](crate::report::audit) formats it.
@@ -56,7 +58,7 @@ impl AuditResult {
             Self::Vacuity(audit) => audit.rows().values().map(vacuity::Row::exit).fold(Exit::Expected, Exit::and),
             Self::Beyond(audit) => {
                 let mut violations = audit.neighbours.iter().flat_map(|neighbour| &neighbour.violations);
-                if violations.all(|violation| violation.documented_by.is_some()) {
+                if audit.violated.is_empty() && violations.all(|violation| violation.documented_by.is_some()) {
                     Exit::Expected
                 } else {
                     Exit::Differs
@@ -69,7 +71,16 @@ impl AuditResult {
 impl Audit {
     /// Audits specs, folders and protocols, or the whole project, with limits for each search.
     pub fn new(targets: Vec<String>, max_states: u64, time: Option<Duration>) -> Self {
-        Self { targets, sizes: Vec::new(), names: Vec::new(), max_states, time, memory_bytes: None, walks_beyond: None }
+        Self {
+            targets,
+            sizes: Vec::new(),
+            names: Vec::new(),
+            max_states,
+            time,
+            memory_bytes: None,
+            walks_beyond: None,
+            origin: ModelOptions::default(),
+        }
     }
 
     /// Only checks of these sizes (by default the small ones), and with names that match a pattern, if there is any.
@@ -87,6 +98,12 @@ impl Audit {
         Self { walks_beyond: walks, ..self }
     }
 
+    /// Looks beyond this instance of each protocol that is a target.
+    #[cfg(feature = "commands")]
+    pub(crate) fn starting_from(self, origin: ModelOptions) -> Self {
+        Self { origin, ..self }
+    }
+
     /// Audits protocol by protocol, and passes each name and result to `each`.
     ///
     /// # Errors
@@ -97,14 +114,14 @@ impl Audit {
         runner: Runner<'_>,
         each: &mut dyn FnMut(&str, &AuditResult) -> io::Result<()>,
     ) -> Result<Exit, Error> {
-        let checks = checks(workspace, &self.targets)?;
+        let checks = checks(workspace, &self.targets, self.walks_beyond.map(|_| &self.origin))?;
         let sizes = if self.sizes.is_empty() { &[Size::Small][..] } else { &self.sizes };
         let is_selected = |check: &&CheckRequest| {
             let is_named = self.names.is_empty() || self.names.iter().any(|pattern| check.is_named(pattern));
             check.instance.deviations.is_empty() && check.programs.is_none() && sizes.contains(&check.size) && is_named
         };
         if !checks.iter().any(|check| is_selected(&check)) {
-            return Err(Error::NothingSelected("no check of a protocol without deviations is selected\n  name a spec; only a model in Python needs none, and only without --beyond".to_owned()));
+            return Err(Error::NothingSelected("no check of a protocol without deviations is selected\n  name a spec or a model in Python; with --beyond, any protocol will do".to_owned()));
         }
         let _ceiling = Ceiling::new(self.memory_bytes);
         // Each thread of the pool runs a search.
@@ -138,8 +155,13 @@ impl Audit {
     }
 }
 
-/// The checks of the targets: specs, folders and protocols; all of the project if none is named.
-fn checks(workspace: Workspace<'_>, targets: &[String]) -> Result<Vec<CheckRequest>, Error> {
+/// The checks of the targets: specs, folders and protocols; all of the project if none is named. A protocol gets the
+/// check of `origin` if that has options, or if the protocol has no spec.
+fn checks(
+    workspace: Workspace<'_>,
+    targets: &[String],
+    origin: Option<&ModelOptions>,
+) -> Result<Vec<CheckRequest>, Error> {
     if targets.is_empty() {
         return find::checks(workspace);
     }
@@ -148,7 +170,11 @@ fn checks(workspace: Workspace<'_>, targets: &[String]) -> Result<Vec<CheckReque
         match workspace.entry(target) {
             Some(entry) => {
                 let of_entry = |check: &CheckRequest| check.instance.protocol == entry.card().name;
-                checks.extend(find::checks(workspace)?.into_iter().filter(of_entry));
+                let of_specs: Vec<CheckRequest> = find::checks(workspace)?.into_iter().filter(of_entry).collect();
+                if let Some(origin) = origin.filter(|origin| origin.is_any_given() || of_specs.is_empty()) {
+                    checks.push(origin.check(workspace, entry.card().name)?);
+                }
+                checks.extend(of_specs);
             }
             None => checks.extend(find::read_all(workspace, &find::target(workspace, target)?)?),
         }

@@ -13,12 +13,12 @@ mod trial;
 use std::time::{Duration, Instant};
 
 use self::result::Setting;
-pub(crate) use self::result::{Fallible, Safeguards, SettingRow, Tested, Variant};
-use self::rounds::{Rounds, share};
-pub(crate) use self::trial::Catch;
-use self::trial::{Trial, first_search, search};
+pub(crate) use self::result::{Fallible, Mask, Safeguards, SettingRow, Tested, Variant};
+use self::rounds::{Round, Rounds, share};
+pub(crate) use self::trial::{Catch, STATES_DEFAULT};
+use self::trial::{Trial, is_caught, search, search_model};
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::engine::Verdict;
+use crate::engine::{Method, StopWhen, Verdict};
 use crate::memory::Ceiling;
 use crate::parallel;
 use crate::project::{Error, ModelOptions, Workspace, find};
@@ -42,7 +42,8 @@ pub(crate) struct SafeguardAudit<'a> {
     /// These select among the checks of specs.
     pub(crate) sizes: &'a [Size],
     pub(crate) names: &'a [String],
-    pub(crate) max_states: u64,
+    /// For each search. By default only `time` limits it, or [`STATES_DEFAULT`] if that is not given either.
+    pub(crate) max_states: Option<u64>,
     /// For all searches together.
     pub(crate) time: Option<Duration>,
     pub(crate) memory_bytes: Option<u64>,
@@ -59,7 +60,7 @@ impl SafeguardAudit<'_> {
         let checks = self.checks(workspace)?;
         let _ceiling = Ceiling::new(self.memory_bytes);
         let runner = runner.memory(self.memory_bytes).total_time(Some(time)).divided(parallel::thread_count());
-        let (rows, settings) = self.settings(&checks, time / 3, runner);
+        let (mut rows, mut settings) = self.settings(&checks, time / 3, runner);
         if runner.interrupt().is_set() {
             return Ok(None);
         }
@@ -76,13 +77,31 @@ impl SafeguardAudit<'_> {
         let mut variants: Vec<(Variant, Vec<Trial>)> = variants.map(|variant| (variant, pending.clone())).collect();
         let left = || time.saturating_sub(started.elapsed());
         let has_time = || !left().is_zero() && !runner.interrupt().is_set();
-        let mut rounds = Rounds::new(&settings);
-        while let Some((due, slice)) = has_time().then(|| rounds.next(&variants, left())).flatten() {
-            parallel::map(variants.iter_mut().zip(due), |((variant, trials), due)| {
-                if !due.is_empty() && has_time() {
-                    self.try_variant(variant, &settings, (trials, &due), slice, runner);
+        let mut rounds = Rounds::new(settings.len());
+        while let Some(round) = has_time().then(|| rounds.next(&settings, &variants, left())).flatten() {
+            match round {
+                Round::Model(ix, slice) => {
+                    let row_ix = settings[ix].row_ix;
+                    if self.try_again(&mut settings[ix], &checks[row_ix], slice, runner) {
+                        rows[row_ix] = SettingRow::of(&settings[ix]);
+                        // These were compared with the earlier result.
+                        for (_, trials) in variants.iter_mut().filter(|(_, trials)| trials[ix].catches.is_empty()) {
+                            trials[ix] = Trial::pending(&settings[ix].plain);
+                        }
+                        rounds.restart(ix);
+                    }
                 }
-            });
+                Round::Variants(due, slice) => {
+                    let mut work: Vec<_> = variants.iter_mut().zip(due).filter(|(_, due)| !due.is_empty()).collect();
+                    // The time may end within the round, so what has a result already comes last.
+                    work.sort_by_key(|((_, trials), _)| is_caught(trials));
+                    parallel::map(work.into_iter(), |((variant, trials), due)| {
+                        if has_time() {
+                            self.try_variant(variant, &settings, (trials, &due), slice, runner);
+                        }
+                    });
+                }
+            }
         }
         Ok((!runner.interrupt().is_set()).then(|| Safeguards::of(rows, &settings, &variants)))
     }
@@ -107,7 +126,7 @@ impl SafeguardAudit<'_> {
         let mut distinct: Vec<CheckRequest> = Vec::new();
         for mut check in checks {
             check.instance.deviations.clear();
-            check.limits.states = Some(self.max_states);
+            check.limits.states = self.max_states.or(self.time.is_none().then_some(STATES_DEFAULT));
             if distinct.iter().all(|other| (&other.instance, other.fairness) != (&check.instance, check.fairness)) {
                 distinct.push(check);
             }
@@ -122,30 +141,64 @@ impl SafeguardAudit<'_> {
     fn settings(&self, checks: &[CheckRequest], time: Duration, runner: Runner<'_>) -> (Vec<SettingRow>, Vec<Setting>) {
         let slice = share(time, checks.len(), checks.len());
         let (mut rows, mut settings) = (Vec::new(), Vec::new());
-        for (check, checked) in
-            checks.iter().zip(parallel::map(checks.iter(), |it| first_search(it, self.entry, slice, runner)))
-        {
-            let error = match (checked.conclusion.error(), checked.conclusion) {
-                (_, CheckConclusion::Searched(plain)) => {
-                    let fails = |ix: &usize| {
-                        plain.properties[*ix].name == HANDLERS_BEHAVE && plain.verdict(*ix) == Verdict::Violated
-                    };
-                    let failure = (0..plain.properties.len()).find(fails).and_then(|ix| plain.traces[ix].as_ref());
-                    match failure.map(|trace| trace.evidence.clone()).or(plain.decisions.first().unsound.clone()) {
-                        Some(error) => Some(error),
-                        None => {
-                            let check = CheckRequest { method: Some(plain.decisions.first().method), ..check.clone() };
-                            settings.push(Setting { check, plain: *plain });
-                            rows.extend(settings.last().map(SettingRow::of));
-                            continue;
-                        }
-                    }
+        let searched = parallel::map(checks.iter().enumerate(), |(ix, check)| self.setting(check, ix, slice, runner));
+        for (check, setting) in checks.iter().zip(searched) {
+            match setting {
+                Ok(setting) => {
+                    rows.push(SettingRow::of(&setting));
+                    settings.push(setting);
                 }
-                (error, _) => error.map(|(_, sentence)| sentence),
-            };
-            rows.push(SettingRow { name: check.name.clone(), violated: Vec::new(), undecided: Vec::new(), error });
+                Err(error) => {
+                    rows.push(SettingRow {
+                        name: check.name.clone(),
+                        violated: Vec::new(),
+                        undecided: Vec::new(),
+                        error,
+                    });
+                }
+            }
         }
         (rows, settings)
+    }
+
+    /// Searches the model as it is. The error says why it has no verdicts, unless the time has run out.
+    fn setting(
+        &self,
+        check: &CheckRequest,
+        row_ix: usize,
+        time: Duration,
+        runner: Runner<'_>,
+    ) -> Result<Setting, Option<String>> {
+        let started = Instant::now();
+        let (checked, lacks_time) = search_model(check, self.entry, time, runner);
+        let CheckConclusion::Searched(plain) = checked.conclusion else {
+            return Err(checked.conclusion.error().map(|(_, sentence)| sentence));
+        };
+        let fails =
+            |ix: &usize| plain.properties[*ix].name == HANDLERS_BEHAVE && plain.verdict(*ix) == Verdict::Violated;
+        let failure = (0..plain.properties.len()).find(fails).and_then(|ix| plain.traces[ix].as_ref());
+        if let Some(error) = failure.map(|trace| trace.evidence.clone()).or(plain.decisions.first().unsound.clone()) {
+            return Err(Some(error));
+        }
+        let check = CheckRequest { method: Some(plain.decisions.first().method), ..check.clone() };
+        Ok(Setting { check, plain: *plain, row_ix, time, spent: started.elapsed(), lacks_time })
+    }
+
+    /// Searches the model again with more time. Returns whether that has shown more.
+    fn try_again(&self, setting: &mut Setting, given: &CheckRequest, time: Duration, runner: Runner<'_>) -> bool {
+        let progress = |it: &Setting| (it.plain.is_decided(), it.plain.decisions.statistics().depth);
+        let Ok(mut again) = self.setting(given, setting.row_ix, time, runner) else {
+            setting.lacks_time = false;
+            return false;
+        };
+        again.spent += setting.spent;
+        let shows_more = progress(&again) > progress(setting);
+        if shows_more {
+            *setting = again;
+        } else {
+            (setting.time, setting.spent, setting.lacks_time) = (time, again.spent, again.lacks_time);
+        }
+        shows_more
     }
 
     /// Parameters may decide which roles a model has.
@@ -179,7 +232,12 @@ impl SafeguardAudit<'_> {
                 .and_then(|texts| self.source.entry_with(&texts).map(Some)),
         };
         for &ix in due {
-            let Setting { check, plain } = &settings[ix];
+            let Setting { check, plain, .. } = &settings[ix];
+            // In a large setting, the first violation costs much less than the verdicts of all properties.
+            let is_large = check.method != Some(Method::Full) || !plain.is_decided();
+            let is_clean = (0..plain.properties.len()).all(|ix| plain.verdict(ix) != Verdict::Violated);
+            let is_first = trials[ix].catches.is_empty() && trials[ix].doubtful.is_empty();
+            let stop_when = if is_large && is_clean && is_first { StopWhen::Violated } else { StopWhen::Never };
             let mut check = check.clone();
             if let Variant::Deviation(name) = variant {
                 check.instance.deviations = vec![(*name).to_owned()];
@@ -187,13 +245,15 @@ impl SafeguardAudit<'_> {
             let trial = match &edited {
                 Ok(edited) => {
                     let entry = edited.as_deref().unwrap_or(self.entry);
-                    Trial::of(plain, &search(&check, entry, slice, runner), entry)
+                    Trial::of(plain, &search(&check, entry, slice, stop_when, runner), entry)
                 }
                 Err(error) => Trial::failed(plain, error.clone()),
             };
             // The end of all time may cut a repetition shorter than the search before it.
-            if trial.catches.len() >= trials[ix].catches.len() && trial.open.len() <= trials[ix].open.len() {
+            if trial.covers(&trials[ix]) {
                 trials[ix] = trial;
+            } else {
+                trials[ix].lacks_time = trial.lacks_time;
             }
             trials[ix].time = slice;
         }

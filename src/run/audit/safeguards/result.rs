@@ -1,5 +1,7 @@
 //! What the trials of all variants add up to.
 
+use std::time::Duration;
+
 use serde::Serialize;
 
 use super::trial::{Catch, Trial};
@@ -9,12 +11,39 @@ use crate::exit::Exit;
 use crate::run::audit::vacuity::{Audited, Breaks, Vacuity};
 use crate::run::checked::CheckOutcome;
 use crate::run::source::Safeguard;
-use crate::spec::CheckRequest;
+use crate::spec::{CheckRequest, Expected};
 
 /// A check, and its result for the model as it is.
 pub(super) struct Setting {
     pub(super) check: CheckRequest,
     pub(super) plain: CheckOutcome,
+    /// The index of its row, which is also that of the check as it was given.
+    pub(super) row_ix: usize,
+    /// The time that its last search was given, and the time that all its searches took.
+    pub(super) time: Duration,
+    pub(super) spent: Duration,
+    /// Whether more time could decide more.
+    pub(super) lacks_time: bool,
+}
+
+impl Setting {
+    /// The properties that the model itself violates, although the check expects them to hold.
+    fn masks(&self) -> impl Iterator<Item = Mask> {
+        let is_masked = |ix: &usize| {
+            self.plain.verdict(*ix) == Verdict::Violated
+                && self.check.expected(&self.plain.properties[*ix]) == Expected::Holds
+        };
+        let mask =
+            |ix: usize| Mask { property: self.plain.properties[ix].name.clone(), check: self.check.name.clone() };
+        (0..self.plain.properties.len()).filter(is_masked).map(mask)
+    }
+}
+
+/// A property that cannot notice a removal in a setting, because the model itself violates it there.
+#[derive(Serialize)]
+pub(crate) struct Mask {
+    pub(crate) property: String,
+    pub(crate) check: String,
 }
 
 #[derive(Clone, Debug)]
@@ -55,10 +84,12 @@ pub(crate) enum Tested {
     Untested {
         changes_steps: bool,
     },
-    /// A limit has ended a search in these settings. `violates` has properties that are undecided in the model itself.
+    /// A limit has ended a search in these settings, or some property is `masked`. `violates` has properties that are
+    /// undecided in the model itself.
     Undecided {
         checks: Vec<String>,
         violates: Vec<Catch>,
+        masked: Vec<Mask>,
     },
     CannotBeChecked {
         reason: String,
@@ -82,7 +113,7 @@ pub(crate) enum Fallible {
 }
 
 impl SettingRow {
-    pub(super) fn of(Setting { check, plain }: &Setting) -> Self {
+    pub(super) fn of(Setting { check, plain, .. }: &Setting) -> Self {
         let with = |is_it: fn(Verdict) -> bool| {
             let cards = plain.properties.iter().enumerate();
             cards.filter(|(ix, _)| is_it(plain.verdict(*ix))).map(|(_, card)| card.name.clone()).collect()
@@ -107,11 +138,18 @@ fn tested(settings: &[Setting], trials: &[Trial]) -> Tested {
     let by = first_of_each(trials.iter().flat_map(|trial| &trial.catches));
     let open = settings.iter().zip(trials).filter(|(_, trial)| !trial.open.is_empty());
     let checks: Vec<String> = open.map(|(setting, _)| setting.check.name.clone()).collect();
+    let masked: Vec<Mask> = settings.iter().flat_map(Setting::masks).collect();
     match trials.iter().find_map(|trial| trial.error.clone()) {
         _ if !by.is_empty() => Tested::Caught { by },
         Some(reason) => Tested::CannotBeChecked { reason },
-        None if checks.is_empty() => Tested::Untested { changes_steps: !trials.iter().all(|trial| trial.is_same) },
-        None => Tested::Undecided { checks, violates: first_of_each(trials.iter().flat_map(|trial| &trial.doubtful)) },
+        None if checks.is_empty() && masked.is_empty() => {
+            Tested::Untested { changes_steps: !trials.iter().all(|trial| trial.is_same) }
+        }
+        None => Tested::Undecided {
+            checks,
+            violates: first_of_each(trials.iter().flat_map(|trial| &trial.doubtful)),
+            masked,
+        },
     }
 }
 
@@ -139,7 +177,7 @@ fn fallible(settings: &[Setting], variants: &[(Variant, Vec<Trial>)], property_i
 }
 
 /// `ix` is the index of the setting.
-fn audited(ix: usize, Setting { check, plain }: &Setting, variants: &[(Variant, Vec<Trial>)]) -> Audited {
+fn audited(ix: usize, Setting { check, plain, .. }: &Setting, variants: &[(Variant, Vec<Trial>)]) -> Audited {
     let deviations = || {
         variants.iter().filter_map(|(variant, trials)| match variant {
             Variant::Deviation(name) => Some((*name, &trials[ix])),
@@ -187,6 +225,10 @@ impl Safeguards {
         let checks = settings.iter().enumerate().map(|(ix, setting)| audited(ix, setting, variants)).collect();
         let vacuity = Vacuity { checks, conditional: conditional.collect() };
         Self { settings: rows, safeguards: safeguards.collect(), properties, vacuity }
+    }
+
+    pub(crate) fn undecided_count(&self) -> usize {
+        self.safeguards.iter().filter(|(_, tested)| matches!(tested, Tested::Undecided { .. })).count()
     }
 
     /// As in the audit by deviations, only the properties count: a model may have more safeguards than it claims.

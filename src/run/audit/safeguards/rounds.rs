@@ -1,13 +1,14 @@
-//! Divides the time among the searches of all variants.
+//! Divides the time among the searches of the model and of all variants.
 //!
 //! A variant without a guard often has infinitely many states. So the searches run in rounds, each with more time than
-//! the last, and a round repeats only those that could still show something new. If time is short, a round has one
-//! setting: it is better to try each variant once than some of them everywhere.
+//! the last, and a round repeats only those that could still show something new. If time is short, the first round has
+//! one setting: it is better to try each variant once than some of them everywhere. A later round gives each search
+//! enough time to end, even if only some of them get their turn. The rounds end when more time can show nothing more.
 
 use std::time::Duration;
 
 use super::result::{Setting, Variant, breaking, claimed};
-use super::trial::Trial;
+use super::trial::{Trial, is_caught};
 use crate::parallel;
 
 /// A search in the first round gets this, and a few times what the model itself took.
@@ -15,67 +16,89 @@ const FIRST_SLICE: Duration = Duration::from_millis(500);
 /// Less than this shows nothing.
 const SLICE_MIN: Duration = Duration::from_millis(100);
 
-pub(super) struct Rounds<'a> {
-    settings: &'a [Setting],
-    first_slice: Duration,
-    /// By setting: how many rounds it has had, or `None` if another would have no more time than the last.
-    counts: Vec<Option<u32>>,
+/// The next searches, and the time for each.
+pub(super) enum Round {
+    /// The model as it is, in the setting with this index.
+    Model(usize, Duration),
+    /// For each variant the indices of the settings.
+    Variants(Vec<Vec<usize>>, Duration),
 }
 
-impl<'a> Rounds<'a> {
-    pub(super) fn new(settings: &'a [Setting]) -> Self {
-        let decided = settings.iter().filter(|setting| setting.plain.is_decided());
-        let slowest = decided.map(|setting| setting.plain.decisions.statistics().elapsed_us).max().unwrap_or(0);
-        Self {
-            settings,
-            first_slice: FIRST_SLICE + 3 * Duration::from_micros(slowest),
-            counts: vec![Some(0); settings.len()],
-        }
+pub(super) struct Rounds {
+    /// By setting: how many rounds it has had.
+    counts: Vec<u32>,
+}
+
+impl Rounds {
+    pub(super) fn new(setting_count: usize) -> Self {
+        Self { counts: vec![0; setting_count] }
     }
 
-    /// For each variant the indices of the settings to search, and the time for each search.
+    /// The trials of a setting begin again.
+    pub(super) fn restart(&mut self, ix: usize) {
+        self.counts[ix] = 0;
+    }
+
     pub(super) fn next(
         &mut self,
+        settings: &[Setting],
         variants: &[(Variant, Vec<Trial>)],
         left: Duration,
-    ) -> Option<(Vec<Vec<usize>>, Duration)> {
+    ) -> Option<Round> {
+        let unfinished = || (0..settings.len()).filter(|ix| settings[*ix].lacks_time);
+        // A violation of a variant counts only once the model itself is known to have none.
+        let is_awaited =
+            |ix: &usize| variants.iter().any(|(_, trials)| !is_caught(trials) && !trials[*ix].doubtful.is_empty());
+        let longer = |ix: usize| 2 * settings[ix].time.max(SLICE_MIN);
+        let awaited = unfinished().filter(is_awaited).find(|ix| longer(*ix) <= left / 3);
+        if let Some(ix) = awaited {
+            return Some(Round::Model(ix, longer(ix)));
+        }
+        self.of_variants(settings, variants, left).or_else(|| {
+            let ix = unfinished().min_by_key(|ix| settings[*ix].time)?;
+            Some(Round::Model(ix, longer(ix).max(left / unfinished().count() as u32)))
+        })
+    }
+
+    fn of_variants(
+        &mut self,
+        settings: &[Setting],
+        variants: &[(Variant, Vec<Trial>)],
+        left: Duration,
+    ) -> Option<Round> {
         let is_unbroken = |name: &String| variants.iter().all(|(_, trials)| breaking(trials, name).is_none());
-        let unbroken: Vec<String> =
-            claimed(&self.settings[0].plain).map(|(_, name)| name).filter(is_unbroken).collect();
+        let unbroken: Vec<String> = claimed(&settings[0].plain).map(|(_, name)| name).filter(is_unbroken).collect();
         let matters = |trials: &[Trial], ix: usize| {
-            let is_caught = trials.iter().any(|trial| !trial.catches.is_empty());
-            trials[ix].lacks_time && (!is_caught || trials[ix].open.iter().any(|property| unbroken.contains(property)))
+            trials[ix].lacks_time && (!is_caught(trials) || trials[ix].open.iter().any(|it| unbroken.contains(it)))
         };
-        let due = |settings: &[usize], slice: Duration| -> Vec<Vec<usize>> {
-            let of = |trials: &[Trial]| {
-                settings.iter().copied().filter(|ix| matters(trials, *ix) && trials[*ix].time < slice).collect()
-            };
+        let due = |ixs: &[usize]| -> Vec<Vec<usize>> {
+            let of = |trials: &[Trial]| ixs.iter().copied().filter(|ix| matters(trials, *ix)).collect();
             variants.iter().map(|(_, trials)| of(trials)).collect()
         };
         // Starting a variant and reading its counterexamples take time too.
         let fair = |due: &[Vec<usize>]| {
             share(left / 2, due.iter().map(Vec::len).sum(), due.iter().filter(|due| !due.is_empty()).count())
         };
-        loop {
-            // A setting that is too large for the model itself waits for the others.
-            let turn = |ix: usize| {
-                Some((self.counts[ix]? + u32::from(!self.settings[ix].plain.is_decided()), self.counts[ix]?))
-            };
-            let first = (0..self.settings.len()).filter_map(turn).min()?;
-            let mut settings: Vec<usize> = (0..self.settings.len()).filter(|ix| turn(*ix) == Some(first)).collect();
-            let wanted = self.first_slice.saturating_mul(4_u32.saturating_pow(first.1));
-            if fair(&due(&settings, wanted)) < wanted {
-                settings.truncate(1);
-            }
-            let slice = wanted.min(fair(&due(&settings, wanted)).max(SLICE_MIN));
-            let due = due(&settings, slice);
-            for ix in settings {
-                self.counts[ix] = due.iter().any(|due| due.contains(&ix)).then_some(first.1 + 1);
-            }
-            if due.iter().any(|due| !due.is_empty()) {
-                return Some((due, slice));
-            }
+        // A setting that is too large for the model itself waits for the others.
+        let turn = |ix: &usize| (self.counts[*ix] + u32::from(!settings[*ix].plain.is_decided()), self.counts[*ix]);
+        let open = || (0..settings.len()).filter(|ix| variants.iter().any(|(_, trials)| matters(trials, *ix)));
+        let first @ (_, count) = open().map(|ix| turn(&ix)).min()?;
+        let mut ixs: Vec<usize> = open().filter(|ix| turn(ix) == first).collect();
+
+        let decided = settings.iter().filter(|setting| setting.plain.is_decided());
+        let first_slice = FIRST_SLICE + 3 * decided.map(|setting| setting.spent).max().unwrap_or_default();
+        let wanted = first_slice.saturating_mul(4_u32.saturating_pow(count));
+        if fair(&due(&ixs)) < wanted {
+            ixs.truncate(1);
         }
+        let due = due(&ixs);
+        let earlier = variants.iter().zip(&due).flat_map(|((_, trials), due)| due.iter().map(|ix| trials[*ix].time));
+        let least = if count == 0 { SLICE_MIN } else { first_slice / 2 };
+        let slice = wanted.min(fair(&due)).max(least).max(earlier.max().unwrap_or_default().saturating_mul(2));
+        for ix in ixs {
+            self.counts[ix] += 1;
+        }
+        Some(Round::Variants(due, slice))
     }
 }
 

@@ -1,6 +1,7 @@
 //! One search of a model, or of a variant of it, in one setting.
 
-use std::time::Duration;
+use std::cmp::Reverse;
+use std::time::{Duration, Instant};
 
 use serde::Serialize;
 
@@ -13,45 +14,90 @@ use crate::spec::{CheckRequest, Expected};
 use crate::trace::Labels;
 
 const FEW_STATES: u64 = 2_000;
+/// The limit of each search, unless the user gives one on states or on time. Beyond it the commuting search is tried.
+pub(crate) const STATES_DEFAULT: u64 = 300_000;
 
-/// Searches the model as it is: in full, and if that does not end, with the commuting search.
-pub(super) fn first_search(check: &CheckRequest, entry: &dyn Entry, time: Duration, runner: Runner<'_>) -> CheckResult {
-    let full = search(check, entry, time / 2, runner);
-    if full.outcome().is_none_or(CheckOutcome::is_decided) || check.method.is_some_and(|it| it != Method::Auto) {
-        return full;
+/// Searches the model as it is: in full, and if that does not end, with the commuting search. Also returns whether more
+/// time could decide more.
+pub(super) fn search_model(
+    check: &CheckRequest,
+    entry: &dyn Entry,
+    time: Duration,
+    runner: Runner<'_>,
+) -> (CheckResult, bool) {
+    let started = Instant::now();
+    let left = || time.saturating_sub(started.elapsed());
+    let is_late = |checked: &CheckResult| checked.outcome().is_some_and(lacks_time);
+    if check.method.is_some_and(|it| it != Method::Auto) {
+        let checked = search(check, entry, time, StopWhen::Never, runner);
+        let is_late = is_late(&checked);
+        return (checked, is_late);
     }
-    let commuting = by(&CheckRequest { method: Some(Method::Commuting), ..check.clone() }, entry, time / 2, runner);
-    if commuting.outcome().is_some_and(CheckOutcome::is_decided) { commuting } else { full }
+    let by_method = |method, states, time| {
+        let check = CheckRequest { method: Some(method), limits: Limits { states, ..check.limits }, ..check.clone() };
+        by(&check, entry, time, StopWhen::Never, runner)
+    };
+    let mut full = by_method(Method::Full, check.limits.states.or(Some(STATES_DEFAULT)), time / 3);
+    if full.outcome().is_none_or(CheckOutcome::is_decided) {
+        return (full, false);
+    }
+    let commuting = by_method(Method::Commuting, check.limits.states, left() * 5 / 6);
+    if commuting.outcome().is_some_and(CheckOutcome::is_decided) {
+        return (commuting, false);
+    }
+    if is_late(&full) || check.limits.states.is_none() {
+        let longer = by_method(Method::Full, check.limits.states, left());
+        let states = |checked: &CheckResult| checked.outcome().map(|it| it.decisions.statistics().distinct);
+        if states(&longer) < states(&full) {
+            return (full, true);
+        }
+        full = longer;
+    }
+    let is_late = full.outcome().is_some_and(|it| !it.is_decided()) && (is_late(&full) || is_late(&commuting));
+    (full, is_late)
+}
+
+fn lacks_time(outcome: &CheckOutcome) -> bool {
+    (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Undecided(StopReason::Time))
 }
 
 /// Searches by the method of the check, or in full if that does not apply to a variant.
-pub(super) fn search(check: &CheckRequest, entry: &dyn Entry, time: Duration, runner: Runner<'_>) -> CheckResult {
+pub(super) fn search(
+    check: &CheckRequest,
+    entry: &dyn Entry,
+    time: Duration,
+    stop_when: StopWhen,
+    runner: Runner<'_>,
+) -> CheckResult {
+    let in_full = |limits, time, stop_when| {
+        by(&CheckRequest { method: Some(Method::Full), limits, ..check.clone() }, entry, time, stop_when, runner)
+    };
     if check.method == Some(Method::Commuting) {
         // Many variants stop early, and that search learns the whole graph of each node first.
-        let limits = Limits { states: check.limits.states.map(|states| states.min(FEW_STATES)), ..check.limits };
-        let small = by(&CheckRequest { method: Some(Method::Full), limits, ..check.clone() }, entry, time / 4, runner);
+        let states = Some(check.limits.states.map_or(FEW_STATES, |states| states.min(FEW_STATES)));
+        let small = in_full(Limits { states, ..check.limits }, time / 4, StopWhen::Never);
         if small.outcome().is_some_and(CheckOutcome::is_decided) {
             return small;
         }
     }
-    let checked = by(check, entry, time, runner);
+    let checked = by(check, entry, time, stop_when, runner);
     match (&checked.conclusion, check.method) {
         (CheckConclusion::Rejected(_), Some(Method::Commuting | Method::Reduced)) => {
-            by(&CheckRequest { method: Some(Method::Full), ..check.clone() }, entry, time, runner)
+            in_full(check.limits, time, stop_when)
         }
         _ => checked,
     }
 }
 
 /// Searches for all properties of a check, whatever it expects.
-fn by(check: &CheckRequest, entry: &dyn Entry, time: Duration, runner: Runner<'_>) -> CheckResult {
+fn by(check: &CheckRequest, entry: &dyn Entry, time: Duration, stop_when: StopWhen, runner: Runner<'_>) -> CheckResult {
     let mut check = CheckRequest { method: check.method.or(Some(Method::Full)), ..check.clone() };
     check.loosen();
     // An expected verdict is not analysed.
     let names = entry.properties().into_iter().map(|card| card.name).chain([HANDLERS_BEHAVE.to_owned()]);
     check.expect = names.map(|name| (name, Expected::Anything)).collect();
-    check.limits.time = Some(check.limits.time.map_or(time, |own| own.min(time)));
-    runner.paths(Paths::Violations).stop_when(StopWhen::Never).check_one(&Job::of(check, entry), &runner.interrupt())
+    check.limits.time = Some(time);
+    runner.paths(Paths::Violations).stop_when(stop_when).check_one(&Job::of(check, entry), &runner.interrupt())
 }
 
 /// A property whose verdict a variant changes for the worse.
@@ -89,12 +135,23 @@ pub(super) struct Trial {
     pub(super) is_same: bool,
 }
 
+/// `trials` are those of one variant.
+pub(super) fn is_caught(trials: &[Trial]) -> bool {
+    trials.iter().any(|trial| !trial.catches.is_empty())
+}
+
 impl Trial {
     /// A trial that has not run.
     pub(super) fn pending(plain: &CheckOutcome) -> Self {
         let is_judged = |ix: &usize| !matches!(plain.verdict(*ix), Verdict::Violated | Verdict::Unreachable);
         let open = (0..plain.properties.len()).filter(is_judged).map(|ix| plain.properties[ix].name.clone());
         Self { open: open.collect(), lacks_time: true, ..Self::default() }
+    }
+
+    /// Whether it shows at least as much as another trial of the same variant.
+    pub(super) fn covers(&self, other: &Self) -> bool {
+        let shown = |trial: &Self| (trial.catches.len(), trial.doubtful.len(), Reverse(trial.open.len()));
+        shown(self) >= shown(other)
     }
 
     pub(super) fn failed(plain: &CheckOutcome, error: String) -> Self {
@@ -111,7 +168,8 @@ impl Trial {
         if let Some(sentence) = &outcome.decisions.first().unsound {
             return Self::failed(plain, sentence.clone());
         }
-        let lacks_time = outcome.decisions.first().ended == Ended::Cut(StopReason::Time);
+        // A search that has stopped at a violation can show more if it continues.
+        let lacks_time = matches!(outcome.decisions.first().ended, Ended::Cut(StopReason::Time) | Ended::Stopped);
         let mut trial = Self { is_same: plain.is_same_run(outcome), ..Self::default() };
         let is_violated = |ix: usize| outcome.verdict(ix) == Verdict::Violated;
         let fails = outcome.properties.iter().position(|card| card.name == HANDLERS_BEHAVE).is_some_and(is_violated);
