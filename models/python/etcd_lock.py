@@ -123,6 +123,12 @@ def contention():
 
 
 @sometimes
+def written():
+    """The resource accepts a write."""
+    return resource.grant > 0
+
+
+@sometimes
 def handover():
     """A client has the lock after another."""
     return {"done", "holding"} <= {client.phase for client in clients}

@@ -19,6 +19,8 @@ Goodman, Concurrency Control and Recovery in Database Systems (1987), 7.5.
 from quorate import (
     Node,
     always,
+    always_step,
+    before,
     choose,
     deviation,
     durable,
@@ -130,6 +132,19 @@ def concurrency_set():
     """Once a node has committed, no node that is up is uncertain or has yet to vote."""
     if any(site.state == "committed" for site in sites):
         assert not live_states() & {"working", "uncertain"}, "one node has committed, and another is not committable"
+
+
+@always
+def committable_valid():
+    """No node is committable before all participants have voted."""
+    if any(site.state in ("committable", "committed") for site in sites):
+        assert all(participant.state != "working" for participant in participants), "a participant has not voted"
+
+
+@always_step
+def irrevocable():
+    """No node changes its outcome, even across a crash."""
+    assert all(site.state == before(site).state for site in sites if before(site).state in OUTCOMES)
 
 
 @no_deadlock

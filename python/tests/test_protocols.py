@@ -1,8 +1,9 @@
 """The protocols that `fork --python` writes, against the Rust protocols of the same names.
 
-A file shares the names of its parameters, roles, deviations, assumptions and properties with its Rust protocol, so one
-spec runs on both. Most of the time goes into loading a model, so by default only the checks without parameters and
-deviations run. `QUORATE_TEST_ALL_CHECKS=1` runs all, and the commands in the docstrings.
+A file shares the names of its parameters, roles, deviations, assumptions and most properties with its Rust protocol, so
+one spec runs on both. Most of the time goes into loading a model, so by default only the checks without parameters and
+deviations run. `QUORATE_TEST_ALL_CHECKS=1` runs the others too, and the commands in the docstrings. The checks tagged
+`thorough` are too large in Rust, or need retries that only Rust has: `.ci/mutants` runs them.
 """
 
 import ast
@@ -15,6 +16,15 @@ from support import PYTHON, Case
 
 FOLDER = PYTHON.parent / "models/python"
 ALL_CHECKS = bool(os.environ.get("QUORATE_TEST_ALL_CHECKS"))
+
+# The properties that only the file has.
+OWN_PROPERTIES = {
+    "etcd-lock": {"written"},
+    "raft": {"elected-by-majority", "committed-on-majority"},
+    "redis-lock": {"released"},
+    "redlock": {"bare-majority"},
+    "zookeeper-lock": {"all-served", "irrevocable", "written"},
+}
 
 # For each protocol, the parameters with which the Rust protocol models what the file does by default.
 RUST_PARAMS = {
@@ -39,8 +49,9 @@ def checks_of(spec):
     return ["[[check]]" + check for check in spec.split("[[check]]")[1:]]
 
 
-def decided(check):
-    return {it["name"]: it["verdict"] for it in check["properties"] if it["verdict"] != "undecided"}
+def decided(name, check):
+    shared = [it for it in check["properties"] if it["name"] not in OWN_PROPERTIES.get(name, ())]
+    return {it["name"]: it["verdict"] for it in shared if it["verdict"] != "undecided"}
 
 
 def table(values):
@@ -59,7 +70,7 @@ def for_rust(name, text, result):
         lines.append(f"time = {table(timed)}")
     if name == "redlock":
         lines.append('reduce = ["symmetry"]')  # only to save time
-    return "\n".join([*lines, f"expect = {table(decided(result))}", ""])
+    return "\n".join([*lines, f"expect = {table(decided(name, result))}", ""])
 
 
 class Protocols(Case):
@@ -77,20 +88,22 @@ class Protocols(Case):
             with self.subTest(name):
                 self.quorate(f"fork --python {name}", 0)
                 checks = checks_of((self.folder / name / f"specs/{name}.toml").read_text())
+                checks = [it for it in checks if '"thorough"' not in it]
                 checks = [it for it in checks if ALL_CHECKS or not re.search("^(params|deviations)", it, re.M)]
                 python = self.results(f"{name}/{file_of(name)}", checks, [0])
                 # The Rust protocol has further properties, which may fail the check.
                 rust = self.results(name, [for_rust(name, *it) for it in zip(checks, python, strict=True)], [0, 1])
                 for ours, theirs in zip(python, rust, strict=True):
-                    shared = {key: value for key, value in decided(theirs).items() if key in decided(ours)}
-                    self.assertEqual(decided(ours), shared, ours["name"])
+                    expected = decided(name, ours)
+                    shared = {key: value for key, value in decided(name, theirs).items() if key in expected}
+                    self.assertEqual(expected, shared, ours["name"])
 
     def test_each_file_is_short_and_explains_itself(self):
         self.assertEqual(sorted(path.name for path in FOLDER.glob("*.py")), sorted(map(file_of, RUST_PARAMS)))
         for name in RUST_PARAMS:
             with self.subTest(name):
                 source, spec = (FOLDER / file_of(name)).read_text(), (FOLDER / f"specs/{name}.toml").read_text()
-                self.assertLessEqual(source.count("\n"), 185)
+                self.assertLessEqual(source.count("\n"), 240 if name == "raft" else 190)
                 self.assertRegex(
                     ast.get_docstring(ast.parse(source)), r"(?s)^.+Why it works.+Not modelled.+Source.+http"
                 )
