@@ -351,6 +351,12 @@ class Texts(Reports):
         """)
         self.quorate("check model.py", 1, "1 local user: buys a ticket balances[0] 5 -> 0")
 
+    def test_each_call_on_the_page_belongs_to_a_lane(self) -> None:
+        self.copy("examples/register.py")
+        self.quorate("check register.py --deviation read-backup --output html=page.html", 1)
+        calls = re.findall(r'"client":"(.*?)","turn"', (self.folder / "page.html").read_text())
+        self.assertEqual(set(calls), {"reader", "writer"})
+
     def test_two_exceptions_with_one_message_are_two_causes(self) -> None:
         self.model("""
             class Bank(Node):

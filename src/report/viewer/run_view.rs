@@ -14,6 +14,7 @@ use super::nodes::{NodeView, displayed};
 use super::words::{kind, sentence};
 use crate::cluster::Instance;
 use crate::engine::Path;
+use crate::system::words::for_display;
 use crate::system::{Action, Explain, InFlight, PropertyKind, Snapshot};
 use crate::trace::{
     Change, Contrast, Ending, Labels, NoReturn, Outcome, Part, Step, Trace, Written, causes_of, shown_snapshot, steps,
@@ -154,7 +155,8 @@ impl RunView {
         let (mut calls, mut pool, mut states) = (Vec::new(), Pool::default(), Vec::new());
         for (row, state) in path.states.iter().enumerate() {
             let snapshot = displayed(system, state);
-            add_calls(&mut calls, row, &snapshot.history);
+            // The keys of a displayed history are no longer the names of clients.
+            add_calls(&mut calls, row, &for_display(|| system.snapshot(state)).history);
             let nodes = labels.lanes().iter().map(|lane| NodeView::of(lane, system, state, &snapshot, labels));
             states.push(pool.state(&Vec::from_iter(nodes), snapshot, labels));
         }
