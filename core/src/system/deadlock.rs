@@ -45,7 +45,8 @@ pub(crate) fn deadlocked(
             return PropertySet::EMPTY;
         }
         system.successors(&here, successors);
-        if successors.escapes() {
+        // This search would reach its limit too, and would look as far ahead again in each state on the way.
+        if successors.escapes() || successors.ahead_count() > states_max {
             return PropertySet::EMPTY;
         }
         for successor in successors.iter().filter(|successor| successor.is_onward()) {

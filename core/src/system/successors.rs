@@ -16,6 +16,8 @@ pub struct Successors {
     beyond: u32,
     /// Whether a [voluntary](Self::mark_voluntary) step does.
     may_go_beyond: bool,
+    /// A lower bound on the states that follow without a fault, if computing a step has looked ahead.
+    ahead_count: usize,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -77,6 +79,7 @@ impl Successors {
             ruled_out: None,
             beyond: 0,
             may_go_beyond: false,
+            ahead_count: 0,
         }
     }
 
@@ -99,6 +102,17 @@ impl Successors {
         self.ruled_out = None;
         self.beyond = 0;
         self.may_go_beyond = false;
+        self.ahead_count = 0;
+    }
+
+    /// Notes that at least this many states follow without a fault.
+    pub(crate) fn note_ahead(&mut self, count: usize) {
+        self.ahead_count = self.ahead_count.max(count);
+    }
+
+    /// The most that was [noted](Self::note_ahead).
+    pub(crate) fn ahead_count(&self) -> usize {
+        self.ahead_count
     }
 
     /// Adds an edit to the pending successor, which [`finish_if_edited`](Self::finish_if_edited) completes. The

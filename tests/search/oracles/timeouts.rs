@@ -246,26 +246,6 @@ fn early_timeouts(cluster: &Cluster<Awaiting>) -> u64 {
     counts.find_map(|(kind, count)| (kind == StepKind::EarlyTimeout).then_some(count)).unwrap()
 }
 
-/// In a large model, each look ahead for an answer may reach its limit within each search for a deadlock. That takes
-/// minutes, so such a model is compared only along a walk.
-fn is_large(protocol: &Awaiting, environment: &Environment) -> bool {
-    let unlimited = quorate::model::Losses { total: quorate::model::Budget::Unlimited, of_roles: Vec::new() };
-    let environment = environment.clone().with_fault_options(|options| options.timeouts = unlimited);
-    let cluster = Cluster::new(protocol.clone(), &environment).unwrap();
-    let mut successors = quorate::system::Successors::default();
-    let mut seen = std::collections::BTreeSet::new();
-    let mut open = cluster.initial();
-    while let Some(state) = open.pop().filter(|_| seen.len() < 2_000) {
-        cluster.successors(&state, &mut successors);
-        for successor in successors.iter() {
-            let mut next = state.clone();
-            successor.apply(&mut next);
-            open.extend(seen.insert(next.clone()).then_some(next));
-        }
-    }
-    seen.len() >= 2_000
-}
-
 #[test]
 fn timeouts_match_the_reference() {
     let (cases, with_early) = ((awaiting(), environment(), vec(0..999_usize, 12), 0..5), Cell::new(0));
@@ -274,9 +254,6 @@ fn timeouts_match_the_reference() {
             protocol.drawn.notices = vec![Some((1, 2))];
         }
         walk_together(|| protocol.clone(), &environment, &turns).map_err(TestCaseError::fail)?;
-        if is_large(&protocol, &environment) {
-            return Ok(());
-        }
         agree(|| protocol.clone(), &environment, Bounds::states(300)).map_err(TestCaseError::fail)?;
         let [first, later] = [(); 2].map(|()| Cluster::new(protocol.clone(), &environment).unwrap());
         let count = early_timeouts(&first);
@@ -286,7 +263,7 @@ fn timeouts_match_the_reference() {
         Ok(())
     });
     compared.unwrap();
-    assert!(with_early.get() >= 10, "{with_early:?}");
+    assert!(with_early.get() >= 20, "{with_early:?}");
 }
 
 /// Node 0 waits for both others, or by mistake for one of them. They wait for node 0, or for each other.

@@ -28,19 +28,22 @@ pub(super) struct Wait<'a> {
     node: usize,
     timer: u32,
     out: Successors,
+    /// The states that the search has found, if it has ended at its limit.
+    ahead_count: usize,
 }
 
 impl<'a> Wait<'a> {
     pub(super) fn new(steps: &'a Steps, node: usize, timer: u32) -> Self {
-        Self { steps, node, timer, out: Successors::default() }
+        Self { steps, node, timer, out: Successors::default(), ahead_count: 0 }
     }
 
     /// Whether ordinary steps can end the wait, or can finish an exchange of messages between its nodes.
-    pub(super) fn can_be_answered(mut self, state: &[Word]) -> bool {
-        match self.follow_exchange(state) {
-            Break(()) => true,
-            Continue(is_exchanging) => self.search(state, is_exchanging).is_break(),
-        }
+    /// `successors` are those of the state, and learn how many states are ahead.
+    pub(super) fn can_be_answered(mut self, state: &[Word], successors: &mut Successors) -> bool {
+        let Continue(is_exchanging) = self.follow_exchange(state) else { return true };
+        let is_possible = self.search(state, is_exchanging).is_break();
+        successors.note_ahead(self.ahead_count);
+        is_possible
     }
 
     /// The quick test for the usual case: a request or its answer is in flight. Continues with whether one is.
@@ -58,6 +61,7 @@ impl<'a> Wait<'a> {
         while let Some(here) = open.pop() {
             if seen.len() > AHEAD_STATES_MAX {
                 self.steps.has_presumed_answer.store(true, Ordering::Relaxed);
+                self.ahead_count = seen.len();
                 return Break(());
             }
             if is_exchanging && self.exchange(&here)?.is_none() {

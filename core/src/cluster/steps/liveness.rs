@@ -92,7 +92,9 @@ impl Steps {
             }
             (StepKind::Corrupt, _) => environment.corruptions.total.bound().is_none(),
             (StepKind::FailSave, _) => environment.fault_options().failed_saves.total.bound().is_none(),
-            (StepKind::EarlyTimeout, Some(NodeEvent::Timeout(place))) => self.is_timeout_free(node, place, state),
+            (StepKind::EarlyTimeout, Some(NodeEvent::Timeout(place))) => {
+                self.is_timeout_free(node, place, state, &mut Successors::default())
+            }
             _ => matches!(kind, StepKind::Timeout | StepKind::Choose),
         };
         let mut events =

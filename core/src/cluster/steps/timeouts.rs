@@ -10,7 +10,7 @@ use super::Steps;
 use super::answers::{AHEAD_STATES_MAX, Wait};
 use super::moves::Move;
 use crate::cluster::nodes::NodeEvent;
-use crate::system::{StepKind, Word};
+use crate::system::{StepKind, Successors, Word};
 
 impl Steps {
     /// What the limit on the states ahead has left out, if it was reached.
@@ -20,13 +20,13 @@ impl Steps {
     }
 
     /// Whether the answer cannot come that the timer at this place of `node` waits for.
-    pub(super) fn is_timeout_free(&self, node: usize, place: u32, state: &[Word]) -> bool {
+    pub(super) fn is_timeout_free(&self, node: usize, place: u32, state: &[Word], out: &mut Successors) -> bool {
         let (words, lists, split) = (self.words(), self.graphs().lists(), self.layout().split_of(state));
         let is_unreachable = |&peer: &usize| {
             !words.state(peer, state[peer]).is_up() || self.rules().splits().separates(split, node, peer)
         };
         let set = &lists.timers(words.state(node, state[node]))[place as usize];
-        lists.awaited(set).iter().any(is_unreachable) || !Wait::new(self, node, set.timer).can_be_answered(state)
+        lists.awaited(set).iter().any(is_unreachable) || !Wait::new(self, node, set.timer).can_be_answered(state, out)
     }
 
     /// Frees the timers whose answer a step of `node` from this word shows to be in doubt: the step loses a message

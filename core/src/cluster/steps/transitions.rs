@@ -91,7 +91,7 @@ impl Steps {
     /// Like [`apply`](Self::apply), for a step that begins with a timer which waits for an answer.
     #[cold]
     fn apply_timeout(&self, node: usize, step: &Move<'_>, split: Word, state: &[Word], out: &mut Successors) -> bool {
-        if self.is_timeout_free(node, step.begun().1, state) {
+        if self.is_timeout_free(node, step.begun().1, state, out) {
             return self.pay_and_apply(node, &step.begun_as(StepKind::Timeout), split, state, out);
         }
         self.rules().targets().timing_out[node] && self.pay_and_apply(node, step, split, state, out)

@@ -11,8 +11,8 @@ use super::{Move, MoveOf, Reference, WorldOf};
 impl<P: Protocol> Reference<P> {
     /// Whether `property` has a finding in `world`. For a deadlock, no step may be left.
     pub fn finds(&self, property: &Property<P>, world: &WorldOf<P>) -> bool {
-        (property.card.kind != PropertyKind::NoDeadlock || !self.goes_on(world))
-            && self.holds(&property.condition, world)
+        self.holds(&property.condition, world)
+            && (property.card.kind != PropertyKind::NoDeadlock || !self.goes_on(world))
     }
 
     /// Whether a condition about states finds something in `world`.

@@ -1,7 +1,8 @@
 //! A reference implementation of the cluster, written directly from its semantics on plain Rust values.
 //!
 //! [`Reference`] is a stateright [`Model`], usually searched by [`naive`](super::naive). It shares only
-//! `quorate::model` with the cluster. It interns nothing, caches nothing and computes every step from scratch.
+//! `quorate::model` with the cluster. It computes every step from scratch, and keeps only those that timeouts look
+//! ahead at.
 //!
 //! | file | what |
 //! |---|---|
@@ -28,6 +29,7 @@ mod timeouts;
 mod world;
 
 use std::borrow::Cow;
+use std::sync::Mutex;
 
 use quorate::model::{
     Budget, Cause, Environment, Facts, FaultOptions, History, InFlightAcrossSides, InFlightAtCrash, Losses,
@@ -49,6 +51,7 @@ pub struct Reference<P: Protocol> {
     environment: Environment,
     options: FaultOptions,
     roster: Roster<P::Actor>,
+    ahead: Mutex<timeouts::Ahead<P>>,
 }
 
 /// A global state of `P`.
@@ -151,6 +154,7 @@ impl<P: Protocol> Reference<P> {
             protocol,
             environment: environment.clone(),
             options: environment.fault_options(),
+            ahead: Mutex::default(),
         }
     }
 

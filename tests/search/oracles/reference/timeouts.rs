@@ -2,15 +2,31 @@
 
 use std::borrow::Cow;
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 use quorate::model::{Budget, Cause, Protocol};
 use quorate::{Actor, Id, Out};
 use stateright::Model;
 use stateright::actor::Command;
 
-use super::{Move, MoveOf, Reference, WorldOf, spend};
+use super::{Move, MoveOf, Reference, Spent, WorldOf, spend};
 
 type TimerOf<P> = <<P as Protocol>::Actor as Actor>::Timer;
+
+/// The graph of ordinary steps, as far as it is known. Neighbouring states look ahead at nearly the same part.
+pub type Ahead<P> = IndexMap<WorldOf<P>, Vertex<P>>;
+
+pub struct Vertex<P: Protocol> {
+    /// The state with its marks of arrival, if the network has any.
+    marked: Option<WorldOf<P>>,
+    steps: Option<Vec<OrdinaryStep<P>>>,
+}
+
+struct OrdinaryStep<P: Protocol> {
+    to: usize,
+    /// The sender and the receiver of its message.
+    link: Option<(Id, Id)>,
+    renewed: Vec<(Id, TimerOf<P>)>,
+}
 
 impl<P: Protocol> Reference<P> {
     /// Whether the timers of a node may wait for answers.
@@ -46,40 +62,63 @@ impl<P: Protocol> Reference<P> {
 
     /// Whether ordinary steps can end the wait, or the exchange of messages between its nodes, or lead too far.
     fn can_be_answered(&self, start: &WorldOf<P>, id: Id, timer: &TimerOf<P>, awaited: u64) -> bool {
-        let key = |world: &WorldOf<P>| {
-            let mut key = WorldOf::<P> { history: start.history.clone(), ..world.clone() };
-            if self.tracks_arrivals() {
-                world.network.all().iter().for_each(|(envelope, _)| key.network.arrive(envelope));
-            }
-            key
-        };
+        let graph = &mut *self.ahead.lock().unwrap();
         let is_awaited = |peer: Id| awaited >> usize::from(peer) & 1 == 1;
-        let mut ahead = IndexMap::from([(key(start), start.clone())]);
+        let is_between = |(src, dst): (Id, Id)| dst == id && is_awaited(src) || src == id && is_awaited(dst);
+        let mut ahead = IndexSet::from([self.number(graph, start.clone())]);
         let mut exchanges = Vec::new();
-        while let Some(world) = ahead.get_index(exchanges.len()).map(|(_, world)| world.clone()) {
-            let mut moves = Vec::new();
-            self.own_moves(&world, &mut moves);
-            moves.retain(|it| !it.is_fault() || self.environment.keeps_delivered() && matches!(it, Move::Duplicate(_)));
-            let mut is_exchanging = false;
-            for action in moves.into_iter().filter(|it| !self.is_ignored(&world, it)) {
-                let next = self.next_state(&world, action.clone());
-                let Some(next) = next.filter(|next| key(next) != key(&world)) else { continue };
-                let is_set =
-                    next.nodes[usize::from(id)].memory.as_ref().is_some_and(|it| it.timers.contains_key(timer));
-                if !is_set || self.renewed(&world, &action).contains(&(id, timer.clone())) {
+        while let Some(&from) = ahead.get_index(exchanges.len()) {
+            self.expand(graph, from);
+            let steps = graph[from].steps.as_ref().unwrap();
+            for step in steps {
+                let memory = &graph.keys()[step.to].nodes[usize::from(id)].memory;
+                let is_set = memory.as_ref().is_some_and(|it| it.timers.contains_key(timer));
+                if !is_set || step.renewed.contains(&(id, timer.clone())) {
                     return true;
                 }
-                if let Move::Deliver(it) | Move::Duplicate(it) = action {
-                    is_exchanging |= it.dst == id && is_awaited(it.src) || it.src == id && is_awaited(it.dst);
-                }
-                ahead.entry(key(&next)).or_insert(next);
+                ahead.insert(step.to);
             }
+            let is_exchanging = steps.iter().any(|step| step.link.is_some_and(is_between));
             exchanges.push(is_exchanging);
             if exchanges[0] && !is_exchanging || ahead.len() > 256 {
                 return true;
             }
         }
         false
+    }
+
+    /// States have one number if they differ only in their history, their budgets, or which messages have arrived.
+    fn number(&self, graph: &mut Ahead<P>, world: WorldOf<P>) -> usize {
+        let mut key = WorldOf::<P> { history: self.protocol.history(), spent: Spent::default(), ..world };
+        let marked = self.tracks_arrivals().then(|| key.clone());
+        for (envelope, _) in marked.iter().flat_map(|world| world.network.all()) {
+            key.network.arrive(&envelope);
+        }
+        let entry = graph.entry(key);
+        let number = entry.index();
+        entry.or_insert(Vertex { marked, steps: None });
+        number
+    }
+
+    fn expand(&self, graph: &mut Ahead<P>, from: usize) {
+        if graph[from].steps.is_some() {
+            return;
+        }
+        let world = graph[from].marked.as_ref().unwrap_or(&graph.keys()[from]).clone();
+        let mut moves = Vec::new();
+        self.own_moves(&world, &mut moves);
+        moves.retain(|it| !it.is_fault() || self.environment.keeps_delivered() && matches!(it, Move::Duplicate(_)));
+        let mut steps = Vec::new();
+        for action in moves.into_iter().filter(|it| !self.is_ignored(&world, it)) {
+            let next = self.next_state(&world, action.clone()).map(|next| self.number(graph, next));
+            let Some(to) = next.filter(|to| *to != from) else { continue };
+            let link = match &action {
+                Move::Deliver(it) | Move::Duplicate(it) => Some((it.src, it.dst)),
+                _ => None,
+            };
+            steps.push(OrdinaryStep { to, link, renewed: self.renewed(&world, &action) });
+        }
+        graph[from].steps = Some(steps);
     }
 
     /// The running timers that a move sets again, each with its node.
