@@ -94,8 +94,9 @@ impl<M: Model> QuorateBuilder<M> {
 
     /// Sets what `eventually` assumes about each action. Actions with the same `Debug` text count as one.
     ///
-    /// The default for actors is [`Weak`](Level::Weak), and no run has to lose a message or crash an actor. The default
-    /// for other models is [`Progress`](Level::Progress).
+    /// The default for actors is [`Weak`](Level::Weak), and no run has to lose a message or crash an actor. A timer
+    /// that is set again starts over, and a choice may take the same option each time, unless the level is
+    /// [`Strong`](Level::Strong). The default for other models is [`Progress`](Level::Progress).
     pub fn fairness(self, level: Level) -> Self {
         Self { fairness: Some(level), ..self }
     }
@@ -128,8 +129,8 @@ impl<M: Checkable> QuorateBuilder<M> {
 /// Starts the check of any model.
 ///
 /// For an [`ActorModel`], the builder has faster methods of the same names, which the compiler prefers. It cannot do so
-/// in a function that is generic over the whole model. There the actors are a plain model: its default
-/// [fairness](QuorateBuilder::fairness) applies, also to losses and crashes.
+/// in a function that is generic over the whole model. There the [fairness](QuorateBuilder::fairness) is the same, but
+/// timers are hidden: an `eventually` is incomplete if it needs a timer that its actor might set again forever.
 pub trait SpawnModel<M: Model>: Sized {
     /// Starts a breadth-first search on another thread.
     ///

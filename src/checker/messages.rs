@@ -9,13 +9,16 @@ use quorate_core::nearest::nearest;
 use stateright::Expectation;
 
 use crate::engine::{Ending, StopReason, Verdict};
-use crate::foreign::{Checkable, ModelRun, Monitor, Route};
+use crate::foreign::{Checkable, Conclusion, Doubt, ModelRun, Monitor, Route};
 use crate::system::Level;
 use crate::text::numbers::counted;
 
-pub(super) const INCOMPLETE_REMEDY: &str = "Unlike stateright, quorate does not let an incomplete search pass. Raise that limit, or add `.allow_incomplete()`.";
+pub(super) const INCOMPLETE_REMEDY: &str = "Unlike stateright, quorate does not let an incomplete search pass. Remove the cause, or add `.allow_incomplete()`.";
 const LEAVES_BOUNDARY: &str = "A run leaves `within_boundary` before the condition of `eventually` is true. Stateright \
     counts that as a violation if no other step is possible there, and otherwise ignores it.";
+const MAY_BE_RENEWED: &str = "`eventually` needs a timer to fire, which a handler might set again forever. Generic code \
+    hides that: call `spawn_bfs` where the type is `ActorModel<A, C, H>`, or assume that timers fire with \
+    `.fairness(FairnessLevel::Strong)`.";
 
 /// The harness hides `eprintln!` in a test that passes, so the first warning of each test goes around it. A test may
 /// check thousands of models.
@@ -37,14 +40,18 @@ pub(super) fn unknown_property(name: &str, known: &[&str]) -> String {
 }
 
 /// Why a verdict is undecided, if it is.
-pub(super) fn caveat(verdict: Verdict, monitor: &Monitor) -> Option<String> {
-    let Verdict::Undecided(reason) = verdict else { return None };
+pub(super) fn caveat<S>(conclusion: &Conclusion<S>, ix: usize, monitor: &Monitor) -> Option<String> {
+    let reason = match (conclusion.doubts[ix], conclusion.verdicts[ix]) {
+        (Some(Doubt::Boundary), _) => return Some(LEAVES_BOUNDARY.to_owned()),
+        (Some(Doubt::Renewals), _) => return Some(MAY_BE_RENEWED.to_owned()),
+        (None, Verdict::Undecided(reason)) => reason,
+        (None, _) => return None,
+    };
     let option = match reason {
         StopReason::States => "target_state_count",
         StopReason::Depth => "target_max_depth",
         StopReason::Time => "timeout",
         StopReason::Stopped => "finish_when",
-        StopReason::Reduced => return Some(LEAVES_BOUNDARY.to_owned()),
         other => return Some(format!("The search is incomplete: {other}.")),
     };
     let states = counted(monitor.unique_state_count() as u64, "state");
@@ -52,11 +59,12 @@ pub(super) fn caveat(verdict: Verdict, monitor: &Monitor) -> Option<String> {
     Some(format!("`{option}` stopped the breadth-first search after {states}, at most {steps} from the start."))
 }
 
-pub(super) fn not_found(name: &str, verdict: Verdict, monitor: &Monitor) -> String {
-    let but = if matches!(verdict, Verdict::Undecided(_)) { ", but model checking is incomplete" } else { "" };
+pub(super) fn not_found<S>(name: &str, conclusion: &Conclusion<S>, ix: usize, monitor: &Monitor) -> String {
+    let caveat = caveat(conclusion, ix, monitor);
+    let but = if caveat.is_some() { ", but model checking is incomplete" } else { "" };
     let complete =
         || format!("The search is complete, with {}.", counted(monitor.unique_state_count() as u64, "state"));
-    format!("Discovery for \"{name}\" not found{but}.\n{}", caveat(verdict, monitor).unwrap_or_else(complete))
+    format!("Discovery for \"{name}\" not found{but}.\n{}", caveat.unwrap_or_else(complete))
 }
 
 /// A line for each reason why stateright may miss a discovery.
@@ -90,16 +98,16 @@ fn liveness_notes(ending: Ending, has_successor: bool, fairness: Level) -> Vec<&
             "only progress is assumed; with `.fairness(FairnessLevel::Weak)`, an action that stays enabled is taken"
         }
         Level::Weak => {
-            "weak fairness is assumed; with `.fairness(FairnessLevel::Strong)`, an action that is enabled again and \
-             again is taken"
+            "weak fairness is assumed: a timer that is set again starts over, and a choice may always take one option; \
+             with `.fairness(FairnessLevel::Strong)`, an action that is enabled again and again is taken"
         }
         Level::Strong => "strong fairness is assumed",
     };
     match ending {
         Ending::Loop { .. } => vec!["stateright does not check `eventually` on runs that loop", remedy],
         _ if has_successor => vec![
-            "stateright reports only states without a successor; this one has some, but no run has to take a fault or \
-             a step that changes nothing",
+            "stateright reports only states without a successor; this one has some, but no run has to take a fault, \
+             a step that changes nothing, or a timer that such a step sets again",
         ],
         _ => vec!["stateright may miss this run: it checks `eventually` only on the first path to each state"],
     }

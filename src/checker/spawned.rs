@@ -124,7 +124,7 @@ impl<M: Checkable> QuorateChecker<M> {
     /// Warns if the lack of a discovery proves less than it seems to.
     fn warn_about(&self, ix: usize) {
         let monitor = &self.shared.monitor;
-        if let Some(caveat) = messages::caveat(self.conclusion().verdicts[ix], monitor) {
+        if let Some(caveat) = messages::caveat(self.conclusion(), ix, monitor) {
             self.warned.call_once(|| messages::warn(&caveat));
         }
     }
@@ -164,7 +164,7 @@ impl<M: Checkable> QuorateChecker<M> {
     }
 
     fn not_found(&self, ix: usize) -> String {
-        messages::not_found(self.properties[ix].name, self.conclusion().verdicts[ix], &self.shared.monitor)
+        messages::not_found(self.properties[ix].name, self.conclusion(), ix, &self.shared.monitor)
     }
 }
 
@@ -197,7 +197,7 @@ impl<M: Checkable> Checker<M> for QuorateChecker<M> {
     #[track_caller]
     #[allow(clippy::disallowed_types, reason = "the trait returns it")]
     fn discoveries(&self) -> std::collections::HashMap<&'static str, Path<M::State, M::Action>> {
-        let Conclusion { verdicts, runs } = self.conclusion();
+        let Conclusion { verdicts, runs, .. } = self.conclusion();
         // After `finish_when`, the caller expects to get only some.
         let is_expected = |ix: &usize| verdicts[*ix] == Verdict::Undecided(StopReason::Stopped);
         (0..runs.len()).filter(|ix| !is_expected(ix)).for_each(|ix| self.warn_about(ix));

@@ -75,13 +75,14 @@ mod plain;
 mod presenter;
 mod replay;
 mod route;
+mod timers;
 
 pub use self::opaque::StaterightModel;
 pub use crate::compat::foreign::*;
 #[doc(hidden)]
 pub use {
     self::actors::{SharedActor, SharedHistory},
-    self::check::{CheckFailure, CheckOptions, Checkable, Conclusion, ModelRun, Monitor},
+    self::check::{CheckFailure, CheckOptions, Checkable, Conclusion, Doubt, ModelRun, Monitor},
     self::replay::Replay,
     self::route::Route,
 };

@@ -5,12 +5,23 @@ use std::fmt::Debug;
 use stateright::Model;
 
 use crate::machine::{canonical, debug_value};
-use crate::system::{Action, ActionKind, NodeSnapshot, Snapshot, Value};
+use crate::system::{Action, ActionKind, Level, NodeSnapshot, Snapshot, Value};
 
 /// The name of the single node in reports.
 const NODE: &str = "model";
 
-/// Describes a model for reports.
+/// What [`Presenter::renewed`] knows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Renewals {
+    /// The model has no timers.
+    Absent,
+    /// Which timers an action sets again.
+    Known,
+    /// Only which timers it could set again.
+    Presumed,
+}
+
+/// Describes a model for reports, and its actions for fairness.
 pub(super) trait Presenter<M: Model>: Send + Sync {
     /// The kind of [`action`](Self::action), without the cost of formatting.
     fn kind(&self, action: &M::Action) -> ActionKind;
@@ -18,6 +29,23 @@ pub(super) trait Presenter<M: Model>: Send + Sync {
     fn action(&self, model: &M, action: &M::Action) -> Action;
 
     fn snapshot(&self, model: &M, state: &M::State) -> Snapshot;
+
+    /// Names the claim to fairness that an action meets. Below strong fairness, all options of a choice meet one.
+    fn claim(&self, action: &M::Action, _fairness: Level) -> String
+    where
+        M::Action: Debug,
+    {
+        text_of(action)
+    }
+
+    fn renewals(&self) -> Renewals {
+        Renewals::Absent
+    }
+
+    /// The timeouts of the running timers that an action sets again.
+    fn renewed(&self, _model: &M, _state: &M::State, _action: &M::Action) -> Vec<M::Action> {
+        Vec::new()
+    }
 }
 
 /// The `Debug` text, with hash sets and hash maps in order.

@@ -6,7 +6,7 @@ use stateright::{Model, Property};
 
 use super::check::{Checkable, ModelRun};
 use super::opaque::{StaterightModel, finds, kind_of};
-use super::presenter::{OneNode, Presenter, text_of, value_of};
+use super::presenter::{OneNode, Presenter, Renewals, text_of, value_of};
 use crate::engine::Path;
 use crate::running::caught;
 use crate::store::Interner;
@@ -26,10 +26,15 @@ impl<M: Checkable> Replay<M> {
     ) -> Self {
         let starts = start.map_or_else(|| model.init_states(), |start| vec![start.clone()]);
         let instances = Interner::default();
+        let of_actions = Arc::clone(presenter);
+        let claim = move |action: &Move<M::Action>| match action {
+            Move::Start(_) => text_of(action),
+            Move::Act(action) => of_actions.claim(action, fairness),
+        };
         let mut system =
             StaterightModel::new(Guarded { model: Arc::clone(model), properties: model.properties(), starts })
                 .presented_by(Box::new(Stages(Arc::clone(presenter))))
-                .fair(fairness, move |action| instances.intern(text_of(action)));
+                .fair(fairness, move |action| instances.intern(claim(action)));
         for property in model.properties() {
             let kind = kind_of(&property.expectation);
             system = system.described(property.name, kind, move |guarded, stage| guarded.finding(&property, stage));
@@ -195,5 +200,14 @@ impl<M: Checkable> Presenter<Guarded<M>> for Stages<M> {
             Stage::Unstarted => OneNode::holding(Value::Unit),
             Stage::At(state) | Stage::Panicked(state, _) => self.0.snapshot(&guarded.model, state),
         }
+    }
+
+    fn renewals(&self) -> Renewals {
+        self.0.renewals()
+    }
+
+    fn renewed(&self, guarded: &Guarded<M>, stage: &Stage<M::State>, action: &Move<M::Action>) -> Vec<Move<M::Action>> {
+        let (Stage::At(state), Move::Act(action)) = (stage, action) else { return Vec::new() };
+        caught(|| self.0.renewed(&guarded.model, state, action)).into_iter().flatten().map(Move::Act).collect()
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use stateright::actor::{Actor, ActorModel};
 use stateright::{CheckerVisitor, Model};
 
-use super::actors::{ActorSpace, Actors, SharedActor, SharedHistory, environment};
+use super::actors::{ActorSpace, Actors, ErasedActors, SharedActor, SharedHistory, environment};
 use super::check::{self, CheckFailure, Checkable, Conclusion, Monitor, TypedSpace};
 use super::plain::PlainSpace;
 use super::presenter::{OneNode, Presenter};
@@ -13,7 +13,10 @@ use super::replay::Replay;
 use crate::model::Environment;
 use crate::system::Level;
 
-type NewSpace<M> = for<'a> fn(&'a M, &'a Monitor) -> Box<dyn TypedSpace<<M as Model>::State> + 'a>;
+/// With less, a periodic timer or a duplicate could delay any message forever.
+const FAIRNESS_OF_ACTORS: Level = Level::Weak;
+
+type NewSpace<M> = for<'a> fn(&'a M, &'a Monitor, Level) -> Box<dyn TypedSpace<<M as Model>::State> + 'a>;
 
 /// A model, with the way in which it is searched and shown.
 pub struct Route<M: Model> {
@@ -31,9 +34,8 @@ impl<A: SharedActor, C: Sync, H: SharedHistory> Route<ActorModel<A, C, H>> {
             environment: Some(environment(&model)),
             presenter: Arc::new(Actors::named(model.actors.iter().map(Actor::name))),
             model: Arc::new(model),
-            actor_space: Some(|model, monitor| Box::new(ActorSpace::new(model, monitor))),
-            // Otherwise a timer that is set again, or a duplicate, could delay any message forever.
-            fairness: Level::Weak,
+            actor_space: Some(|model, monitor, fairness| Box::new(ActorSpace::new(model, monitor, fairness))),
+            fairness: FAIRNESS_OF_ACTORS,
         }
     }
 }
@@ -41,14 +43,12 @@ impl<A: SharedActor, C: Sync, H: SharedHistory> Route<ActorModel<A, C, H>> {
 impl<M: Checkable> Route<M> {
     /// The route for any model.
     pub fn plain(model: M) -> Self {
-        Self {
-            model: Arc::new(model),
-            actor_space: None,
-            presenter: Arc::new(OneNode),
-            environment: None,
-            // Any action may stand for a fault, which no run has to take.
-            fairness: Level::Progress,
-        }
+        let (presenter, fairness): (Arc<dyn Presenter<M>>, _) = match ErasedActors::of::<M>() {
+            Some(actors) => (Arc::new(actors), FAIRNESS_OF_ACTORS),
+            // Any action may stand for a fault, so none has a claim to be taken.
+            None => (Arc::new(OneNode), Level::Progress),
+        };
+        Self { model: Arc::new(model), actor_space: None, presenter, environment: None, fairness }
     }
 
     /// Replaces the default fairness, if there is another.
@@ -83,7 +83,7 @@ impl<M: Checkable> Route<M> {
     ) -> Result<Conclusion<M::State>, CheckFailure<M::State>> {
         let model = &*self.model;
         if let Some(space) = self.actor_space {
-            match check::check(model, &|| space(model, monitor), self.fairness, monitor, visitor) {
+            match check::check(model, &|| space(model, monitor, self.fairness), self.fairness, monitor, visitor) {
                 Err(CheckFailure::Refusal(reason)) if monitor.has_hidden_fields() => {
                     eprintln!("note: {reason}, so the steps of actors are not cached");
                 }

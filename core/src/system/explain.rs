@@ -24,6 +24,18 @@ pub trait Explain: TransitionSystem {
     /// The whole state, as plain data.
     fn snapshot(&self, state: &[Word]) -> Snapshot;
 
+    /// The action as a release wrote it into traces, if that was different. Replay accepts both.
+    #[doc(hidden)]
+    fn former_action(&self, _state: &[Word], _index: usize) -> Option<Action> {
+        None
+    }
+
+    /// The same for the snapshot.
+    #[doc(hidden)]
+    fn former_snapshot(&self, _state: &[Word]) -> Option<Snapshot> {
+        None
+    }
+
     /// Describes the property's finding in `state`, if it has one.
     fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence>;
 

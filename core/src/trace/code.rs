@@ -141,8 +141,12 @@ impl Code {
             let Some(here) = path.states.last().cloned() else {
                 return (path, Some(Astray { step: ix + 1, enabled: Vec::new() }));
             };
-            let mut with_mark = marks(system, &here).into_iter().enumerate().filter(|(_, other)| other == mark);
-            let Some((index, _)) = with_mark.nth(usize::from(*turn)) else {
+            let marks = marks(system, &here);
+            let former = |index| system.former_action(&here, index).map(|action| self::mark(&action.written()));
+            let place = |has_mark: &dyn Fn(&usize) -> bool| (0..marks.len()).filter(has_mark).nth(usize::from(*turn));
+            let index =
+                place(&|index| marks[*index] == *mark).or_else(|| place(&|index| former(*index) == Some(*mark)));
+            let Some(index) = index else {
                 return (path, Some(Astray { step: ix + 1, enabled: actions(system, &here) }));
             };
             let mut successors = Successors::default();

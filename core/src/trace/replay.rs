@@ -77,8 +77,10 @@ pub fn replay(system: &dyn Explain, trace: &Trace, property_ix: usize) -> Replay
 pub fn retake(system: &dyn Explain, trace: &Trace, property_ix: usize) -> (Replay, Option<Path>) {
     let initial = system.initial();
     let recorded = json(&trace.start);
-    let (starts, others): (Vec<State>, Vec<State>) =
-        initial.into_iter().partition(|state| json(&system.snapshot(state)) == recorded);
+    let is_start = |state: &State| {
+        system.former_snapshot(state).iter().chain([&system.snapshot(state)]).any(|it| json(it) == recorded)
+    };
+    let (starts, others): (Vec<State>, Vec<State>) = initial.into_iter().partition(is_start);
     let ending = trace.ending.as_ref().map_or(engine::Ending::Found, Ending::of_path);
     let start = |state| Path { states: vec![state], steps: Vec::new(), ending };
     let mut here: Vec<Path> = starts.into_iter().map(start).collect();
@@ -93,8 +95,9 @@ pub fn retake(system: &dyn Explain, trace: &Trace, property_ix: usize) -> (Repla
         if trace.instance.environment.keeps_delivered() && !transitions.iter().any(|it| it.json == recorded) {
             recorded = transitions.iter().find(again).map_or(Json::Null, |it| it.json.clone());
         }
+        let is_recorded = |it: &&Transition| it.json == recorded || it.former_json.as_ref() == Some(&recorded);
         let mut next: Vec<Path> = Vec::new();
-        for transition in transitions.iter().filter(|transition| transition.json == recorded) {
+        for transition in transitions.iter().filter(is_recorded) {
             let mut path = here[transition.from].clone();
             path.states.push(transition.to.clone());
             path.steps.push(transition.index);
@@ -140,6 +143,7 @@ struct Transition {
     index: usize,
     action: Action,
     json: Json,
+    former_json: Option<Json>,
     to: State,
     /// Whether it is neither a fault nor optional.
     goes_on: bool,
@@ -155,7 +159,16 @@ fn transitions(system: &dyn Explain, states: &[State]) -> Vec<Transition> {
             successor.apply(&mut to);
             let action = system.action(state, index);
             let goes_on = successor.is_onward();
-            transitions.push(Transition { from, index, json: json(&action), action: action.written(), to, goes_on });
+            let former_json = system.former_action(state, index).map(|former| json(&former));
+            transitions.push(Transition {
+                from,
+                index,
+                json: json(&action),
+                former_json,
+                action: action.written(),
+                to,
+                goes_on,
+            });
         }
     }
     transitions

@@ -4,7 +4,9 @@
 #![allow(unreachable_pub, reason = "nothing of a test crate is public")]
 
 mod oracle;
+mod ordinary;
 mod random;
+mod released;
 mod usage;
 
 /// The message with which `code` panics.

@@ -4,16 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
 use quorate::checker::*;
-use stateright::actor::ActorModelAction::{self, Crash, Drop};
+use stateright::actor::ActorModelAction::{Crash, Drop, SelectRandom, Timeout};
 use stateright::{Checker, Expectation, Model, StateRecorder};
 
 use super::failure;
-use super::random::{self, Dice, RandomModel, RandomState};
+use super::random::{self, Dice, RandomAction as Action, RandomModel, RandomState};
 
 /// A larger model is compared up to the depth at which it has this many states.
 const STATES_MAX: usize = 120;
 
-type Action = ActorModelAction<u8, u8, u8>;
 type Set = BTreeSet<usize>;
 
 struct Graph {
@@ -21,6 +20,8 @@ struct Graph {
     states: IndexMap<RandomState, Vec<Action>>,
     /// By expanded state: the actions that change it, and where they lead if that is within the boundary.
     steps: Vec<Vec<(Action, Option<usize>)>>,
+    /// By expanded state: each action that sets a running timer again, and the timeout of that timer.
+    renewals: Vec<Vec<(Action, Action)>>,
     state_count: usize,
     max_depth: usize,
 }
@@ -28,7 +29,7 @@ struct Graph {
 impl Graph {
     fn of(model: &RandomModel) -> Self {
         let states = model.init_states().into_iter().map(|state| (state, Vec::new())).collect();
-        let mut graph = Self { states, steps: Vec::new(), state_count: 1, max_depth: 1 };
+        let mut graph = Self { states, steps: Vec::new(), renewals: Vec::new(), state_count: 1, max_depth: 1 };
         while !graph.is_complete() && graph.states.len() < STATES_MAX && graph.max_depth < 30 {
             (graph.steps.len()..graph.states.len()).for_each(|from| graph.expand(model, from));
             graph.max_depth += usize::from(!graph.is_complete());
@@ -42,7 +43,10 @@ impl Graph {
 
     fn expand(&mut self, model: &RandomModel, from: usize) {
         let mut steps = Vec::new();
+        let mut renewals = Vec::new();
         for (action, next) in model.next_steps(&self.states.keys()[from]) {
+            let set = random::timers_set_by(model, &self.states.keys()[from], &action).into_iter();
+            renewals.extend(set.filter(|timeout| *timeout != action).map(|timeout| (action.clone(), timeout)));
             let to = Model::within_boundary(model, &next).then(|| {
                 self.state_count += 1;
                 self.states.get_index_of(&next).unwrap_or_else(|| {
@@ -53,6 +57,20 @@ impl Graph {
             steps.extend((to != Some(from)).then_some((action, to)));
         }
         self.steps.push(steps);
+        self.renewals.push(renewals);
+    }
+
+    /// Whether a timer starts over in a step within `members`, or in one that changes nothing.
+    fn is_renewed(&self, timeout: &Action, members: &Set) -> bool {
+        let leaves = |state: usize, action| {
+            self.steps[state].iter().any(|(other, to)| other == action && !to.is_some_and(|to| members.contains(&to)))
+        };
+        let renews = |&state: &usize| self.renewals[state].iter().any(|(by, it)| it == timeout && !leaves(state, by));
+        matches!(timeout, Timeout(..)) && members.iter().any(renews)
+    }
+
+    fn may_stop(&self, state: usize, level: FairnessLevel) -> bool {
+        self.owed(state).all(|action| level != FairnessLevel::Strong && self.is_renewed(action, &[state].into()))
     }
 
     /// The actions that fairness can require in a state.
@@ -81,10 +99,15 @@ impl Graph {
             let inner = steps.filter(|(_, to)| to.is_some_and(|to| members.contains(&to)));
             let taken: BTreeSet<_> = inner.map(|(action, _)| action).collect();
             let starved = |state: &usize| self.owed(*state).filter(|action| !taken.contains(action));
-            let stays = |action| members.iter().all(|state| self.owed(*state).any(|other| other == action));
+            let stays =
+                |action| members.iter().all(|state| self.owed(*state).any(|other| is_same_claim(other, action)));
             match level {
                 FairnessLevel::Nothing | FairnessLevel::Progress => true,
-                FairnessLevel::Weak => !starved(members.first().unwrap()).any(stays),
+                FairnessLevel::Weak => {
+                    let is_met = |it: &Action| taken.iter().any(|other| is_same_claim(it, other));
+                    let mut owed = self.owed(*members.first().unwrap());
+                    !owed.any(|it| !is_met(it) && stays(it) && !self.is_renewed(it, members))
+                }
                 FairnessLevel::Strong => {
                     let rest: Set = members.iter().copied().filter(|state| starved(state).next().is_none()).collect();
                     rest == *members || self.has_fair_loop(&rest, level)
@@ -94,12 +117,22 @@ impl Graph {
     }
 }
 
+/// Under weak fairness, any option makes its choice.
+fn is_same_claim(one: &Action, other: &Action) -> bool {
+    match (one, other) {
+        (SelectRandom { actor, key, .. }, SelectRandom { actor: its_actor, key: its_key, .. }) => {
+            (actor, key) == (its_actor, its_key)
+        }
+        _ => one == other,
+    }
+}
+
 /// Returns the kind of the verdict.
 fn compare_eventually(graph: &Graph, checker: &QuorateChecker<RandomModel>, level: FairnessLevel) -> &'static str {
     let misses = |state: &RandomState| *state.actor_states[0] == 0;
     let missing = (0..graph.steps.len()).filter(|ix| misses(&graph.states.keys()[*ix])).collect();
     let distances = graph.distances(0, &missing);
-    let stop = distances.iter().find(|(state, _)| graph.owed(**state).next().is_none()).map(|(_, steps)| *steps);
+    let stop = distances.iter().find(|(state, _)| graph.may_stop(**state, level)).map(|(_, steps)| *steps);
     let loops = graph.has_fair_loop(&distances.keys().copied().collect(), level);
     let path = checker.discovery("moves");
     assert_eq!(path.is_some(), loops || stop.is_some());
@@ -152,8 +185,14 @@ fn compare(model_count: usize) {
 
         let plain = SpawnModel::spawn_bfs(builder()).join();
         compare_safety(&graph, &plain);
-        // A plain model has no faults: fairness applies to all its actions.
-        if graph.steps.iter().flatten().all(|(action, _)| !matches!(action, Crash(_) | Drop(_))) {
+        // Generic code hides the renewals of timers, so it may find a longer run, or leave the verdict open.
+        if graph.steps.iter().flatten().any(|(action, _)| matches!(action, Timeout(..))) {
+            let is_violated = actors.discovery("moves").is_some();
+            assert!(is_violated || plain.discovery("moves").is_none());
+            if is_violated {
+                failure(|| plain.assert_no_discovery("moves"));
+            }
+        } else {
             compare_eventually(&graph, &plain, level);
         }
         if dice.below(16) == 0 {

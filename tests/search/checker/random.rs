@@ -4,9 +4,13 @@ use std::borrow::Cow;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use stateright::Expectation::{Always, Eventually, Sometimes};
-use stateright::actor::{Actor, ActorModel, ActorModelState, Envelope, Id, LossyNetwork, Network, Out, model_timeout};
+use stateright::actor::{
+    Actor, ActorModel, ActorModelAction, ActorModelState, Command, Envelope, Id, LossyNetwork, Network, Out,
+    model_timeout,
+};
 
 pub type RandomModel = ActorModel<Scripted, u64, u8>;
+pub type RandomAction = ActorModelAction<u8, u8, u8>;
 pub type RandomState = ActorModelState<Scripted, u8>;
 
 pub struct Dice(u64);
@@ -80,6 +84,23 @@ impl Actor for Scripted {
     fn on_random(&self, id: Id, state: &mut Cow<'_, u8>, random: &u8, out: &mut Out<Self>) {
         self.react(id, ("choice", id, *random), state, out);
     }
+}
+
+/// The timeouts of the timers that the handler of an action sets.
+pub fn timers_set_by(model: &RandomModel, state: &RandomState, action: &RandomAction) -> Vec<RandomAction> {
+    let (id, event) = match *action {
+        ActorModelAction::Deliver { src, dst, msg } => (dst, ("message", src, msg)),
+        ActorModelAction::Timeout(id, timer) => (id, ("timer", id, timer)),
+        ActorModelAction::SelectRandom { actor, random, .. } => (actor, ("choice", actor, random)),
+        _ => return Vec::new(),
+    };
+    let mut out = Out::new();
+    model.actors[usize::from(id)].react(id, event, &mut Cow::Borrowed(&state.actor_states[usize::from(id)]), &mut out);
+    let timeout = |command| match command {
+        Command::SetTimer(timer, _) => Some(ActorModelAction::Timeout(id, timer)),
+        _ => None,
+    };
+    out.into_iter().filter_map(timeout).collect()
 }
 
 /// True in one of `odds` states. It reads every part of the state.

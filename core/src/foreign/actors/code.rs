@@ -17,6 +17,7 @@ use super::words::{Code, Event, Traffic};
 use crate::foreign::check::Monitor;
 use crate::foreign::opaque::finds;
 use crate::model::NetworkKind;
+use crate::store::Interner;
 use crate::store::table::Table;
 use crate::system::{ActionKind, PropertySet, Word};
 
@@ -27,6 +28,8 @@ pub(super) struct TypedCode<'a, A: SharedActor, C, H: SharedHistory> {
     initial: Box<[Word]>,
     /// Those without a message.
     actions: Values<'a, ActionOf<A>>,
+    /// Each is an actor and a key.
+    choices: Interner<(Id, String)>,
     /// By runtime.
     own_events: Table<Box<[Event]>>,
     /// By thread.
@@ -40,7 +43,16 @@ impl<'a, A: SharedActor, C, H: SharedHistory> TypedCode<'a, A, C, H> {
         let initial = parts.words(&state);
         let views =
             (0..monitor.options().threads).map(|_| Mutex::new(View::new(state.clone(), initial.clone()))).collect();
-        Self { model, monitor, parts, initial, actions: Values::new(monitor), own_events: Table::default(), views }
+        Self {
+            model,
+            monitor,
+            parts,
+            initial,
+            actions: Values::new(monitor),
+            choices: Interner::default(),
+            own_events: Table::default(),
+            views,
+        }
     }
 
     pub(super) fn with_state<T>(&self, words: &[Word], read: impl FnOnce(&ActorModelState<A, H>) -> T) -> T {
@@ -122,6 +134,14 @@ impl<'a, A: SharedActor, C, H: SharedHistory> TypedCode<'a, A, C, H> {
         Some(out)
     }
 
+    /// See [`Traffic::renewed`].
+    fn renewed(&self, out: &Out<A>, runtime: &RuntimeOf<A>) -> Vec<u32> {
+        let is_set = |timer: &&A::Timer| out.iter().any(|it| matches!(it, Command::SetTimer(set, _) if set == *timer));
+        let number =
+            |timer: &A::Timer| self.actions.intern(ActorModelAction::Timeout(runtime.actor.into(), timer.clone()));
+        runtime.timers.iter().filter(is_set).map(number).collect()
+    }
+
     /// Executes the commands of a handler, and returns what it sends.
     fn execute(&self, out: Out<A>, runtime: &mut Cow<'_, RuntimeOf<A>>) -> Vec<Letter> {
         let mut sent = Vec::new();
@@ -166,6 +186,7 @@ impl<A: SharedActor, C: Sync, H: SharedHistory> Code for TypedCode<'_, A, C, H> 
         let mut state = Cow::Borrowed(&**states[actor].get(state_number));
         let mut runtime = Cow::Borrowed(runtimes.get(runtime_number));
         let out = self.run(&self.action(event), &mut state, &mut runtime)?;
+        let renewed = self.renewed(&out, &runtime);
         let sent = self.execute(out, &mut runtime);
         if let Cow::Owned(state) = state {
             state_number = states[actor].intern(Arc::new(state));
@@ -174,10 +195,17 @@ impl<A: SharedActor, C: Sync, H: SharedHistory> Code for TypedCode<'_, A, C, H> 
             runtime_number = runtimes.intern(runtime);
         }
         let received = (event.kind == ActionKind::Deliver).then_some(event.number);
-        Some((locals[actor].intern((state_number, runtime_number)), Traffic { received, sent }))
+        Some((locals[actor].intern((state_number, runtime_number)), Traffic { received, sent, renewed }))
     }
 
-    fn record(&self, history: Word, Traffic { received, sent }: &Traffic) -> Word {
+    fn choice_of(&self, event: Event) -> u32 {
+        let ActorModelAction::SelectRandom { actor, key, .. } = self.actions.get(event.number) else {
+            unreachable!("the event takes an option")
+        };
+        self.choices.intern((*actor, key.clone()))
+    }
+
+    fn record(&self, history: Word, Traffic { received, sent, .. }: &Traffic) -> Word {
         let received = received.map(|envelope| (self.model.record_msg_in, envelope));
         let sent = sent.iter().map(|letter| (self.model.record_msg_out, letter.envelope));
         let mut changed = None;

@@ -10,8 +10,10 @@
 //! | `code`, `parts`, `values` | calls of handlers, and the values behind the numbers |
 //! | `view` | an `ActorModelState` for properties |
 //! | `presenter` | nodes and messages for reports |
+//! | `erased` | what is left of all this in generic code |
 
 mod code;
+mod erased;
 mod inboxes;
 mod parts;
 mod presenter;
@@ -25,11 +27,12 @@ use std::sync::Arc;
 use stateright::actor::{ActorModel, ActorModelState, LossyNetwork};
 
 use self::code::TypedCode;
+pub(super) use self::erased::ErasedActors;
 pub use self::parts::{SharedActor, SharedHistory};
 pub(super) use self::presenter::{Actors, environment};
 use self::rules::Rules;
 use super::check::{Monitor, Space, TypedSpace};
-use crate::system::Word;
+use crate::system::{Level, Word};
 
 pub(super) struct ActorSpace<'a, A: SharedActor, C, H: SharedHistory> {
     code: Arc<TypedCode<'a, A, C, H>>,
@@ -37,10 +40,10 @@ pub(super) struct ActorSpace<'a, A: SharedActor, C, H: SharedHistory> {
 }
 
 impl<'a, A: SharedActor, C: Sync, H: SharedHistory> ActorSpace<'a, A, C, H> {
-    pub(super) fn new(model: &'a ActorModel<A, C, H>, monitor: &'a Monitor) -> Self {
+    pub(super) fn new(model: &'a ActorModel<A, C, H>, monitor: &'a Monitor, fairness: Level) -> Self {
         let code = Arc::new(TypedCode::new(model, monitor));
         let is_lossy = model.lossy_network == LossyNetwork::Yes;
-        Self { rules: Rules::new(code.clone(), monitor, is_lossy, model.max_crashes), code }
+        Self { rules: Rules::new(code.clone(), monitor, fairness, is_lossy, model.max_crashes), code }
     }
 }
 

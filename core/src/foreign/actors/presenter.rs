@@ -3,12 +3,15 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
-use stateright::actor::{Actor, ActorModel, ActorModelAction, ActorModelState, Envelope, Id, LossyNetwork, Network};
+use stateright::Model;
+use stateright::actor::{
+    Actor, ActorModel, ActorModelAction, ActorModelState, Envelope, Id, LossyNetwork, Network, Timers,
+};
 
-use crate::foreign::presenter::{Presenter, value_of};
+use crate::foreign::presenter::{Presenter, Renewals, text_of, value_of};
 use crate::model::{Budget, Environment, NetworkKind};
 use crate::sort::Arrange;
-use crate::system::{Action, ActionKind, InFlight, NodeSnapshot, Snapshot, Value};
+use crate::system::{Action, ActionKind, InFlight, Level, NodeSnapshot, Snapshot, Value};
 
 pub(super) type ActionOf<A> = ActorModelAction<<A as Actor>::Msg, <A as Actor>::Timer, <A as Actor>::Random>;
 
@@ -141,5 +144,35 @@ impl<A: Actor<Msg: Ord, Timer: Ord>, C, H: Clone + Debug + Hash> Presenter<Actor
             history: self.value(&state.history),
             ..Snapshot::default()
         }
+    }
+
+    fn claim(&self, action: &ActionOf<A>, fairness: Level) -> String {
+        match action {
+            ActorModelAction::SelectRandom { actor, key, .. } if fairness < Level::Strong => text_of(&(actor, key)),
+            _ => text_of(action),
+        }
+    }
+
+    fn renewals(&self) -> Renewals {
+        Renewals::Known
+    }
+
+    // Handlers cannot read their timers. So the same step without timers shows which ones it sets.
+    fn renewed(
+        &self,
+        model: &ActorModel<A, C, H>,
+        state: &ActorModelState<A, H>,
+        action: &ActionOf<A>,
+    ) -> Vec<ActionOf<A>> {
+        let mut bare = state.clone();
+        bare.timers_set.iter_mut().for_each(Timers::cancel_all);
+        let Some(after) = model.next_state(&bare, action.clone()) else { return Vec::new() };
+        let mut timeouts = Vec::new();
+        for (actor, (running, set)) in state.timers_set.iter().zip(&after.timers_set).enumerate() {
+            let again = running.iter().filter(|timer| set.iter().any(|other| other == *timer));
+            timeouts.extend(again.map(|timer| ActorModelAction::Timeout(actor.into(), timer.clone())));
+        }
+        timeouts.retain(|timeout| timeout != action);
+        timeouts
     }
 }

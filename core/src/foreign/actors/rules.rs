@@ -11,7 +11,7 @@ use crate::model::NetworkKind;
 use crate::store::memo::PairMemo;
 use crate::store::table::Table;
 use crate::store::{Chunks, Interner, PairInterner};
-use crate::system::{ActionKind, FairInstance, FairInstances, PropertySet, Successors, Word};
+use crate::system::{ActionKind, FairInstance, FairInstances, Level, PropertySet, Successors, TimerClaims, Word};
 
 /// In the place of the number of a reaction.
 const IGNORED: u32 = u32::MAX;
@@ -41,6 +41,7 @@ enum Target<'w> {
 pub(super) struct Rules<'a> {
     code: Arc<dyn Code + 'a>,
     monitor: &'a Monitor,
+    fairness: Level,
     is_lossy: bool,
     max_crashes: usize,
     /// By actor.
@@ -51,24 +52,37 @@ pub(super) struct Rules<'a> {
     /// Whether the result of each step is tested against the boundary. Most models have none, but that cannot be seen.
     /// So a first search tests only distinct states, and is repeated if one of them is outside.
     tests_steps: AtomicBool,
+    /// Whether some step so far sets a running timer again.
+    has_renewals: AtomicBool,
 }
 
 impl<'a> Rules<'a> {
-    pub(super) fn new(code: Arc<dyn Code + 'a>, monitor: &'a Monitor, is_lossy: bool, max_crashes: usize) -> Self {
+    pub(super) fn new(
+        code: Arc<dyn Code + 'a>,
+        monitor: &'a Monitor,
+        fairness: Level,
+        is_lossy: bool,
+        max_crashes: usize,
+    ) -> Self {
         Self {
             known: (0..code.inboxes().actor_count()).map(|_| Known::default()).collect(),
             code,
             monitor,
+            fairness,
             is_lossy,
             max_crashes,
             traffic: Interner::default(),
             histories: PairMemo::default(),
             tests_steps: AtomicBool::new(false),
+            has_renewals: AtomicBool::new(false),
         }
     }
 
     fn react(&self, actor: usize, local: Word, event: Event) -> Option<Reaction> {
         let (local, traffic) = self.code.handle(actor, local, event)?;
+        if !traffic.renewed.is_empty() {
+            self.has_renewals.store(true, Ordering::Relaxed);
+        }
         Some((local, self.traffic.intern(traffic)))
     }
 
@@ -109,17 +123,17 @@ impl<'a> Rules<'a> {
         self.code.findings(state, PropertySet::EMPTY).is_some()
     }
 
-    /// Calls `step` for each action that has a next state.
-    fn each_step(&self, state: &[Word], step: &mut dyn FnMut(Event, Target<'_>)) {
+    /// Calls `step` for each action that has a next state, with the number of its traffic if it runs on an actor.
+    fn each_step(&self, state: &[Word], step: &mut dyn FnMut(Event, Option<u32>, Target<'_>)) {
         let inboxes = self.code.inboxes();
         let actors = 0..self.known.len();
         let tests_steps = self.tests_steps.load(Ordering::Relaxed);
         let next = &mut SmallVec::<[Word; 32]>::from_slice(state)[..];
-        let mut finish = |event, next: &mut [Word]| {
+        let mut finish = |event, traffic, next: &mut [Word]| {
             match &*next {
-                next if next == state => step(event, Target::Same),
-                next if tests_steps && !self.is_inside(next) => step(event, Target::Outside),
-                next => step(event, Target::Inside(next)),
+                next if next == state => step(event, traffic, Target::Same),
+                next if tests_steps && !self.is_inside(next) => step(event, traffic, Target::Outside),
+                next => step(event, traffic, Target::Inside(next)),
             }
             next.copy_from_slice(state);
         };
@@ -128,7 +142,7 @@ impl<'a> Rules<'a> {
             for letter in inboxes.lanes(receiver, state[at]).map(|lane| lane[0]) {
                 if self.is_lossy {
                     next[at] = inboxes.without(state[at], letter);
-                    finish(Event { kind: ActionKind::Drop, number: letter.envelope }, next);
+                    finish(Event { kind: ActionKind::Drop, number: letter.envelope }, None, next);
                 }
                 let event = Event { kind: ActionKind::Deliver, number: letter.envelope };
                 let local = state.get(local_at(receiver));
@@ -138,7 +152,7 @@ impl<'a> Rules<'a> {
                     NetworkKind::Unordered | NetworkKind::Fifo => next[at] = inboxes.without(state[at], letter),
                 }
                 self.apply(receiver, reaction, next);
-                finish(event, next);
+                finish(event, Some(reaction.1), next);
             }
         }
         let crashed = actors.clone().filter(|actor| self.code.is_crashed(*actor, state[local_at(*actor)]));
@@ -147,7 +161,7 @@ impl<'a> Rules<'a> {
             self.each_own_step(actor, state[local_at(actor)], |(event, reaction)| {
                 if may_crash || event.kind != ActionKind::Crash {
                     self.apply(actor, reaction, next);
-                    finish(event, next);
+                    finish(event, Some(reaction.1), next);
                 }
             });
         }
@@ -165,7 +179,7 @@ impl Space for Rules<'_> {
 
     fn expand(&self, state: &[Word], out: &mut Successors) -> usize {
         let mut loop_count = 0;
-        self.each_step(state, &mut |event, target| match target {
+        self.each_step(state, &mut |event, _, target| match target {
             Target::Same => loop_count += 1,
             Target::Outside => out.rule_out(event.kind),
             Target::Inside(next) => {
@@ -182,16 +196,44 @@ impl Space for Rules<'_> {
     }
 
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
-        self.each_step(state, &mut |Event { kind, number }, target| match target {
+        let instance = |event: Event| {
+            let is_shared = event.kind == ActionKind::Choose && self.fairness < Level::Strong;
+            let number = if is_shared { self.code.choice_of(event) } else { event.number };
+            FairInstance { kind: event.kind, node: 0, number }
+        };
+        self.each_step(state, &mut |event, _, target| match target {
             Target::Same => {}
-            Target::Outside => out.ruled_out.push(FairInstance { kind, node: 0, number }),
-            Target::Inside(_) => out.taken_by.push(FairInstance { kind, node: 0, number }),
+            Target::Outside => out.ruled_out.push(instance(event)),
+            Target::Inside(_) => out.taken_by.push(instance(event)),
         });
+    }
+
+    fn timer_claims(&self, state: &[Word]) -> TimerClaims {
+        let mut claims = TimerClaims::default();
+        if !self.has_renewals.load(Ordering::Relaxed) {
+            return claims;
+        }
+        let mut index = 0;
+        self.each_step(state, &mut |_, traffic, target| {
+            let renewed = traffic.iter().flat_map(|number| &self.traffic.get(*number).renewed);
+            let timers = renewed.map(|&number| FairInstance { kind: ActionKind::Timeout, node: 0, number });
+            match target {
+                Target::Same => claims.postponed.extend(timers),
+                Target::Outside => {}
+                Target::Inside(_) => {
+                    claims.renewed.extend(timers.map(|timer| (index, timer)));
+                    index += 1;
+                }
+            }
+        });
+        claims
     }
 
     fn action_ix(&self, state: &[Word], index: usize) -> usize {
         let mut events = Vec::new();
-        self.each_step(state, &mut |event, target| events.extend(matches!(target, Target::Inside(_)).then_some(event)));
+        self.each_step(state, &mut |event, _, target| {
+            events.extend(matches!(target, Target::Inside(_)).then_some(event))
+        });
         self.code.action_ix(state, events[index])
     }
 

@@ -26,12 +26,14 @@ pub(super) struct Event {
     pub(super) number: u32,
 }
 
-/// The messages of a step.
+/// What a step does that the local value of its actor does not show.
 #[derive(Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Traffic {
     /// The number of an envelope.
     pub(super) received: Option<u32>,
     pub(super) sent: Vec<Letter>,
+    /// The timeouts of the running timers that it sets again, as the numbers of their events.
+    pub(super) renewed: Vec<u32>,
 }
 
 /// The model's code. It caches no results.
@@ -47,6 +49,9 @@ pub(super) trait Code: Send + Sync {
 
     /// The local value after an event. `None` if stateright ignores the action.
     fn handle(&self, actor: usize, local: Word, event: Event) -> Option<(Word, Traffic)>;
+
+    /// For an event that takes an option: a number that all options of its choice share.
+    fn choice_of(&self, event: Event) -> u32;
 
     /// The history after a step.
     fn record(&self, history: Word, traffic: &Traffic) -> Word;

@@ -9,7 +9,7 @@ mod visit;
 use stateright::CheckerVisitor;
 
 pub use self::monitor::{CheckOptions, Monitor};
-pub use self::run::{CheckFailure, Checkable, Conclusion, ModelRun};
+pub use self::run::{CheckFailure, Checkable, Conclusion, Doubt, ModelRun};
 use self::space::Searched;
 pub(super) use self::space::{Space, TypedSpace};
 use super::opaque::kind_of;
@@ -64,20 +64,34 @@ pub(super) fn check<'a, M: Checkable>(
                 monitor.max_depth() - usize::from(decisions.first().ended == Ended::Cut(StopReason::Depth));
             visit::each_path(space.untyped(), level_count, &|path| visitor.visit(model, replayed(path).1));
         }
-        let is_cut = |ix| monitor.has_left_boundary() && boundary::is_left_before_goal(space.untyped(), ix);
-        let verdict = |ix, kind| match decisions.verdict(ix, kind) {
-            Verdict::Holds if kind == PropertyKind::Eventually && is_cut(ix) => Verdict::Undecided(StopReason::Reduced),
-            verdict => verdict,
-        };
-        Conclusion {
-            verdicts: cards.iter().enumerate().map(|(ix, card)| verdict(ix, card.kind)).collect(),
-            runs: (0..cards.len())
-                .map(|ix| Some(replayed(decisions.findings()[ix].as_ref()?.path.as_ref()?).0))
-                .collect(),
+        let runs = (0..cards.len()).map(|ix| Some(replayed(decisions.findings()[ix].as_ref()?.path.as_ref()?).0));
+        let runs = runs.collect();
+        let mut verdicts: Vec<_> =
+            cards.iter().enumerate().map(|(ix, card)| decisions.verdict(ix, card.kind)).collect();
+        let doubts = doubts(space.untyped(), &cards, &verdicts, monitor);
+        for ix in (0..cards.len()).filter(|ix| doubts[*ix].is_some()) {
+            verdicts[ix] = Verdict::Undecided(StopReason::Reduced);
         }
+        Conclusion { verdicts, doubts, runs }
     };
     let run_to_panic = || Some(ModelRun::of(&*space, &path_to(space.untyped(), &monitor.take_panicked()?)?));
     attempt(conclude).map_err(|breakdown| failure(&breakdown, run_to_panic))
+}
+
+/// Indexed by property.
+fn doubts(space: &dyn Space, cards: &[PropertyCard], verdicts: &[Verdict], monitor: &Monitor) -> Vec<Option<Doubt>> {
+    let is_reached = |ix: usize| cards[ix].kind == PropertyKind::Eventually && verdicts[ix] == Verdict::Holds;
+    let presumed = ((0..cards.len()).any(is_reached) && space.presume_renewals()).then(|| {
+        let settings = Settings { threads: 1, paths: Paths::None, stop_when: StopWhen::Never, ..Settings::default() };
+        decide(&Searched::new(space, &Monitor::default(), cards.to_vec()), &settings, &Silent)
+    });
+    let doubt = |ix: usize| {
+        if monitor.has_left_boundary() && boundary::is_left_before_goal(space, ix) {
+            return Some(Doubt::Boundary);
+        }
+        (presumed.as_ref()?.verdict(ix, cards[ix].kind) != Verdict::Holds).then_some(Doubt::Renewals)
+    };
+    (0..cards.len()).map(|ix| is_reached(ix).then(|| doubt(ix)).flatten()).collect()
 }
 
 fn failure<S>(breakdown: &Breakdown, run: impl FnOnce() -> Option<ModelRun<S>>) -> CheckFailure<S> {

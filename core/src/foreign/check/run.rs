@@ -112,10 +112,21 @@ impl<M: Model<Action: Clone>> Model for Unordered<'_, M> {
 /// What a check has found.
 #[derive(Debug)]
 pub struct Conclusion<S> {
-    /// Indexed by property. An `eventually` is undecided as `Reduced` if the boundary cuts a run before its goal.
+    /// Indexed by property.
     pub verdicts: Vec<Verdict>,
+    /// Indexed by property: why a complete search has left it undecided.
+    pub doubts: Vec<Option<Doubt>>,
     /// Indexed by property: its counterexample or example.
     pub runs: Vec<Option<ModelRun<S>>>,
+}
+
+/// Why an `eventually` without a counterexample need not hold.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Doubt {
+    /// The boundary cuts a run before its goal.
+    Boundary,
+    /// It needs a timer to fire, and the search cannot see whether that timer is set again forever.
+    Renewals,
 }
 
 /// Why a check has no verdicts.

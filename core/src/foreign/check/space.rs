@@ -4,7 +4,7 @@ use super::monitor::Monitor;
 use crate::engine::Progress;
 use crate::system::{
     Action, Batch, Evidence, Explain, FairInstances, PropertyCard, PropertyKind, PropertySet, Snapshot, Successors,
-    TransitionSystem, Value, Word,
+    TimerClaims, TransitionSystem, Value, Word,
 };
 
 /// The states of a model, for a breadth-first search. Methods without a comment are those of [`TransitionSystem`].
@@ -22,8 +22,15 @@ pub(in crate::foreign) trait Space: Sync {
     /// Adds at least those steps, and all steps if the state misses the goal of an `eventually`.
     fn successors(&self, state: &[Word], out: &mut Successors);
 
-    /// Each distinct action is an instance.
+    /// Each [claim](crate::foreign::presenter::Presenter::claim) is an instance.
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances);
+
+    fn timer_claims(&self, state: &[Word]) -> TimerClaims;
+
+    /// From now on, presumes each renewal of a timer that it cannot rule out. Returns whether there may be any.
+    fn presume_renewals(&self) -> bool {
+        false
+    }
 
     /// Where `Model::actions` has the action of one of the [`successors`](Self::successors).
     fn action_ix(&self, state: &[Word], index: usize) -> usize;
@@ -117,6 +124,10 @@ impl TransitionSystem for Searched<'_> {
         out.taken_by.clear();
         out.ruled_out.clear();
         self.space.fair_instances(state, out);
+    }
+
+    fn timer_claims(&self, state: &[Word]) -> TimerClaims {
+        self.space.timer_claims(state)
     }
 }
 

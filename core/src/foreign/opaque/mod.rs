@@ -15,10 +15,11 @@ use stateright::Model;
 use self::claim::Claim;
 pub(super) use self::claim::{finds, kind_of};
 use self::states::{INITIAL, States};
-use super::presenter::{OneNode, Presenter};
+use super::presenter::{OneNode, Presenter, Renewals};
+use super::timers::timer_claims;
 use crate::system::{
     Action, ActionKind, Evidence, Explain, FairInstance, FairInstances, Fairness, Level, PropertyCard, PropertyKind,
-    PropertySet, ShowsIn, Snapshot, Successors, TransitionSystem, Word,
+    PropertySet, ShowsIn, Snapshot, Successors, TimerClaims, TransitionSystem, Value, Word,
 };
 
 /// A step: the index of the action among those of the state, and the state after it.
@@ -184,6 +185,11 @@ where
         Steps { within, beyond, kinds }
     }
 
+    fn instance_of(&self, action: &M::Action) -> FairInstance {
+        let number = self.class.as_ref().map_or(0, |class| class(action));
+        FairInstance { kind: self.presenter.kind(action), node: 0, number }
+    }
+
     fn initial_states(&self) -> impl Iterator<Item = (u32, M::State)> {
         let states = (0..).zip(self.model().init_states());
         states.filter(|(_, state)| self.model().within_boundary(state))
@@ -242,12 +248,19 @@ where
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
         let steps = self.steps(state[0], self.state(state));
         let actions = self.states.actions(self.state(state));
-        let instance = |action_ix: u32| {
-            let number = self.class.as_ref().map_or(0, |class| class(&actions[action_ix as usize]));
-            FairInstance { kind: steps.kinds[action_ix as usize], node: 0, number }
-        };
+        let instance = |action_ix: u32| self.instance_of(&actions[action_ix as usize]);
         out.taken_by = steps.within.iter().map(|(action_ix, _)| instance(*action_ix)).collect();
         out.ruled_out = steps.beyond.iter().map(|action_ix| instance(*action_ix)).collect();
+    }
+
+    fn timer_claims(&self, state: &[Word]) -> TimerClaims {
+        if self.presenter.renewals() != Renewals::Known {
+            return TimerClaims::default();
+        }
+        let mut instances = FairInstances::default();
+        self.fair_instances(state, &mut instances);
+        let instance_of = |action: &M::Action| self.instance_of(action);
+        timer_claims(self.model(), &*self.presenter, self.state(state), &instances.taken_by, &instance_of)
     }
 
     fn calls(&self) -> u64 {
@@ -284,6 +297,16 @@ where
 
     fn snapshot(&self, state: &[Word]) -> Snapshot {
         self.presenter.snapshot(self.model(), self.state(state))
+    }
+
+    fn former_action(&self, state: &[Word], index: usize) -> Option<Action> {
+        let (action_ix, _) = self.steps(state[0], self.state(state)).within[index];
+        let action = &self.states.actions(self.state(state))[action_ix as usize];
+        Some(OneNode::choosing("", Value::Text(format!("{action:?}"))))
+    }
+
+    fn former_snapshot(&self, state: &[Word]) -> Option<Snapshot> {
+        Some(OneNode::holding(Value::Text(format!("{:?}", self.state(state)))))
     }
 
     fn evidence(&self, state: &[Word], property: usize) -> Option<Evidence> {

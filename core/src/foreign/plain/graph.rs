@@ -8,10 +8,11 @@ use super::states::{Origin, States, hash_of};
 use crate::engine::Progress;
 use crate::foreign::check::{Checkable, Monitor};
 use crate::foreign::opaque::finds;
-use crate::foreign::presenter::{Presenter, text_of};
+use crate::foreign::presenter::{Presenter, Renewals};
+use crate::foreign::timers::timer_claims;
 use crate::parallel;
 use crate::store::Interner;
-use crate::system::{ActionKind, Level, PropertySet, Word};
+use crate::system::{ActionKind, FairInstance, Level, PropertySet, TimerClaims, Word};
 
 /// The states that a thread takes at once. Their successors should stay in its cache.
 const SHARE_STATES: Word = 16;
@@ -29,6 +30,12 @@ pub(super) struct Edge {
     pub(super) instance: u32,
 }
 
+impl Edge {
+    pub(super) fn fair_instance(self) -> FairInstance {
+        FairInstance { kind: self.kind, node: 0, number: self.instance }
+    }
+}
+
 /// A step whose result has no number yet, or that liveness needs.
 struct Pending<S> {
     from: Word,
@@ -41,6 +48,7 @@ pub(super) struct Graph<'a, M: Checkable> {
     model: &'a M,
     presenter: &'a dyn Presenter<M>,
     monitor: &'a Monitor,
+    fairness: Level,
     properties: Vec<Property<M>>,
     states: States<'a, M>,
     /// By expanded state, and one more: the first of the states that were found from it.
@@ -57,8 +65,10 @@ pub(super) struct Graph<'a, M: Checkable> {
     edges: Vec<Edge>,
     /// By expanded state, and one more: where its edges start.
     edge_starts: Vec<usize>,
-    /// The texts of the actions, which need not have `Hash`.
+    /// The [claims](Presenter::claim) of the actions, which need not have `Hash`.
     instances: Option<Interner<String>>,
+    /// Whether liveness counts the timers that the presenter takes for renewed.
+    counts_renewals: bool,
 }
 
 /// The result of `work` for each share of these states, in order.
@@ -84,6 +94,7 @@ impl<'a, M: Checkable> Graph<'a, M> {
             model,
             presenter,
             monitor,
+            fairness,
             child_starts: vec![states.len()],
             states,
             open: PropertySet::of(properties.len(), |ix| !goals.contains(ix)),
@@ -93,7 +104,8 @@ impl<'a, M: Checkable> Graph<'a, M> {
             missed: Vec::new(),
             edges: Vec::new(),
             edge_starts: vec![0],
-            instances: (fairness >= Level::Weak).then(Interner::default),
+            instances: (fairness >= Level::Weak || presenter.renewals() != Renewals::Absent).then(Interner::default),
+            counts_renewals: presenter.renewals() == Renewals::Known,
         };
         parallel::with_threads(1, || graph.evaluate_from(0));
         (graph, initial)
@@ -142,7 +154,8 @@ impl<'a, M: Checkable> Graph<'a, M> {
         let mut count = 0;
         self.model.actions(state, actions);
         for (action_ix, action) in (0..).zip(actions.drain(..)) {
-            let instance = instances.map_or(0, |instances| instances.intern(text_of(&action)));
+            let instance =
+                instances.map_or(0, |instances| instances.intern(self.presenter.claim(&action, self.fairness)));
             let kind = self.presenter.kind(&action);
             let Some(next) = self.model.next_state(state, action) else { continue };
             let mut edge = Edge { to: None, action_ix, kind, instance };
@@ -219,6 +232,29 @@ impl<'a, M: Checkable> Graph<'a, M> {
             instance: 0,
         };
         stored.iter().copied().chain(children.map(to_child))
+    }
+
+    pub(super) fn may_renew(&self, number: Word) -> bool {
+        self.counts_renewals && self.edges(number).any(|edge| edge.kind == ActionKind::Timeout)
+    }
+
+    /// Few models come here with timers, so this runs their code again, and stores nothing.
+    pub(super) fn timer_claims(&mut self, number: Word) -> TimerClaims {
+        let taken_by: Vec<_> = self.edges(number).filter(|edge| edge.to.is_some()).map(Edge::fair_instance).collect();
+        let instance_of = |action: &M::Action| FairInstance {
+            kind: self.presenter.kind(action),
+            node: 0,
+            number: self
+                .instances
+                .as_ref()
+                .map_or(0, |instances| instances.intern(self.presenter.claim(action, self.fairness))),
+        };
+        timer_claims(self.model, self.presenter, self.states.get(number), &taken_by, &instance_of)
+    }
+
+    pub(super) fn presume_renewals(&mut self) -> bool {
+        self.counts_renewals = true;
+        self.presenter.renewals() == Renewals::Presumed && self.edges.iter().any(|it| it.kind == ActionKind::Timeout)
     }
 
     pub(super) fn state(&mut self, number: Word) -> &M::State {

@@ -13,7 +13,7 @@ use std::sync::{PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use self::graph::Graph;
 use super::check::{Checkable, Monitor, Space, TypedSpace};
 use super::presenter::Presenter;
-use crate::system::{FairInstance, FairInstances, Level, PropertySet, StepKind, Successors, Word};
+use crate::system::{FairInstances, Level, PropertySet, StepKind, Successors, TimerClaims, Word};
 
 /// A state is one word: its number.
 pub(super) struct PlainSpace<'a, M: Checkable> {
@@ -67,8 +67,19 @@ impl<M: Checkable> Space for PlainSpace<'_, M> {
     fn fair_instances(&self, state: &[Word], out: &mut FairInstances) {
         for edge in self.graph().edges(state[0]) {
             let list = if edge.to.is_some() { &mut out.taken_by } else { &mut out.ruled_out };
-            list.push(FairInstance { kind: edge.kind, node: 0, number: edge.instance });
+            list.push(edge.fair_instance());
         }
+    }
+
+    fn timer_claims(&self, state: &[Word]) -> TimerClaims {
+        if !self.graph().may_renew(state[0]) {
+            return TimerClaims::default();
+        }
+        self.graph_mut().timer_claims(state[0])
+    }
+
+    fn presume_renewals(&self) -> bool {
+        self.graph_mut().presume_renewals()
     }
 
     fn action_ix(&self, state: &[Word], index: usize) -> usize {
