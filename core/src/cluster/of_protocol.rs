@@ -83,6 +83,7 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn observation(&self) -> Option<Observation>;
         fn calls(&self) -> u64;
         fn code_work(&self) -> u64;
+        fn condition_work(&self) -> u64;
         fn learned(&self) -> u64;
         fn represents_by_content(&self) -> bool;
         fn fingerprint(&self) -> Option<u64>;

@@ -94,6 +94,10 @@ impl TransitionSystem for AnyCluster {
         if self.represents_by_content() { self.steps.graphs().code_work() } else { 0 }
     }
 
+    fn condition_work(&self) -> u64 {
+        self.steps.judge().condition_work()
+    }
+
     fn confirm(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> Result<bool, String> {
         let observation =
             self.twins.compare_all(self.steps.graphs(), should_continue)?.map(|it| self.observation.get_or_init(|| it));

@@ -73,6 +73,13 @@ pub trait TransitionSystem: Send + Sync {
         0
     }
 
+    /// The like for conditions that run in another process. Threads may repeat an evaluation, so no verdict may depend
+    /// on it.
+    #[doc(hidden)]
+    fn condition_work(&self) -> u64 {
+        0
+    }
+
     // ---- Deadlocks and liveness
 
     /// The [`PropertyKind::LeadsTo`] properties in `open` whose trigger holds in `state`. By default the trigger holds

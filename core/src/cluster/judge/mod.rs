@@ -29,6 +29,8 @@ pub(crate) struct Judge {
     reading_stride: usize,
     /// Whether the code of any condition has panicked.
     has_panicked: AtomicBool,
+    /// The evaluations of a state that no cache has answered. Only those of a dynamic protocol are worth counting.
+    evaluation_count: Option<AtomicU64>,
 }
 
 /// What the conditions have read of one node.
@@ -57,6 +59,7 @@ impl Judge {
             nodes: (0..words.rules().node_count()).map(|_| NodeReadings::default()).collect(),
             reading_stride: conditions.reading_count(),
             has_panicked: AtomicBool::new(false),
+            evaluation_count: words.graphs().behaviour().is_dynamic().then(AtomicU64::default),
             conditions,
             words,
         };
@@ -68,6 +71,11 @@ impl Judge {
 
     pub(crate) fn conditions(&self) -> &Conditions {
         &self.conditions
+    }
+
+    /// See [`TransitionSystem::condition_work`](crate::system::TransitionSystem::condition_work).
+    pub(crate) fn condition_work(&self) -> u64 {
+        self.evaluation_count.as_ref().map_or(0, |count| count.load(Ordering::Relaxed) * self.graphs().call_work())
     }
 
     /// `None` without the symmetry reduction.

@@ -50,6 +50,9 @@ impl Judge {
         if self.conditions.remembered[condition_ix].info.of_steps {
             return None;
         }
+        if let Some(count) = &self.evaluation_count {
+            count.fetch_add(1, Ordering::Relaxed);
+        }
         self.found_or_panicked(condition_ix, self.try_evaluate_in(state, condition_ix))
     }
 

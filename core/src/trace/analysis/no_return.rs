@@ -27,7 +27,7 @@ pub enum NoReturn {
 }
 
 /// The first step of `path` after which its violation is unavoidable. The search holds at most `states_max` states, or
-/// fewer if they are large. Returns `None` for witnesses, step properties and liveness properties.
+/// fewer if they are large or need many calls of the model's code. Returns `None` for witnesses, step properties and liveness properties.
 pub fn no_return(system: &dyn Explain, path: &Path, property_ix: usize, states_max: usize) -> Option<NoReturn> {
     no_return_within(system, path, property_ix, states_max, &Bounds::NONE)
 }
@@ -45,7 +45,9 @@ pub fn no_return_within(
     }
     let affordable = affordable(states_max, system.word_count());
     let doomed = HashMap::default();
-    let mut search = Search { system, property_ix, states_max: affordable, bounds, doomed, ahead: 0, iterations: 0 };
+    let code_work_max = code_work(system) + CODE_WORK_MAX;
+    let mut search =
+        Search { system, property_ix, states_max: affordable, code_work_max, bounds, doomed, ahead: 0, iterations: 0 };
     for (ix, state) in path.states.iter().enumerate().rev().skip(1) {
         match search.is_doomed(state) {
             Some(true) => {}
@@ -59,6 +61,14 @@ pub fn no_return_within(
 /// Limit on the total words of the states held: 128 MiB.
 const WORDS_MAX: usize = 1 << 25;
 
+/// Limit on the work in the model's code, in steps. The search may go far beyond the states of the check, and each new
+/// one may be a call of Python.
+const CODE_WORK_MAX: u64 = 1 << 23;
+
+fn code_work(system: &dyn Explain) -> u64 {
+    system.code_work() + system.condition_work()
+}
+
 /// How many states may be held at once.
 fn affordable(states_max: usize, word_count: usize) -> usize {
     states_max.min(WORDS_MAX / word_count.max(1))
@@ -68,6 +78,7 @@ struct Search<'a> {
     system: &'a dyn Explain,
     property_ix: usize,
     states_max: usize,
+    code_work_max: u64,
     bounds: &'a Bounds<'a>,
     /// For each visited state, whether every run from it hits the violation. `false` while the state is on the stack.
     doomed: HashMap<State, bool, FxBuildHasher>,
@@ -97,6 +108,10 @@ impl Search<'_> {
         (2 * self.doomed.capacity() + self.ahead) * state
     }
 
+    fn is_within_limits(&self) -> bool {
+        code_work(self.system) <= self.code_work_max && self.bounds.allow(self.system, self.bytes())
+    }
+
     /// Whether every run from `state` hits the violation. `None` if a limit is reached.
     fn is_doomed(&mut self, state: &State) -> Option<bool> {
         if let Some(doomed) = self.doomed.get(state) {
@@ -108,7 +123,7 @@ impl Search<'_> {
             return Some(false);
         }
         while let Some(frame) = stack.last_mut() {
-            if self.iterations.is_multiple_of(LIMIT_CHECK_INTERVAL) && !self.bounds.allow(self.system, self.bytes()) {
+            if self.iterations.is_multiple_of(LIMIT_CHECK_INTERVAL) && !self.is_within_limits() {
                 return None;
             }
             self.iterations += 1;
