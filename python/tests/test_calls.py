@@ -1,10 +1,13 @@
 """Timers, deadlines, bounds and calls, each with a small model from `calls/` whose verdict depends on the rule."""
 
+import json
+
 from support import PYTHON, Case
 
 HOLDS, VIOLATED, REFUSED, UNDECIDED = 0, 1, 2, 3
 TIMED = "--timing '{mode=\"timed\",delay=0,tick_ms=1000}'"
 BOUND = "timing(late=)"
+OVERTAKES = "a call after a restart that overtakes"
 
 
 class Calls(Case):
@@ -103,3 +106,27 @@ class Calls(Case):
         self.check("hold_and_wait.py -p ordered=true", HOLDS)
         self.check("hold_and_wait.py --property all-end", HOLDS, edits={"@eventually": "@always_possible"})
         self.check("batch.py", REFUSED, "`fair` is True or False", edits={"fair=False": "fair='weak'"})
+
+    def test_a_connection_can_close_before_the_task_with_its_last_answer_continues(self) -> None:
+        self.check("answer_then_close.py --crashes '{total=1,of=[\"server\"]}'", VIOLATED, "is-connected is violated")
+        self.check("answer_then_close.py", HOLDS)
+
+    def test_a_call_in_a_field_is_done_before_its_task_continues(self) -> None:
+        self.check("done_window.py", VIOLATED, "loaded is violated")
+        self.check("done_window.py", HOLDS, edits={"return self.value if": "return self.loading.result() if"})
+
+    def test_the_report_says_that_a_restart_overtakes_no_old_connection(self) -> None:
+        crash = "--crashes '{total=1,of=[\"worker\"]}'"
+        self.check(f"own_zombie.py {crash}", HOLDS, OVERTAKES)
+        self.assertNotIn(OVERTAKES, self.check("own_zombie.py", HOLDS))
+        self.check(f"old_write.py {crash}", VIOLATED, "is-newest is violated")
+        self.check(f"old_write.py {crash} --network fifo", HOLDS, OVERTAKES, "`pool(clients, redis)` adds that")
+        pooled = {"@always": "pool(worker, redis)\n@always"}
+        self.check(f"old_write.py {crash} --network fifo", VIOLATED, "is-newest is violated", edits=pooled)
+
+    def test_the_search_for_the_point_of_no_return_makes_a_bounded_number_of_calls(self) -> None:
+        many_of_handlers = {"self.value + 1": "self.value * 3 + digit", "< 12": "< 3**20", "many(6)": "many(1)"}
+        for edits in ({}, {**many_of_handlers, "sum(it.value for it in counters) >= 0 and ": ""}):
+            printed = self.check("inevitable.py --output json", VIOLATED, edits=edits)
+            (found,) = (it for it in json.loads(printed)["checks"][0]["properties"] if it["name"] == "whole")
+            self.assertLess(found["trace"]["no_return"]["unknown"], 20_000)

@@ -18,6 +18,7 @@ from support import Case
 
 LAWS = 8
 FILES = -(-int(os.environ.get("QUORATE_TEST_SERVICES", 1)) // (LAWS * PROGRAMS))
+STATES_MAX = 200_000
 FIRST_SEED = int(os.environ.get("QUORATE_TEST_SEED", 0))
 
 FAULTS = [
@@ -66,7 +67,7 @@ def any_fault(random: Random) -> str:
 class Laws(Case):
     def check(self, model: str, options: str, search: str = "full") -> Result:
         self.model(model)
-        command = f"check model.py --search {search} --keep-going --threads 1 --max-states 200000 {options}"
+        command = f"check model.py --search {search} --keep-going --threads 1 --max-states {STATES_MAX} {options}"
         self.context = f"\n{command}\n{model.partition('@assumption')[0]}"
         process = self.start(f"{command} --output json", stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         printed, errors = process.communicate()
@@ -75,6 +76,8 @@ class Laws(Case):
         verdicts = {it["name"]: it["verdict"] for it in check["properties"]}
         result = Result(verdicts, check["statistics"]["distinct"], check.get("warnings", []))
         if search == "full":
+            if result.states >= STATES_MAX:
+                self.skipTest("the service is too large")
             self.assertEqual((verdicts["handlers-behave"], result.named("undecided")), ("holds", set()), self.context)
         return result
 

@@ -215,6 +215,8 @@ class Calls:
                 self.excess.add(key)
                 emit(*bound_reached())
                 emit("note", f"calls {to} again, and may repeat that any number of times")
+            if running.loop.restarts and to._role._is_store:
+                to._role._name_restart(running.node.me, to)
             asking.keys = asking.keys or Set()
             asking.keys.add(key)
             self._send(key, asking, request)

@@ -36,6 +36,8 @@ class Loop:
         self.calls = Calls()
         self.started: tuple[tuple[str, Any], ...] = ()
         """The function and the sender of each task that this step has started."""
+        self.in_fields: list[Future] = []
+        """The futures that the node's fields held before this step."""
         self.restarts = 0
         self.ticks = 0
         """Its clock, if the model has a horizon."""
@@ -137,14 +139,23 @@ class Loop:
         waiting = [
             it for it in self.ordered() if it.wait is not None and any(part is asking for part in it.wait.parts())
         ]
-        if len(waiting) == 1 and waiting[0].is_ready() and not self._can_be_overtaken(sender):
+        is_unnoticed = not self._can_be_overtaken(sender) and not self._can_be_seen(asking)
+        if len(waiting) == 1 and waiting[0].is_ready() and is_unnoticed:
             self.run(waiting[0])
+
+    def _can_be_seen(self, asking: Asking | None) -> bool:
+        """Whether other code can learn that a call is done before the task that awaits it has continued."""
+        is_in_field = any(it is asking for it in self.in_fields)
+        return is_in_field and any(name in ("cancel", "done", "result") for _, name in mentions.attributes)
 
     def _can_be_overtaken(self, sender: Any) -> bool:
         """A task continues some time after its answer has arrived, and a later message may be handled first.
 
-        That is the same as a late answer, and needs no step of its own, unless the network keeps the order.
+        That is the same as a late answer, and needs no step of its own, unless the network keeps the order. The notice
+        of a closed connection always keeps it.
         """
+        if "disconnected" in running.node._methods and settings.is_connected(sender, running.node.me):
+            return True
         if sender in self.clients:
             return bool(sender._role._has_callbacks(self.clients[sender]) or self.calls.open)
         if settings.network() != "fifo" or settings.is_pool(sender, running.node.me):

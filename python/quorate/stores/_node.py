@@ -309,6 +309,16 @@ class Store(Node):
         if is_in_order and settings.has_timeouts and not self._is_ordered:
             caveat("not-explored", f"a call on a new connection that overtakes one which has timed out; `pool{advice}")
 
+    @classmethod
+    def _name_restart(cls, client: Any, store: Any) -> None:
+        """A client calls after its restart. A real server may learn much later that the old connection is dead."""
+        is_connected = settings.is_connected(client, store)
+        if not cls._is_ordered and (
+            is_connected or settings.network() == "fifo" and not settings.is_pool(client, store)
+        ):
+            advice = "" if is_connected else f"; `pool(clients, {store._role_name})` adds that"
+            caveat("not-explored", f"a call after a restart that overtakes the calls or locks from before it{advice}")
+
     def execute(self, request: Any, form: Any, session: Any = None, opens: str | None = None) -> None:
         """The handler of all commands."""
         fields = {"command": encode(request), "session": encode(session), "opens": opens}
