@@ -232,7 +232,7 @@ impl Space for Rules<'_> {
     fn action_ix(&self, state: &[Word], index: usize) -> usize {
         let mut events = Vec::new();
         self.each_step(state, &mut |event, _, target| {
-            events.extend(matches!(target, Target::Inside(_)).then_some(event))
+            events.extend(matches!(target, Target::Inside(_)).then_some(event));
         });
         self.code.action_ix(state, events[index])
     }
