@@ -40,9 +40,20 @@ impl<'a> Wait<'a> {
     /// Whether ordinary steps can end the wait, or can finish an exchange of messages between its nodes.
     /// `successors` are those of the state, and learn how many states are ahead.
     pub(super) fn can_be_answered(mut self, state: &[Word], successors: &mut Successors) -> bool {
-        let Continue(is_exchanging) = self.follow_exchange(state) else { return true };
-        let is_possible = self.search(state, is_exchanging).is_break();
+        let mut key = SmallVec::<[Word; 16]>::from_slice(state);
+        key.extend([self.node as Word, self.timer]);
+        if let Some(is_possible) = self.steps.known_waits.get(&key) {
+            return is_possible;
+        }
+        let is_possible = match self.follow_exchange(state) {
+            Break(()) => true,
+            Continue(is_exchanging) => self.search(state, is_exchanging).is_break(),
+        };
         successors.note_ahead(self.ahead_count);
+        // A search that has ended at its limit must report that each time.
+        if self.ahead_count == 0 {
+            self.steps.known_waits.insert(&key, is_possible);
+        }
         is_possible
     }
 

@@ -7,6 +7,7 @@ mod answers;
 mod batch;
 mod connections;
 mod global;
+mod known_waits;
 mod labels;
 mod liveness;
 mod moves;
@@ -17,6 +18,7 @@ mod transitions;
 use std::sync::atomic::AtomicBool;
 
 pub(crate) use self::global::GlobalStep;
+use self::known_waits::KnownWaits;
 pub(crate) use self::moves::{Delivery, Move, corrupted, read_moves};
 pub(crate) use self::transitions::Step;
 use super::judge::Judge;
@@ -34,6 +36,7 @@ pub(crate) struct Steps {
     instances: Vec<Table<Box<[u32]>>>,
     /// Whether a search for an [answer](answers) has ended at its limit.
     has_presumed_answer: AtomicBool,
+    known_waits: KnownWaits,
 }
 
 impl Steps {
@@ -42,6 +45,7 @@ impl Steps {
             instances: (0..judge.rules().node_count()).map(|_| Table::default()).collect(),
             judge,
             has_presumed_answer: AtomicBool::new(false),
+            known_waits: KnownWaits::default(),
         }
     }
 

@@ -1,0 +1,41 @@
+//! The results of looking ahead for an [answer](super::answers).
+//!
+//! Looking ahead costs more than all steps of a state, and deadlocks and liveness compute those several times.
+
+use std::hash::BuildHasher;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use rustc_hash::{FxBuildHasher, FxHashMap};
+
+use crate::system::Word;
+
+/// Enough that threads rarely wait for each other.
+const SHARD_COUNT: usize = 32;
+/// A full shard starts again. All together take about 20 MiB.
+const SHARD_ENTRIES_MAX: usize = 7 << 10;
+
+type Shard = FxHashMap<Box<[Word]>, bool>;
+
+/// By the words of a state, a node and its timer: whether the answer can come.
+#[derive(Default)]
+pub(super) struct KnownWaits([Mutex<Shard>; SHARD_COUNT]);
+
+impl KnownWaits {
+    pub(super) fn get(&self, key: &[Word]) -> Option<bool> {
+        self.shard(key).get(key).copied()
+    }
+
+    pub(super) fn insert(&self, key: &[Word], is_possible: bool) {
+        let mut shard = self.shard(key);
+        if shard.len() >= SHARD_ENTRIES_MAX {
+            shard.clear();
+        }
+        shard.insert(key.into(), is_possible);
+    }
+
+    /// A table uses the lowest and the highest bits of a hash, so the shard comes from others.
+    fn shard(&self, key: &[Word]) -> MutexGuard<'_, Shard> {
+        let ix = (FxBuildHasher.hash_one(key) >> 20) as usize % SHARD_COUNT;
+        self.0[ix].lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
