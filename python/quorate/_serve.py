@@ -177,6 +177,7 @@ class _Server:
             raise context.mistake
         traits = {"repeats": True, "labels": True, "probes": True, "compares": True, "interpreter": sys.executable}
         traits |= {"sources": True, "explains": True, "shows": True}
+        traits["store_actions"] = any(node._role._is_store for node in context.nodes)
         files = {"files": self.loader.texts, "inputs": self.loader.inputs}
         return {"version": VERSION, "model": model, **files, **traits}
 

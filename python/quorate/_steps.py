@@ -9,7 +9,7 @@ from ._labels import arguments_of, label
 from ._mentions import is_expected
 from ._nodes import RETURN, SAVE_ENDS, Node, actions, background, corruptions, message_name
 from ._tasks.calls import HANG_UP, answer, kept, on_hang_up, reply_to, tentative
-from ._tasks.excess import bounded
+from ._tasks.excess import bounded, is_bounded
 from ._tasks.loop import Loop, choice_key
 from ._tasks.reader import Reader
 from ._tasks.task import Task, key_of
@@ -35,7 +35,7 @@ def step(request: Json) -> Json:
     state = request.get("state") or request.get("disk") or {}
     has_clock = settings.last_tick() and me._role._has_own_code()
     if op == "tick" and me._role.on_tick is Node.on_tick and not has_clock:
-        return {"state": state, "effects": []}
+        return {"state": state, "effects": [], **({"store_action": {}} if me._role._is_store else {})}
     running.node = node = restore(me._role, state)
     object.__setattr__(node, "me", me)
     object.__setattr__(node, "sender", context.nodes[request["from"]] if op == "message" else None)
@@ -69,7 +69,12 @@ def step(request: Json) -> Json:
             "use `sleep` or a timer"
         )
     outcome = {"state": _state(node, loop), "effects": _effects()}
-    return bounded(request, outcome, (TASKS, "live") if me._role._is_store else (TASKS,))
+    if not me._role._is_store:
+        return bounded(request, outcome, (TASKS,))
+    # Guards, tasks, callbacks and the bound on abandoned calls may read the contents of the store.
+    if "value" in request and not (node._actions or loop.tasks or loop.clients or is_bounded(request)):
+        outcome["store_action"] = node._only_action(*request["value"])
+    return bounded(request, outcome, (TASKS, "live"))
 
 
 def _start(node: Any, loop: Loop, restarts: int) -> None:

@@ -5,7 +5,7 @@
 use std::sync::OnceLock;
 
 use super::process::{Failure, Process};
-use crate::dynamic::Term;
+use crate::dynamic::{StoreSteps, Term};
 
 const NO_STORES: &str = "this program has no stores; use the program `quorate`, or call \
     `quorate::external::register_stores(quorate_stores::python::answer)` first";
@@ -16,6 +16,11 @@ static STORES: OnceLock<fn(&Term) -> Term> = OnceLock::new();
 /// call has an effect.
 pub fn register_stores(answer: fn(&Term) -> Term) {
     STORES.get_or_init(|| answer);
+}
+
+/// The shortcut for the steps of stores, if this program has stores.
+pub(super) fn steps() -> Option<StoreSteps> {
+    STORES.get().copied().map(StoreSteps::new)
 }
 
 /// The next line of a child that is no request to a store.

@@ -12,7 +12,10 @@ use sha2::{Digest, Sha256};
 use super::debugger::Debugger;
 use super::launch::Launcher;
 use super::pool::{CallError, Pool, VERSION, excerpt};
-use crate::dynamic::{Description, DynamicProtocol, Effect, Event, Handlers, Judgement, Outcome, Setting, Term};
+use super::stores;
+use crate::dynamic::{
+    DeclaredStep, Description, DynamicProtocol, Effect, Event, Handlers, Judgement, Outcome, Setting, StoreSteps, Term,
+};
 use crate::model::{NetworkKind, ParamValue};
 use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, ShownNode, Value};
 use crate::text::visible::visible;
@@ -120,6 +123,7 @@ impl Program {
             pool,
             debugger,
             description,
+            store_steps: stores::steps().filter(|_| offers("store_actions")),
             has_labels: offers("labels"),
             has_probes: offers("probes"),
             has_sources: offers("sources"),
@@ -140,6 +144,7 @@ struct Instance {
     pool: Pool,
     debugger: Option<Debugger>,
     description: Description,
+    store_steps: Option<StoreSteps>,
     has_labels: bool,
     has_probes: bool,
     has_sources: bool,
@@ -212,16 +217,18 @@ impl Instance {
         Ok(read(&answer).unwrap_or_else(|| self.pool.misbehaved(&problem()).raise()))
     }
 
-    fn step(&self, (op, fields): Request) -> Result<Outcome, String> {
+    fn step(&self, (op, fields): Request) -> Result<DeclaredStep, String> {
         let read = |answer: &Term| {
-            Some((record(&answer["state"])?, items(&answer["effects"])?.to_vec(), probes(&answer["reached"])))
+            let action = record(&answer["store_action"]);
+            Some((record(&answer["state"])?, items(&answer["effects"])?.to_vec(), probes(&answer["reached"]), action))
         };
-        let (state, effects, reached) = self.call(op, fields, "an object `state` and an array `effects`", read)?;
+        let (state, effects, reached, action) =
+            self.call(op, fields, "an object `state` and an array `effects`", read)?;
         let effect = |effect: &Term| {
             let problem = || format!("invalid effect {}", excerpt(&effect.to_json()));
             self.effect(effect).unwrap_or_else(|| self.pool.misbehaved(&problem()).raise())
         };
-        Ok(Outcome::new(state, effects.iter().map(effect).collect()).reaching(reached))
+        Ok((Outcome::new(state, effects.iter().map(effect).collect()).reaching(reached), action))
     }
 
     /// The name and the fields of the request for an event.
@@ -298,15 +305,19 @@ impl Handlers for Instance {
     fn restart_at(&self, node: usize, disk: Option<&Term>, restarts: u32, ticks: u32) -> Result<Outcome, String> {
         let (op, mut fields) = start_request(node, disk, restarts);
         fields.extend((ticks > 0).then(|| ("ticks", Term::Int(ticks.into()))));
-        self.step((op, fields))
+        Ok(self.step((op, fields))?.0)
     }
 
     fn restart(&self, node: usize, disk: Option<&Term>, restarts: u32) -> Result<Outcome, String> {
-        self.step(start_request(node, disk, restarts))
+        Ok(self.step(start_request(node, disk, restarts))?.0)
     }
 
     fn handle(&self, node: usize, state: &Term, event: &Event) -> Result<Outcome, String> {
-        self.step(self.request(node, state, event))
+        let call = || self.step(self.request(node, state, event));
+        match &self.store_steps {
+            Some(steps) => steps.handle(node, state, event, &call),
+            None => Ok(call()?.0),
+        }
     }
 
     fn source_of_start(&self, node: usize, disk: Option<&Term>, restarts: u32) -> Option<Vec<Excerpt>> {

@@ -59,6 +59,7 @@ pub(crate) mod description;
 pub(crate) mod memo;
 mod protocol;
 pub(crate) mod read_tree;
+mod store_steps;
 mod surroundings;
 mod term;
 
@@ -68,5 +69,7 @@ pub use protocol::Judgement;
 #[doc(hidden)]
 pub use protocol::Setting;
 pub use protocol::{DynamicProtocol, Effect, Event, Handlers, Outcome};
+#[doc(hidden)]
+pub use store_steps::{DeclaredStep, StoreSteps};
 pub use term::Term;
 pub(crate) use term::name;

@@ -66,6 +66,30 @@ pub(crate) fn name(text: &str) -> &'static str {
     })
 }
 
+/// The name of a field in JSON.
+struct Key(&'static str);
+
+impl<'de> Deserialize<'de> for Key {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        from.deserialize_str(KeyVisitor)
+    }
+}
+
+struct KeyVisitor;
+
+impl Visitor<'_> for KeyVisitor {
+    type Value = Key;
+
+    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("a string")
+    }
+
+    /// Most objects are tags, which need no lock.
+    fn visit_str<E>(self, text: &str) -> Result<Key, E> {
+        Ok(Key(["#tuple", "#node", "#map", "#set"].into_iter().find(|tag| *tag == text).unwrap_or_else(|| name(text))))
+    }
+}
+
 /// Sorts by key. Of equal keys the first stays.
 fn by_key<K: Ord>(mut entries: Vec<(K, Term)>) -> Arc<[(K, Term)]> {
     entries.sort_by(|one, other| one.0.cmp(&other.0));
@@ -279,8 +303,8 @@ impl<'de> Visitor<'de> for TermVisitor {
 
     fn visit_map<A: MapAccess<'de>>(self, mut from: A) -> Result<Term, A::Error> {
         let mut fields = Vec::new();
-        while let Some(key) = from.next_key::<String>()? {
-            fields.push((name(&key), from.next_value()?));
+        while let Some(Key(name)) = from.next_key()? {
+            fields.push((name, from.next_value()?));
         }
         untagged(fields).map_err(de::Error::custom)
     }

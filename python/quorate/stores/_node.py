@@ -83,9 +83,8 @@ def _with_names(value: Any) -> Any:
     return list(map(_with_names, value)) if type(value) is list else value
 
 
-def _run(kind: str, action: str, fields: Json) -> Json:
-    """Computes the functions of rows that the action needs."""
-    results: list[Any] = []
+def _run(kind: str, action: str, fields: Json, results: list[Any]) -> Json:
+    """Computes the functions of rows that the action needs, and adds them to `results`."""
     while "needs" in (done := _ask(kind, action, {**fields, "results": results})):
         for place, need in enumerate(done["needs"]):
             (use, function, _), row = decode(need)
@@ -133,6 +132,18 @@ class _Script:
 _script = _Script()
 
 
+class _Latest:
+    """The latest action without the contents of its store, or None if it has called a function of the model."""
+
+    node: Any = None
+    action: Json | None = None
+
+
+_latest = _Latest()
+_OF_ONE_ACTION = ("execute", "execute_blocking", "end_session", "disconnected", "expiry")
+"""The handlers that carry out one action, and do not read the contents of the store themselves."""
+
+
 class Queued:
     """Stands for the store while a command is built for a transaction."""
 
@@ -147,7 +158,7 @@ def command(
         result = request, caller[1]
     elif context.phase is PROPERTY:
         fields = {"client": {"#node": 0}, "caller": encode(caller), "command": encode(request)}
-        result = on._result(*next(_replies(_run(on._kind, "read", {**fields, "stored": encode(on.stored)}))))
+        result = on._result(*next(_replies(_run(on._kind, "read", {**fields, "stored": encode(on.stored)}, []))))
     elif type(on) is Ref:
         result = (on.execute_blocking if blocks else on.execute)(request, caller[1:])
     else:
@@ -176,6 +187,7 @@ class Store(Node):
     _encoded_field = "stored"
     _kind: ClassVar[str]
     _tokens: ClassVar[dict[str, str]] = {}
+    _handlers: ClassVar[dict[str, Any]]
     _first_stored: ClassVar[Any] = None
     _method_caveat: ClassVar[str | None] = "a method runs several commands in one step, and the server has no scripts"
     _first_commands: ClassVar[Any] = ()
@@ -353,6 +365,15 @@ class Store(Node):
             if _script.length > 1 and self._method_caveat:
                 caveat("kinder-store", self._method_caveat)
 
+    def _only_action(self, tag: str) -> Json | None:
+        """The action of the step that has handled this message or timer, if its effects follow from the answer alone.
+
+        For other contents quorate carries it out itself, and reuses these effects if it gets the same answer.
+        """
+        plain = [vars(Store)[name] for name in _OF_ONE_ACTION]
+        is_plain = self._handlers.get(tag) in plain and [self._methods[name] for name in _OF_ONE_ACTION] == plain
+        return _latest.action if is_plain and _latest.node is self else None
+
     def _withdraw(self, reply: Any) -> bool:
         """Forgets the waiting call for which `defer` has returned `reply`. Whether there was one."""
         before = self.live
@@ -361,7 +382,10 @@ class Store(Node):
 
     def _act(self, action: str, fields: Json) -> list[Any]:
         """Carries out an action. Returns the reply to a command of the running method."""
-        done = _run(self._kind, action, {**fields, "stored": encode(self.stored), "live": self.live.json})
+        results: list[Any] = []
+        done = _run(self._kind, action, {**fields, "stored": encode(self.stored), "live": self.live.json}, results)
+        _latest.node = self
+        _latest.action = None if results else {"store": self._kind, "action": action, **fields}
         if "live" in done:
             self.live = Opaque(done["live"])
         if "stored" in done:
