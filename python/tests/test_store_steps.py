@@ -118,7 +118,7 @@ class StoreSteps(StoreCase):
             self.assertGreater(saved_calls, 0, template)
 
     def test_a_guard_or_a_task_of_a_store_sees_each_write(self):
-        # The writes of `k` have the same command and answer each time, and only the last one meets the condition.
+        # The write of `k` has the same command and answer for each `n`, and meets the condition only for the last.
         condition = "self.data.get('k') == 1 and self.data.get('n') == 3"
         for watcher in (
             f"@action(when=lambda self: {condition}, times=1)\n    def notice(self):",
@@ -126,13 +126,9 @@ class StoreSteps(StoreCase):
         ):
             self.script(
                 "Watching.one()",
-                """
-                for n in (1, 2, 3):
-                    await store.delete("k")
-                    await store.set("n", n)
-                    await store.set("k", 1)
-                """,
+                "for _ in range(3):\n    await store.incr('n')",
                 head=f"class Watching(stores.Redis):\n    seen = False\n    {watcher}\n        self.seen = True",
-                tail="@eventually\ndef noticed():\n    return store.seen",
+                tail="class Writer(Node):\n    async def run(self):\n        await store.set('k', 1)\nWriter.one()\n"
+                "@eventually\ndef noticed():\n    return store.seen",
             )
             self.quorate("check model.py", 0)
