@@ -161,7 +161,7 @@ impl Selection {
             apply(&profile, self.max_depth, check);
             check.lock.take_if(|_| self.purpose == Purpose::Locks);
             match self.method {
-                Some(method @ (Method::Reduced | Method::Commuting | Method::Walks)) => {
+                Some(method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Walks)) => {
                     check.loosen();
                     check.method = Some(method);
                 }

@@ -11,9 +11,11 @@ pub(super) fn origin(outcome: &CheckOutcome, property_ix: usize) -> &'static str
         (Verdict::Undecided(_), _) => "",
         (Verdict::Holds | Verdict::Unreachable, Method::Reduced) => ", by the reduced search",
         (Verdict::Holds | Verdict::Unreachable, Method::Commuting) => ", by the commuting search",
+        (Verdict::Holds | Verdict::Unreachable, Method::Decoupled) => ", by the decoupled search",
         (Verdict::Holds | Verdict::Unreachable, _) => "",
         (_, Method::Reduced) => ", found by the reduced search; a shorter run may exist",
         (_, Method::Commuting) => ", found by the commuting search; a shorter run may exist",
+        (_, Method::Decoupled) => ", found by the decoupled search; a shorter run may exist",
         (_, Method::Walks) => ", found by a walk; a shorter run may exist",
         _ if is_shortest || outcome.decisions.first().unsound.is_some() => "",
         _ => "; a shorter run may exist",
@@ -23,8 +25,9 @@ pub(super) fn origin(outcome: &CheckOutcome, property_ix: usize) -> &'static str
 /// Why a property is undecided.
 pub(super) fn undecided(outcome: &CheckOutcome, reason: StopReason) -> String {
     match (reason, outcome.decisions.first().method) {
-        (StopReason::Reduced, Method::Reduced) => "the reduced search cannot decide it".to_owned(),
-        (StopReason::Reduced, Method::Commuting) => "the commuting search cannot decide it".to_owned(),
+        (StopReason::Reduced, method @ (Method::Reduced | Method::Commuting | Method::Decoupled)) => {
+            format!("the {} search cannot decide it", method.word())
+        }
         (StopReason::States | StopReason::Time, Method::Walks) => {
             "no walk found anything, which proves nothing".to_owned()
         }
@@ -39,8 +42,12 @@ fn is_any_violated(outcome: &CheckOutcome) -> bool {
 /// How the first search ended.
 pub(super) fn extent(outcome: &CheckOutcome) -> String {
     match (outcome.decisions.first().ended, outcome.decisions.first().method) {
-        (Ended::Complete, Method::Reduced | Method::Commuting) => "the search is complete".to_owned(),
-        (Ended::Cut(StopReason::Reduced), Method::Reduced | Method::Commuting) => "the search gave up".to_owned(),
+        (Ended::Complete, Method::Reduced | Method::Commuting | Method::Decoupled) => {
+            "the search is complete".to_owned()
+        }
+        (Ended::Cut(StopReason::Reduced), Method::Reduced | Method::Commuting | Method::Decoupled) => {
+            "the search gave up".to_owned()
+        }
         (Ended::Complete, _) => "every reachable state was seen".to_owned(),
         (Ended::Stopped, _) if !is_any_violated(outcome) => "stopped when every property was decided".to_owned(),
         (Ended::Stopped, _) => StopReason::Stopped.to_string(),
@@ -77,8 +84,8 @@ fn counts(search: &SearchRun) -> Option<String> {
         Method::Reduced => {
             Some(format!("reduced search: {}, {} generated", counted(distinct, "maximal state"), count(generated)))
         }
-        Method::Commuting => {
-            Some(format!("commuting search: {}, {}", counted(distinct, "state"), counted(generated, "step")))
+        method @ (Method::Commuting | Method::Decoupled) => {
+            Some(format!("{} search: {}, {}", method.word(), counted(distinct, "state"), counted(generated, "step")))
         }
         Method::Walks => Some(format!("walks: {}", counted(generated, "step"))),
         _ => None,

@@ -52,7 +52,9 @@ pub(crate) fn restrictions_of(check: &CheckRequest, entry: &dyn Entry) -> Vec<St
 /// them.
 pub(super) fn undecidable(check: &CheckRequest, entry: &dyn Entry, named: &[String]) -> Option<CheckResult> {
     let method = check.method.unwrap_or(Method::Full);
-    if named.is_empty() || check.reductions.is_none() && !matches!(method, Method::Reduced | Method::Commuting) {
+    if named.is_empty()
+        || check.reductions.is_none() && !matches!(method, Method::Reduced | Method::Commuting | Method::Decoupled)
+    {
         return None;
     }
     let system = entry.build_reduced(&check.instance, check.reductions).ok()?;

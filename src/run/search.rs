@@ -88,7 +88,7 @@ pub(crate) fn search_with(
     let has_equipment = checkpoints.is_some() || hardware.disk.is_some() || hardware.link.is_some() || options.audit;
     let method = match check.method.unwrap_or(policy.method) {
         Method::Auto if has_equipment || check.needs_full_search() => Method::Full,
-        method @ (Method::Reduced | Method::Commuting | Method::Walks) if has_equipment => {
+        method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Walks) if has_equipment => {
             let sentence =
                 format!("the search `{}` cannot use checkpoints, a disk, workers or --rerun-handlers", method.word());
             return CheckResult { check, conclusion: CheckConclusion::Rejected(sentence) };
@@ -157,7 +157,9 @@ pub(crate) fn search_with(
     let system_for = |property_ix: usize| -> (&dyn Explain, &Instance) {
         let search = decisions.deciding(property_ix);
         match &search.system {
-            Some(second) if matches!(search.method, Method::Full | Method::Commuting) => (&**second, &consuming),
+            Some(second) if matches!(search.method, Method::Full | Method::Commuting | Method::Decoupled) => {
+                (&**second, &consuming)
+            }
             Some(other) => (&**other, &check.instance),
             None => (&*whole, &check.instance),
         }

@@ -15,7 +15,7 @@ use crate::model::{Environment, NoOpDelivery, Reductions};
 use crate::reduced::Proof;
 use crate::system::{Explain, FairnessOverride, Omissions, Oversight, PropertyCard, PropertySet, Successors, Vacuity};
 use crate::trace::{Bounds, minimise_within};
-use crate::{cancel, commuting};
+use crate::{cancel, commuting, decoupled};
 
 /// How many candidates are tried to shorten a violation, and a witness.
 const VIOLATION_TRIES: i32 = 20_000;
@@ -40,7 +40,8 @@ pub(super) struct Task<'a> {
     started: Instant,
     /// The system without reductions, to which the paths of findings belong.
     shown: OnceLock<Arc<dyn Explain>>,
-    /// The instance in which ignored messages are consumed, and its system. They are those of the commuting search.
+    /// The instance in which ignored messages are consumed, and its system. They are those of the commuting and the
+    /// decoupled search.
     consuming: (Instance, OnceLock<Arc<dyn Explain>>),
     coverage: Mutex<Coverage>,
 }
@@ -124,7 +125,7 @@ impl<'a> Task<'a> {
     /// The instance that a search explores, and its system without reductions.
     fn instance_of(&self, method: Method) -> (&Instance, &OnceLock<Arc<dyn Explain>>) {
         match method {
-            Method::Commuting => (&self.consuming.0, &self.consuming.1),
+            Method::Commuting | Method::Decoupled => (&self.consuming.0, &self.consuming.1),
             _ => (self.subject.instance, &self.shown),
         }
     }
@@ -177,6 +178,8 @@ impl<'a> Task<'a> {
             taken.states.push(next);
             taken.steps.push(*index);
         }
+        // The built-in property sees the panic of a witness only after the witness was evaluated.
+        shown.findings(&taken.states[taken.steps.len()], self.all().filter(|ix| self.cards()[ix].kind.is_witness()));
         let is_real = shown.confirm_path(&taken.states, &taken.steps).is_ok();
         found.0.extend(is_real.then_some((part.indices[property_ix], taken)));
         is_real
@@ -265,7 +268,7 @@ impl<'a> Task<'a> {
     }
 }
 
-/// The properties that the reduced or the commuting search can decide. Bursts evaluate those of the reduced search.
+/// The properties that the reduced, the commuting or the decoupled search can decide. Bursts evaluate those of the reduced search.
 ///
 /// # Errors
 /// Says why the search does not apply.
@@ -274,6 +277,9 @@ pub(super) fn decidable(
     method: Method,
     fairness: FairnessOverride,
 ) -> Result<PropertySet, String> {
+    if method == Method::Decoupled {
+        return decoupled::decides(system);
+    }
     let nodes = system.nodes()?;
     Ok(match method {
         Method::Commuting => commuting::decides(system, &*nodes.events(PropertySet::EMPTY)?, fairness),

@@ -219,6 +219,7 @@
 //! |---|---|
 //! | `of_protocol`, `entry`, `dynamic`, `lookup` | the cluster of a protocol type; a protocol's catalogue entry, and finding it |
 //! | `any`, `system`, `missed` | the facade, which searches use; deadlocks and liveness when messages can be missed |
+//! | `unlinked`, `star` | the cluster without its network; as a centre and leaves |
 //! | `explain`, `measures`, `stepping`, `import`, `checkpoint`, `verify` | plain data; observables; single steps and copies of states, for logs; saved tables; checks after a search |
 //! | `census` | why a search is large; unknown receivers, ignored messages and idle timers |
 //! | `steps` | `Steps`: rows of moves, the transitions of states and batches, global steps, labels, fairness |
@@ -247,6 +248,7 @@ mod nodes;
 mod of_protocol;
 mod orbits;
 mod rules;
+mod star;
 mod stepping;
 mod steps;
 mod system;

@@ -10,8 +10,8 @@ use crate::model::{Environment, Protocol, Reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
     Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Label, Labeller, Linearization, NodeSystem,
-    ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, Successors,
-    TimerClaims, TransitionSystem, Vacuity, Word,
+    ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, StarSystem,
+    Successors, TimerClaims, TransitionSystem, Vacuity, Word,
 };
 
 /// The transition system of a protocol in an environment. [The module documentation](super) defines the rules.
@@ -60,6 +60,7 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn expand_batch(&self, batch: &mut Batch) -> bool;
         fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>);
         fn nodes(&self) -> Result<Box<dyn NodeSystem + '_>, String>;
+        fn star(&self, hubs: &[usize]) -> Result<Box<dyn StarSystem + '_>, String>;
         fn properties(&self) -> &[PropertyCard];
         fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet;
         fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet;
@@ -84,6 +85,7 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn calls(&self) -> u64;
         fn code_work(&self) -> u64;
         fn condition_work(&self) -> u64;
+        fn step_work(&self) -> u64;
         fn learned(&self) -> u64;
         fn represents_by_content(&self) -> bool;
         fn fingerprint(&self) -> Option<u64>;

@@ -7,14 +7,18 @@ use super::explain::{action, snapshot};
 use super::forward::forward;
 use super::judge::vacuity;
 use super::missed::Missed;
+use super::star::Star;
 use super::unlinked::Unlinked;
 use super::verify::{audit, confirm_reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
     Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Label, Labeller, Linearization, NodeSystem,
-    ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, Successors,
-    TimerClaims, TransitionSystem, Vacuity, Word,
+    ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, StarSystem,
+    Successors, TimerClaims, TransitionSystem, Vacuity, Word,
 };
+
+/// Each timer that waits for an answer looks ahead, in every state.
+const WAITING_STEP_WORK: u64 = 24;
 
 impl TransitionSystem for AnyCluster {
     crate::compat::former_methods!(impl TransitionSystem);
@@ -54,6 +58,10 @@ impl TransitionSystem for AnyCluster {
         Ok(Box::new(Unlinked::new(&self.steps)?))
     }
 
+    fn star(&self, hubs: &[usize]) -> Result<Box<dyn StarSystem + '_>, String> {
+        Ok(Box::new(Star::new(&self.steps, hubs)?))
+    }
+
     fn properties(&self) -> &[PropertyCard] {
         self.steps.judge().conditions().cards()
     }
@@ -87,6 +95,10 @@ impl TransitionSystem for AnyCluster {
     fn end_level(&self, distinct: u64) {
         self.steps.words().update_caching(distinct);
         self.levels.add(self.steps.words(), distinct);
+    }
+
+    fn step_work(&self) -> u64 {
+        if self.steps.rules().has_timeouts() { WAITING_STEP_WORK } else { 1 }
     }
 
     fn code_work(&self) -> u64 {

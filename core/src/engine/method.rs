@@ -18,6 +18,8 @@ pub enum Method {
     Walks,
     /// One order of the steps that commute, without dead messages. It also decides deadlocks and weakly fair liveness.
     Commuting,
+    /// For clients around servers: a set of states for each client. It also decides deadlocks and weakly fair liveness.
+    Decoupled,
 }
 
 impl Method {
@@ -29,6 +31,7 @@ impl Method {
         ("reduced", Self::Reduced),
         ("walks", Self::Walks),
         ("commuting", Self::Commuting),
+        ("decoupled", Self::Decoupled),
     ];
 
     /// The keyword used in specs and reports.

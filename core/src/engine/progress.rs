@@ -52,6 +52,8 @@ pub enum Phase {
     Explaining,
     /// The [commuting search](super::Method::Commuting). Its statistics count the states of its current round.
     Commuting,
+    /// The [decoupled search](super::Method::Decoupled).
+    Decoupled,
 }
 
 impl Phase {
@@ -62,6 +64,7 @@ impl Phase {
             Self::Reduced => "reduced search",
             Self::Walks => "walking",
             Self::Commuting => "commuting search",
+            Self::Decoupled => "decoupled search",
             Self::Confirming => "confirming reductions",
             Self::Twins => "comparing twins",
             Self::Deadlocks => "checking deadlocks",

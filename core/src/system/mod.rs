@@ -23,6 +23,7 @@ mod observable;
 mod observation;
 mod property;
 mod snapshot;
+mod star;
 mod steps;
 mod successors;
 mod transitions;
@@ -61,6 +62,8 @@ pub use observation::Observation;
 pub(crate) use property::KnownFindings;
 pub use property::{PropertyCard, PropertyKind, PropertySet, ShowsIn};
 pub use snapshot::{InFlight, NodeSnapshot, Snapshot};
+#[doc(hidden)]
+pub use star::{Budgets, Centre, Echo, FreeTimeouts, Owed, Part, StarMove, StarRow, StarSystem};
 pub use steps::{Action, ActionKind};
 #[doc(hidden)]
 pub use steps::{Cut, StepKind};

@@ -4,7 +4,7 @@
 
 use super::{
     Batch, Census, FairInstance, FairInstances, Label, NodeSystem, Observation, Oversight, PropertyCard, PropertySet,
-    Successors, TimerClaims, Vacuity, Word,
+    StarSystem, Successors, TimerClaims, Vacuity, Word,
 };
 #[cfg(doc)]
 use super::{PropertyKind, ShowsIn};
@@ -78,6 +78,12 @@ pub trait TransitionSystem: Send + Sync {
     #[doc(hidden)]
     fn condition_work(&self) -> u64 {
         0
+    }
+
+    /// The work of one step of this system, in steps of a plain one.
+    #[doc(hidden)]
+    fn step_work(&self) -> u64 {
+        1
     }
 
     // ---- Deadlocks and liveness
@@ -163,6 +169,15 @@ pub trait TransitionSystem: Send + Sync {
     /// Says why there is none.
     #[doc(hidden)]
     fn nodes(&self) -> Result<Box<dyn NodeSystem + '_>, String> {
+        Err("the model is not made of actors".to_owned())
+    }
+
+    /// The system as a star, with these nodes as its centre.
+    ///
+    /// # Errors
+    /// Says why it is none.
+    #[doc(hidden)]
+    fn star(&self, hubs: &[usize]) -> Result<Box<dyn StarSystem + '_>, String> {
         Err("the model is not made of actors".to_owned())
     }
 

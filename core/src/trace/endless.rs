@@ -149,7 +149,8 @@ pub fn settled(system: &dyn Explain, path: &Path, property_ix: usize) -> Option<
     }
     let last = path.states.last()?;
     let fairness = card.fairness;
-    let loops = (0..path.steps.len()).filter(|from| path.states[*from] == *last);
+    // A loop says nothing about what is possible.
+    let loops = (0..path.steps.len()).filter(|from| card.kind.assumes_fairness() && path.states[*from] == *last);
     let loops = loops.map(|from| engine::Ending::Loop { from, fairness });
     let others = match card.kind {
         PropertyKind::AlwaysPossible => engine::Ending::Trap,

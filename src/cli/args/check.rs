@@ -155,6 +155,8 @@ pub(crate) enum MethodArg {
     Reduced,
     /// One order of the steps that commute: far fewer states, also for deadlocks and liveness
     Commuting,
+    /// A set of states for each client: far fewer states for many clients around a store
+    Decoupled,
     /// Random walks, which find deep bugs and prove nothing
     Walks,
 }
@@ -166,6 +168,7 @@ impl From<MethodArg> for Method {
             MethodArg::Full => Self::Full,
             MethodArg::Reduced => Self::Reduced,
             MethodArg::Commuting => Self::Commuting,
+            MethodArg::Decoupled => Self::Decoupled,
             MethodArg::Walks => Self::Walks,
         }
     }

@@ -73,7 +73,7 @@ fn line(board: &Board<'_>, width: usize) -> Option<String> {
             }
             Phase::MissedMessages => format!("{phase}: {distinct} distinct, {}, {memory}", position(first)),
             // They may run at once, and only walks have no states.
-            Phase::Reduced | Phase::Commuting | Phase::Walks => match first.statistics.distinct {
+            Phase::Reduced | Phase::Commuting | Phase::Decoupled | Phase::Walks => match first.statistics.distinct {
                 0 => format!("{}: {} steps", Phase::Walks.words(), count(first.statistics.generated)),
                 states => {
                     let search = if first.phase == Phase::Walks { "beside the walks" } else { phase };

@@ -7,6 +7,7 @@
 
 #![allow(unreachable_pub, missing_docs, clippy::unwrap_used, reason = "this is a test")]
 
+mod dice;
 mod random;
 mod written;
 
@@ -17,7 +18,8 @@ use quorate::commuting::{Guard, Tuning, inspect};
 use quorate::engine::{Decisions, Paths, Settings, Silent, Verdict, decide};
 use quorate::system::{Explain, PropertySet, Successors, Word};
 
-use self::random::{Dice, Random};
+use self::dice::Dice;
+use self::random::Random;
 use self::written::WRITTEN;
 
 /// Larger protocols are skipped, and so are those with fewer states.

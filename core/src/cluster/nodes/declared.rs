@@ -82,6 +82,21 @@ impl NodeGraphs {
         }
     }
 
+    /// The pairs of neighbours that may be interchangeable. Nothing is verified.
+    pub(crate) fn exchanges(&self) -> Vec<[usize; 2]> {
+        let (behaviour, members) = (self.behaviour(), &self.behaviour().outline().members);
+        let groups = match &behaviour.outline().groups {
+            _ if behaviour.is_dynamic() => vec![(0..members.len()).collect()],
+            // Twins are compared only along the steps that a search has taken.
+            Some(groups) if behaviour.outline().reductions.symmetry && !self.has_real_nodes() => groups.clone(),
+            Some(_) | None => Vec::new(),
+        };
+        let pairs = groups.iter().flat_map(|group: &Vec<usize>| group.windows(2)).map(|pair| [pair[0], pair[1]]);
+        // Faults target roles.
+        let role = |node: usize| members.get(node).map(|member| member.role);
+        pairs.filter(|[one, other]| one < other && role(*one).is_some() && role(*one) == role(*other)).collect()
+    }
+
     /// A message with the members renamed.
     pub(super) fn renamed_message(&self, sent: &Sent, images: &[u8]) -> Sent {
         let from = images.get(sent.from as usize).map_or(sent.from, |image| u32::from(*image));

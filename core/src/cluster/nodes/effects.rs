@@ -10,7 +10,7 @@ use super::calls::{CallResult, NodeCall};
 use super::event::NodeEvent;
 use super::graph::{Effect, Sent};
 use super::journal::Logged;
-use super::state::{Lists, NodeState, SetTimer, Timers};
+use super::state::{Lists, NodeState, Pace, SetTimer, Timers};
 use crate::behaviour::{Command, Input, Mark};
 use crate::system::Word;
 
@@ -27,6 +27,17 @@ impl NodeGraphs {
     /// The effect of a node's start.
     pub(crate) fn start(&self, node: usize) -> Cow<'_, Effect> {
         self.effect(node, self.unstarted(node), NodeEvent::Start)
+    }
+
+    /// A state in which a node looks as it does after its start, and takes no step.
+    pub(crate) fn inert(&self, node: usize) -> u32 {
+        let started = *self.state(node, self.start(node).state);
+        self.nodes[node].states.intern(NodeState {
+            pace: Pace::Cut,
+            timers: Lists::EMPTY,
+            choices: Lists::EMPTY,
+            ..started
+        })
     }
 
     /// The history's word before any node starts.

@@ -141,6 +141,13 @@ impl Layout {
         self.budgets.iter().zip(words).map(|((name, _), left)| ((*name).to_owned(), *left)).collect()
     }
 
+    /// The positions of the budgets that never grow, and are at most this large.
+    pub(crate) fn falling_budgets(&self, most: u32) -> impl Iterator<Item = usize> {
+        let growing = [self.down_at_once, self.partition_ticks.map(|(position, _)| position)];
+        let all = (self.node_count + 1..).zip(&self.budgets);
+        all.filter(move |(position, (_, bound))| *bound <= most && !growing.contains(&Some(*position))).map(|it| it.0)
+    }
+
     /// Whether the state has a budget or a partition.
     pub(crate) fn has_budgets(&self) -> bool {
         !self.budgets.is_empty() || self.split.is_some()

@@ -27,18 +27,27 @@ impl Steps {
             steps.clear();
         };
         for node in 0..self.rules().node_count() {
-            let numbers = self.instance_numbers(node, state[node]);
-            for (step, &number) in read_moves(self.moves(node, state[node])).zip(numbers) {
+            for (step, instance) in self.moves_with_instances(node, state[node]) {
                 self.apply(node, &step, state, &mut steps);
-                // A further copy is an arrival of its message, even where it is not required.
-                let kind = if step.delivery == Delivery::Again { StepKind::Deliver } else { step.kind };
-                list(instance(kind, node, number), &mut steps);
+                list(instance, &mut steps);
             }
         }
         for step in self.global_steps(state) {
             self.apply_global(step, state, &mut steps);
             list(instance(step.kind(), self.rules().node_count(), 0), &mut steps);
         }
+    }
+
+    pub(crate) fn moves_with_instances(
+        &self,
+        node: usize,
+        word: Word,
+    ) -> impl Iterator<Item = (Move<'_>, FairInstance)> {
+        read_moves(self.moves(node, word)).zip(self.instance_numbers(node, word)).map(move |(step, number)| {
+            // A further copy is an arrival of its message, even where it is not required.
+            let kind = if step.delivery == Delivery::Again { StepKind::Deliver } else { step.kind };
+            (step, instance(kind, node, *number))
+        })
     }
 
     /// See [`TimerClaims`]. The successors of the state must have been computed.

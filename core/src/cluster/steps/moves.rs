@@ -167,7 +167,7 @@ impl Moves {
 
 impl Move<'_> {
     /// The same move, with another kind for the step that it [begins](Self::begun) with.
-    pub(super) fn begun_as(self, kind: StepKind) -> Self {
+    pub(crate) fn begun_as(self, kind: StepKind) -> Self {
         match self.within {
             None => Self { kind, ..self },
             Some(within) => Self { within: Some(Within { kind, ..within }), ..self },

@@ -21,12 +21,23 @@ impl Steps {
 
     /// Whether the answer cannot come that the timer at this place of `node` waits for.
     pub(super) fn is_timeout_free(&self, node: usize, place: u32, state: &[Word], out: &mut Successors) -> bool {
+        let timer = self.graphs().lists().timers(self.words().state(node, state[node]))[place as usize].timer;
+        self.awaits_unreachable(node, place, state) || !Wait::new(self, node, timer).can_be_answered(state, out)
+    }
+
+    /// Whether the timer is free, or only the limit on the states ahead says that it is not.
+    pub(crate) fn may_be_unanswered(&self, node: usize, place: u32, state: &[Word]) -> bool {
+        let mut out = Successors::default();
+        self.is_timeout_free(node, place, state, &mut out) || out.ahead_count() > 0
+    }
+
+    /// Whether the timer waits for a node that is down or cut off.
+    pub(crate) fn awaits_unreachable(&self, node: usize, place: u32, state: &[Word]) -> bool {
         let (words, lists, split) = (self.words(), self.graphs().lists(), self.layout().split_of(state));
         let is_unreachable = |&peer: &usize| {
             !words.state(peer, state[peer]).is_up() || self.rules().splits().separates(split, node, peer)
         };
-        let set = &lists.timers(words.state(node, state[node]))[place as usize];
-        lists.awaited(set).iter().any(is_unreachable) || !Wait::new(self, node, set.timer).can_be_answered(state, out)
+        lists.awaited(&lists.timers(words.state(node, state[node]))[place as usize]).iter().any(is_unreachable)
     }
 
     /// Frees the timers whose answer a step of `node` from this word shows to be in doubt: the step loses a message

@@ -166,17 +166,7 @@ impl EventSystem for Unlinked<'_> {
     }
 
     fn exchanges(&self) -> Vec<[usize; 2]> {
-        let (behaviour, members) = (self.graphs.behaviour(), &self.graphs.behaviour().outline().members);
-        let groups = match &behaviour.outline().groups {
-            _ if behaviour.is_dynamic() => vec![(0..members.len()).collect()],
-            // Twins are compared only along the steps that a search has taken.
-            Some(groups) if behaviour.outline().reductions.symmetry && !self.graphs.has_real_nodes() => groups.clone(),
-            Some(_) | None => Vec::new(),
-        };
-        let pairs = groups.iter().flat_map(|group: &Vec<usize>| group.windows(2)).map(|pair| [pair[0], pair[1]]);
-        // Faults target roles.
-        let role = |node: usize| members.get(node).map(|member| member.role);
-        pairs.filter(|[one, other]| one < other && role(*one).is_some() && role(*one) == role(*other)).collect()
+        self.graphs.exchanges()
     }
 
     fn exchanged_word(&self, node: usize, word: Word, pair: [usize; 2]) -> Word {

@@ -1,0 +1,193 @@
+//! A cluster as a centre and leaves, for the [decoupled search](crate::decoupled).
+//!
+//! No rule of the cluster is written again here. A step reads and changes only the centre and the part of one leaf, and
+//! what it does to another leaf depends only on that leaf's part. So the ordinary steps, applied to a state in which
+//! the other leaves are blank, give the same results as in any whole state.
+
+mod parts;
+mod rows;
+
+use self::parts::Parts;
+use self::rows::Rows;
+use super::rules::message_of;
+use super::steps::Steps;
+use crate::behaviour::Reads;
+use crate::model::Clocks;
+use crate::system::{ActionKind, Budgets, Centre, Echo, FairInstance, FreeTimeouts, Part, StarRow, StarSystem, Word};
+
+pub(super) struct Star<'a> {
+    steps: &'a Steps,
+    parts: Parts<'a>,
+    rows: Rows<'a>,
+}
+
+impl<'a> Star<'a> {
+    /// # Errors
+    /// If something other than the centre couples the leaves.
+    pub(super) fn new(steps: &'a Steps, hubs: &[usize]) -> Result<Self, String> {
+        let (rules, environment) = (steps.rules(), steps.rules().environment());
+        let obstacle = if environment.partitions.total.allows_any() {
+            "a partition concerns several clients at once"
+        } else if steps.judge().conditions().assume_any() {
+            "an assumption may relate clients to each other"
+        } else if environment.timing().is_some_and(|timing| timing.clocks != Clocks::Perfect) {
+            "it takes only perfect clocks"
+        } else if environment.pauses.total.allows_any() && rules.longest_pause().is_some() {
+            "it takes no limit on the length of a pause"
+        } else if steps.graphs().has_real_nodes() {
+            "it takes no real nodes"
+        } else if rules.node_count() < hubs.len() + 2 {
+            "it needs two clients that send each other no messages"
+        } else {
+            return Ok(Self { steps, parts: Parts::new(steps.words(), hubs), rows: Rows::new(steps) });
+        };
+        Err(obstacle.to_owned())
+    }
+
+    /// The nodes with the role of this one.
+    fn role_of(&self, node: usize) -> Vec<usize> {
+        let members = &self.steps.graphs().behaviour().outline().members;
+        (0..members.len()).filter(|other| members[*other].role == members[node].role).collect()
+    }
+
+    fn reading_of_node(&self, property_ix: usize, node: usize, word: Word) -> [u32; 3] {
+        let words = self.steps.words();
+        let [own, trigger] = self.steps.judge().readings_of(property_ix, node, words.state_number(node, word));
+        [own, trigger, words.state(node, word).has_failed().into()]
+    }
+}
+
+impl StarSystem for Star<'_> {
+    fn leaves(&self) -> &[usize] {
+        self.parts.leaves()
+    }
+
+    fn resolve(&self, [one, other]: [usize; 2]) -> Vec<usize> {
+        let [its, others] = [one, other].map(|node| self.role_of(node));
+        if self.parts.leaf_of(one).is_some() && its.len() < others.len() { its } else { others }
+    }
+
+    fn first_conflict(&self) -> Option<[usize; 2]> {
+        let (words, outline) = (self.steps.words(), self.steps.graphs().behaviour().outline());
+        let initial = words.initial();
+        let sent = self.leaves().iter().flat_map(|&node| {
+            words.inbox(node, initial[node]).iter().map(move |it| [words.graphs().sender(node, message_of(*it)), node])
+        });
+        let served = outline.servers.iter().map(|&(server, client)| [client, server]);
+        let mut pairs = served.chain(outline.connections.iter().map(|&(one, other)| [other, one])).chain(sent);
+        pairs.find(|pair| pair[0] != pair[1] && pair.iter().all(|node| self.parts.leaf_of(*node).is_some()))
+    }
+
+    fn is_timed(&self) -> bool {
+        self.steps.rules().environment().timing().is_some()
+    }
+
+    fn reads_world(&self, property_ix: usize) -> bool {
+        self.steps.judge().reads_world(property_ix)
+    }
+
+    fn has_timeouts(&self) -> bool {
+        self.steps.rules().has_timeouts()
+    }
+
+    fn lanes(&self) -> &[usize] {
+        self.parts.lanes()
+    }
+
+    fn divide(&mut self, state: &[Word]) -> (Centre, Vec<Part>, Budgets) {
+        let parts = (0..self.leaves().len()).map(|leaf| self.parts.part_of(state, leaf)).collect();
+        (self.parts.centre_of(state), parts, Budgets::of(self.lanes().iter().map(|lane| state[*lane])))
+    }
+
+    fn join(&mut self, centre: Centre, parts: &[Part], left: Budgets) -> Box<[Word]> {
+        let mut state = self.parts.project(centre, parts.iter().copied());
+        self.lanes().iter().zip(left.counts()).for_each(|(lane, count)| state[*lane] = count.into());
+        state.into_boxed_slice()
+    }
+
+    fn row(&mut self, centre: Centre, part: Option<Part>, free: FreeTimeouts) -> StarRow {
+        self.rows.row(&mut self.parts, centre, part, free)
+    }
+
+    fn echoed(&mut self, echo: Echo, part: Part) -> Part {
+        self.rows.echoed(&mut self.parts, echo, part)
+    }
+
+    fn is_in_doubt(&mut self, centre: Centre, part: Option<Part>) -> bool {
+        let (steps, state) = (self.steps, self.parts.project(centre, part));
+        let nodes = part.map_or_else(|| self.parts.hubs().to_vec(), |part| vec![self.parts.owner(part).1]);
+        nodes.into_iter().any(|node| {
+            let lists = steps.graphs().lists();
+            (0..).zip(lists.timers(steps.words().state(node, state[node]))).any(|(place, set)| {
+                !lists.awaited(set).is_empty()
+                    && !steps.awaits_unreachable(node, place, &state)
+                    && steps.may_be_unanswered(node, place, &state)
+            })
+        })
+    }
+
+    fn has_renewals(&self) -> bool {
+        (0..self.steps.rules().node_count()).any(|node| self.steps.graphs().renews_timers(node))
+    }
+
+    fn renewed(&mut self, centre: Centre, part: Option<Part>) -> Vec<FairInstance> {
+        let (graphs, state, mut timers) = (self.steps.graphs(), self.parts.project(centre, part), Vec::new());
+        let nodes = self.parts.hubs().iter().copied().chain(part.map(|part| self.parts.owner(part).1));
+        for node in nodes.filter(|node| graphs.renews_timers(*node)) {
+            let own = self.steps.words().state_number(node, state[node]);
+            let events = self.steps.selected_moves(node, state[node], &|_, _| true).into_iter().filter_map(|it| it.1);
+            let renewed = events.flat_map(|event| graphs.renewed(node, own, event));
+            timers.extend(renewed.map(|set| FairInstance {
+                kind: ActionKind::Timeout,
+                node: node as u32,
+                number: set.timer,
+            }));
+        }
+        timers.sort_unstable();
+        timers.dedup();
+        timers
+    }
+
+    fn reading(&self, property_ix: usize, part: Part) -> [u32; 3] {
+        let (_, node, word) = self.parts.owner(part);
+        self.reading_of_node(property_ix, node, word)
+    }
+
+    fn reading_of_centre(&self, property_ix: usize, centre: Centre) -> Vec<u32> {
+        let (stage, conditions) = (self.parts.stage(centre), self.steps.judge().conditions());
+        let [own, trigger] = conditions.of_property(property_ix);
+        // The built-in property has no condition, and sees a history that has failed.
+        let reads_history =
+            own.is_none() || own.into_iter().chain(trigger).any(|it| conditions.reads(it) == Reads::History);
+        let of_hubs = self.parts.hubs().iter().flat_map(|hub| self.reading_of_node(property_ix, *hub, stage[*hub]));
+        of_hubs.chain(reads_history.then(|| stage[self.steps.layout().history()])).collect()
+    }
+
+    fn exchanges(&self) -> Vec<usize> {
+        let (leaves, pairs) = (self.leaves(), self.steps.graphs().exchanges());
+        let has_small_ids = self.steps.rules().node_count() <= usize::from(u8::MAX);
+        (0..leaves.len() - 1)
+            .filter(|leaf| has_small_ids && pairs.contains(&[leaves[*leaf], leaves[leaf + 1]]))
+            .collect()
+    }
+
+    fn exchanged_centre(&mut self, centre: Centre, exchange: usize) -> Centre {
+        self.parts.exchanged_centre(centre, exchange)
+    }
+
+    fn exchanged_part(&mut self, part: Part, exchange: usize) -> Part {
+        self.parts.exchanged_part(part, exchange)
+    }
+
+    fn exchanged_echo(&mut self, echo: Echo, exchange: usize) -> Option<Echo> {
+        self.rows.exchanged_echo(&self.parts, echo, exchange)
+    }
+
+    fn call_work(&self) -> u64 {
+        self.steps.graphs().call_work()
+    }
+
+    fn bytes(&self) -> usize {
+        self.parts.bytes()
+    }
+}

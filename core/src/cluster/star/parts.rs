@@ -1,0 +1,183 @@
+//! Divides a state into a centre and parts, and joins them.
+
+use indexmap::IndexSet;
+use rustc_hash::{FxBuildHasher, FxHashMap};
+use smallvec::SmallVec;
+
+use crate::cluster::rules::{left_of, message_of, with_message};
+use crate::cluster::words::Words;
+use crate::system::{Budgets, Centre, Part, Word};
+
+/// More than any step takes of a budget.
+const PLENTY: Word = 1 << 20;
+
+pub(super) type State = SmallVec<[Word; 20]>;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct PartValue {
+    leaf: usize,
+    word: Word,
+    /// By hub: the number of an inbox with the leaf's messages to it.
+    sent: SmallVec<[u32; 4]>,
+}
+
+/// The centres and parts of a cluster. The nodes of the centre are its *hubs*.
+///
+/// A centre is stored as a whole state, in which the leaves are blank and the budgets plentiful. With some parts in
+/// the place of their blanks it is a *projection*, to which the rules of the cluster apply as to any state.
+pub(super) struct Parts<'a> {
+    words: &'a Words,
+    hubs: Vec<usize>,
+    leaves: Vec<usize>,
+    /// By node.
+    leaf_of: Vec<Option<usize>>,
+    /// By leaf: a word that takes no step.
+    blanks: Vec<Word>,
+    lanes: Vec<usize>,
+    centres: IndexSet<State, FxBuildHasher>,
+    parts: IndexSet<PartValue, FxBuildHasher>,
+    /// (hub, inbox, leaf) -> the inbox with only the messages of that leaf, or of the hubs.
+    selected: FxHashMap<(usize, u32, Option<usize>), u32>,
+    /// (hub, inbox, inbox) -> the inbox with the messages of both.
+    merged: FxHashMap<(usize, u32, u32), u32>,
+}
+
+impl<'a> Parts<'a> {
+    pub(super) fn new(words: &'a Words, hubs: &[usize]) -> Self {
+        let (graphs, nodes) = (words.graphs(), 0..words.rules().node_count());
+        let leaves: Vec<usize> = nodes.clone().filter(|node| !hubs.contains(node)).collect();
+        Self {
+            words,
+            hubs: hubs.to_vec(),
+            leaf_of: nodes.map(|node| leaves.iter().position(|leaf| *leaf == node)).collect(),
+            blanks: leaves.iter().map(|node| words.intern(*node, graphs.inert(*node), Box::default())).collect(),
+            leaves,
+            lanes: words.rules().layout().falling_budgets(Budgets::COUNT_MAX).take(Budgets::LANES).collect(),
+            centres: IndexSet::default(),
+            parts: IndexSet::default(),
+            selected: FxHashMap::default(),
+            merged: FxHashMap::default(),
+        }
+    }
+
+    pub(super) fn hubs(&self) -> &[usize] {
+        &self.hubs
+    }
+
+    pub(super) fn leaves(&self) -> &[usize] {
+        &self.leaves
+    }
+
+    pub(super) fn lanes(&self) -> &[usize] {
+        &self.lanes
+    }
+
+    pub(super) fn leaf_of(&self, node: usize) -> Option<usize> {
+        self.leaf_of[node]
+    }
+
+    /// The leaf of a part, its node and its word.
+    pub(super) fn owner(&self, part: Part) -> (usize, usize, Word) {
+        let PartValue { leaf, word, .. } = self.parts[part as usize];
+        (leaf, self.leaves[leaf], word)
+    }
+
+    pub(super) fn stage(&self, centre: Centre) -> &[Word] {
+        &self.centres[centre as usize]
+    }
+
+    pub(super) fn project(&mut self, centre: Centre, parts: impl IntoIterator<Item = Part>) -> State {
+        let (words, mut state) = (self.words, State::from_slice(self.stage(centre)));
+        for part in parts {
+            let PartValue { leaf, word, ref sent } = self.parts[part as usize];
+            state[self.leaves[leaf]] = word;
+            for (&hub, &sent) in
+                self.hubs.iter().zip(sent).filter(|(hub, it)| !words.numbered_inbox(**hub, **it).is_empty())
+            {
+                let (own, inbox) = words.parts(hub, state[hub]);
+                let merge = || canonical(words, hub, [inbox, sent].map(|it| words.numbered_inbox(hub, it)).concat());
+                state[hub] = words.word(hub, own, *self.merged.entry((hub, inbox, sent)).or_insert_with(merge));
+            }
+        }
+        state
+    }
+
+    pub(super) fn centre_of(&mut self, state: &[Word]) -> Centre {
+        let mut stage = State::from_slice(state);
+        for at in 0..self.hubs.len() {
+            let hub = self.hubs[at];
+            stage[hub] = self.words.word(hub, self.words.state_number(hub, state[hub]), self.select(hub, state, None));
+        }
+        self.leaves.iter().zip(&self.blanks).for_each(|(node, blank)| stage[*node] = *blank);
+        self.lanes.iter().for_each(|lane| stage[*lane] = PLENTY);
+        self.centres.insert_full(stage).0 as Centre
+    }
+
+    pub(super) fn part_of(&mut self, state: &[Word], leaf: usize) -> Part {
+        let sent = (0..self.hubs.len()).map(|at| self.select(self.hubs[at], state, Some(leaf))).collect();
+        self.parts.insert_full(PartValue { leaf, word: state[self.leaves[leaf]], sent }).0 as Part
+    }
+
+    /// What the steps from a projection to this state have taken of the budgets.
+    pub(super) fn cost_of(&self, state: &[Word]) -> Budgets {
+        Budgets::of(self.lanes.iter().map(|lane| PLENTY - state[*lane]))
+    }
+
+    fn select(&mut self, hub: usize, state: &[Word], leaf: Option<usize>) -> u32 {
+        let (words, inbox) = (self.words, self.words.parts(hub, state[hub]).1);
+        *self.selected.entry((hub, inbox, leaf)).or_insert_with(|| {
+            let is_its = |flight: &u32| self.leaf_of[words.graphs().sender(hub, message_of(*flight))] == leaf;
+            words.number_inbox(hub, words.numbered_inbox(hub, inbox).iter().copied().filter(is_its).collect())
+        })
+    }
+
+    /// The new id of each node when a leaf and the next one are exchanged.
+    pub(super) fn images(&self, exchange: usize) -> Vec<u8> {
+        let mut images: Vec<u8> = (0..self.leaf_of.len()).map(|node| node as u8).collect();
+        images.swap(self.leaves[exchange], self.leaves[exchange + 1]);
+        images
+    }
+
+    /// The history keeps its names, so one that has the name of a leaf fails the test of symmetry.
+    pub(super) fn exchanged_centre(&mut self, centre: Centre, exchange: usize) -> Centre {
+        let (images, mut stage) = (self.images(exchange), State::from_slice(self.stage(centre)));
+        self.hubs.iter().for_each(|hub| stage[*hub] = self.word_under(&images, *hub, stage[*hub]));
+        self.centres.insert_full(stage).0 as Centre
+    }
+
+    pub(super) fn exchanged_part(&mut self, part: Part, exchange: usize) -> Part {
+        let (images, (leaf, node, word)) = (self.images(exchange), self.owner(part));
+        let sent = self.hubs.iter().zip(&self.parts[part as usize].sent);
+        let image = PartValue {
+            leaf: self.leaf_of[usize::from(images[node])].unwrap_or(leaf),
+            word: self.word_under(&images, node, word),
+            sent: sent.map(|(hub, inbox)| self.inbox_under(&images, *hub, *inbox)).collect(),
+        };
+        self.parts.insert_full(image).0 as Part
+    }
+
+    fn word_under(&self, images: &[u8], node: usize, word: Word) -> Word {
+        let (state, inbox) = self.words.parts(node, word);
+        let state = self.words.graphs().state_under(images, node, state);
+        self.words.word(images[node].into(), state, self.inbox_under(images, node, inbox))
+    }
+
+    fn inbox_under(&self, images: &[u8], node: usize, inbox: u32) -> u32 {
+        let graphs = self.words.graphs();
+        let image = |it: &u32| with_message(graphs.message_under(images, node, message_of(*it)), left_of(*it));
+        canonical(self.words, images[node].into(), self.words.numbered_inbox(node, inbox).iter().map(image).collect())
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        let memos = self.selected.capacity() * 40 + self.merged.capacity() * 24;
+        self.centres.capacity() * (size_of::<State>() + 16)
+            + self.parts.capacity() * (size_of::<PartValue>() + 16)
+            + memos
+    }
+}
+
+/// The number of the inbox with these flights.
+fn canonical(words: &Words, node: usize, flights: Vec<u32>) -> u32 {
+    let inbox = words.rules().inbox().in_order(flights, |message| words.graphs().channel(node, message));
+    words.number_inbox(node, inbox)
+}

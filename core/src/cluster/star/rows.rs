@@ -1,0 +1,213 @@
+//! The steps of a part or a centre, found by applying the rules of the cluster to a projection.
+
+use indexmap::IndexMap;
+use rustc_hash::FxBuildHasher;
+
+use super::parts::{Parts, State};
+use crate::cluster::nodes::NodeEvent;
+use crate::cluster::rules::Cost;
+use crate::cluster::steps::{Delivery, Move, Steps, read_moves};
+use crate::system::{
+    Centre, Echo, FairInstance, FreeTimeouts, Owed, Part, StarMove, StarRow, StepKind, Successors, Word,
+};
+
+/// All that decides what a step of a hub does to another leaf.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct EchoValue {
+    hub: usize,
+    leaf: usize,
+    /// If the hub crashes or restarts: the kinds of the step, and of the step that it begins with.
+    upheaval: Option<[StepKind; 2]>,
+    messages: Box<[u32]>,
+}
+
+/// A step that has an echo.
+#[derive(Clone, Copy)]
+struct Sample {
+    centre: Centre,
+    part: Option<Part>,
+    name: Name,
+}
+
+/// Identifies a move of a node, wherever its message is in the inbox.
+#[derive(Clone, Copy, PartialEq)]
+struct Name {
+    kinds: [StepKind; 2],
+    event: Option<NodeEvent>,
+    message: Option<u32>,
+}
+
+/// The projection whose row is being computed.
+struct Projection {
+    centre: Centre,
+    part: Option<Part>,
+    leaf: Option<usize>,
+    state: State,
+}
+
+pub(super) struct Rows<'a> {
+    steps: &'a Steps,
+    echoes: IndexMap<EchoValue, Sample, FxBuildHasher>,
+    out: Successors,
+}
+
+impl<'a> Rows<'a> {
+    pub(super) fn new(steps: &'a Steps) -> Self {
+        Self { steps, echoes: IndexMap::default(), out: Successors::default() }
+    }
+
+    pub(super) fn row(
+        &mut self,
+        parts: &mut Parts<'_>,
+        centre: Centre,
+        part: Option<Part>,
+        free: FreeTimeouts,
+    ) -> StarRow {
+        let (steps, mut row, owner) = (self.steps, StarRow::default(), part.map(|part| parts.owner(part)));
+        let here = Projection { centre, part, leaf: owner.map(|it| it.0), state: parts.project(centre, part) };
+        let hubs = (0..parts.hubs().len()).map(|at| parts.hubs()[at]).collect::<smallvec::SmallVec<[usize; 8]>>();
+        for node in owner.map(|it| it.1).into_iter().chain(hubs) {
+            let (word, is_own) = (here.state[node], parts.leaf_of(node) == here.leaf);
+            if is_own {
+                row.conflict = row.conflict.or_else(|| awaited_leaf(steps, parts, node, word));
+            } else if word == parts.stage(centre)[node] {
+                continue;
+            }
+            for (step, instance) in steps.moves_with_instances(node, word) {
+                let sender = || self.message(node, word, &step).map(|it| steps.graphs().sender(node, it));
+                if is_own || sender().is_some_and(|sender| parts.leaf_of(sender) == here.leaf) {
+                    self.add(parts, &here, (node, &step, instance), free, &mut row);
+                }
+            }
+        }
+        let mut next = here.state.clone();
+        if steps.tick(&here.state, |position, word| next[position] = word).is_some() {
+            row.ticked = Some(match here.leaf {
+                Some(leaf) => parts.part_of(&next, leaf),
+                None => parts.centre_of(&next),
+            });
+        }
+        row.moves.shrink_to_fit();
+        row.owed.shrink_to_fit();
+        row
+    }
+
+    fn add(
+        &mut self,
+        parts: &mut Parts<'_>,
+        here: &Projection,
+        (node, step, instance): (usize, &Move<'_>, FairInstance),
+        free: FreeTimeouts,
+        row: &mut StarRow,
+    ) {
+        let (steps, (begun, place)) = (self.steps, step.begun());
+        let is_deadline = begun == StepKind::EarlyTimeout;
+        let is_waiting = is_deadline && !steps.awaits_unreachable(node, place, &here.state);
+        row.is_waiting |= is_waiting;
+        let Some(mut next) = self.apply(node, step, &here.state) else {
+            row.owed.extend(self.out.escapes().then_some(Owed { instance, is_deadline }));
+            return;
+        };
+        let (centre, part) = (parts.centre_of(&next), here.leaf.map(|leaf| parts.part_of(&next, leaf)));
+        // A further copy is owed only while its sender retransmits it.
+        let is_onward = self.out.goes_on() && step.delivery != Delivery::Again;
+        if is_onward && (centre, part) != (here.centre, here.part) {
+            row.owed.push(Owed { instance, is_deadline });
+        }
+        if is_waiting && (free == FreeTimeouts::Never || !steps.may_be_unanswered(node, place, &here.state)) {
+            let (cost, unpaid) = (Cost { kind: StepKind::EarlyTimeout, number: 0, within: None }, next.clone());
+            let paid = steps.layout().spend(cost, &unpaid, |position, word| next[position] = word);
+            if paid.is_none() || !steps.rules().targets().timing_out[node] {
+                return;
+            }
+        }
+        let echoes = match parts.leaf_of(node) {
+            Some(_) => {
+                let other = step.sends().find(|(to, _)| *to != node && parts.leaf_of(*to).is_some());
+                row.conflict = row.conflict.or(other.map(|(to, _)| [node, to]));
+                Box::default()
+            }
+            None => self.echoes(parts, here, node, step),
+        };
+        // A large budget is a word of the centre.
+        let centre = if is_waiting { parts.centre_of(&next) } else { centre };
+        row.moves.push(StarMove { centre, part, echoes, cost: parts.cost_of(&next), instance });
+    }
+
+    /// The state after a move. A timer that waits for an answer fires as an ordinary one.
+    fn apply(&mut self, node: usize, step: &Move<'_>, state: &[Word]) -> Option<State> {
+        let step = if step.begun().0 == StepKind::EarlyTimeout { step.begun_as(StepKind::Timeout) } else { *step };
+        self.out.clear();
+        self.steps.apply(node, &step, state, &mut self.out).then(|| {
+            let mut next = State::from_slice(state);
+            self.out.iter().for_each(|successor| successor.apply(&mut next));
+            next
+        })
+    }
+
+    fn echoes(&mut self, parts: &Parts<'_>, here: &Projection, hub: usize, step: &Move<'_>) -> Box<[(usize, Echo)]> {
+        let is_upheaval = step.kind.is_crash() || step.kind == StepKind::Restart;
+        if !is_upheaval && step.sends().all(|(to, _)| parts.leaf_of(to).is_none_or(|leaf| Some(leaf) == here.leaf)) {
+            return Box::default();
+        }
+        let sample = Sample { centre: here.centre, part: here.part, name: self.name(hub, here.state[hub], step) };
+        let others = parts.leaves().iter().enumerate().filter(|(leaf, _)| Some(*leaf) != here.leaf);
+        let echo = |(leaf, &node): (usize, &usize)| {
+            let bundle = step.sends().find(|(to, _)| *to == node).map(|(_, it)| self.steps.graphs().bundle(node, it));
+            let messages = bundle.or(is_upheaval.then_some(&[]))?.into();
+            let entry = self.echoes.entry(EchoValue {
+                hub,
+                leaf,
+                upheaval: is_upheaval.then_some(sample.name.kinds),
+                messages,
+            });
+            let echo = entry.index() as Echo;
+            entry.or_insert(sample);
+            Some((leaf, echo))
+        };
+        others.filter_map(echo).collect()
+    }
+
+    /// Takes the sample of an echo again, with one more leaf in the projection. No other handler runs.
+    pub(super) fn echoed(&mut self, parts: &mut Parts<'_>, echo: Echo, part: Part) -> Part {
+        let (&EchoValue { hub, leaf, .. }, &sample) = self.echoes.get_index(echo as usize).expect("a row has the echo");
+        let state = parts.project(sample.centre, sample.part.into_iter().chain([part]));
+        let is_wanted = |_, event: Option<NodeEvent>| {
+            event == sample.name.event || event == sample.name.message.map(NodeEvent::Deliver)
+        };
+        let rows = self.steps.selected_moves(hub, state[hub], &is_wanted);
+        let mut moves = rows.iter().flat_map(|(_, _, moves)| read_moves(moves.row()));
+        let step = moves.find(|it| self.name(hub, state[hub], it) == sample.name).expect("no leaf disables a step");
+        self.apply(hub, &step, &state).map_or(part, |next| parts.part_of(&next, leaf))
+    }
+
+    pub(super) fn exchanged_echo(&self, parts: &Parts<'_>, echo: Echo, exchange: usize) -> Option<Echo> {
+        let ((value, _), images) = (self.echoes.get_index(echo as usize)?, parts.images(exchange));
+        let node = parts.leaves()[value.leaf];
+        let mut messages: Box<[u32]> =
+            value.messages.iter().map(|it| self.steps.graphs().message_under(&images, node, *it)).collect();
+        if !self.steps.rules().has_channels() {
+            messages.sort_unstable();
+        }
+        let image = EchoValue { leaf: parts.leaf_of(images[node].into())?, messages, ..*value };
+        Some(self.echoes.get_index_of(&image)? as Echo)
+    }
+
+    fn name(&self, node: usize, word: Word, step: &Move<'_>) -> Name {
+        let (event, message) = (self.steps.event(node, step, word), self.message(node, word, step));
+        Name { kinds: [step.kind, step.begun().0], event, message }
+    }
+
+    /// The message that a move takes or loses.
+    fn message(&self, node: usize, word: Word, step: &Move<'_>) -> Option<u32> {
+        let place = step.place().or((step.kind == StepKind::Drop).then_some(step.number as usize))?;
+        Some(self.steps.words().message_at(node, word, place))
+    }
+}
+
+/// The conflict, if a node waits for the answer of another one that is a leaf.
+fn awaited_leaf(steps: &Steps, parts: &Parts<'_>, node: usize, word: Word) -> Option<[usize; 2]> {
+    let lists = steps.graphs().lists();
+    let mut awaited = lists.timers(steps.words().state(node, word)).iter().flat_map(|set| lists.awaited(set));
+    awaited.find(|peer| **peer != node && parts.leaf_of(**peer).is_some()).map(|peer| [node, *peer])
+}

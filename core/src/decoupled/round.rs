@@ -1,0 +1,161 @@
+//! One search with a fixed star, and the properties that show in a state or a step.
+
+use super::orbits::Orbits;
+use super::run::run_to;
+use super::sights::{Scene, Sight, Sights};
+use super::space::{Mover, Passage, Space, State};
+use super::stored::{StateIx, Stored};
+use super::tables::Stop;
+use crate::system::{Budgets, Centre, PropertySet, ShowsIn};
+use crate::trace::settled;
+
+/// A round replays at most this many findings of one property.
+pub(super) const REPLAYS_MAX: usize = 8;
+
+/// A combination with its sight, and the centre and the cost of the branch if it is a step.
+pub(super) struct Sighting {
+    pub(super) passages: Vec<Passage>,
+    pub(super) sight: Sight,
+    pub(super) end: (Centre, Budgets),
+}
+
+pub(super) struct Round<'r, 'a> {
+    pub(super) space: Space<'r, 'a>,
+    pub(super) stored: Stored,
+    pub(super) orbits: Orbits,
+    /// By property.
+    pub(super) sights: Vec<Sights>,
+    /// The liveness properties whose trigger holds somewhere.
+    pub(super) asked: PropertySet,
+    /// Whether a tail exchanges leaves. Fairness is not followed through that.
+    pub(super) has_exchanging_tail: bool,
+    /// By property: how many of its findings were replayed.
+    replay_counts: Vec<usize>,
+}
+
+impl<'r, 'a> Round<'r, 'a> {
+    pub(super) fn new(mut space: Space<'r, 'a>, uses_symmetry: bool) -> Result<Self, Stop> {
+        let count = space.tables.system().properties().len();
+        Ok(Self {
+            stored: Stored::new(space.initial()?),
+            orbits: if uses_symmetry { Orbits::new(&mut space.tables) } else { Orbits::default() },
+            sights: (0..count).map(Sights::new).collect(),
+            asked: PropertySet::EMPTY,
+            has_exchanging_tail: false,
+            replay_counts: vec![0; count],
+            space,
+        })
+    }
+
+    /// The open properties with a finding that no real run has confirmed.
+    pub(super) fn unconfirmed(&self) -> PropertySet {
+        self.space.tables.open().filter(|ix| self.replay_counts[ix] > 0)
+    }
+
+    /// Expands every state.
+    pub(super) fn search(&mut self) -> Result<(), Stop> {
+        while let Some(index) = self.stored.next(&mut self.space)? {
+            let state = self.stored.state(index).clone();
+            for mut successor in self.space.successors(&state)? {
+                let exchanges = self.orbits.sort(&mut self.space, &mut successor.state);
+                self.stored.add_edge(index, successor.branch, exchanges, successor.state);
+            }
+            self.orbits.verify(&mut self.space.tables)?;
+            let (distinct, edge_count) = (self.stored.expanded().len(), self.stored.edges(index).len());
+            self.space.tables.count(distinct, edge_count, self.stored.queued_count());
+            for property_ix in self.space.tables.open().iter() {
+                self.judge(index, &state, property_ix)?;
+            }
+            if self.space.tables.open().is_empty() {
+                return Err(Stop::Done);
+            }
+        }
+        Ok(())
+    }
+
+    fn judge(&mut self, index: StateIx, state: &State, property_ix: usize) -> Result<(), Stop> {
+        let shows_in = self.space.tables.system().properties()[property_ix].kind.shows_in();
+        // One state may have a finding of a witness, and a panic of it.
+        loop {
+            let wanted = self.space.tables.open().filter(|ix| self.replay_counts[ix] < REPLAYS_MAX);
+            let mut is_asked = false;
+            let mut is_wanted = |sight: Sight| {
+                is_asked |= sight.asks && sight.misses;
+                !sight.shows.intersection(wanted).is_empty()
+            };
+            let sighting = match shows_in {
+                _ if !wanted.contains(property_ix) => None,
+                ShowsIn::State | ShowsIn::Graph => self.find_in_state(state, property_ix, &mut is_wanted)?,
+                ShowsIn::Step => self.find_in_steps(index, property_ix, &mut is_wanted)?,
+                ShowsIn::Deadlock => None,
+            };
+            self.asked = if is_asked { self.asked.with(property_ix) } else { self.asked };
+            self.verify(property_ix)?;
+            let Some(Sighting { passages, sight, end }) = sighting else { return Ok(()) };
+            let (system, path) =
+                (self.space.tables.system(), run_to(&mut self.space, &self.stored, index, &passages, end)?);
+            let shown = sight.shows.intersection(wanted);
+            for ix in shown.iter() {
+                self.replay_counts[ix] += 1;
+                // A goal that panics is violated where it does.
+                let path = path
+                    .clone()
+                    .and_then(|path| if shows_in == ShowsIn::Graph { Some(path) } else { settled(system, &path, ix) });
+                path.into_iter().for_each(|path| self.space.tables.offer(ix, path));
+            }
+            if !shown.intersection(self.space.tables.open()).is_empty() {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Compares what a property has seen with its images.
+    pub(super) fn verify(&mut self, property_ix: usize) -> Result<(), Stop> {
+        self.sights[property_ix].verify(&mut self.space.tables, self.orbits.exchanges())
+    }
+
+    pub(super) fn find_in_state(
+        &mut self,
+        state: &State,
+        property_ix: usize,
+        is_wanted: &mut dyn FnMut(Sight) -> bool,
+    ) -> Result<Option<Sighting>, Stop> {
+        let sights = &mut self.sights[property_ix];
+        let scene = sights.scene(&mut self.space, state)?;
+        let found = sights.find(&mut self.space.tables, &scene, is_wanted)?;
+        Ok(found.map(|(passages, sight)| Sighting { passages, sight, end: (state.centre, Budgets::ZERO) }))
+    }
+
+    /// Looks at the local moves and the branches of a state that has its edges.
+    pub(super) fn find_in_steps(
+        &mut self,
+        index: StateIx,
+        property_ix: usize,
+        is_wanted: &mut dyn FnMut(Sight) -> bool,
+    ) -> Result<Option<Sighting>, Stop> {
+        let Self { space, stored, sights, .. } = self;
+        let (state, sights) = (stored.state(index), &mut sights[property_ix]);
+        let still = sights.scene(space, state)?;
+        let mut scenes = Vec::new();
+        for (leaf, set) in state.sets.iter().enumerate() {
+            let mut menus = still.menus.clone();
+            menus[leaf] = sights.local_menu(space, state.centre, leaf, *set)?;
+            scenes.push((Scene { menus, ..still }, Budgets::ZERO));
+        }
+        for edge in stored.edges(index) {
+            let (branch, mut menus) = (&edge.branch, still.menus.clone());
+            // Only a leaf's own step and a tick change what a property reads of it.
+            for leaf in (0..menus.len()).filter(|leaf| [Mover::Leaf(*leaf), Mover::Time].contains(&branch.mover)) {
+                menus[leaf] = sights.branch_menu(space, state.centre, branch, leaf, state.sets[leaf])?;
+            }
+            let left = state.left.beyond(branch.cost());
+            scenes.push((Scene { centres: [state.centre, branch.centre], left, menus }, branch.cost()));
+        }
+        for (scene, cost) in scenes {
+            if let Some((passages, sight)) = sights.find(&mut space.tables, &scene, is_wanted)? {
+                return Ok(Some(Sighting { passages, sight, end: (scene.centres[1], cost) }));
+            }
+        }
+        Ok(None)
+    }
+}

@@ -1,0 +1,362 @@
+//! What a property sees in the combinations of a decoupled state.
+//!
+//! Members of a leaf that have the same readings are the same to a property. So it is evaluated once for each
+//! combination of readings that the budgets afford.
+
+use std::ops::ControlFlow::{self, Break, Continue};
+use std::rc::Rc;
+
+use indexmap::{IndexMap, IndexSet};
+use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
+
+use super::guards::Guard;
+use super::orbits::exchanged_leaf;
+use super::sets::{Member, SetIx};
+use super::space::{Branch, Passage, Space, State};
+use super::tables::{Stop, Tables};
+use crate::system::{Budgets, Centre, Part, PropertyKind, PropertySet, ShowsIn, Word};
+
+/// What a property says of a state, or of a step.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub(super) struct Sight {
+    /// The properties that have a finding here: this one, or the built-in one if a witness panics.
+    pub(super) shows: PropertySet,
+    /// Whether the goal does not hold, or work remains.
+    pub(super) misses: bool,
+    /// Whether the trigger holds.
+    pub(super) asks: bool,
+    /// Whether the step ends the trigger without reaching the goal.
+    pub(super) lapses: bool,
+}
+
+/// The number of a reading.
+type Reading = u32;
+/// The readings before and after a passage, and its cost.
+type Price = ([Reading; 2], Budgets);
+
+/// Passages of one leaf with distinct readings or costs.
+#[derive(Clone)]
+pub(super) struct Menu {
+    /// Equal for menus with the same readings and costs.
+    number: u32,
+    items: Rc<[([Reading; 2], Passage)]>,
+}
+
+/// Which passages of a set a menu has.
+#[derive(PartialEq, Eq, Hash)]
+enum Motion {
+    None,
+    Local(Centre),
+    Branch(Centre, Rc<Branch>),
+}
+
+/// A state, or a step: the centre before and after it, the budgets for the leaves, and a menu for each leaf.
+pub(super) struct Scene {
+    pub(super) centres: [Centre; 2],
+    pub(super) left: Budgets,
+    pub(super) menus: Vec<Menu>,
+}
+
+/// A combination that was evaluated. The parts are by leaf.
+#[derive(Clone)]
+struct Sample {
+    centres: [Centre; 2],
+    parts: Box<[[Part; 2]]>,
+    sight: Sight,
+}
+
+/// The sights of one property.
+pub(super) struct Sights {
+    property_ix: usize,
+    readings: IndexSet<Box<[u32]>, FxBuildHasher>,
+    of_parts: FxHashMap<Part, Reading>,
+    of_centres: FxHashMap<Centre, Reading>,
+    menu_numbers: IndexSet<Box<[Price]>, FxBuildHasher>,
+    menus: FxHashMap<(SetIx, Motion), Menu>,
+    /// By the readings of the centre and the leaves.
+    samples: IndexMap<Box<[[Reading; 2]]>, Sample, FxBuildHasher>,
+    /// The scenes in which nothing was found.
+    searched: FxHashSet<(Budgets, Box<[u32]>)>,
+    /// (leaf or centre, reading, exchange) -> the reading of the image.
+    images: FxHashMap<(Option<usize>, Reading, usize), Reading>,
+    /// The parts and centres that have a reading, and are not yet compared with their images.
+    uncompared: Vec<(Option<usize>, u32)>,
+    compared_count: usize,
+}
+
+impl Sights {
+    pub(super) fn new(property_ix: usize) -> Self {
+        let (readings, of_parts, of_centres, menu_numbers, menus, samples, searched, images, uncompared) =
+            Default::default();
+        Self {
+            property_ix,
+            readings,
+            of_parts,
+            of_centres,
+            menu_numbers,
+            menus,
+            samples,
+            searched,
+            images,
+            uncompared,
+            compared_count: 0,
+        }
+    }
+
+    /// The reading of a part of this leaf, or else of a centre.
+    fn reading(&mut self, tables: &mut Tables<'_, '_>, leaf: Option<usize>, value: u32) -> Reading {
+        let known = if leaf.is_some() { &mut self.of_parts } else { &mut self.of_centres };
+        *known.entry(value).or_insert_with(|| {
+            let reading = match leaf {
+                Some(_) => tables.star().reading(self.property_ix, value).into(),
+                None => tables.star().reading_of_centre(self.property_ix, value).into(),
+            };
+            self.uncompared.push((leaf, value));
+            self.readings.insert_full(reading).0 as Reading
+        })
+    }
+
+    /// A menu of passages. With `only_changes`, those that change no reading are left out.
+    fn menu(&mut self, tables: &mut Tables<'_, '_>, leaf: usize, passages: &[Passage], only_changes: bool) -> Menu {
+        let read =
+            |it: &Passage| ([it.before.part, it.after.part].map(|part| self.reading(tables, Some(leaf), part)), *it);
+        let mut all: Vec<_> =
+            passages.iter().map(read).filter(|([one, other], _)| !only_changes || one != other).collect();
+        all.sort_by_key(|(readings, passage)| (*readings, passage.after.cost));
+        let mut items: Vec<([Reading; 2], Passage)> = Vec::new();
+        for (readings, passage) in all {
+            let mut same = items.iter().rev().take_while(|(others, _)| *others == readings);
+            if !same.any(|(_, other)| passage.after.cost.affords(other.after.cost)) {
+                items.push((readings, passage));
+            }
+        }
+        let key = items.iter().map(|(readings, passage)| (*readings, passage.after.cost)).collect();
+        Menu { number: self.menu_numbers.insert_full(key).0 as u32, items: items.into() }
+    }
+
+    fn known_menu(
+        &mut self,
+        space: &mut Space<'_, '_>,
+        (leaf, key): (usize, (SetIx, Motion)),
+        passages: impl FnOnce(&mut Space<'_, '_>) -> Result<Vec<Passage>, Stop>,
+    ) -> Result<Menu, Stop> {
+        if let Some(menu) = self.menus.get(&key) {
+            return Ok(menu.clone());
+        }
+        let passages = passages(space)?;
+        let menu = self.menu(&mut space.tables, leaf, &passages, matches!(key.1, Motion::Local(_)));
+        space.tables.hold(80 + size_of_val(&*menu.items));
+        self.menus.insert(key, menu.clone());
+        space.tables.spend(passages.len() as u64).map(|()| menu)
+    }
+
+    /// The scene in which every leaf stays.
+    pub(super) fn scene(&mut self, space: &mut Space<'_, '_>, state: &State) -> Result<Scene, Stop> {
+        let menu = |(leaf, &set): (usize, &SetIx)| {
+            let staying =
+                |space: &mut Space<'_, '_>| Ok(space.sets.get(set).iter().copied().map(Passage::staying).collect());
+            self.known_menu(space, (leaf, (set, Motion::None)), staying)
+        };
+        let menus = state.sets.iter().enumerate().map(menu).collect::<Result<_, _>>()?;
+        Ok(Scene { centres: [state.centre; 2], left: state.left, menus })
+    }
+
+    /// The local moves of a set that change a reading.
+    pub(super) fn local_menu(
+        &mut self,
+        space: &mut Space<'_, '_>,
+        centre: Centre,
+        leaf: usize,
+        set: SetIx,
+    ) -> Result<Menu, Stop> {
+        self.known_menu(space, (leaf, (set, Motion::Local(centre))), |space| {
+            space.local_passages(centre, &space.sets.get(set))
+        })
+    }
+
+    pub(super) fn branch_menu(
+        &mut self,
+        space: &mut Space<'_, '_>,
+        centre: Centre,
+        branch: &Rc<Branch>,
+        leaf: usize,
+        set: SetIx,
+    ) -> Result<Menu, Stop> {
+        let key = (set, Motion::Branch(centre, Rc::clone(branch)));
+        self.known_menu(space, (leaf, key), |space| space.passages(centre, branch, leaf, set))
+    }
+
+    /// The first combination with a wanted sight. A scene without one is not searched again, so later calls must want
+    /// no more, until [`forget`](Self::forget).
+    pub(super) fn find(
+        &mut self,
+        tables: &mut Tables<'_, '_>,
+        scene: &Scene,
+        is_wanted: &mut dyn FnMut(Sight) -> bool,
+    ) -> Result<Option<(Vec<Passage>, Sight)>, Stop> {
+        let centres = scene.centres.map(|centre| self.reading(tables, None, centre));
+        let key = (scene.left, centres.into_iter().chain(scene.menus.iter().map(|menu| menu.number)).collect());
+        if self.searched.contains(&key) {
+            return Ok(None);
+        }
+        let mut stop = |_: &[[Reading; 2]], passages: &[Passage], sight| match is_wanted(sight) {
+            true => Break((passages.to_vec(), sight)),
+            false => Continue(()),
+        };
+        let found =
+            self.each(tables, scene, scene.left, (&mut vec![centres], &mut Vec::new()), &mut stop)?.break_value();
+        if found.is_none() {
+            tables.hold(48 + 4 * scene.menus.len());
+            self.searched.insert(key);
+        }
+        Ok(found)
+    }
+
+    pub(super) fn forget(&mut self) {
+        self.searched.clear();
+    }
+
+    /// The state with only the members that are in a combination with a wanted sight. `None` if there is none.
+    pub(super) fn narrow(
+        &mut self,
+        space: &mut Space<'_, '_>,
+        state: &State,
+        is_wanted: &dyn Fn(Sight) -> bool,
+    ) -> Result<Option<State>, Stop> {
+        let scene = self.scene(space, state)?;
+        if self.find(&mut space.tables, &scene, &mut |sight| is_wanted(sight))?.is_none() {
+            return Ok(None);
+        }
+        let (mut kept, centre) = (FxHashSet::default(), self.reading(&mut space.tables, None, state.centre));
+        let mut keep = |readings: &[[Reading; 2]], _: &[Passage], sight| -> ControlFlow<()> {
+            kept.extend(readings[1..].iter().map(|it| it[0]).enumerate().filter(|_| is_wanted(sight)));
+            Continue(())
+        };
+        let _ =
+            self.each(&mut space.tables, &scene, state.left, (&mut vec![[centre; 2]], &mut Vec::new()), &mut keep)?;
+        let mut narrow = state.clone();
+        for (leaf, set) in narrow.sets.iter_mut().enumerate() {
+            let is_kept = |member: &Member| kept.contains(&(leaf, self.of_parts[&member.part]));
+            *set = space.sets.number(space.sets.get(*set).iter().copied().filter(is_kept).collect());
+        }
+        Ok(Some(narrow))
+    }
+
+    /// Visits the combinations that begin with the chosen readings and passages.
+    fn each<T>(
+        &mut self,
+        tables: &mut Tables<'_, '_>,
+        scene: &Scene,
+        left: Budgets,
+        (readings, passages): (&mut Vec<[Reading; 2]>, &mut Vec<Passage>),
+        visit: &mut Visit<'_, T>,
+    ) -> Result<ControlFlow<T>, Stop> {
+        let Some(menu) = scene.menus.get(passages.len()) else {
+            tables.spend(2)?;
+            let parts = || passages.iter().map(|it| [it.before.part, it.after.part]).collect();
+            let sight = self.sight(tables, readings, scene.centres, parts)?;
+            return Ok(visit(readings, passages, sight));
+        };
+        for (read, passage) in menu.items.iter() {
+            let Some(left) = left.minus(passage.after.cost) else { continue };
+            readings.push(*read);
+            passages.push(*passage);
+            if let Break(found) = self.each(tables, scene, left, (readings, passages), visit)? {
+                return Ok(Break(found));
+            }
+            readings.pop();
+            passages.pop();
+        }
+        Ok(Continue(()))
+    }
+
+    fn sight(
+        &mut self,
+        tables: &mut Tables<'_, '_>,
+        readings: &[[Reading; 2]],
+        centres: [Centre; 2],
+        parts: impl FnOnce() -> Box<[[Part; 2]]>,
+    ) -> Result<Sight, Stop> {
+        if let Some(sample) = self.samples.get(readings) {
+            return Ok(sample.sight);
+        }
+        let parts = parts();
+        let ends = [0, 1].map(|end| {
+            tables.star().join(centres[end], &parts.iter().map(|it| it[end]).collect::<Vec<_>>(), Budgets::ZERO)
+        });
+        let sight = evaluate(tables, self.property_ix, &ends, readings.iter().any(|[one, other]| one != other));
+        tables.hold(96 + 16 * parts.len());
+        self.samples.insert(readings.into(), Sample { centres, parts, sight });
+        let work = tables.star().call_work();
+        tables.spend(work).map(|()| sight)
+    }
+
+    /// Compares the new readings and sights with those of their images.
+    pub(super) fn verify(&mut self, tables: &mut Tables<'_, '_>, exchanges: &[usize]) -> Result<(), Stop> {
+        if exchanges.is_empty() || tables.lacks(Guard::SymmetricConditions) {
+            self.uncompared.clear();
+            return Ok(());
+        }
+        // Members with equal readings have images with equal readings, so one sample stands for all of them.
+        while let Some((leaf, value)) = self.uncompared.pop() {
+            for &exchange in exchanges {
+                let image = match leaf {
+                    Some(_) => tables.exchanged_part(value, exchange),
+                    None => tables.exchanged_centre(value, exchange),
+                };
+                let there = self.reading(tables, leaf.map(|leaf| exchanged_leaf(leaf, exchange)), image);
+                let key = (leaf, self.reading(tables, leaf, value), exchange);
+                (*self.images.entry(key).or_insert(there) == there).then_some(()).ok_or(Stop::Asymmetry)?;
+            }
+        }
+        while let Some((readings, sample)) = self.samples.get_index(self.compared_count) {
+            let (readings, sample) = (readings.clone(), sample.clone());
+            for &exchange in exchanges {
+                let image =
+                    |(at, pair): (usize, &[Reading; 2])| pair.map(|it| self.images[&(at.checked_sub(1), it, exchange)]);
+                let mut readings: Vec<_> = readings.iter().enumerate().map(image).collect();
+                readings.swap(exchange + 1, exchange + 2);
+                let centres = sample.centres.map(|centre| tables.exchanged_centre(centre, exchange));
+                let mut parts: Box<[_]> =
+                    sample.parts.iter().map(|it| it.map(|part| tables.exchanged_part(part, exchange))).collect();
+                parts.swap(exchange, exchange + 1);
+                (self.sight(tables, &readings, centres, || parts)? == sample.sight)
+                    .then_some(())
+                    .ok_or(Stop::Asymmetry)?;
+            }
+            self.compared_count += 1;
+        }
+        Ok(())
+    }
+}
+
+/// It gets the readings of the centre and the leaves, the passages, and their sight.
+type Visit<'v, T> = dyn FnMut(&[[Reading; 2]], &[Passage], Sight) -> ControlFlow<T> + 'v;
+
+fn evaluate(tables: &Tables<'_, '_>, property_ix: usize, [before, after]: &[Box<[Word]>; 2], is_step: bool) -> Sight {
+    let (system, own) = (tables.system(), PropertySet::EMPTY.with(property_ix));
+    let kind = system.properties()[property_ix].kind;
+    let of_goal = |state: &[Word]| {
+        let misses = !system.findings(state, own).is_empty();
+        let asks = match kind {
+            PropertyKind::LeadsTo => !system.asks(state, own).is_empty(),
+            PropertyKind::AlwaysPossible => !system.is_exempt(state, property_ix),
+            _ => misses,
+        };
+        let panics = kind != PropertyKind::NoDeadlock && system.panics(state, property_ix);
+        Sight { shows: own.filter(|_| panics), misses, asks, lapses: false }
+    };
+    let showing = |shows| Sight { shows, ..Sight::default() };
+    match kind.shows_in() {
+        ShowsIn::State if kind.is_witness() => {
+            showing(system.findings(before, own.with(system.properties().len() - 1)))
+        }
+        ShowsIn::State => showing(system.findings(before, own)),
+        ShowsIn::Step => showing(system.step_findings(before, after, own)),
+        ShowsIn::Deadlock | ShowsIn::Graph if is_step => {
+            let [from, to] = [of_goal(before), of_goal(after)];
+            Sight { lapses: from.misses && from.asks && to.misses && !to.asks, ..Sight::default() }
+        }
+        ShowsIn::Deadlock | ShowsIn::Graph => of_goal(before),
+    }
+}

@@ -1,0 +1,171 @@
+//! The rows, echoes and images of a star, each computed once, and the work that they take.
+
+use std::rc::Rc;
+
+use indexmap::IndexMap;
+use rustc_hash::{FxBuildHasher, FxHashMap};
+
+use super::guards::Guard;
+use crate::engine::{Path, Statistics, StopReason};
+use crate::reduced::Supervisor;
+use crate::system::{Centre, Echo, Explain, FreeTimeouts, Part, PropertySet, StarMove, StarRow, StarSystem};
+
+/// The work between two reports, and that of one move of a new row, in steps of the full search.
+const REPORT_WORK: u64 = 1 << 14;
+const MOVE_WORK: u64 = 12;
+/// A row with its key, and a move.
+const ROW_BYTES: usize = 160;
+const MOVE_BYTES: usize = size_of::<StarMove>();
+
+/// Why a round ends without a result.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Stop {
+    Limit(StopReason),
+    /// See [`StarRow::conflict`].
+    Conflict([usize; 2]),
+    /// The leaves are not interchangeable.
+    Asymmetry,
+    /// A wait may last forever, so its timeout may be free.
+    EndlessWait,
+    /// One leaf alone has too many states.
+    LargeLeaf,
+    /// No property is open.
+    Done,
+}
+
+/// What outlasts a round.
+pub(super) struct Ledger<'a> {
+    pub(super) system: &'a dyn Explain,
+    pub(super) supervisor: &'a mut dyn Supervisor,
+    pub(super) without: Option<Guard>,
+    pub(super) open: PropertySet,
+    pub(super) statistics: Statistics,
+}
+
+pub(super) struct Tables<'r, 'a> {
+    ledger: &'r mut Ledger<'a>,
+    star: &'r mut dyn StarSystem,
+    free: FreeTimeouts,
+    rows: IndexMap<(Centre, Option<Part>), Rc<StarRow>, FxBuildHasher>,
+    echoed: IndexMap<(Echo, Part), Part, FxBuildHasher>,
+    /// By value and exchange.
+    centre_images: FxHashMap<(Centre, usize), Centre>,
+    part_images: FxHashMap<(Part, usize), Part>,
+    /// The work and the calls of handlers that are not yet reported begin here.
+    work: u64,
+    calls: u64,
+    bytes: usize,
+    queued: u64,
+}
+
+impl<'r, 'a> Tables<'r, 'a> {
+    pub(super) fn new(ledger: &'r mut Ledger<'a>, star: &'r mut dyn StarSystem, free: FreeTimeouts) -> Self {
+        let (rows, echoed, centre_images, part_images) = Default::default();
+        let calls = ledger.system.calls();
+        Self { ledger, star, free, rows, echoed, centre_images, part_images, work: 0, calls, bytes: 0, queued: 0 }
+    }
+
+    pub(super) fn system(&self) -> &'a dyn Explain {
+        self.ledger.system
+    }
+
+    pub(super) fn star(&mut self) -> &mut dyn StarSystem {
+        self.star
+    }
+
+    pub(super) fn lacks(&self, guard: Guard) -> bool {
+        self.ledger.without == Some(guard)
+    }
+
+    /// The properties that are still wanted.
+    pub(super) fn open(&self) -> PropertySet {
+        self.ledger.open
+    }
+
+    /// Closes a property if the supervisor accepts the path to its finding.
+    pub(super) fn offer(&mut self, property_ix: usize, path: Path) {
+        if self.ledger.supervisor.found(property_ix, path) {
+            self.ledger.open = self.ledger.open.without(PropertySet::EMPTY.with(property_ix));
+        }
+    }
+
+    pub(super) fn row(&mut self, centre: Centre, part: Option<Part>) -> Result<Rc<StarRow>, Stop> {
+        self.work += 1;
+        if let Some(row) = self.rows.get(&(centre, part)) {
+            return Ok(Rc::clone(row));
+        }
+        let row = Rc::new(self.star.row(centre, part, self.free));
+        if let Some(conflict) = row.conflict.filter(|_| !self.lacks(Guard::Conflicts)) {
+            return Err(Stop::Conflict(conflict));
+        }
+        self.rows.insert((centre, part), Rc::clone(&row));
+        self.bytes += ROW_BYTES + MOVE_BYTES * row.moves.len();
+        let calls = self.system().calls() - std::mem::replace(&mut self.calls, self.ledger.system.calls());
+        self.spend(MOVE_WORK * (1 + row.moves.len() as u64) + calls * self.star.call_work())?;
+        Ok(row)
+    }
+
+    /// Whether a move of this row changes only its part.
+    pub(super) fn is_local(&self, centre: Centre, step: &StarMove) -> bool {
+        step.centre == centre && (step.echoes.is_empty() || self.lacks(Guard::Echoes))
+    }
+
+    pub(super) fn echoed(&mut self, echo: Echo, part: Part) -> Part {
+        self.work += 1;
+        *self.echoed.entry((echo, part)).or_insert_with(|| {
+            self.work += 4 * MOVE_WORK;
+            self.star.echoed(echo, part)
+        })
+    }
+
+    /// The rows and the echoes, in the order in which they were computed.
+    pub(super) fn nth_row(&self, index: usize) -> Option<(Centre, Option<Part>)> {
+        Some(*self.rows.get_index(index)?.0)
+    }
+
+    pub(super) fn nth_echo(&self, index: usize) -> Option<(Echo, Part)> {
+        Some(*self.echoed.get_index(index)?.0)
+    }
+
+    pub(super) fn exchanged_centre(&mut self, centre: Centre, exchange: usize) -> Centre {
+        *self.centre_images.entry((centre, exchange)).or_insert_with(|| {
+            self.work += 8 * MOVE_WORK;
+            self.star.exchanged_centre(centre, exchange)
+        })
+    }
+
+    pub(super) fn exchanged_part(&mut self, part: Part, exchange: usize) -> Part {
+        self.work += 1;
+        *self.part_images.entry((part, exchange)).or_insert_with(|| {
+            self.work += 8 * MOVE_WORK;
+            self.star.exchanged_part(part, exchange)
+        })
+    }
+
+    /// Counts memory that stays until the round ends.
+    pub(super) fn hold(&mut self, bytes: usize) {
+        self.bytes += bytes;
+    }
+
+    pub(super) fn count(&mut self, distinct: usize, edge_count: usize, queued: usize) {
+        self.ledger.statistics.distinct = distinct as u64;
+        self.ledger.statistics.generated += edge_count as u64;
+        self.queued = queued as u64;
+    }
+
+    #[inline]
+    pub(super) fn spend(&mut self, work: u64) -> Result<(), Stop> {
+        self.work += work;
+        if self.work < REPORT_WORK { Ok(()) } else { self.report() }
+    }
+
+    pub(super) fn report(&mut self) -> Result<(), Stop> {
+        let memos = (self.echoed.len() + self.centre_images.len() + self.part_images.len()) * 32;
+        let bytes = self.bytes + memos + self.star.bytes() + self.system().table_bytes();
+        let Ledger { supervisor, statistics, open, .. } = self.ledger;
+        statistics.peak_bytes = statistics.peak_bytes.max(bytes as u64);
+        let wanted = supervisor.report(std::mem::take(&mut self.work), statistics, self.queued);
+        *open = open.intersection(wanted.map_err(Stop::Limit)?);
+        if open.is_empty() { Err(Stop::Done) } else { Ok(()) }
+    }
+}

@@ -1,0 +1,115 @@
+"""The decoupled search, on models in Python."""
+
+from support import Case
+
+CRASH = """--crashes '{total=1,of=["client"]}'"""
+
+
+class Decoupled(Case):
+    def setUp(self):
+        super().setUp()
+        for name in ("nightly", "quota", "stock"):
+            self.copy(f"../benches/models/{name}.py")
+
+    def test_it_has_the_verdicts_of_the_full_search(self):
+        checks = {
+            f"nightly.py -p clients=2 {CRASH}": 0,
+            "nightly.py --deviation hopeful": 1,
+            "nightly.py -p clients=2 --loss 1": 1,
+            f"quota.py -p clients=2 {CRASH}": 0,
+            "quota.py --deviation no-lock": 1,
+        }
+        for check, code in checks.items():
+            with self.subTest(check):
+                full, other = (self.verdicts(f"check {check} --search {it}", code) for it in ("full", "decoupled"))
+                self.assertEqual(other, full)
+
+    def test_clients_are_interchangeable_although_the_store_has_their_names(self):
+        report = self.report(f"check nightly.py -p clients=5 {CRASH} --search decoupled")
+        self.assertEqual({(it["verdict"], it["search"]) for it in report["properties"]}, {("holds", "decoupled")})
+        # Each client could be the one in the key.
+        self.assertLess(report["statistics"]["distinct"], 5 * 2)
+
+    def test_a_client_that_differs_late_is_noticed(self):
+        self.model("""
+            from quorate import stores
+            class Client(Node):
+                has_won = False
+                async def run(self):
+                    if await redis.set("first", self.me, nx=True):
+                        self.has_won = self.me.index == 2 and await redis.get("first") == self.me
+            redis, clients = stores.Redis.one(), Client.many(4)
+            @always
+            def none_wins():
+                assert not any(client.has_won for client in clients)
+        """)
+        self.quorate("check model.py --search decoupled", 1, "none-wins is violated")
+
+    def test_clients_that_renew_different_timers_are_not_exchanged(self):
+        for lasting in (0, 1):
+            self.model(f"""
+                class Server(Node):
+                    is_taken = False
+                    def claim(self):
+                        has_won, self.is_taken = not self.is_taken, True
+                        return has_won
+                    def ping(self): return True
+                class Client(Node):
+                    has_expired = False
+                    async def run(self):
+                        if await server.claim():
+                            self.set_timer(self.expire)
+                            self.set_timer(self.beat)
+                            while await server.ping() and not self.has_expired:
+                                self.set_timer(self.expire if self.me == clients[{lasting}] else self.beat)
+                    def beat(self): self.set_timer(self.beat)
+                    def expire(self): self.has_expired = True
+                server, clients = Server.one(), Client.many(2)
+                @eventually
+                def lease_ends():
+                    return any(client.has_expired for client in clients)
+            """)
+            self.quorate("check model.py --search decoupled", 1, "lease-ends is violated")
+
+    def test_a_witness_that_raises_violates_the_built_in_property(self):
+        self.model("""
+            from quorate import stores
+            class Client(Node):
+                count = 0
+                async def run(self):
+                    self.count = await redis.incr("count")
+            redis, clients = stores.Redis.one(), Client.many(2)
+            @sometimes
+            def never():
+                return 6 // (sum(client.count for client in clients) - 3) == 99
+        """)
+        self.quorate("check model.py --search decoupled", 1, "handlers-behave is violated")
+
+    def test_a_timeout_is_free_if_another_client_keeps_the_answer_away(self):
+        self.model("""
+            from quorate import stores
+            class Client(Node):
+                has_given_up = False
+                async def run(self):
+                    try:
+                        await wait_for(redis.blpop("jobs"), 1)
+                    except TimeoutError:
+                        self.has_given_up = True
+            redis, clients = stores.Redis.one(data={"jobs": ["one"]}), Client.many(2)
+            @always
+            def none_gives_up():
+                assert not any(client.has_given_up for client in clients)
+        """)
+        self.quorate("check model.py --timeouts 0 --search decoupled", 1, "none-gives-up is violated")
+
+    def test_its_counterexample_replays(self):
+        self.quorate("check quota.py --deviation no-lock --search decoupled --output json=report.json", 1)
+        self.quorate("replay report.json --load quota.py", 0, "confirmed")
+
+    def test_auto_gives_it_a_share(self):
+        report = self.report(f"check nightly.py -p clients=7 {CRASH}")
+        self.assertEqual({(it["verdict"], it["search"]) for it in report["properties"]}, {("holds", "decoupled")})
+
+    def test_it_declines_what_it_cannot_preserve(self):
+        self.quorate("check stock.py --partitions 1 --search decoupled", 2, "the decoupled search does not apply")
+        self.quorate("check stock.py -p clients=2 --fairness progress --search decoupled", 3, "cannot decide it")
