@@ -191,7 +191,7 @@ impl Random {
         state.phase = match dice.below(100) {
             _ if event == Event::Start => before,
             ..70 => before + 1,
-            ..85 => before,
+            70..85 => before,
             _ => dice.below(u64::from(before) + 1) as u8,
         };
         if state.phase > before && dice.percent(30) {
@@ -205,8 +205,8 @@ impl Random {
                     out.set_timer(DEADLINE, ticks(dice));
                 }
             }
-            ..88 => out.set_timer(dice.pick(&[SLEEP, SLEEP, SLEEP, WHIM]), ticks(dice)),
-            ..98 => out.choose_random("key", vec![0, 1]),
+            70..88 => out.set_timer(dice.pick(&[SLEEP, SLEEP, SLEEP, WHIM]), ticks(dice)),
+            88..98 => out.choose_random("key", vec![0, 1]),
             _ => {}
         }
         if dice.percent(15) {
