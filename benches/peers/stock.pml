@@ -6,16 +6,17 @@ chan answers[N] = [1] of { byte, byte };
 
 active [N] proctype client() {
   byte value, modified;
-  xs requests[_pid];
-  xr answers[_pid];
-  requests[_pid]!get, 0, 0;
+  chan ask = requests[_pid], hear = answers[_pid];
+  xs ask;
+  xr hear;
+  ask!get, 0, 0;
   do
-  :: atomic { answers[_pid]?value, modified; requests[_pid]!put, value - 1, modified; modified = 0; value = 0 }
+  :: atomic { hear?value, modified; ask!put, value - 1, modified; modified = 0; value = 0 }
      atomic {
-       answers[_pid]?value, _;
+       hear?value, _;
        if
        :: value -> value = 0; break
-       :: else -> requests[_pid]!get, 0, 0
+       :: else -> ask!get, 0, 0
        fi
      }
   od
