@@ -17,30 +17,33 @@ pub(super) fn unproved(round: &mut Round<'_, '_>, fairness: FairnessOverride) ->
         // The full search may give no verdict at all.
         return Ok(round.space.tables.open());
     }
-    let mut known: Vec<(Fairness, Vec<Tail>, Vec<Tail>)> = Vec::new();
+    let mut known: Vec<(Duty, Vec<Tail>, Vec<Tail>)> = Vec::new();
     for property_ix in round.space.tables.open().without(unproved).iter() {
-        let card = &system.properties()[property_ix];
+        let (card, has_ticks) = (&system.properties()[property_ix], round.space.tables.star().is_timed());
         // A run that reaches a deadlock or a trap can go on to a component that it cannot leave, and be fair in that.
-        let assumed = match card.kind.shows_in() {
+        // A deadline need not fire there: its answer may be possible, by a further copy that never has to arrive.
+        let duty = match card.kind.shows_in() {
             ShowsIn::State | ShowsIn::Step => continue,
-            _ if card.kind.assumes_fairness() => fairness.over(card.fairness),
-            ShowsIn::Deadlock | ShowsIn::Graph => Fairness::default(),
+            _ if card.kind.assumes_fairness() => {
+                Duty { fairness: fairness.over(card.fairness), has_deadlines: true, has_ticks }
+            }
+            ShowsIn::Deadlock | ShowsIn::Graph => {
+                Duty { fairness: Fairness::default(), has_deadlines: false, has_ticks }
+            }
         };
-        if !known.iter().any(|(other, ..)| *other == assumed) {
-            let duty = duty(round, assumed);
-            known.push((assumed, tails(round, duty)?, stalls(round, assumed)?));
+        if !known.iter().any(|(other, ..)| *other == duty) {
+            known.push((duty, tails(round, duty)?, stalls(round, duty.fairness)?));
         }
-        let (_, going, stalled) = known.iter().find(|(other, ..)| *other == assumed).expect("it was added");
+        let (_, going, stalled) = known.iter().find(|(other, ..)| *other == duty).expect("it was added");
         let is_suspect = suspicion(round, property_ix)?;
         let mut suspects = Vec::new();
-        for (tails, has_ticks) in [(going, duty(round, assumed).has_ticks), (stalled, false)] {
-            let duty = Duty { has_ticks, ..duty(round, assumed) };
+        for (tails, duty) in [(going, duty), (stalled, Duty { has_ticks: false, ..duty })] {
             suspects.extend(suspects_in(round, tails.clone(), duty, (property_ix, is_suspect))?);
         }
         round.verify(property_ix)?;
         if !suspects.is_empty() {
             unproved = unproved.with(property_ix);
-            if !card.kind.assumes_fairness() || assumed == card.fairness {
+            if !card.kind.assumes_fairness() || duty.fairness == card.fairness {
                 refute(round, &suspects, (property_ix, is_suspect))?;
             }
         }
@@ -66,10 +69,6 @@ pub(super) fn has_endless_wait(round: &mut Round<'_, '_>) -> Result<bool, Stop> 
         }
     }
     Ok(false)
-}
-
-fn duty(round: &mut Round<'_, '_>, fairness: Fairness) -> Duty {
-    Duty { fairness, has_deadlines: true, has_ticks: round.space.tables.star().is_timed() }
 }
 
 fn tails(round: &mut Round<'_, '_>, duty: Duty) -> Result<Vec<Tail>, Stop> {

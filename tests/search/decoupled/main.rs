@@ -177,6 +177,11 @@ fn the_decoupled_search_agrees_with_the_full_search() {
 }
 
 #[test]
+fn a_deadline_is_no_way_out_of_a_trap() {
+    assert_eq!(Case::new(7_885).unwrap().compare(None, &mut Counts::default()), Ok(()));
+}
+
+#[test]
 fn the_comparison_fails_without_any_one_guard() {
     for (guard, seed) in WITNESSES {
         let case = Case::new(seed).expect("the systems have changed: run `find_witnesses`");
