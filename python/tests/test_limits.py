@@ -1,5 +1,6 @@
 """A limit on time and a signal end every search within a level, and within the steps of one state."""
 
+import shutil
 import signal
 import subprocess
 
@@ -57,14 +58,24 @@ class Limits(Case):
         self.assertEqual(resumed["statistics"]["widths"], [1, 2, 597])
         self.slow.touch()
 
+    def cut_in_slow_work(self, check):
+        """What a check prints whose time ends in the slow work. A busy machine needs a longer limit to get there."""
+        for seconds in [2, 8, 32]:
+            self.slow.touch()
+            shutil.rmtree(self.folder / "saved", ignore_errors=True)
+            printed = self.quorate(f"{check} --max-time {seconds}s", 3, "the limit on time was reached")
+            if self.slow.stat().st_mtime == 0:
+                return " ".join(printed.split())
+        self.fail(printed)
+
     def test_the_limit_on_time_ends_each_search(self):
         for search in ["auto", "reduced", "commuting", "walks"]:
             with self.subTest(search):
-                self.quorate(f"check model.py --search {search} --max-time 3s", 3, "the limit on time was reached")
+                self.cut_in_slow_work(f"check model.py --search {search}")
 
     def test_a_level_that_was_not_evaluated_is_not_reported_as_clear(self):
         check = "check model.py -p judge=true"
-        self.quorate(f"{check} --max-time 3s --checkpoint saved", 3, "no violation in the first 1 step")
+        self.assertIn("no violation in the first 1 step", self.cut_in_slow_work(f"{check} --checkpoint saved"))
         self.assert_resumes(check)
 
     def test_a_signal_keeps_the_results_and_a_checkpoint(self):
