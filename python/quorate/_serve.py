@@ -146,6 +146,8 @@ class _Server:
                 from ._safeguards import safeguards
 
                 return {"safeguards": safeguards(self.loader.modules, self.loader.texts)}
+            if request["op"] == "forget":
+                return _steps.forget_call(request)
             reached.clear()
             if request["op"] == "source":
                 return self.source(request)
@@ -176,7 +178,7 @@ class _Server:
         if context.mistake:
             raise context.mistake
         traits = {"repeats": True, "labels": True, "probes": True, "compares": True, "interpreter": sys.executable}
-        traits |= {"sources": True, "explains": True, "shows": True}
+        traits |= {"sources": True, "explains": True, "shows": True, "forgets": True}
         traits["store_actions"] = any(node._role._is_store for node in context.nodes)
         files = {"files": self.loader.texts, "inputs": self.loader.inputs}
         return {"version": VERSION, "model": model, **files, **traits}

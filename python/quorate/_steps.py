@@ -11,6 +11,7 @@ from ._nodes import RETURN, SAVE_ENDS, Node, actions, background, corruptions, m
 from ._tasks.calls import HANG_UP, answer, kept, on_hang_up, reply_to, tentative
 from ._tasks.excess import bounded, is_bounded
 from ._tasks.loop import Loop, choice_key
+from ._tasks.orphans import forget
 from ._tasks.reader import Reader
 from ._tasks.task import Task, key_of
 from ._tasks.waits import Wait, running
@@ -24,7 +25,7 @@ if TYPE_CHECKING:
 
     Json = dict[str, Any]
 
-__all__ = ["corrupt", "label", "step"]
+__all__ = ["corrupt", "forget_call", "label", "step"]
 
 TASKS = "~tasks"
 """The field of a state with all that the node holds besides its own fields."""
@@ -242,6 +243,16 @@ def _effects() -> list[list[Any]]:
         for ms in effect[2:] if effect[0] == "set_timer" else ():
             check_duration(ms)
     return effects
+
+
+def forget_call(request: Json) -> Json:
+    state = request["state"]
+    tasks = None if state is None else state.get(TASKS, {})
+    if not (left := forget(tasks, request["peer"], request["received"], request["value"])):
+        return {}
+    tasks, message = left
+    fields = {name: value for name, value in (state or {}).items() if name != TASKS}
+    return {"state": {**fields, TASKS: tasks} if tasks else fields, "value": message}
 
 
 def corrupt(request: Json) -> Json:

@@ -54,6 +54,7 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "_tasks/excess",
     "_tasks/identity",
     "_tasks/loop",
+    "_tasks/orphans",
     "_tasks/reader",
     "_tasks/task",
     "_tasks/waits",

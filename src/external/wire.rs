@@ -14,7 +14,8 @@ use super::launch::Launcher;
 use super::pool::{CallError, Pool, VERSION, excerpt};
 use super::stores;
 use crate::dynamic::{
-    DeclaredStep, Description, DynamicProtocol, Effect, Event, Handlers, Judgement, Outcome, Setting, StoreSteps, Term,
+    DeclaredStep, Description, DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome,
+    Setting, StoreSteps, Term,
 };
 use crate::model::{NetworkKind, ParamValue};
 use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, ShownNode, Value};
@@ -129,6 +130,7 @@ impl Program {
             has_sources: offers("sources"),
             has_caveats: offers("caveats"),
             compares: offers("compares"),
+            forgets: offers("forgets"),
             shows: offers("shows"),
             explains: offers("explains"),
         }))
@@ -150,6 +152,7 @@ struct Instance {
     has_sources: bool,
     has_caveats: bool,
     compares: bool,
+    forgets: bool,
     shows: bool,
     explains: bool,
 }
@@ -403,6 +406,14 @@ impl Handlers for Instance {
             return Ok(answer.clone());
         }
         self.call("comparable", vec![("value", answer.clone())], "`value`", |answer| answer.get("value").cloned())
+    }
+
+    fn forget(&self, flight: &InFlight) -> Option<Forgotten> {
+        let InFlight { state, peer, is_received, message } = self.forgets.then(|| flight.clone())?;
+        let fields = [("state", state.unwrap_or(Term::Null)), ("peer", number(peer)), ("value", message)];
+        let fields = fields.into_iter().chain([("op", "forget".into()), ("received", Term::Bool(is_received))]);
+        let answer = self.pool.call(&Term::record(fields)).ok()?;
+        Some((record(&answer["state"])?, record(&answer["value"])))
     }
 
     fn unreached(&self, reached: &[u32]) -> Vec<Lines> {

@@ -245,6 +245,11 @@ pub(crate) trait Behaviour: Send + Sync {
     fn owner(&self, _option: Input) -> Option<usize> {
         None
     }
+    /// The simpler state of a node, unless it is down, and what is left of a message to it or from it, if that belongs
+    /// to a call which the node has abandoned.
+    fn forget(&self, _node: usize, _state: Option<u32>, _message: u32) -> Option<[Option<u32>; 2]> {
+        None
+    }
     /// Whether the sender of a message retransmits it in this state.
     fn retransmits(&self, sender: u32, message: u32) -> bool;
     /// Whether the protocol declares a message stale for a node.

@@ -160,7 +160,9 @@ fn refute(round: &mut Round<'_, '_>, suspects: &[Tail], (property_ix, mut test):
         };
         let (system, path) =
             (round.space.tables.system(), run_to(&mut round.space, &round.stored, *index, &passages, end)?);
-        if let Some(path) = path.and_then(|path| with_ending(system, path, property_ix)) {
+        if path.is_none() {
+            round.count_replay(property_ix);
+        } else if let Some(path) = path.and_then(|path| with_ending(system, path, property_ix)) {
             round.space.tables.offer(property_ix, path);
         }
         if !round.space.tables.open().contains(property_ix) {

@@ -25,12 +25,14 @@
 //! 6. One rule is not local: a [timeout](crate::cluster#timeouts) is free if no answer can come. A round first assumes
 //!    that it can, and verifies this at its end. Otherwise the next round frees each timeout whose answer needs another
 //!    leaf, which can only add states.
+//! 7. A model may let a part forget the calls that its leaf has abandoned. That keeps every run, up to the names of
+//!    calls. If a finding then does not replay, the next round keeps the calls.
 //!
 //! A fair run ends in a *tail*: states that it visits forever. By the claim, these lie in a strongly connected component
 //! of the decoupled graph, and the parts of each leaf in one of a finer graph. A goal is proved if no such component can
 //! be fair and miss it. Only instances that are enabled whatever the other leaves are count as owed, and only weakly.
 //!
-//! Apart from 6, each combination is reachable. A finding still counts only after it was replayed on the real system.
+//! Apart from 6 and 7, each combination is reachable. A finding still counts only after it was replayed on the real system.
 //!
 //! | file | contains |
 //! |---|---|

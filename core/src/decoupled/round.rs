@@ -52,8 +52,17 @@ impl<'r, 'a> Round<'r, 'a> {
         self.space.tables.open().filter(|ix| self.replay_counts[ix] > 0)
     }
 
-    /// Expands every state.
-    pub(super) fn search(&mut self) -> Result<(), Stop> {
+    /// Those of them that a round which keeps all calls may confirm.
+    pub(super) fn doubted(&mut self) -> PropertySet {
+        if self.space.tables.star().has_forgotten() { self.unconfirmed() } else { PropertySet::EMPTY }
+    }
+
+    pub(super) fn count_replay(&mut self, property_ix: usize) {
+        self.replay_counts[property_ix] += 1;
+    }
+
+    /// Expands every state, unless it first confirms the findings of all properties that an earlier round has `doubted`.
+    pub(super) fn search(&mut self, doubted: PropertySet) -> Result<(), Stop> {
         while let Some(index) = self.stored.next(&mut self.space)? {
             let state = self.stored.state(index).clone();
             for mut successor in self.space.successors(&state)? {
@@ -66,8 +75,11 @@ impl<'r, 'a> Round<'r, 'a> {
             for property_ix in self.space.tables.open().iter() {
                 self.judge(index, &state, property_ix)?;
             }
-            if self.space.tables.open().is_empty() {
+            let open = self.space.tables.open();
+            if open.is_empty() {
                 return Err(Stop::Done);
+            } else if !self.doubted().is_empty() || !doubted.is_empty() && doubted.intersection(open).is_empty() {
+                return Err(Stop::Doubt(self.doubted()));
             }
         }
         Ok(())
@@ -96,7 +108,7 @@ impl<'r, 'a> Round<'r, 'a> {
                 (self.space.tables.system(), run_to(&mut self.space, &self.stored, index, &passages, end)?);
             let shown = sight.shows.intersection(wanted);
             for ix in shown.iter() {
-                self.replay_counts[ix] += 1;
+                self.count_replay(ix);
                 // A goal that panics is violated where it does.
                 let path = path
                     .clone()

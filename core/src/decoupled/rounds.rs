@@ -46,6 +46,7 @@ fn run(
     inspect: &mut dyn FnMut(&mut Round<'_, '_>, FreeTimeouts),
 ) -> Proof {
     let (mut hubs, mut free, mut uses_symmetry) = (Vec::new(), FreeTimeouts::Never, true);
+    let mut doubted = PropertySet::EMPTY;
     let giving_up = |obstacle| Proof { cut: Some(StopReason::Reduced), obstacle: Some(obstacle), ..Proof::default() };
     // The initial state.
     ledger.statistics.distinct = 1;
@@ -54,9 +55,12 @@ fn run(
             Ok(star) => star,
             Err(obstacle) => break giving_up(obstacle),
         };
+        if doubted.is_empty() {
+            star.forget_calls();
+        }
         let search = || {
             let mut round = Round::new(Space::new(Tables::new(&mut ledger, &mut *star, free)), uses_symmetry)?;
-            round.search()?;
+            round.search(doubted)?;
             if free == FreeTimeouts::Never && has_endless_wait(&mut round)? {
                 return Err(Stop::EndlessWait);
             }
@@ -69,12 +73,15 @@ fn run(
             if (round.has_exchanging_tail || has_renewals) && !unproved.is_empty() {
                 Err(Stop::Asymmetry)
             } else {
-                Ok(unproved)
+                Ok((unproved, round.doubted()))
             }
         };
         match crate::cancel::within(None, search).unwrap_or_else(|cancelled| Err(Stop::Limit(cancelled.into()))) {
-            Ok(unproved) => {
-                let (cleared, unreal) = (ledger.open.without(unproved), ledger.open.intersection(unproved));
+            Ok((unproved, some)) if !some.is_empty() && ledger.open.without(unproved).is_empty() => doubted = some,
+            // The properties in doubt stay open, so that a limit on their round does not cost these proofs.
+            Ok((unproved, some)) => {
+                let (cleared, unreal) =
+                    (ledger.open.without(unproved), ledger.open.intersection(unproved).without(some));
                 break Proof { cleared, unreal, ..Proof::default() };
             }
             Err(Stop::Done) => break Proof::default(),
@@ -84,6 +91,7 @@ fn run(
                 hubs.extend(star.resolve(conflict));
                 (free, uses_symmetry) = (FreeTimeouts::Never, true);
             }
+            Err(Stop::Doubt(some)) => doubted = some,
             Err(Stop::Asymmetry) => uses_symmetry = false,
             Err(Stop::EndlessWait) => free = FreeTimeouts::InDoubt,
         }

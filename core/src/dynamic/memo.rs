@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use rustc_hash::FxHashMap;
 
 use super::read_tree::ReadTree;
-use super::{Event, Handlers, Judgement, Outcome, Term};
+use super::{Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Term};
 use crate::refusal::Breakdown;
 use crate::system::{Caption, ShownNode};
 
@@ -83,13 +83,26 @@ pub(crate) struct Memoised {
     histories: Memo<[Term; 2], Term>,
     objects: Memo<[Term; 2], (Term, Term)>,
     corruptions: Memo<(usize, Term), Vec<Term>>,
+    forgotten: Memo<InFlight, Option<Forgotten>>,
 }
 
 impl Memoised {
     pub(crate) fn new(code: Arc<dyn Handlers>) -> Self {
-        let (steps, judgements, trees, captions, shown, comparables, histories, objects, corruptions) =
+        let (steps, judgements, trees, captions, shown, comparables, histories, objects, corruptions, forgotten) =
             Default::default();
-        Self { code, steps, judgements, trees, captions, shown, comparables, histories, objects, corruptions }
+        Self {
+            code,
+            steps,
+            judgements,
+            trees,
+            captions,
+            shown,
+            comparables,
+            histories,
+            objects,
+            corruptions,
+            forgotten,
+        }
     }
 
     pub(crate) fn step(&self, node: usize, call: Call) -> Result<Arc<Outcome>, Breakdown> {
@@ -132,6 +145,10 @@ impl Memoised {
 
     pub(crate) fn comparable(&self, answer: &Term) -> Result<Term, Breakdown> {
         self.comparables.get(answer.clone(), &|_| attempt(|| self.code.comparable(answer)))
+    }
+
+    pub(crate) fn forget(&self, flight: InFlight) -> Option<Forgotten> {
+        self.forgotten.get(flight, &|flight| attempt(|| Ok(self.code.forget(flight)))).ok()?
     }
 
     pub(crate) fn record(&self, history: &Term, fact: &Term) -> Result<Term, Breakdown> {

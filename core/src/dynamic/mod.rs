@@ -64,11 +64,9 @@ mod surroundings;
 mod term;
 
 pub use description::Description;
-#[doc(hidden)]
-pub use protocol::Judgement;
-#[doc(hidden)]
-pub use protocol::Setting;
 pub use protocol::{DynamicProtocol, Effect, Event, Handlers, Outcome};
+#[doc(hidden)]
+pub use protocol::{Forgotten, InFlight, Judgement, Setting};
 #[doc(hidden)]
 pub use store_steps::{DeclaredStep, StoreSteps};
 pub use term::Term;

@@ -151,6 +151,13 @@ pub trait Handlers: Send + Sync {
         Ok(answer.clone())
     }
 
+    /// Simplifies a node and one of its messages, if that belongs to a call whose answer the node will ignore. Apart
+    /// from the names of calls, the result must have every run that the two have.
+    #[doc(hidden)]
+    fn forget(&self, flight: &InFlight) -> Option<Forgotten> {
+        None
+    }
+
     /// The functions that a start or a restart runs.
     #[doc(hidden)]
     fn source_of_start(&self, node: usize, disk: Option<&Term>, restarts: u32) -> Option<Vec<Excerpt>> {
@@ -172,6 +179,22 @@ pub trait Handlers: Send + Sync {
 
 /// The evidence of a condition, and the paths into the request that it has read. Without paths it may have read all.
 pub type Judgement = (Option<String>, Option<Vec<Term>>);
+
+/// A node, and a message that is on its way to it or from it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct InFlight {
+    /// `None` while the node is down.
+    pub state: Option<Term>,
+    /// The other end of the message.
+    pub peer: usize,
+    /// Whether the node is its receiver.
+    pub is_received: bool,
+    /// The payload.
+    pub message: Term,
+}
+
+/// The simpler state, which has no meaning for a node that is down, and the simpler message unless it disappears.
+pub type Forgotten = (Term, Option<Term>);
 
 /// What happens to a node that is up.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -113,6 +113,15 @@ impl NodeGraphs {
         self.nodes[usize::from(images[node])].messages.intern(self.renamed_message(self.message(node, message), images))
     }
 
+    /// What [forgetting](crate::behaviour::Behaviour::forget) leaves of a state of `node`, and of a message to `receiver`.
+    pub(crate) fn forget(&self, node: usize, state: u32, receiver: usize, message: u32) -> Option<(u32, Option<u32>)> {
+        let (before, sent) = (*self.state(node, state), *self.message(receiver, message));
+        let [simpler, rest] = self.behaviour.forget(node, before.actor_state(), sent.message)?;
+        let after = NodeState { life: simpler.map_or(before.life, Life::Up), ..before };
+        let rest = rest.map(|message| self.nodes[receiver].messages.intern(Sent { message, ..sent }));
+        Some((self.nodes[node].states.intern(after), rest))
+    }
+
     /// The image of a state of `node`, as a number in the graph of the node's image.
     pub(crate) fn image_of_state(&self, group: &Group, node: usize, state: u32, permutation: usize) -> u32 {
         let image = group.image_of_node(node, permutation);

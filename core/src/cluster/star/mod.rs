@@ -4,6 +4,7 @@
 //! what it does to another leaf depends only on that leaf's part. So the ordinary steps, applied to a state in which
 //! the other leaves are blank, give the same results as in any whole state.
 
+mod orphans;
 mod parts;
 mod rows;
 
@@ -88,6 +89,14 @@ impl StarSystem for Star<'_> {
 
     fn has_timeouts(&self) -> bool {
         self.steps.rules().has_timeouts()
+    }
+
+    fn forget_calls(&mut self) {
+        self.parts.forget_calls();
+    }
+
+    fn has_forgotten(&self) -> bool {
+        self.parts.has_forgotten()
     }
 
     fn lanes(&self) -> &[usize] {

@@ -4,8 +4,10 @@ use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use smallvec::SmallVec;
 
+use super::orphans::{may_forget, simpler};
 use crate::cluster::rules::{left_of, message_of, with_message};
 use crate::cluster::words::Words;
+use crate::reduced::grown;
 use crate::system::{Budgets, Centre, Part, Word};
 
 /// More than any step takes of a budget.
@@ -14,11 +16,11 @@ const PLENTY: Word = 1 << 20;
 pub(super) type State = SmallVec<[Word; 20]>;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct PartValue {
-    leaf: usize,
-    word: Word,
+pub(super) struct PartValue {
+    pub(super) leaf: usize,
+    pub(super) word: Word,
     /// By hub: the number of an inbox with the leaf's messages to it.
-    sent: SmallVec<[u32; 4]>,
+    pub(super) sent: SmallVec<[u32; 4]>,
 }
 
 /// The centres and parts of a cluster. The nodes of the centre are its *hubs*.
@@ -36,6 +38,9 @@ pub(super) struct Parts<'a> {
     lanes: Vec<usize>,
     centres: IndexSet<State, FxBuildHasher>,
     parts: IndexSet<PartValue, FxBuildHasher>,
+    /// By part: what is left of it without its abandoned calls. `None` if those are kept.
+    simplest: Option<Vec<Option<Part>>>,
+    has_forgotten: bool,
     /// (hub, inbox, leaf) -> the inbox with only the messages of that leaf, or of the hubs.
     selected: FxHashMap<(usize, u32, Option<usize>), u32>,
     /// (hub, inbox, inbox) -> the inbox with the messages of both.
@@ -55,6 +60,8 @@ impl<'a> Parts<'a> {
             lanes: words.rules().layout().falling_budgets(Budgets::COUNT_MAX).take(Budgets::LANES).collect(),
             centres: IndexSet::default(),
             parts: IndexSet::default(),
+            simplest: None,
+            has_forgotten: false,
             selected: FxHashMap::default(),
             merged: FxHashMap::default(),
         }
@@ -115,7 +122,27 @@ impl<'a> Parts<'a> {
 
     pub(super) fn part_of(&mut self, state: &[Word], leaf: usize) -> Part {
         let sent = (0..self.hubs.len()).map(|at| self.select(self.hubs[at], state, Some(leaf))).collect();
-        self.parts.insert_full(PartValue { leaf, word: state[self.leaves[leaf]], sent }).0 as Part
+        self.simplified(PartValue { leaf, word: state[self.leaves[leaf]], sent })
+    }
+
+    fn simplified(&mut self, value: PartValue) -> Part {
+        let (node, part) = (self.leaves[value.leaf], self.parts.insert_full(value).0);
+        let Some(known) = self.simplest.as_mut().map(|all| *grown(all, part, || None)) else { return part as Part };
+        known.unwrap_or_else(|| {
+            let simpler = simpler(self.words, node, &self.hubs, &self.parts[part]);
+            self.has_forgotten |= simpler.is_some();
+            let simplest = simpler.map_or(part as Part, |it| self.simplified(it));
+            self.simplest.iter_mut().for_each(|all| all[part] = Some(simplest));
+            simplest
+        })
+    }
+
+    pub(super) fn forget_calls(&mut self) {
+        self.simplest = may_forget(self.words).then(Vec::new);
+    }
+
+    pub(super) fn has_forgotten(&self) -> bool {
+        self.has_forgotten
     }
 
     /// What the steps from a projection to this state have taken of the budgets.
@@ -177,7 +204,7 @@ impl<'a> Parts<'a> {
 }
 
 /// The number of the inbox with these flights.
-fn canonical(words: &Words, node: usize, flights: Vec<u32>) -> u32 {
+pub(super) fn canonical(words: &Words, node: usize, flights: Vec<u32>) -> u32 {
     let inbox = words.rules().inbox().in_order(flights, |message| words.graphs().channel(node, message));
     words.number_inbox(node, inbox)
 }

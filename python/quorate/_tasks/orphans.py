@@ -1,0 +1,57 @@
+"""Forgets the calls whose answer no task awaits, for the proofs of the decoupled search.
+
+Such a call multiplies the states of its client: by the tag that it keeps in use, and by each answer that it can get.
+But its answer only frees that tag, so it may as well arrive at once. And its request needs no tag of its own. It
+becomes an *orphan*, which the server handles as before.
+
+A client has at most one orphan for each peer, besides those from before a crash, and that one counts as an abandoned
+call. So `timing(late=)` still bounds a loop.
+"""
+
+from __future__ import annotations
+
+from .._context import context
+from .calls import EXCESS, HANG_UP
+from .waits import RETURN
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+    Json = dict[str, Any]
+
+ORPHAN = "-"
+"""The tag of an orphan. No position has it."""
+_OF_PLAIN_ANSWER = frozenset(["await", "call", "value", "error", "~id"])
+"""An answer with another field may concern the client library of a store."""
+
+
+def forget(tasks: Json | None, peer: int, is_received: bool, message: Json) -> tuple[Json | None, Json | None] | None:
+    """The encoded loop of a node and what is left of a message to it or from it, if the call is abandoned.
+
+    `tasks` is None for a node that is down.
+    """
+    ((name, fields),) = message.items()
+    if "await" not in fields or is_received != (name == RETURN):
+        return None
+    key, orphan = ({"#tuple": [{"#node": peer}, tag]} for tag in (fields["await"], ORPHAN))
+    abandoned = (tasks or {}).get("abandoned", {}).get("#set", [])
+    is_stale = key != orphan and (tasks is None or fields.get("~id", 0) != tasks.get("restarts", 0))
+    if not is_stale and key != orphan and key not in abandoned:
+        return None
+    rest = [it for it in abandoned if it != key or is_stale]
+    if is_received:
+        return (_abandoning(tasks, rest), None) if fields.keys() <= _OF_PLAIN_ANSWER else None
+    # A hang-up finds its blocking call by the tag.
+    needs_tag = name == HANG_UP or name in context.nodes[peer]._role._blocking or EXCESS in fields
+    if needs_tag or key == orphan or not is_stale and orphan in abandoned:
+        return None
+    untagged = {field: value for field, value in fields.items() if field != "~id"}
+    return _abandoning(tasks, rest if is_stale else [*rest, orphan]), {name: {**untagged, "await": ORPHAN}}
+
+
+def _abandoning(tasks: Json | None, keys: list[Json]) -> Json | None:
+    if tasks is None:
+        return None
+    others = {name: value for name, value in tasks.items() if name != "abandoned"}
+    return {**others, "abandoned": {"#set": keys}} if keys else others
