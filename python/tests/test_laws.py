@@ -16,7 +16,7 @@ from laws import real
 from laws.services import PROGRAMS, Services
 from support import Case
 
-LAWS = 8
+LAWS = 9
 FILES = -(-int(os.environ.get("QUORATE_TEST_SERVICES", 1)) // (LAWS * PROGRAMS))
 STATES_MAX = 200_000
 FIRST_SEED = int(os.environ.get("QUORATE_TEST_SEED", 0))
@@ -147,6 +147,16 @@ class Laws(Case):
         if search != "reduced" and not other.named("undecided"):
             for word in ("never-ran", "bound-reached"):
                 self.assertEqual(full.warned(word), other.warned(word), self.context)
+
+    @law
+    def test_the_decoupled_search_agrees_although_it_forgets_abandoned_calls(self, random: Random) -> None:
+        timing = random.choice(["late=1", "late=0, timeouts=2", "late=1, timeouts='unlimited'", "late=1, delay=1"])
+        # The clock is a second leaf.
+        model = any_services(random).model(timing=timing, has_clock=True)
+        fault = random.choice(["", "--network fifo", *FAULTS[2:5], *["--crashes '{{total=1,of=[\"client\"]}}'"] * 3])
+        full, other = (self.check(model, fault.format(1), it) for it in ("full", "decoupled"))
+        self.assert_alike(full, other)
+        self.assertEqual([it for it in other.named("undecided") if it.startswith(("always", "step"))], [], self.context)
 
     @unittest.skipIf(sys.version_info < (3, 11), "asyncio has no `timeout`")
     @law

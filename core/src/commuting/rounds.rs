@@ -11,8 +11,8 @@ use super::round::{Model, Open, Round, Sighting};
 use super::run::Run;
 use super::timers;
 use super::walks::walk;
-use crate::engine::{Path, Statistics, StopReason};
-use crate::reduced::{Proof, Supervisor};
+use crate::engine::{Path, StopReason};
+use crate::reduced::{Proof, Supervisor, WorkLimit};
 use crate::system::{
     Delivery, EventSystem, Explain, FairClass, FairnessOverride, Faults, Level, PropertyKind, PropertySet, ShowsIn,
     Vacuity, Word,
@@ -90,22 +90,10 @@ pub fn inspect(
     steps: &[[Box<[Word]>; 2]],
     work_max: u64,
 ) -> Option<Inspection> {
-    struct Limit(u64, Vec<(usize, Path)>);
-    impl Supervisor for Limit {
-        fn report(&mut self, work: u64, _: &Statistics, _: u64) -> Result<PropertySet, StopReason> {
-            self.0 = self.0.checked_sub(work).ok_or(StopReason::States)?;
-            Ok(PropertySet::ALL)
-        }
-
-        fn found(&mut self, property_ix: usize, path: Path) -> bool {
-            self.1.push((property_ix, path));
-            true
-        }
-    }
     let nodes = system.nodes().ok()?;
     let decided = decides(system, &*nodes.events(open).ok()?, FairnessOverride::default());
     let open = if tuning.lacks(Guard::BoundedDuplicates) { open } else { open.intersection(decided) };
-    let (mut limit, mut unknown_steps, mut is_symmetric) = (Limit(work_max, Vec::new()), Vec::new(), false);
+    let (mut limit, mut unknown_steps, mut is_symmetric) = (WorkLimit::new(work_max), Vec::new(), false);
     let proof = Prover::new(system, open, FairnessOverride::default(), &mut limit, tuning).prove(&mut |model| {
         let graphs = &mut model.network.graphs;
         let is_unknown = |step: &&[Box<[Word]>; 2]| {
@@ -123,7 +111,7 @@ pub fn inspect(
     proof.cut.is_none().then_some(Inspection {
         accepted: open,
         cleared,
-        found: limit.1,
+        found: limit.into_found(),
         unknown_steps,
         state_count,
         is_symmetric,

@@ -5,10 +5,10 @@ use super::round::{REPLAYS_MAX, Round, Sighting};
 use super::run::{run_to, with_ending};
 use super::sights::Sight;
 use super::space::{Space, State};
-use super::tables::Stop;
+use super::tables::{Place, Stop};
 use super::tails::{Tail, Tails};
 use super::threads::Duty;
-use crate::system::{Centre, FairClass, Fairness, FairnessOverride, Level, Part, PropertyKind, PropertySet, ShowsIn};
+use crate::system::{FairClass, Fairness, FairnessOverride, Level, PropertyKind, PropertySet, ShowsIn};
 
 /// Decides deadlocks and liveness after a search. Returns the open properties that it could not prove.
 pub(super) fn unproved(round: &mut Round<'_, '_>, fairness: FairnessOverride) -> Result<PropertySet, Stop> {
@@ -95,7 +95,7 @@ fn stalls(round: &mut Round<'_, '_>, fairness: Fairness) -> Result<Vec<Tail>, St
 }
 
 /// Each centre of a tail, alone and with each part.
-fn places(space: &Space<'_, '_>, tail: &Tail) -> Vec<(Centre, Option<Part>)> {
+fn places(space: &Space<'_, '_>, tail: &Tail) -> Vec<Place> {
     let of_state = |state: &State| {
         let parts = state.sets.iter().flat_map(|set| space.sets.get(*set).to_vec()).map(|member| Some(member.part));
         parts.chain([None]).map(|part| (state.centre, part)).collect::<Vec<_>>()

@@ -12,7 +12,7 @@ use super::guards::Guard;
 use super::sets::{Member, SetIx};
 use super::space::{Space, State};
 use super::stored::Exchanges;
-use super::tables::{Stop, Tables};
+use super::tables::{Place, Stop, Tables};
 use crate::system::{ActionKind, Budgets, Centre, Echo, Part, StarRow};
 
 /// The leaf that an exchange maps this one to.
@@ -97,11 +97,7 @@ impl Orbits {
     }
 
     /// A centre and a part, and all their images.
-    pub(super) fn orbit(
-        &self,
-        tables: &mut Tables<'_, '_>,
-        first: (Centre, Option<Part>),
-    ) -> Vec<(Centre, Option<Part>)> {
+    pub(super) fn orbit(&self, tables: &mut Tables<'_, '_>, first: Place) -> Vec<Place> {
         self.closure(first, |pair, exchange| exchanged(tables, pair, exchange))
     }
 
@@ -164,11 +160,7 @@ impl Orbits {
     }
 }
 
-fn exchanged(
-    tables: &mut Tables<'_, '_>,
-    (centre, part): (Centre, Option<Part>),
-    exchange: usize,
-) -> (Centre, Option<Part>) {
+fn exchanged(tables: &mut Tables<'_, '_>, (centre, part): Place, exchange: usize) -> Place {
     (tables.exchanged_centre(centre, exchange), part.map(|part| tables.exchanged_part(part, exchange)))
 }
 

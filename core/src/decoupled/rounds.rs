@@ -6,7 +6,7 @@ use super::round::Round;
 use super::space::{Space, State};
 use super::tables::{Ledger, Stop, Tables};
 use crate::engine::{Path, Statistics, StopReason};
-use crate::reduced::{Proof, Supervisor};
+use crate::reduced::{Proof, Supervisor, WorkLimit};
 use crate::system::{Budgets, Explain, FairnessOverride, FreeTimeouts, PropertySet, StarSystem, Word};
 
 /// The star with at least these hubs that shows no conflict at the start.
@@ -120,20 +120,8 @@ pub struct Inspection {
 
 /// Searches a system that consumes ignored messages. `None` if the search does not apply, or takes more than `work_max`.
 pub fn inspect(system: &dyn Explain, open: PropertySet, without: Option<Guard>, work_max: u64) -> Option<Inspection> {
-    struct Limit(u64, Vec<(usize, Path)>);
-    impl Supervisor for Limit {
-        fn report(&mut self, work: u64, _: &Statistics, _: u64) -> Result<PropertySet, StopReason> {
-            self.0 = self.0.checked_sub(work).ok_or(StopReason::States)?;
-            Ok(PropertySet::ALL)
-        }
-
-        fn found(&mut self, property_ix: usize, path: Path) -> bool {
-            self.1.push((property_ix, path));
-            true
-        }
-    }
     let (mut limit, mut seen, open) =
-        (Limit(work_max, Vec::new()), Inspection::default(), open.intersection(decides(system).ok()?));
+        (WorkLimit::new(work_max), Inspection::default(), open.intersection(decides(system).ok()?));
     let ledger = Ledger { system, supervisor: &mut limit, without, open, statistics: Statistics::default() };
     let proof = run(ledger, FairnessOverride::default(), &mut |round, free| {
         seen.lanes = round.space.tables.star().lanes().to_vec();
@@ -141,7 +129,7 @@ pub fn inspect(system: &dyn Explain, open: PropertySet, without: Option<Guard>, 
         seen.unfolded = Some(unfolded(round));
     });
     let (cleared, state_count) = (proof.cleared, proof.statistics.distinct);
-    proof.cut.is_none().then_some(Inspection { cleared, found: limit.1, state_count, ..seen })
+    proof.cut.is_none().then_some(Inspection { cleared, found: limit.into_found(), state_count, ..seen })
 }
 
 /// Every combination of every state and its images.

@@ -20,9 +20,13 @@ pub(super) type SetIx = u32;
 /// What has been spent, and the members that have spent at least that, with the rest of their costs.
 pub(super) type Split = (Budgets, SetIx);
 
+/// A bit for each part of a set, which other parts share.
+type Signature = [u64; 4];
+
 /// Each set is ascending, and has no member that costs more than another one with its part.
 pub(super) struct Sets {
     all: IndexSet<Rc<[Member]>, FxBuildHasher>,
+    signatures: Vec<Signature>,
     splits: FxHashMap<SetIx, Rc<[Split]>>,
     surcharges: FxHashMap<(SetIx, SetIx), Option<Budgets>>,
     member_count: usize,
@@ -34,7 +38,7 @@ impl Sets {
 
     pub(super) fn new(keeps_one_cost: bool) -> Self {
         let (all, (splits, surcharges)) = (IndexSet::from_iter([Rc::from([])]), Default::default());
-        Self { all, splits, surcharges, member_count: 0, keeps_one_cost }
+        Self { all, signatures: vec![Signature::default()], splits, surcharges, member_count: 0, keeps_one_cost }
     }
 
     pub(super) fn get(&self, set: SetIx) -> Rc<[Member]> {
@@ -53,6 +57,9 @@ impl Sets {
             }
         }
         self.all.get_index_of(&members[..count]).unwrap_or_else(|| {
+            let mut signature = Signature::default();
+            members[..count].iter().for_each(|it| signature[it.part as usize / 64 % 4] |= 1 << (it.part % 64));
+            self.signatures.push(signature);
             self.member_count += count;
             self.all.insert_full(members[..count].into()).0
         }) as SetIx
@@ -76,6 +83,12 @@ impl Sets {
         splits
     }
 
+    /// A quick test: `false` only if `other` lacks a part of `set`.
+    pub(super) fn may_be_within(&self, set: SetIx, other: SetIx) -> bool {
+        let [own, others] = [set, other].map(|it| &self.signatures[it as usize]);
+        own.iter().zip(others).fold(0, |lacking, (own, others)| lacking | own & !others) == 0
+    }
+
     /// How much more a part of `set` may cost in `other`. `None` if `other` lacks one.
     pub(super) fn surcharge(&mut self, set: SetIx, other: SetIx) -> Option<Budgets> {
         if set == other {
@@ -92,6 +105,9 @@ impl Sets {
     }
 
     pub(super) fn bytes(&self) -> usize {
-        self.member_count * size_of::<Member>() + (self.all.len() + self.splits.len()) * 64 + self.surcharges.len() * 32
+        self.member_count * size_of::<Member>()
+            + self.all.len() * 96
+            + self.splits.len() * 64
+            + self.surcharges.len() * 32
     }
 }

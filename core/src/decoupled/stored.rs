@@ -104,7 +104,7 @@ impl Stored {
             let others = self.by_centre.entry(state.centre).or_default();
             let is_cover = |other: &StateIx| *other != index && covers(space, &self.states[*other as usize], state);
             let cover = others.iter().copied().find(is_cover);
-            space.tables.spend(1 + others.len() as u64 / 2)?;
+            space.tables.spend(1 + others.len() as u64 / 8)?;
             space.tables.hold(size_of::<State>() + size_of::<Node>() + 4 * size_of::<Edge>());
             if cover.is_none() {
                 self.expanded.push(index);
@@ -119,11 +119,14 @@ impl Stored {
 
 /// Whether each combination of `state` is one of `other` too, with at least as much left. They have the same centre.
 fn covers(space: &mut Space<'_, '_>, other: &State, state: &State) -> bool {
+    let mut pairs = state.sets.iter().copied().zip(other.sets.iter().copied());
+    if !other.left.affords(state.left) || !pairs.clone().all(|(set, others)| space.sets.may_be_within(set, others)) {
+        return false;
+    }
     let ignores_costs = space.tables.lacks(Guard::CoveredCosts);
     let pay = |spare: Budgets, (set, others)| {
         let surcharge = space.sets.surcharge(set, others)?;
         if ignores_costs { Some(spare) } else { spare.minus(surcharge) }
     };
-    let mut pairs = state.sets.iter().copied().zip(other.sets.iter().copied());
     other.left.minus(state.left).and_then(|spare| pairs.try_fold(spare, pay)).is_some()
 }

@@ -8,7 +8,9 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 use super::guards::Guard;
 use crate::engine::{Path, Statistics, StopReason};
 use crate::reduced::Supervisor;
-use crate::system::{Centre, Echo, Explain, FreeTimeouts, Part, PropertySet, StarMove, StarRow, StarSystem};
+use crate::system::{
+    Centre, Echo, Explain, FairInstance, FreeTimeouts, Part, PropertySet, StarMove, StarRow, StarSystem,
+};
 
 /// The work between two reports, and that of one move of a new row, in steps of the full search.
 const REPORT_WORK: u64 = 1 << 14;
@@ -36,6 +38,9 @@ pub(super) enum Stop {
     Done,
 }
 
+/// A centre, alone or with a part.
+pub(super) type Place = (Centre, Option<Part>);
+
 /// What outlasts a round.
 pub(super) struct Ledger<'a> {
     pub(super) system: &'a dyn Explain,
@@ -49,8 +54,9 @@ pub(super) struct Tables<'r, 'a> {
     ledger: &'r mut Ledger<'a>,
     star: &'r mut dyn StarSystem,
     free: FreeTimeouts,
-    rows: IndexMap<(Centre, Option<Part>), Rc<StarRow>, FxBuildHasher>,
+    rows: IndexMap<Place, Rc<StarRow>, FxBuildHasher>,
     echoed: IndexMap<(Echo, Part), Part, FxBuildHasher>,
+    renewed: FxHashMap<Place, Rc<[FairInstance]>>,
     /// By value and exchange.
     centre_images: FxHashMap<(Centre, usize), Centre>,
     part_images: FxHashMap<(Part, usize), Part>,
@@ -63,9 +69,22 @@ pub(super) struct Tables<'r, 'a> {
 
 impl<'r, 'a> Tables<'r, 'a> {
     pub(super) fn new(ledger: &'r mut Ledger<'a>, star: &'r mut dyn StarSystem, free: FreeTimeouts) -> Self {
-        let (rows, echoed, centre_images, part_images) = Default::default();
+        let (rows, echoed, renewed, centre_images, part_images) = Default::default();
         let calls = ledger.system.calls();
-        Self { ledger, star, free, rows, echoed, centre_images, part_images, work: 0, calls, bytes: 0, queued: 0 }
+        Self {
+            ledger,
+            star,
+            free,
+            rows,
+            echoed,
+            renewed,
+            centre_images,
+            part_images,
+            work: 0,
+            calls,
+            bytes: 0,
+            queued: 0,
+        }
     }
 
     pub(super) fn system(&self) -> &'a dyn Explain {
@@ -121,8 +140,21 @@ impl<'r, 'a> Tables<'r, 'a> {
         })
     }
 
+    /// The timers that may be set again at some place of an orbit.
+    pub(super) fn renewed(&mut self, here: Place, orbit: impl FnOnce(&mut Self) -> Vec<Place>) -> Rc<[FairInstance]> {
+        self.work += 1;
+        if let Some(timers) = self.renewed.get(&here) {
+            return Rc::clone(timers);
+        }
+        let orbit = orbit(self);
+        let timers: Rc<[_]> = orbit.iter().flat_map(|(centre, part)| self.star.renewed(*centre, *part)).collect();
+        self.work += MOVE_WORK * orbit.len() as u64;
+        self.renewed.extend(orbit.into_iter().map(|place| (place, Rc::clone(&timers))));
+        timers
+    }
+
     /// The rows and the echoes, in the order in which they were computed.
-    pub(super) fn nth_row(&self, index: usize) -> Option<(Centre, Option<Part>)> {
+    pub(super) fn nth_row(&self, index: usize) -> Option<Place> {
         Some(*self.rows.get_index(index)?.0)
     }
 
@@ -163,7 +195,7 @@ impl<'r, 'a> Tables<'r, 'a> {
     }
 
     pub(super) fn report(&mut self) -> Result<(), Stop> {
-        let memos = (self.echoed.len() + self.centre_images.len() + self.part_images.len()) * 32;
+        let memos = (self.echoed.len() + self.renewed.len() + self.centre_images.len() + self.part_images.len()) * 32;
         let bytes = self.bytes + memos + self.star.bytes() + self.system().table_bytes();
         let Ledger { supervisor, statistics, open, .. } = self.ledger;
         statistics.peak_bytes = statistics.peak_bytes.max(bytes as u64);

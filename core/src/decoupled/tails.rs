@@ -13,7 +13,7 @@ use super::stored::{Edge, StateIx, Stored};
 use super::tables::Stop;
 use super::threads::{Duty, Label, TICK, Threads, is_affordable, owed_by_all, renews};
 use crate::components::Components;
-use crate::system::{ActionKind, Budgets, Centre};
+use crate::system::{ActionKind, Budgets, Centre, FairInstance};
 
 /// States, each with some of its members, and edges between them.
 #[derive(Clone, Default)]
@@ -45,11 +45,13 @@ pub(super) struct Tails<'t> {
     duty: Duty,
     /// The members of a set that can stay while the centre does not change.
     resting: FxHashMap<(Centre, SetIx), SetIx>,
+    /// Whether the centre, or a member of a set there, may set a timer again.
+    renewing: FxHashMap<(Centre, SetIx, FairInstance), bool>,
 }
 
 impl<'t> Tails<'t> {
     pub(super) fn new(stored: &'t Stored, orbits: &'t Orbits, duty: Duty) -> Self {
-        Self { stored, orbits, duty, resting: FxHashMap::default() }
+        Self { stored, orbits, duty, resting: FxHashMap::default(), renewing: FxHashMap::default() }
     }
 
     /// The whole graph, without the edges that cannot recur.
@@ -157,7 +159,7 @@ impl<'t> Tails<'t> {
     }
 
     /// Whether a component may take each instance that its centres owe.
-    fn is_fair_to_centre(&self, space: &mut Space<'_, '_>, tail: &Tail) -> Result<bool, Stop> {
+    fn is_fair_to_centre(&mut self, space: &mut Space<'_, '_>, tail: &Tail) -> Result<bool, Stop> {
         let edges = tail.links.iter().map(|link| self.edge(tail, *link));
         if tail.is_exchanging(self.stored) {
             return Ok(true);
@@ -172,9 +174,14 @@ impl<'t> Tails<'t> {
             })
         });
         let mut is_renewed = |timer| {
-            tail.states.iter().any(|(_, state)| {
-                let parts = state.sets.iter().flat_map(|set| space.sets.get(*set).to_vec()).map(|it| Some(it.part));
-                parts.chain([None]).any(|part| renews(&mut space.tables, self.orbits, (state.centre, part), timer))
+            tail.states.iter().any(|(_, State { centre, sets, .. })| {
+                sets.iter().any(|set| {
+                    *self.renewing.entry((*centre, *set, timer)).or_insert_with(|| {
+                        let members = space.sets.get(*set);
+                        let mut parts = members.iter().map(|it| Some(it.part)).chain([None]);
+                        parts.any(|part| renews(&mut space.tables, self.orbits, (*centre, part), timer))
+                    })
+                })
             })
         };
         Ok(neglected.iter().all(|owed| owed.kind == ActionKind::Timeout) && neglected.into_iter().all(&mut is_renewed))

@@ -9,7 +9,7 @@ use super::guards::Guard;
 use super::orbits::Orbits;
 use super::sets::{Member, SetIx};
 use super::space::Space;
-use super::tables::{Stop, Tables};
+use super::tables::{Place, Stop, Tables};
 use crate::components::Components;
 use crate::system::{ActionKind, Budgets, Centre, FairInstance, Fairness, Level, Part};
 
@@ -42,24 +42,19 @@ impl Duty {
 }
 
 /// Whether a timer may be set again here. No row shows that, so with symmetry it is asked of every image.
-pub(super) fn renews(
-    tables: &mut Tables<'_, '_>,
-    orbits: &Orbits,
-    here: (Centre, Option<Part>),
-    timer: FairInstance,
-) -> bool {
+pub(super) fn renews(tables: &mut Tables<'_, '_>, orbits: &Orbits, here: Place, timer: FairInstance) -> bool {
     if timer.kind != ActionKind::Timeout || tables.lacks(Guard::Renewals) || !tables.star().has_renewals() {
         return false;
     }
-    let (images, star) = (orbits.orbit(tables, here), tables.star());
-    let leaves = star.leaves().to_vec();
+    let renewed = tables.renewed(here, |tables| orbits.orbit(tables, here));
+    let leaves = tables.star().leaves();
     let is_of_leaf = |it: &FairInstance| leaves.contains(&(it.node as usize));
     // The timers of an image may have other numbers.
     let may_be_it = |other: &FairInstance| match orbits.exchanges() {
         [] => *other == timer,
         _ => other.node == timer.node || is_of_leaf(other) && is_of_leaf(&timer),
     };
-    images.into_iter().any(|(centre, part)| star.renewed(centre, part).iter().any(may_be_it))
+    renewed.iter().any(may_be_it)
 }
 
 /// A step of a thread.
@@ -169,7 +164,7 @@ impl Threads {
 pub(super) fn owed_by_all(
     tables: &mut Tables<'_, '_>,
     duty: Duty,
-    mut pairs: impl Iterator<Item = (Centre, Option<Part>)>,
+    mut pairs: impl Iterator<Item = Place>,
 ) -> Result<Vec<FairInstance>, Stop> {
     let mut all = pairs.next().map_or(Ok(Vec::new()), |(centre, part)| duty.owed(tables, centre, part))?;
     while let Some((centre, part)) = pairs.next().filter(|_| !all.is_empty()) {

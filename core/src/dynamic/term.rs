@@ -123,6 +123,26 @@ impl Term {
         Self::Record { fields: by_key(fields) }
     }
 
+    /// The renamed term, which shares the parts that stay. `None` if all do.
+    fn changed_by(&self, names: &Renaming<'_>) -> Option<Self> {
+        let all = |items| changed(items, |item: &Self| item.changed_by(names));
+        let entry = |(key, value): &(Self, Self)| match key.changed_by(names) {
+            Some(key) => Some((key, value.rename(names))),
+            None => value.changed_by(names).map(|value| (key.clone(), value)),
+        };
+        Some(match self {
+            Self::Null | Self::Bool(_) | Self::Int(_) | Self::Text(_) => return None,
+            Self::Node(node) => Self::Node(Some(names.id(Id::from(*node)).into()).filter(|image| image != node)?),
+            Self::List(items) => Self::List(all(items)?.into()),
+            Self::Tuple(items) => Self::Tuple(all(items)?.into()),
+            Self::Set { items, is_frozen } => Self::any_set(all(items)?, *is_frozen),
+            Self::Map { entries } => Self::map(changed(entries, entry)?),
+            Self::Record { fields } => Self::Record {
+                fields: changed(fields, |(name, value)| Some((*name, value.changed_by(names)?)))?.into(),
+            },
+        })
+    }
+
     /// The fields of a record. Other terms have none.
     pub fn fields(&self) -> &[(&'static str, Self)] {
         if let Self::Record { fields } = self { fields } else { &[] }
@@ -176,19 +196,15 @@ impl Index<usize> for Term {
 
 impl Rename for Term {
     fn rename(&self, names: &Renaming<'_>) -> Self {
-        let all = |items: &[Self]| items.iter().map(|item| item.rename(names)).collect::<Vec<_>>();
-        match self {
-            Self::Null | Self::Bool(_) | Self::Int(_) | Self::Text(_) => self.clone(),
-            Self::Node(node) => Self::Node(names.id(Id::from(*node)).into()),
-            Self::List(items) => Self::List(all(items).into()),
-            Self::Tuple(items) => Self::Tuple(all(items).into()),
-            Self::Set { items, is_frozen } => Self::any_set(all(items), *is_frozen),
-            Self::Map { entries } => Self::map(entries.iter().map(|entry| entry.rename(names)).collect()),
-            Self::Record { fields } => {
-                Self::Record { fields: fields.iter().map(|field| field.rename(names)).collect() }
-            }
-        }
+        self.changed_by(names).unwrap_or_else(|| self.clone())
     }
+}
+
+/// The items after a change of some. `None` if it changes none.
+fn changed<T: Clone>(items: &[T], change: impl Fn(&T) -> Option<T>) -> Option<Vec<T>> {
+    let (place, first) = items.iter().enumerate().find_map(|(place, item)| Some((place, change(item)?)))?;
+    let later = items[place + 1..].iter().map(|item| change(item).unwrap_or_else(|| item.clone()));
+    Some(items[..place].iter().cloned().chain([first]).chain(later).collect())
 }
 
 impl fmt::Debug for Term {

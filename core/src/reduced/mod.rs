@@ -38,5 +38,5 @@ mod tables;
 mod words;
 
 pub(crate) use bursts::Bursts;
-pub(crate) use rounds::{Proof, Supervisor, prove};
+pub(crate) use rounds::{Proof, Supervisor, WorkLimit, prove};
 pub(crate) use tables::{Cache, Numbered, grown};

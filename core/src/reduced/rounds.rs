@@ -34,7 +34,35 @@ pub(crate) trait Supervisor {
     fn found(&mut self, property_ix: usize, path: Path) -> bool;
 }
 
-/// The result of a reduced or a commuting search.
+/// The supervisor in tests. It accepts every finding.
+pub(crate) struct WorkLimit {
+    work_left: u64,
+    found: Vec<(usize, Path)>,
+}
+
+impl WorkLimit {
+    pub(crate) fn new(work_max: u64) -> Self {
+        Self { work_left: work_max, found: Vec::new() }
+    }
+
+    pub(crate) fn into_found(self) -> Vec<(usize, Path)> {
+        self.found
+    }
+}
+
+impl Supervisor for WorkLimit {
+    fn report(&mut self, work: u64, _: &Statistics, _: u64) -> Result<PropertySet, StopReason> {
+        self.work_left = self.work_left.checked_sub(work).ok_or(StopReason::States)?;
+        Ok(PropertySet::ALL)
+    }
+
+    fn found(&mut self, property_ix: usize, path: Path) -> bool {
+        self.found.push((property_ix, path));
+        true
+    }
+}
+
+/// The result of a reduced, a commuting or a decoupled search.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Proof {
     /// The properties that have no finding in any run.

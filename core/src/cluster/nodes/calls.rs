@@ -63,9 +63,9 @@ impl NodeGraphs {
 
     /// Runs the handler twice, because one that reads a clock or iterates over a hash map would silently corrupt
     /// verdicts. A handler that panics or gives two results marks the node as failed, which is an ordinary violation
-    /// with a trace.
+    /// with a trace. The results of a dynamic protocol are kept, so its second run would show nothing.
     pub(crate) fn run(&self, call: &NodeCall) -> CallResult {
-        self.caught(call, || self.run_twice(call))
+        if self.behaviour.is_dynamic() { self.run_once(call) } else { self.caught(call, || self.run_twice(call)) }
     }
 
     /// Runs the handler once.
