@@ -18,6 +18,7 @@ https://jepsen.io/analyses/etcd-3.4.3.
 
 from quorate import (
     Node,
+    action,
     always,
     always_possible,
     always_step,
@@ -35,7 +36,18 @@ WATCH_FROM_NOW = deviation("watch-from-now", "no-waiter", "A client begins to wa
 VERSION_AS_TOKEN = deviation("version-as-token", "no-stale-write", "The token is the version of the key, always 1.")
 
 LEASES_END = param("leases_end", False, about="Whether a lease may expire, at any moment.")
+WAITERS_EXPIRE = param("waiters_expire", False, about="Whether the lease of the second oldest key may expire.")
 PREFIX = ("lock",)
+
+
+class Etcd(stores.Etcd):
+    if WAITERS_EXPIRE:
+        # The oldest key stays, so a holder without a key is a mistake of the client.
+        @action(fair=False)
+        def expire_waiter(self):
+            queue = sorted(self.keys.values(), key=lambda entry: entry.created)
+            if len(queue) > 1:
+                self.revoke(queue[1].lease)
 
 
 class Client(Node):
@@ -82,7 +94,7 @@ class Resource(Node):
 
 
 clients = Client.many(param("clients", 2, about="The number of clients."))
-etcd, resource = stores.Etcd.one(name="cluster"), Resource.one()
+etcd, resource = Etcd.one(name="cluster"), Resource.one()
 
 
 @assumption(guard=True)
@@ -93,9 +105,11 @@ def holders_are_heard():
 
 @always
 def mutual_exclusion():
-    """At most one client believes that it has the lock."""
+    """At most one client believes that it has the lock. It has a key, unless the lease of a holder may end."""
     holders = [client for client in clients if client.phase == "holding"]
     assert len(holders) <= 1, f"{holders} believe that they have the lock"
+    if holders and not LEASES_END:
+        assert holders[0].key in etcd.keys, f"{holders[0]} has the lock without a key, so the next client gets it too"
 
 
 @always_step
