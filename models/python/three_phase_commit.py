@@ -20,6 +20,7 @@ from quorate import (
     Node,
     always,
     always_step,
+    assumption,
     before,
     choose,
     deviation,
@@ -119,6 +120,18 @@ sites = [coordinator, *participants]
 
 def live_states():
     return {site.state for site in sites if site.up and not site.has_crashed}
+
+
+@assumption
+def crashes_in_turn():
+    """The coordinator and then the first participant crash while committable. Others crash only after an abort."""
+    first, *others = participants
+    if coordinator.up:
+        return all(site.up and not site.has_crashed for site in sites)
+    # Only the first participant restarts, with a state that may contradict the abort.
+    if any(it.has_crashed or (not it.up and it.state != "aborted") for it in others):
+        return False
+    return coordinator.state == "committable" and (first.up or first.state == "committable")
 
 
 @always
