@@ -152,7 +152,7 @@ impl<'r, 'a> Round<'r, 'a> {
         for (leaf, set) in state.sets.iter().enumerate() {
             let mut menus = still.menus.clone();
             menus[leaf] = sights.local_menu(space, state.centre, leaf, *set)?;
-            scenes.push((Scene { menus, ..still }, Budgets::ZERO));
+            scenes.push((Scene { menus, ..still }, Budgets::ZERO, &[][..]));
         }
         for edge in stored.edges(index) {
             let (branch, mut menus) = (&edge.branch, still.menus.clone());
@@ -161,10 +161,13 @@ impl<'r, 'a> Round<'r, 'a> {
                 menus[leaf] = sights.branch_menu(space, state.centre, branch, leaf, state.sets[leaf])?;
             }
             let left = state.left.beyond(branch.cost());
-            scenes.push((Scene { centres: [state.centre, branch.centre], left, menus }, branch.cost()));
+            scenes.push((Scene { centres: [state.centre, branch.centre], left, menus }, branch.cost(), &branch.echoes));
         }
-        for (scene, cost) in scenes {
-            if let Some((passages, sight)) = sights.find(&mut space.tables, &scene, is_wanted)? {
+        for (scene, cost, echoes) in scenes {
+            if let Some((mut passages, sight)) = sights.find(&mut space.tables, &scene, is_wanted)? {
+                for &(leaf, echo) in echoes {
+                    passages[leaf].after.part = space.tables.echoed(echo, passages[leaf].before.part);
+                }
                 return Ok(Some(Sighting { passages, sight, end: (scene.centres[1], cost) }));
             }
         }
