@@ -38,8 +38,9 @@ impl Cause {
         }
         let places = match labels.breakdown() {
             Some(Breakdown::Refusal(refusal)) if refusal.is_mistake() => return None,
+            // Most refusals do not declare whether the model has a mistake, or has hit a limit of the tool.
             Some(Breakdown::Refusal(_)) => {
-                let sentence = "a limit of quorate, and no violation of the protocol.".to_owned();
+                let sentence = "the model cannot be checked as it is written; this is no violation.".to_owned();
                 return Some(Self { brief: Some(sentence.clone()), sentence, diverges: None, unavoidable: None });
             }
             Some(Breakdown::Panic(message)) => Some(places_of_panic(message)).filter(|places| !places.is_empty()),

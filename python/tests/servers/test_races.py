@@ -203,7 +203,7 @@ class Long(Shells):
     def test_error_that_psql_ignores_stops_the_set_up(self):
         self.write("schema.sql", f"insert into nothing values (1);\n{SCHEMA}")
         self.spec([psql("select 2")], COUNTED, 'setup = "psql -f schema.sql"', schema=None)
-        self.assertNotIn("limit of quorate", self.check(2, 'schema.sql:1: ERROR: relation "nothing" does not exist'))
+        self.assertNotIn("as it is written", self.check(2, 'schema.sql:1: ERROR: relation "nothing" does not exist'))
 
     def test_script_of_the_set_up_stays_loaded(self):
         setup = json.dumps(redis("script load 'return 7'"))
