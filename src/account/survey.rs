@@ -70,7 +70,7 @@ fn searched(survey: &Survey) -> String {
     let same = if survey.is_noticed { "" } else { "No verdict and no count differs from the base. " };
     let all = counted((cleared_count + open_count) as u64, "neighbouring instance");
     let found = match (cleared_count, open_count) {
-        (0, 0) => "There is no neighbouring instance of a check in which all properties hold".to_owned(),
+        (0, 0) => "There is no neighbouring instance of a check in which a property holds".to_owned(),
         (_, 0) => format!("The edit breaks no property in {all}, with another parameter or one more fault"),
         _ => format!(
             "Of {all}, with another parameter or one more fault, the edit breaks no property in {cleared_count}, and \

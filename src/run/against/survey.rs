@@ -1,8 +1,8 @@
 //! Looks beside the checks for an instance that an edit breaks.
 //!
 //! A spec has a few small instances, and many mistakes show only with one more node or one more fault. So each
-//! [neighbour](super::neighbours) of a check that holds is searched in the new version, in rounds of growing effort. The
-//! base runs only where that finds a violation.
+//! [neighbour](super::neighbours) of a check in which something holds is searched in the new version, in rounds of
+//! growing effort. The base runs only where that finds a violation.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,7 +19,7 @@ use crate::engine::{Limits, Method, Paths, StopWhen, Verdict};
 use crate::model::Reductions;
 use crate::project::{ModelOptions, SelectedProperties, Workspace, models};
 use crate::run::board::Job;
-use crate::run::checked::{CheckConclusion, CheckResult};
+use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::runner::Runner;
 use crate::sort::Arrange;
 use crate::spec::{CheckRequest, Expected, Size};
@@ -79,6 +79,8 @@ struct Candidate<'a> {
     base: &'a Base,
     /// Those that hold in its check, and that the base is not known to violate here.
     properties: Vec<String>,
+    /// Whether its check has a violation. That is a known mistake, so it waits for the others by a round.
+    is_flawed: bool,
     status: Status,
 }
 
@@ -91,6 +93,10 @@ enum Status {
     Cleared,
     /// The protocol has no such instance.
     Invalid,
+}
+
+fn has_violation(outcome: &CheckOutcome) -> bool {
+    (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Violated)
 }
 
 /// `results` are those of `jobs`.
@@ -111,7 +117,10 @@ impl<'a> Surveyor<'a> {
         let mut candidates = self.candidates(&check_ixs);
         let mut turns: Vec<(usize, usize)> =
             (0..ROUNDS.len()).flat_map(|round| (0..candidates.len()).map(move |ix| (round, ix))).collect();
-        turns.arrange_by_key(|(round, ix)| 2 * round + candidates[*ix].neighbour.promise as usize);
+        turns.arrange_by_key(|(round, ix)| {
+            let Candidate { neighbour, is_flawed, .. } = &candidates[*ix];
+            2 * (round + usize::from(*is_flawed)) + neighbour.promise as usize
+        });
         let mut found: Option<(Regression, Option<Place>)> = None;
         for (round, ix) in turns.into_iter().take_while(|_| goes_on()) {
             let Some(new) = self.take_turn(&mut candidates[ix], ROUNDS[round], &goes_on) else { continue };
@@ -141,16 +150,16 @@ impl<'a> Surveyor<'a> {
     fn candidates(self, check_ixs: &[usize]) -> Vec<Candidate<'a>> {
         let mut checks: Vec<_> = check_ixs.iter().filter_map(|ix| Some((*ix, self.results[*ix].outcome()?))).collect();
         let is_plain = |ix: usize| self.jobs[ix].check.instance.deviations.is_empty();
-        checks.arrange_by_key(|(ix, outcome)| (!is_plain(*ix), outcome.decisions.statistics().distinct));
+        checks.arrange_by_key(|(ix, outcome)| {
+            (has_violation(outcome), !is_plain(*ix), outcome.decisions.statistics().distinct)
+        });
         let mut candidates: Vec<Candidate<'a>> = Vec::new();
         for (check_ix, outcome) in checks {
             let own = &self.jobs[check_ix].check.instance;
-            let having =
-                |verdict: Verdict| (0..outcome.properties.len()).filter(move |ix| outcome.verdict(*ix) == verdict);
-            let properties: Vec<String> =
-                having(Verdict::Holds).map(|ix| outcome.properties[ix].name.clone()).collect();
-            // A check with a violation shows a known mistake, and its neighbours would mostly repeat it.
-            if properties.is_empty() || having(Verdict::Violated).next().is_some() {
+            let holding = (0..outcome.properties.len()).filter(|ix| outcome.verdict(*ix) == Verdict::Holds);
+            let properties: Vec<String> = holding.map(|ix| outcome.properties[ix].name.clone()).collect();
+            let is_flawed = has_violation(outcome);
+            if properties.is_empty() || is_flawed && properties == [HANDLERS_BEHAVE] {
                 continue;
             }
             let Some((entry, base)) = self.workspace.entry(&own.protocol).zip(self.base(check_ix)) else { continue };
@@ -160,7 +169,15 @@ impl<'a> Surveyor<'a> {
                 let mut known = checked.chain(candidates.iter().map(|candidate| &candidate.neighbour.instance));
                 if !known.any(|other| is_same(other, &neighbour.instance, &parameters)) {
                     let properties = properties.clone();
-                    candidates.push(Candidate { check_ix, neighbour, entry, base, properties, status: Status::Open });
+                    candidates.push(Candidate {
+                        check_ix,
+                        neighbour,
+                        entry,
+                        base,
+                        properties,
+                        is_flawed,
+                        status: Status::Open,
+                    });
                 }
             }
         }
