@@ -10,6 +10,7 @@ import ast
 
 from ._context import ModelError, context
 from ._history import kinds
+from ._nodes import Node
 from ._probes import FUNCTIONS, blocks, has_docstring, numbers
 
 TYPE_CHECKING = False
@@ -25,7 +26,10 @@ _TEXT_CHARS = 100
 
 
 def unreached(reached: set[int], modules: list[dict[str, Any]], texts: dict[str, str]) -> list[dict[str, Any]]:
-    """The ranges of lines, in the order of the files. `reached` has the probes of all steps."""
+    """The ranges of lines, in the order of the files. `reached` has the probes of all steps.
+
+    Without any, the ranges that are not meant to run follow, marked as `off`.
+    """
     wanted: set[str] = set()
     files = [_File(module, texts[context.files[module["__file__"]]], reached, wanted) for module in modules]
     idle = [(file, method) for file in files for method in file.idle_methods]
@@ -34,7 +38,11 @@ def unreached(reached: set[int], modules: list[dict[str, Any]], texts: dict[str,
         idle = [it for it in idle if it not in due]
         for file, method in due:
             file.report(method.body, method)
-    return [lines for file in files for lines in sorted(file.found, key=lambda lines: lines["line"])]
+    found = [lines for file in files for lines in sorted(file.found, key=lambda lines: lines["line"])]
+    if not reached:
+        found += [file.off([method]) for file, method in idle]
+        found += [file.off(statements) for file in files for statements in file.switched_off()]
+    return found
 
 
 def _used_elsewhere(files: list[_File], idle: list[tuple[_File, Any]]) -> set[Any]:
@@ -84,6 +92,8 @@ class _File:
         self.found: list[dict[str, Any]] = []
         self.idle_methods: list[Any] = []
         """The methods of roles that no step has entered."""
+        self._functions: list[tuple[str, Any]] = []
+        """Those outside of other functions, each with the name of its class."""
         self._module, self._lines, self._reached, self._wanted = module, text.split("\n"), reached, wanted
         self._locals: dict[int, set[str]] = {}
         """By the identity of a node in a function: the variables of that function."""
@@ -95,6 +105,7 @@ class _File:
                 for _, block in blocks(statement):
                     self._outside(block, statement.name if isinstance(statement, ast.ClassDef) else owner)
                 continue
+            self._functions.append((owner, statement))
             nodes = list(ast.walk(statement))
             stored = {it.id for it in nodes if isinstance(it, ast.Name) and not isinstance(it.ctx, ast.Load)}
             bound = {getattr(it, "arg", None) or getattr(it, "name", None) or "" for it in nodes[1:]}
@@ -155,6 +166,31 @@ class _File:
         file, text = context.files[self._module["__file__"]], text[:_TEXT_CHARS] + "…" * (len(text) > _TEXT_CHARS)
         self.found.append({"file": file, "line": start.lineno, "last_line": body[-1].end_lineno, "text": text})
 
+    def off(self, statements: list[Any]) -> dict[str, Any]:
+        lines = {"line": statements[0].lineno, "last_line": statements[-1].end_lineno}
+        return {"file": context.files[self._module["__file__"]], **lines, "text": "", "off": True}
+
+    def switched_off(self) -> Iterator[list[Any]]:
+        """The methods that no node of this instance has, and the statements that it switches off."""
+        for owner, function in self._functions:
+            kind = self._module.get(owner)
+            is_of_role = isinstance(kind, type) and issubclass(kind, Node) and not function.name.startswith("__")
+            if is_of_role and not self._is_method(owner, function):
+                yield [function]
+            else:
+                yield from self._off_within(function.body)
+
+    def _off_within(self, body: list[Any]) -> Iterator[list[Any]]:
+        end = self._end(body)
+        for statement in body[:end]:
+            # Only a run shows which case of a constant is taken.
+            is_fixed = isinstance(statement, ast.Match) and self._constant(statement.subject)
+            enabled = [] if is_fixed else [block for _, block in self._enabled(statement)]
+            for _, block in blocks(statement):
+                yield from self._off_within(block) if block in enabled else [block]
+        if body[end:]:
+            yield body[end:]
+
     def _enabled(self, statement: Any) -> Iterator[tuple[Any, list[Any]]]:
         """The blocks of a statement that this instance has not switched off."""
         test = getattr(statement, "test", None) or getattr(statement, "iter", None)
@@ -177,6 +213,10 @@ class _File:
         branches = [statement.body] * (truth is not False) + [statement.orelse] * (truth is not True)
         return all(any(map(self._exits, branch)) for branch in branches)
 
+    def _end(self, block: list[Any]) -> int:
+        """How many statements of a block can run in this instance."""
+        return next((index + 1 for index, statement in enumerate(block) if self._exits(statement)), len(block))
+
     def _want(self, node: Any, *, is_deep: bool) -> None:
         self._wanted.update(name for inner in self.enabled_nodes(node, is_deep=is_deep) for name in _names(inner))
 
@@ -193,7 +233,7 @@ class _File:
             ends = [self._truth(value) is isinstance(node.op, ast.Or) for value in node.values]
             children = [*node.values[: ends.index(True) + 1 if True in ends else None]]
         elif is_deep and isinstance(node, ast.stmt):
-            children += [statement for _, block in self._enabled(node) for statement in block]
+            children += [statement for _, block in self._enabled(node) for statement in block[: self._end(block)]]
         for child in children:
             yield from self.enabled_nodes(child, is_deep=is_deep)
 

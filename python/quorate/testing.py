@@ -69,8 +69,13 @@ def check(target: str | os.PathLike[str], /, *, params: dict[str, Any] | None = 
             raise kind(f"`{shown}` in {folder} exits with {ran.returncode}\n\n{ran.stdout}{ran.stderr}".rstrip())
         report: dict[str, Any] = json.loads(file.read_text(encoding="utf-8"))
     for checked in report["checks"]:
-        for warning in checked.get("warnings", ()):
+        of_search = checked.get("warnings", [])
+        others = [it for it in checked.get("caveats", ()) if it["level"] == "warning" and it not in of_search]
+        for warning in (*of_search, *others):
             warnings.warn(f"{checked['name']}: {warning['sentence']}", CheckWarning, stacklevel=2)
+    if count := report.get("skipped_larger"):
+        skipped = f"skipped {count} larger check{'s' * (count > 1)}"
+        warnings.warn(f'{skipped}; pass `size="all"`, or `size="small"` to confirm that', CheckWarning, stacklevel=2)
     return report
 
 

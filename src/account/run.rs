@@ -9,6 +9,8 @@ use crate::run::{CheckResult, Followup};
 pub(crate) struct RunResult<'a> {
     /// The checks, in their order.
     pub(crate) checks: &'a [CheckResult],
+    /// How many checks were skipped, because they are larger than the default size.
+    pub(crate) larger_count: usize,
     /// How the run ended.
     pub(crate) exit: Exit,
     /// The command line that was run.

@@ -57,9 +57,7 @@ fn is_unreached_in_all(shared: &Shared<'_>, checks: &[CheckResult]) -> bool {
             && (instance.deviations.is_empty() || !is_correct)
             && checked.outcome().is_some_and(|outcome| is_proved(&outcome.properties, &outcome.decisions))
     };
-    let has_them =
-        |checked: &CheckResult| checked.warnings().iter().filter_map(Warning::lines).any(|it| it.contains(lines));
-    checks.iter().filter(can_refute).all(has_them)
+    checks.iter().filter(can_refute).all(|checked| checked.has_skipped(lines))
 }
 
 impl Shared<'_> {

@@ -162,6 +162,7 @@ impl From<&Check> for CheckRequest {
             method,
             not_tested,
             named_in_expect: Vec::new(),
+            inherited: Default::default(),
             programs: None,
         }
     }
@@ -188,6 +189,7 @@ impl From<CheckRequest> for Check {
             method,
             not_tested,
             named_in_expect: _,
+            inherited: _,
             programs: _,
         } = request;
         tags.extend(method.map(|method| SEARCH.to_owned() + method.word()));

@@ -59,6 +59,7 @@ pub(crate) mod root {
             command,
             elapsed_us,
             catalogue,
+            larger_count: 0,
             followup: &crate::run::Followup::NONE,
         }))
     }

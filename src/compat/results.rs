@@ -173,6 +173,8 @@ impl From<&Outcome> for CheckOutcome {
             not_explored: outcome.not_explored().into_iter().map(str::to_owned).collect(),
             observation: outcome.observation(),
             setting: None,
+            sampled_steps: None,
+            switched_off: Vec::new(),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Runs a model with other source texts than those of its files.
+//! Runs a model with other source texts than those of its files, and asks it about its code.
 
 use std::collections::BTreeMap;
 
@@ -6,8 +6,10 @@ use serde_json::json;
 
 use super::Model;
 use super::pool::{CallError, Pool, VERSION};
+use super::wire::unreached_code;
 use crate::cluster::Instance;
 use crate::dynamic::Term;
+use crate::system::Lines;
 
 impl Model {
     /// The source files that it has reported so far, by their path from its folder.
@@ -23,13 +25,26 @@ impl Model {
 
     /// The safeguards of a model in Python with the parameters of an instance, as a JSON array.
     pub(crate) fn safeguards(&self, instance: &Instance) -> Result<String, String> {
+        Ok(self.ask(instance, &[], &Term::record([("op", "safeguards".into())]))?["safeguards"].to_json())
+    }
+
+    /// The code that cannot run with the parameters and deviations of an instance.
+    pub(crate) fn switched_off(&self, instance: &Instance) -> Result<Vec<Lines>, String> {
+        let request = Term::record([("op", "unreached".into()), ("reached", Term::List(Default::default()))]);
+        let code = unreached_code(&self.ask(instance, &instance.deviations, &request)?);
+        Ok(code.into_iter().filter(|range| range.off).map(|range| range.lines).collect())
+    }
+
+    /// Makes one call in a new process, which has the parameters of an instance.
+    fn ask(&self, instance: &Instance, deviations: &[String], request: &Term) -> Result<Term, String> {
         let files = self.0.texts().clone();
-        let describe = json!({ "op": "describe", "version": VERSION, "params": instance.params, "deviations": [], "files": files });
+        let describe = json!({
+            "op": "describe", "version": VERSION, "params": instance.params, "deviations": deviations, "files": files,
+        });
         let (pool, _) = Pool::new(&self.0.launcher, describe)?;
-        match pool.call(&Term::record([("op", "safeguards".into())])) {
-            Ok(answer) => Ok(answer["safeguards"].to_json()),
-            Err(CallError::Model(error)) => Err(error),
-            Err(CallError::Refusal(refusal)) => Err(refusal.to_string()),
-        }
+        pool.call(request).map_err(|error| match error {
+            CallError::Model(error) => error,
+            CallError::Refusal(refusal) => refusal.to_string(),
+        })
     }
 }

@@ -12,7 +12,7 @@
 //! | `launch` | the command that starts a child, and the Python library |
 //! | `pool` | the children of one instance, and what happens if one fails |
 //! | `debugger` | a further child, in which `breakpoint()` stops |
-//! | `edits` | a model with other source texts, and its safeguards |
+//! | `edits` | a model with other source texts, its safeguards, and the code that is switched off |
 //! | `programs`, `programs_entry` | the checks of unmodified programs in a spec, whose one process keeps a server |
 //! | `stores` | the requests of a child to the models of servers |
 //! | `wire` | requests and answers |

@@ -409,6 +409,20 @@ impl Handlers for Instance {
         let reached = Term::List(reached.iter().map(|probe| Term::Int((*probe).into())).collect());
         let call = || self.pool.call(&Term::record([("op", "unreached".into()), ("reached", reached)])).ok();
         let answer = self.has_probes.then(call).flatten();
-        answer.and_then(|answer| parsed(&answer["code"])).unwrap_or_default()
+        answer.iter().flat_map(unreached_code).filter(|range| !range.off).map(|range| range.lines).collect()
     }
+}
+
+/// A range of lines in the answer to `unreached`.
+#[derive(serde::Deserialize)]
+pub(super) struct Unreached {
+    #[serde(flatten)]
+    pub(super) lines: Lines,
+    /// Whether the instance switches them off.
+    #[serde(default)]
+    pub(super) off: bool,
+}
+
+pub(super) fn unreached_code(answer: &Term) -> Vec<Unreached> {
+    parsed(&answer["code"]).unwrap_or_default()
 }

@@ -44,6 +44,8 @@ pub(crate) enum Purpose {
 pub(crate) struct CheckPlan<'a> {
     /// The checks, in order.
     pub(crate) checks: Vec<CheckRequest>,
+    /// How many checks are left out only because no size was chosen.
+    pub(crate) larger_count: usize,
     /// The settings that apply.
     pub(crate) profile: Profile,
     /// The files that were read.
@@ -131,6 +133,8 @@ impl Selection {
         profile::note_unknown(&self.variables, note);
         let mut inputs = find::project_file(workspace, root.as_ref());
         let (mut model, mut properties, mut incident) = (None, self.properties.clone(), None);
+        let is_size_chosen = profile.sizes.is_some();
+        let mut larger_count = 0;
         let mut checks = if let Some(protocol) = self.protocol(workspace)? {
             if let Some(sentence) = workspace.entry(protocol).and_then(unknown_target) {
                 return Err(Error::Usage(sentence));
@@ -155,7 +159,12 @@ impl Selection {
             }
             // Locks are written by the names that the checks have in their files.
             let checks = |spec: ParsedSpec| if self.purpose == Purpose::Locks { spec } else { spec.qualified() }.checks;
-            Wanted { names: &self.names, profile: &profile }.select(specs.into_iter().flat_map(checks).collect())?
+            let all: Vec<CheckRequest> = specs.into_iter().flat_map(checks).collect();
+            let wanted = Wanted { names: &self.names, profile: &profile };
+            if !is_size_chosen {
+                larger_count = all.iter().filter(|check| wanted.lacks_only_size(check)).count();
+            }
+            wanted.select(all)?
         };
         for check in &mut checks {
             apply(&profile, self.max_depth, check);
@@ -173,7 +182,7 @@ impl Selection {
             }
         }
         let protocols = Protocols::select(workspace, &properties, &mut checks)?;
-        Ok(CheckPlan { checks, profile, inputs, model, incident, protocols })
+        Ok(CheckPlan { checks, larger_count, profile, inputs, model, incident, protocols })
     }
 
     /// The protocol to check, if the target is a protocol and not a spec.
@@ -259,6 +268,10 @@ impl Wanted<'_> {
         self.takes_size(check) && self.takes_tags(check) && self.takes_name(check)
     }
 
+    fn lacks_only_size(&self, check: &CheckRequest) -> bool {
+        !self.takes_size(check) && self.takes_tags(check) && self.takes_name(check)
+    }
+
     fn takes_size(&self, check: &CheckRequest) -> bool {
         self.profile.sizes.as_deref().unwrap_or(&[Size::Small]).contains(&check.size)
     }
@@ -295,8 +308,7 @@ impl Wanted<'_> {
                 checks.iter().flat_map(|check| &check.tags).map(String::as_str),
             )
         };
-        let otherwise = |check: &&CheckRequest| self.takes_name(check) && self.takes_tags(check);
-        match checks.iter().find(otherwise) {
+        match checks.iter().find(|check| self.lacks_only_size(check)) {
             Some(check) => {
                 Some(format!("\n  `{}` is of size {}: `--size all` selects all", check.name, check.size.word()))
             }

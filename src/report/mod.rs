@@ -69,7 +69,7 @@ pub(crate) use {
     formats::markdown::{Artifact, labelled_page, report_with_artifacts},
     terminal::caveats::known_lines,
     terminal::start::{families, invitation},
-    terminal::summary::summary,
+    terminal::summary::{larger_note, summary},
 };
 
 pub use crate::compat::report::root::*;

@@ -20,10 +20,10 @@ struct Words {
 
 /// The verdicts: `agreement violated in 12 (+1)`, `4 hold, 2 reachable`.
 ///
-/// Properties without an expectation, and `handlers-behave`, appear only if they are violated.
+/// Properties without an expectation, and `handlers-behave`, appear only if they are violated or undecidable.
 pub(super) fn found(checked: &CheckResult) -> String {
     let Some(outcome) = checked.outcome() else { return String::new() };
-    let mut words = Words::default();
+    let mut words = Words { undecided: checked.undecidable().len(), ..Words::default() };
     for (ix, card) in outcome.properties.iter().enumerate() {
         let (verdict, expected) = (outcome.verdict(ix), outcome.expected[ix]);
         let judged = !matches!(expected, Expected::Anything | Expected::NotSeen) && card.name != HANDLERS_BEHAVE;

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use super::confirm::faults::TakenSteps;
 use super::judge::Failure;
 use super::unsupported::Unsupported;
 use super::warning::Warning;
 use crate::engine::{Decisions, Verdict};
 use crate::exit::Exit;
-use crate::model::{Clocks, FAULTS};
 use crate::spec::{CheckRequest, Expected};
-use crate::system::{ActionKind, Breakdown, Census, Fairness, Observation, PropertyCard, StepKind};
+use crate::system::{ActionKind, Breakdown, Census, Fairness, Lines, Observation, PropertyCard, StepKind};
 use crate::trace::Trace;
 
 /// A check and its result.
@@ -84,6 +84,10 @@ pub(crate) struct CheckOutcome {
     pub(crate) observation: Option<Observation>,
     /// The model's own faults and bounds in words, if it has no use for those of the environment.
     pub(crate) setting: Option<String>,
+    /// The steps of real runs, if faults are allowed and another search than the full one has proved something.
+    pub(crate) sampled_steps: Option<TakenSteps>,
+    /// The code that its parameters and deviations switch off, if another check of the run warns of that.
+    pub(crate) switched_off: Vec<Lines>,
 }
 
 impl CheckResult {
@@ -146,19 +150,28 @@ impl CheckResult {
 
     /// The faults that the check allows but that never occurred in a complete search. The verdicts do not cover them.
     pub(crate) fn unused_steps(&self) -> Vec<StepKind> {
-        let environment = &self.check.instance.environment;
-        let Some(outcome) = self.outcome().filter(|outcome| outcome.decisions.has_seen_all()) else {
-            return Vec::new();
-        };
-        let happened = |kind: StepKind| outcome.decisions.statistics().actions[kind.action_kind() as usize] > 0;
-        let clocks = environment.timing().map_or(Clocks::Perfect, |timing| timing.clocks);
-        let allowed = FAULTS.iter().filter(|fault| fault.total(environment).allows_any());
-        let drift = (clocks != Clocks::Perfect).then_some(StepKind::Drift);
-        allowed.filter_map(|fault| fault.step).chain(drift).filter(|kind| !happened(*kind)).collect()
+        let taken = self.outcome().and_then(CheckOutcome::taken_steps).filter(TakenSteps::is_complete);
+        taken.map(|taken| taken.missing_faults(&self.check.instance.environment)).unwrap_or_default()
+    }
+
+    /// The faults that the check allows, and of which its proof does not show whether they occur.
+    pub(crate) fn unseen_steps(&self) -> Vec<StepKind> {
+        let taken = self.outcome().and_then(CheckOutcome::taken_steps).filter(|taken| !taken.is_complete());
+        taken.map(|taken| taken.missing_faults(&self.check.instance.environment)).unwrap_or_default()
+    }
+
+    /// Whether these lines are known not to have run in this check.
+    pub(crate) fn has_skipped(&self, lines: &Lines) -> bool {
+        let switched_off = self.outcome().into_iter().flat_map(|outcome| &outcome.switched_off);
+        self.warnings().iter().filter_map(Warning::lines).chain(switched_off).any(|skipped| skipped.contains(lines))
     }
 }
 
 impl CheckOutcome {
+    fn taken_steps(&self) -> Option<TakenSteps> {
+        if self.decisions.has_seen_all() { Some(TakenSteps::of(&self.decisions)) } else { self.sampled_steps.clone() }
+    }
+
     /// Whether the protocol behaved identically in two complete searches without violations. If so, a deviation enabled
     /// in only one of them never acted.
     pub(crate) fn is_same_run(&self, other: &Self) -> bool {

@@ -195,6 +195,7 @@ impl<'a> Runner<'a> {
                     outcome.decisions.first_mut().statistics.elapsed_us += started.elapsed().as_micros() as u64;
                 }
                 checked.apply_hints(entry, job.named);
+                checked.warn_without_property(entry, job.named);
                 // A repetition that was stopped finds nothing.
                 checked.compare_with_not_tested(!progress.interrupted());
             }

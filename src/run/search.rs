@@ -8,10 +8,11 @@ use serde_json::{Value as Json, json};
 use super::census::CensusOf;
 use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use super::confirm::caveats::confirmed;
+use super::confirm::faults::TakenSteps;
 use super::interrupt::Until;
 use super::judge::{Failure, another_shape, failures_of, is_proof_despite_reductions};
 use super::unsupported::Unsupported;
-use super::warning::{Warning, warnings_of};
+use super::warning::{Warning, is_proved, warnings_of};
 use super::worker;
 use crate::auto::{Decided, Searches};
 use crate::cancel;
@@ -132,6 +133,9 @@ pub(crate) fn search_with(
     let mut warnings = warnings_of(&check, entry, &*system, &searched, &progress_in_time);
     let Omissions { mut not_explored, notes, mut raised } = searched.omissions(&*system);
     let mut decisions = searched.into_decisions();
+    let needs_sample = is_proved(&properties, &decisions) && !decisions.has_seen_all();
+    let sampled_steps =
+        needs_sample.then(|| TakenSteps::after_proof(&check, entry, &decisions, &progress_in_time)).flatten();
     progress.phase(Phase::Explaining);
     warnings.extend(policy.census.notes(&check, &*system, &decisions));
     let census = policy.census.take(&check, entry, &*system, &decisions, progress);
@@ -265,6 +269,8 @@ pub(crate) fn search_with(
         not_explored,
         observation,
         setting,
+        sampled_steps,
+        switched_off: Vec::new(),
     };
     CheckResult { check, conclusion: CheckConclusion::Searched(Box::new(outcome)) }
 }
@@ -323,6 +329,8 @@ pub(super) fn unfinished(
         not_explored,
         observation,
         setting: None,
+        sampled_steps: None,
+        switched_off: Vec::new(),
     }
 }
 

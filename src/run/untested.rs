@@ -16,7 +16,7 @@ use crate::cluster::{Entry, HANDLERS_BEHAVE, Instance};
 use crate::engine::{
     Ended, Frontier, Limits, Method, Paths, Progress, Settings, Statistics, StopReason, StopWhen, Verdict, decide,
 };
-use crate::spec::CheckRequest;
+use crate::spec::{CheckRequest, Expected};
 
 /// The calls of handlers are compared in the first levels, up to this many states, because all must be kept in memory.
 const COMPARED_STATES: u64 = 1 << 20;
@@ -42,6 +42,28 @@ impl CheckResult {
         let cards = self.outcome().into_iter().flat_map(|outcome| &outcome.properties).enumerate();
         let mut claims = cards.filter(|(_, card)| !card.kind.is_witness() && card.name != HANDLERS_BEHAVE).peekable();
         claims.peek().is_some() && claims.all(|(ix, _)| self.not_tested(ix).is_some())
+    }
+
+    /// The properties that its search or its reductions cannot decide, and that it passes without. A check with a
+    /// violation has its answer, and ignores the other properties.
+    pub(crate) fn undecidable(&self) -> Vec<usize> {
+        let Some(outcome) = self.outcome() else { return Vec::new() };
+        let all = || 0..outcome.properties.len();
+        let expects_violation = outcome.expected.iter().any(|it| matches!(it, Expected::Violated { .. }));
+        if expects_violation || all().any(|ix| outcome.verdict(ix) == Verdict::Violated) {
+            return Vec::new();
+        }
+        let is_ignored = |ix: &usize| outcome.expected[*ix] == Expected::Anything;
+        all().filter(is_ignored).filter(|ix| outcome.verdict(*ix) == Verdict::Undecided(StopReason::Reduced)).collect()
+    }
+
+    /// Warns if a model passes that has no property, unless the user has `named` the built-in one.
+    pub(super) fn warn_without_property(&mut self, entry: &dyn Entry, named: &[String]) {
+        let Self { check, conclusion: CheckConclusion::Searched(outcome) } = self else { return };
+        let is_named = !named.is_empty() || !check.named_in_expect.is_empty();
+        if !is_named && entry.properties().is_empty() && is_proved(&outcome.properties, &outcome.decisions) {
+            outcome.warnings.push(Warning::NoProperty);
+        }
     }
 
     /// Warns that deviations which break nothing may not have acted, because there was no time to find out.

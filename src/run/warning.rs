@@ -38,6 +38,12 @@ pub enum Warning {
     /// The assumptions rule out every delivery.
     #[doc(hidden)]
     NoDelivery,
+    /// The assumptions rule out every step of a node.
+    #[doc(hidden)]
+    NoStep,
+    /// The model has only the built-in property.
+    #[doc(hidden)]
+    NoProperty,
     /// The defaults are violated on purpose. The protocol holds with `command`.
     #[doc(hidden)]
     Intended { reason: String, command: Option<String> },
@@ -90,7 +96,8 @@ impl Warning {
     /// The keyword used in reports.
     pub fn word(&self) -> &'static str {
         match self {
-            Self::NotTested { .. } | Self::Off { .. } | Self::NoDelivery => "not-tested",
+            Self::NotTested { .. } | Self::Off { .. } | Self::NoDelivery | Self::NoStep => "not-tested",
+            Self::NoProperty => "no-property",
             Self::Intended { .. } => "intended",
             Self::OfCode { .. } => "code",
             Self::NeverActed { .. } => "never-acted",
@@ -178,6 +185,10 @@ impl fmt::Display for Warning {
             Self::NotTested { property, reason } => write!(f, "{property} is not tested: {reason}"),
             Self::Off { property, options, .. } => write!(f, "{property} is not tested: it needs {options}"),
             Self::NoDelivery => f.write_str("no message ever arrives: the assumptions rule out every delivery"),
+            Self::NoStep => f.write_str("no node takes a step: the assumptions rule out each one"),
+            Self::NoProperty => {
+                f.write_str("the model has no property, so only a handler can fail: add one, or name `handlers-behave`")
+            }
             Self::Intended { reason, command } => {
                 write!(f, "the defaults are violated on purpose: {reason}")?;
                 command.iter().try_for_each(|command| write!(f, ". This check holds: {command}"))
@@ -248,16 +259,24 @@ pub(super) fn warnings_of(
             true => Unused { certain: system.unused(), unconfirmed: Vec::new() },
             false => after_proof(system, decisions, searched.unused(), progress),
         };
-        let Statistics { actions, ruled_out, .. } = decisions.statistics();
-        let deliveries = ActionKind::Deliver as usize;
-        // The handlers of these messages count as run, so no other warning shows this.
-        let is_mute = decisions.has_seen_all() && ruled_out[deliveries] > 0 && actions[deliveries] == 0;
         let is_assumed = !check.instance.environment.protocol_assumptions().is_empty();
-        warnings.extend((is_mute && is_assumed).then_some(Warning::NoDelivery));
+        warnings.extend(all_ruled_out(decisions.statistics()).filter(|_| is_assumed && decisions.has_seen_all()));
         warnings.extend(certain.into_iter().map(Warning::Oversight));
         warnings.extend(unconfirmed.into_iter().map(Warning::NotSeenToRun));
     }
     warnings
+}
+
+/// The handlers of steps that were ruled out count as run, so no other warning shows this.
+fn all_ruled_out(Statistics { actions, ruled_out, .. }: &Statistics) -> Option<Warning> {
+    use ActionKind::{Choose, Deliver, Timeout};
+    let are_all_gone = |kinds: &[ActionKind]| {
+        kinds.iter().any(|kind| ruled_out[*kind as usize] > 0) && kinds.iter().all(|kind| actions[*kind as usize] == 0)
+    };
+    if are_all_gone(&[Deliver]) {
+        return Some(Warning::NoDelivery);
+    }
+    are_all_gone(&[Deliver, Timeout, Choose]).then_some(Warning::NoStep)
 }
 
 /// Whether something holds and nothing is violated. Only then does it matter what never ran.

@@ -5,7 +5,7 @@ use std::path::Path;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use super::{Cell, Incident, Programs, is_like};
+use super::{Cell, Incident, Inherited, Programs, is_like};
 use crate::cluster::Instance;
 use crate::engine::{Limits, Method, StopWhen};
 use crate::model::Reductions;
@@ -85,6 +85,8 @@ pub(crate) struct CheckRequest {
     pub(crate) not_tested: IndexMap<String, String>,
     /// The properties that its `expect` has by name, and not by default or through `*`.
     pub(crate) named_in_expect: Vec<String>,
+    /// The bounds that its spec leaves to the model.
+    pub(crate) inherited: Inherited,
     /// The counts recorded by an earlier run.
     pub(crate) lock: Option<Lock>,
     /// The source of a published count or trace length.
@@ -115,6 +117,7 @@ impl CheckRequest {
             shapes: IndexMap::new(),
             not_tested: IndexMap::new(),
             named_in_expect: Vec::new(),
+            inherited: Inherited::default(),
             lock: None,
             source: None,
         }

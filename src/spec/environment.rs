@@ -2,6 +2,8 @@
 
 use std::sync::LazyLock;
 
+use serde::{Deserialize, Serialize};
+
 use super::instance::{Shape, default_faults};
 use super::reader::{Form, Node, Reader, Section, Words};
 use super::{Mistake, Source, nearest};
@@ -44,6 +46,44 @@ const TIME_KEYS: &[&str] = &["mode", "tick_ms", "delay", "skew", "drift_one_in",
 const CHOICES: &Words<Choosing> = &[("any-time", Choosing::AnyTime), ("at-once", Choosing::AtOnce)];
 const DELAY_KEYS: &[&str] = &["at_least", "at_most"];
 const PARTITION_KEYS: &[&str] = &["total", "of", "sides", "heal", "in_flight", "one_way", "links", "cut", "longest"];
+
+/// The bounds that a check takes from its model. A reader of the spec does not see them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Inherited {
+    time: bool,
+    timeouts: bool,
+    /// Those of a model that has no use for the environment.
+    own_bounds: bool,
+}
+
+impl Inherited {
+    pub(crate) fn is_nothing(&self) -> bool {
+        *self == Self::default()
+    }
+
+    pub(crate) fn has_time(self) -> bool {
+        self.time
+    }
+
+    pub(crate) fn has_timeouts(self) -> bool {
+        self.timeouts
+    }
+
+    pub(crate) fn has_own_bounds(self) -> bool {
+        self.own_bounds
+    }
+}
+
+/// What [`read`] takes from the model.
+pub(super) fn inherited(check: &Section<'_>, shape: Option<&Shape>) -> Inherited {
+    let time = match (shape.map(|shape| &shape.defaults.time), check.get("time")) {
+        (Some(Time::Timed(usual)), Some(own)) => usual.delay != Delay::default() && own.entry("delay").is_none(),
+        (Some(Time::Timed(_)), None) => true,
+        _ => false,
+    };
+    let timeouts = check.get("faults").and_then(|faults| faults.entry("timeouts")).is_none();
+    Inherited { time, timeouts, own_bounds: true }
+}
 
 /// Reads the environment of a check. `shape` is `None` if the instance is invalid, and role names are then not
 /// validated.

@@ -235,6 +235,7 @@ impl<'c> SpecContext<'_, 'c> {
             shapes,
             not_tested,
             named_in_expect: expect::named(section.get("expect"), names),
+            inherited: environment::inherited(&section, shape.as_ref()),
             lock,
             source,
             ..common(name, instance)

@@ -7,7 +7,8 @@ mod git;
 #[cfg(feature = "cli")]
 mod source;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
@@ -22,8 +23,8 @@ use crate::cluster::Entry;
 use crate::program;
 use crate::project::CheckPlan;
 use crate::run::against::{Base, Edits, Program, Version};
-use crate::run::source::Texts;
 use crate::run::source::hunks::{former, hunks, old_text};
+use crate::run::source::{ModelSource, Texts};
 use crate::text::visible::visible;
 
 /// What a word of `--against` names. Paths are absolute.
@@ -170,14 +171,20 @@ fn of_model(session: &Session<'_>, entry: &dyn Entry, old: &Path) -> Result<Base
     let main = old.file_name().and_then(|old| texts.remove(old.to_str()?));
     texts.extend(main.map(|text| (name.to_owned(), text)));
     let folder = file.parent().unwrap_or(Path::new("")).to_owned();
+    let are_hidden = data(&*base) != data(&*own);
     let edits = if own.texts().is_empty() {
         // A model in another language may not report its files.
         let text = |path: &Path| Texts::from_iter(std::fs::read_to_string(path).map(|text| (name.to_owned(), text)));
-        Edits { folder, hunks: hunks(&text(old), &text(&session.folder.join(file))), ..Edits::default() }
+        Edits { folder, hunks: hunks(&text(old), &text(&session.folder.join(file))), source: None, are_hidden }
     } else {
-        Edits { folder, hunks: hunks(&texts, &own.texts()), source: Some(own), are_hidden: false }
+        Edits { folder, hunks: hunks(&texts, &own.texts()), source: Some(own), are_hidden }
     };
     Ok(Base { version, edits })
+}
+
+/// The names and contents of the data files of a model. The two versions have them in different folders.
+fn data(model: &dyn ModelSource) -> BTreeSet<(Option<OsString>, Option<Vec<u8>>)> {
+    model.data_files().iter().map(|file| (file.file_name().map(Into::into), std::fs::read(file).ok())).collect()
 }
 
 /// Forks the protocol again: a model in Python is then the base, and the sources of a crate give the changed lines.

@@ -1,4 +1,4 @@
-//! Loads a model in a file for a comparison or an audit, apart from the catalogue.
+//! Loads a model in a file for a comparison, an audit or a question about its code, apart from the catalogue.
 
 use std::path::{Path, PathBuf};
 
@@ -7,6 +7,7 @@ use crate::cli::loading::loader;
 use crate::cluster::{Entry, Instance};
 use crate::external::{Loader, Model};
 use crate::run::source::{ModelSource, Safeguard, Texts};
+use crate::system::Lines;
 
 struct Loaded {
     loader: Loader,
@@ -32,11 +33,21 @@ impl ModelSource for Loaded {
         self.model.texts()
     }
 
+    fn data_files(&self) -> Vec<PathBuf> {
+        let real = |files: Vec<PathBuf>| files.into_iter().filter_map(|file| file.canonicalize().ok());
+        let sources = Vec::from_iter(real(self.model.files()));
+        real(self.model.inputs()).filter(|file| !sources.contains(file)).collect()
+    }
+
     fn entry_with(&self, texts: &Texts) -> Result<Box<dyn Entry>, String> {
         Ok(Box::new(self.loader.load(&self.file)?.with_texts(texts).entry()?))
     }
 
     fn safeguards(&self, instance: &Instance) -> Result<Vec<Safeguard>, String> {
         serde_json::from_str(&self.model.safeguards(instance)?).map_err(|error| error.to_string())
+    }
+
+    fn switched_off(&self, instance: &Instance) -> Result<Vec<Lines>, String> {
+        self.model.switched_off(instance)
     }
 }

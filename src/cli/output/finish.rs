@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Instant;
 
-use super::{Outputs, artifacts, github, repository};
+use super::{Outputs, artifacts, github, repository, switched_off};
 use crate::account::{Account, RunResult};
 use crate::cli::args::CheckArgs;
 use crate::cli::hardware::Acquired;
@@ -55,7 +55,7 @@ impl Report<'_> {
     /// Writes all outputs. A write error is reported last, and does not stop the other outputs.
     pub(crate) fn finish(
         &self,
-        checked: Vec<CheckResult>,
+        mut checked: Vec<CheckResult>,
         followup: Followup,
         outputs: &mut Outputs,
         streams: &mut Streams<'_>,
@@ -69,6 +69,7 @@ impl Report<'_> {
         let is_cut = session.is_interrupted() && (followup.comparison.is_some() || !followup.causes.is_empty());
         let of_workers = of_workers.and(if is_cut { Exit::Interrupted } else { Exit::Expected });
         let exit = checked.iter().fold(of_workers, |exit, checked| exit.and(checked.exit()));
+        switched_off::add(session, &mut checked);
         let account = self.account(&checked, &followup, exit);
         outputs.text(streams, &self.text(&account, outputs));
         outputs.end(streams, &account, |format| !names_files_from_root(format));
@@ -115,7 +116,8 @@ impl Report<'_> {
     fn account<'r>(&'r self, checks: &'r [CheckResult], followup: &'r Followup, exit: Exit) -> Account<'r> {
         let (command, catalogue) = (self.args.command.as_str(), self.session.catalogue);
         let elapsed_us = self.earlier_us + self.started.elapsed().as_micros() as u64;
-        Account::of(RunResult { checks, exit, command, elapsed_us, catalogue, followup })
+        let larger_count = self.local.map_or(0, |(selected, _)| selected.larger_count);
+        Account::of(RunResult { checks, larger_count, exit, command, elapsed_us, catalogue, followup })
     }
 
     /// Writes the formats that name files from the root of the repository.
@@ -140,6 +142,7 @@ impl Report<'_> {
         let layout = self.session.layout(if self.args.verbose { Detail::Full } else { Detail::Brief });
         let selected = self.local.map(|(selected, _)| selected);
         let incident = selected.and_then(|selected| Summary::of(selected.incident.as_ref()?));
+        let larger = report::larger_note(run);
         let text = match run.checks {
             [one] if selected.is_some_and(|selected| selected.model.is_some()) => {
                 report::single_report(one, layout) + &report::unused_fault_notes(run.checks)
@@ -148,13 +151,15 @@ impl Report<'_> {
                 let mut text = report::total_line(checks, run.elapsed_us);
                 text.extend(checks.iter().map(|checked| report::failure_report(checked, layout)));
                 text += &report::sweeps_within(checks, self.width(), &|_| true);
-                text + &report::notes(checks) + &report::known_lines(checks)
+                text + &report::notes(checks) + &report::known_lines(checks) + &larger
             }
-            checks if incident.is_some() => report::total_line(checks, run.elapsed_us) + &report::notes(checks),
+            checks if incident.is_some() => {
+                report::total_line(checks, run.elapsed_us) + &report::notes(checks) + &larger
+            }
             checks => {
                 let is_of_all = selected.is_some() && self.args.targets.is_empty();
                 let invitation = is_of_all.then(|| start::after_all(self.session, checks, run.exit)).flatten();
-                report::summary(run, self.width()) + &invitation.unwrap_or_default()
+                report::summary(run, self.width()) + &larger + &invitation.unwrap_or_default()
             }
         };
         let statistics = if outputs.statistics_text { statistics::as_text(run.checks) } else { String::new() };

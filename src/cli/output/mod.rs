@@ -7,6 +7,7 @@ pub(super) mod artifacts;
 pub(super) mod finish;
 mod github;
 mod repository;
+mod switched_off;
 
 use std::fs::File;
 use std::io::{self, Write};

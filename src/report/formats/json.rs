@@ -63,6 +63,8 @@ struct Report<'a> {
     elapsed_us: u64,
     checks: Vec<Row<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    skipped_larger: Option<usize>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     against: Option<Json>,
 }
 
@@ -205,6 +207,7 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
         exit: Ending::of(run.exit),
         elapsed_us: run.elapsed_us,
         checks: checks.collect(),
+        skipped_larger: Some(run.larger_count).filter(|count| *count > 0),
         against: against(account),
     })
 }

@@ -15,9 +15,13 @@ pub(super) fn line(caveat: &Caveat, text: &str) -> String {
     format!("{}: {text}\n{run}", paint(DOUBTFUL, caveat.level))
 }
 
-/// What the searches have found out, and the specs either expect or not.
+/// The caveats that get a line of their own below several checks, and that the specs either expect or not.
 pub(super) fn of_searches(checks: &[CheckResult], is_known: bool) -> Vec<Shared<'_>> {
-    shared(checks).into_iter().filter(|one| one.caveat.warning().is_some() && one.caveat.is_known == is_known).collect()
+    let has_line = |caveat: &Caveat| match caveat.origin {
+        Origin::Search(_) | Origin::Inherited | Origin::Fairness | Origin::UnseenFault | Origin::Undecidable => true,
+        Origin::Observation | Origin::Setting | Origin::NotExplored | Origin::UnusedFault | Origin::Undecided => false,
+    };
+    shared(checks).into_iter().filter(|one| has_line(&one.caveat) && one.caveat.is_known == is_known).collect()
 }
 
 /// A line for each distinct warning and note of these checks.
@@ -53,7 +57,7 @@ pub(crate) fn unused_fault_notes(checks: &[CheckResult]) -> String {
 
 /// Below a single check: what its verdicts rest on, and what is not explored.
 pub(super) fn footer(checked: &CheckResult) -> String {
-    let premises = sentences(checked, &[Origin::Observation, Origin::Setting]).join("; ");
+    let premises = sentences(checked, &[Origin::Observation, Origin::Setting, Origin::Inherited]).join("; ");
     let lines =
         [premises].into_iter().filter(|line| !line.is_empty()).chain(sentences(checked, &[Origin::NotExplored]));
     lines.map(|line| format!("  {line}\n")).collect()

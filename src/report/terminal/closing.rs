@@ -55,6 +55,7 @@ pub(crate) fn closing_line(checked: &CheckResult, account: &Account<'_>) -> Stri
             let warning_count =
                 checked.warnings().iter().filter(|warning| !warning.is_note()).count() + account.warned_change_count();
             let unused = Vec::from_iter(checked.unused_steps().into_iter().map(StepKind::word));
+            let unseen = Vec::from_iter(checked.unseen_steps().into_iter().map(StepKind::word));
             let mut answer = match holding {
                 0 => "nothing fails".to_owned(),
                 1 => "1 property holds".to_owned(),
@@ -66,7 +67,9 @@ pub(crate) fn closing_line(checked: &CheckResult, account: &Account<'_>) -> Stri
             answer.extend(cut.map(|_| "; the others are undecided"));
             answer.extend((warning_count > 0).then(|| format!(", with {}", counted(warning_count as u64, "warning"))));
             answer.extend((!unused.is_empty()).then(|| format!("; never happened: {}", unused.join(", "))));
-            (if warning_count > 0 || cut.is_some() || !unused.is_empty() { DOUBTFUL } else { GOOD }, answer)
+            answer.extend((!unseen.is_empty()).then(|| format!("; not seen to happen: {}", unseen.join(", "))));
+            let lacks_fault = !unused.is_empty() || !unseen.is_empty();
+            (if warning_count > 0 || cut.is_some() || lacks_fault { DOUBTFUL } else { GOOD }, answer)
         }
         (_, Some(cut)) => (DOUBTFUL, format!("undecided, because {}", undecided(outcome, cut))),
         _ if !unreached.is_empty() => (DOUBTFUL, format!("undecided, because {} never reached", subject(&unreached))),

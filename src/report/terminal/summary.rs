@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 use super::caveats::{line, notes, of_searches};
 use super::start::family_lines;
 use super::table::{Table, total_line};
-use crate::account::{Origin, RunResult, Shared, caveats, failures_first};
+use crate::account::{Caveat, Origin, RunResult, Shared, caveats, failures_first};
 use crate::cluster::{Entry, find_entry};
 use crate::exit::Exit;
 use crate::report::catalogue::families::by_family;
@@ -53,7 +53,18 @@ pub(crate) fn summary(run: &RunResult<'_>, width: usize) -> String {
     };
     let lines = family_lines(&families, &count, width.saturating_sub("ok  ".len()));
     let passed: String = lines.iter().map(|line| format!("{}  {line}\n", paint(GOOD, "ok"))).collect();
-    failed + &passed + &sweeps + &total + &remarks(checks, &|warning| !is_advice(warning))
+    failed
+        + &passed
+        + &sweeps
+        + &total
+        + &remarks(checks, &|caveat| caveat.warning().is_some_and(|warning| !is_advice(warning)))
+}
+
+/// The line for the checks that were skipped because of their size.
+pub(crate) fn larger_note(run: &RunResult<'_>) -> String {
+    let count = counted(run.larger_count as u64, "larger check");
+    let line = format!("{}: skipped {count}; `--size all` runs all sizes\n", paint(DOUBTFUL, "note"));
+    if run.larger_count > 0 { line } else { String::new() }
 }
 
 /// Whether it is a note that no verdict rests on. It is for the author of one protocol, not for a run of many.
@@ -62,10 +73,10 @@ fn is_advice(warning: &Warning) -> bool {
 }
 
 /// The first warnings and notes that are `wanted`, and counts of the rest.
-fn remarks(checks: &[CheckResult], wanted: &dyn Fn(&Warning) -> bool) -> String {
-    let all = of_searches(checks, false);
-    let shown: Vec<&Shared<'_>> =
-        all.iter().filter(|one| one.caveat.warning().is_some_and(wanted)).take(WARNINGS_MAX).collect();
+fn remarks(checks: &[CheckResult], wanted: &dyn Fn(&Caveat) -> bool) -> String {
+    let mut all = of_searches(checks, false);
+    all.retain(|one| one.caveat.origin != Origin::Undecidable);
+    let shown: Vec<&Shared<'_>> = all.iter().filter(|one| wanted(&one.caveat)).take(WARNINGS_MAX).collect();
     let mut text: String = shown.iter().map(|one| short_line(one)).collect();
     let number = |has: &dyn Fn(&CheckResult) -> bool| checks.iter().filter(|checked| has(checked)).count() as u64;
     let unused = number(&|checked| !checked.unused_faults().is_empty());
@@ -73,7 +84,7 @@ fn remarks(checks: &[CheckResult], wanted: &dyn Fn(&Warning) -> bool) -> String 
         text +=
             &format!("{}: an allowed fault never happened in {}\n", paint(DOUBTFUL, "note"), counted(unused, "check"));
     }
-    let undecided = number(&|checked| caveats(checked).iter().any(|caveat| caveat.origin == Origin::Undecided));
+    let undecided = number(&|checked| caveats(checked).iter().any(Caveat::is_about_undecided));
     if undecided > 0 {
         let count = counted(undecided, "check");
         text += &format!(

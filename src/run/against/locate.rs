@@ -19,7 +19,7 @@ pub(crate) struct Edits {
     pub(crate) hunks: Vec<Hunk>,
     /// The new version, if it can be run with a hunk undone.
     pub(crate) source: Option<Box<dyn ModelSource>>,
-    /// Whether the versions differ in sources that are not at hand.
+    /// Whether the versions differ in data files, or in sources that are not at hand.
     pub(crate) are_hidden: bool,
 }
 
@@ -74,7 +74,7 @@ fn words(text: &str) -> BTreeSet<String> {
 }
 
 impl Edits {
-    /// Whether the code differs.
+    /// Whether the code or its data differs.
     pub(super) fn exist(&self) -> bool {
         self.are_hidden || !self.hunks.is_empty()
     }

@@ -1,4 +1,5 @@
-//! Confirms by real runs what the calls of a search suggest: that a caveat applies, or that a line runs.
+//! Confirms by real runs what the calls of a search suggest: that a caveat applies, a line runs, or a fault happens.
 
 pub(super) mod caveats;
 pub(super) mod coverage;
+pub(super) mod faults;

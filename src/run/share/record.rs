@@ -11,11 +11,12 @@ use crate::cluster::{Entry, Instance};
 use crate::engine::{Decisions, Ended, Finding, Limits, Method, SearchRun, Statistics, StopReason, Subtotals};
 use crate::model::{NoOpDelivery, Reductions};
 use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
+use crate::run::confirm::faults::TakenSteps;
 use crate::run::judge::Failure;
 use crate::run::remote::StopReasonDef;
 use crate::run::unsupported::Unsupported;
 use crate::run::warning::Warning;
-use crate::spec::{Cell, CheckRequest, Expected, Lock, Programs, Size};
+use crate::spec::{Cell, CheckRequest, Expected, Inherited, Lock, Programs, Size};
 use crate::system::{Census, Fairness, FairnessOverride, Observation, PropertyCard, PropertyKind, PropertySet};
 use crate::trace::{Trace, analysed, retake};
 
@@ -47,6 +48,8 @@ pub(crate) struct CheckDef {
     /// Its warnings are in the outcome.
     #[serde(skip)]
     named_in_expect: Vec<String>,
+    #[serde(default, skip_serializing_if = "Inherited::is_nothing")]
+    inherited: Inherited,
     lock: Option<Lock>,
     source: Option<String>,
 }
@@ -91,6 +94,8 @@ struct OutcomeRecord {
     observation: Option<Observation>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     setting: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    sampled_steps: Option<TakenSteps>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -174,12 +179,22 @@ impl OutcomeRecord {
             not_explored: outcome.not_explored.clone(),
             observation: outcome.observation,
             setting: outcome.setting.clone(),
+            sampled_steps: outcome.sampled_steps.clone(),
         }
     }
 
     fn restore(self, entry: &dyn Entry, instance: &Instance) -> Result<CheckOutcome, String> {
-        let Self { properties: records, searches, failures, warnings, census, not_explored, observation, setting } =
-            self;
+        let Self {
+            properties: records,
+            searches,
+            failures,
+            warnings,
+            census,
+            not_explored,
+            observation,
+            setting,
+            sampled_steps,
+        } = self;
         let (mut properties, mut expected, mut findings, mut traces) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
         for one in records {
             properties.push(PropertyCard { name: one.name, kind: one.kind, about: one.about, fairness: one.fairness });
@@ -205,6 +220,8 @@ impl OutcomeRecord {
             not_explored,
             observation,
             setting,
+            sampled_steps,
+            switched_off: Vec::new(),
         })
     }
 }

@@ -1,10 +1,12 @@
 //! The source of a model in a file, which can be run with edits that exist only in memory.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Entry, Instance};
+use crate::system::Lines;
 
 /// Source files, by their path from the folder of the model.
 pub(crate) type Texts = BTreeMap<String, String>;
@@ -14,11 +16,17 @@ pub(crate) trait ModelSource: Sync {
     /// The files that the model has reported.
     fn texts(&self) -> Texts;
 
+    /// The other files that it has read while it loaded.
+    fn data_files(&self) -> Vec<PathBuf>;
+
     /// Runs the model with these texts in the place of its files.
     fn entry_with(&self, texts: &Texts) -> Result<Box<dyn Entry>, String>;
 
     /// The conditions, saves and sends of the nodes that it has with these parameters.
     fn safeguards(&self, instance: &Instance) -> Result<Vec<Safeguard>, String>;
+
+    /// The code that cannot run with the parameters and deviations of an instance.
+    fn switched_off(&self, instance: &Instance) -> Result<Vec<Lines>, String>;
 }
 
 /// A piece of a node's code, and the edit that removes it.

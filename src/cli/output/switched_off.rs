@@ -1,0 +1,49 @@
+//! Asks the models which code the parameters and deviations of a check switch off.
+//!
+//! A check has no warning for such code, although it never ran there. So it must not refute that of another check.
+
+use std::collections::BTreeMap;
+
+use crate::cli::Session;
+use crate::cli::base::source;
+use crate::cluster::{Entry, Instance};
+use crate::run::{CheckConclusion, CheckResult, Warning, is_proved};
+use crate::system::Lines;
+
+/// Adds these lines to the outcomes. Each answer costs a process, so only the checks that need one get it.
+pub(super) fn add(session: &Session<'_>, checks: &mut [CheckResult]) {
+    let mut sources = BTreeMap::new();
+    let mut answers: Vec<(Instance, Vec<Lines>)> = Vec::new();
+    for ix in 0..checks.len() {
+        if !may_refute(&checks[ix], checks) {
+            continue;
+        }
+        let CheckResult { check, conclusion: CheckConclusion::Searched(outcome) } = &mut checks[ix] else { continue };
+        if let Some((_, lines)) = answers.iter().find(|(other, _)| has_same_code(other, &check.instance)) {
+            outcome.switched_off.clone_from(lines);
+            continue;
+        }
+        let Some(file) = session.workspace().entry(&check.instance.protocol).and_then(Entry::file) else {
+            continue;
+        };
+        let model = sources.entry(file).or_insert_with(|| source(session, &session.folder.join(file), None));
+        let lines = model.as_ref().ok().and_then(|model| model.switched_off(&check.instance).ok());
+        outcome.switched_off = lines.unwrap_or_default();
+        answers.push((check.instance.clone(), outcome.switched_off.clone()));
+    }
+}
+
+/// Whether a check lacks a warning that one with other parameters or deviations has.
+fn may_refute(checked: &CheckResult, checks: &[CheckResult]) -> bool {
+    let own = &checked.check.instance;
+    let is_variant = |other: &&CheckResult| {
+        other.check.instance.protocol == own.protocol && !has_same_code(&other.check.instance, own)
+    };
+    let mut warned = checks.iter().filter(is_variant).flat_map(CheckResult::warnings).filter_map(Warning::lines);
+    checked.outcome().is_some_and(|outcome| is_proved(&outcome.properties, &outcome.decisions))
+        && warned.any(|lines| !checked.has_skipped(lines))
+}
+
+fn has_same_code(one: &Instance, other: &Instance) -> bool {
+    (&one.protocol, &one.params, &one.deviations) == (&other.protocol, &other.params, &other.deviations)
+}
