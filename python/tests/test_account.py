@@ -282,6 +282,40 @@ COUNTER = """
 """
 
 
+FLAG = COUNTER.replace("count += 1", "count = 1")
+SWITCH = """
+    class Door(Node):
+        is_open = True
+        entered = False
+
+        @action
+        def toggle(self):
+            self.is_open = not self.is_open
+
+        @action(when=lambda self: self.is_open and not self.entered)
+        def enter(self):
+            self.entered = True
+
+    door = Door.one()
+
+    @always
+    def bounded():
+        assert door.is_open in (True, False)
+
+    @eventually(fairness="strong")
+    def enters():
+        return door.entered
+
+    @assumption
+    def outside():
+        return not door.entered
+
+    @assumption
+    def frozen():
+        return door.is_open and not door.entered
+"""
+
+
 class Green(Reports):
     """A result is plainly green only if nothing limits it."""
 
@@ -294,6 +328,52 @@ class Green(Reports):
         self.assert_in_every_format(reports, "the assumptions rule out every delivery")
         self.assertIn("as expected, with 1 warning", reports["markdown"].splitlines()[0])
         self.assertNotIn("warning", "".join(self.reports("check model.py", 0)[it] for it in ("text", "markdown")))
+
+    def test_an_assumption_that_rules_out_every_step_is_a_warning(self) -> None:
+        self.model(SWITCH)
+        self.assert_in_every_format(self.reports("check model.py --assume frozen", 0), "no node takes a step")
+        self.assertNotIn("no node takes", self.quorate("check model.py --assume outside --property bounded", 0))
+
+    def test_a_model_without_a_property_is_a_warning(self) -> None:
+        self.model(COUNTER.replace("@always", ""))
+        self.assert_in_every_format(self.reports("check model.py", 0), "the model has no property")
+        self.assertNotIn("warning", self.quorate("check model.py --property handlers-behave", 0))
+
+    def spec(self, keys: str) -> dict[str, str]:
+        self.write("spec.toml", f'protocol = "model.py"\n[[check]]\nname = "one"\n{keys}')
+        return self.reports("check spec.toml", 0)
+
+    def test_a_property_that_the_search_cannot_decide_is_a_warning(self) -> None:
+        self.model(FLAG + "\n    @eventually\n    def counts():\n        return server.count > 0")
+        reports = self.spec('search = "reduced"')
+        self.assert_in_every_format(reports, "this search leaves undecided: counts")
+        self.assertIn("1 undecided, 1 holds", reports["text"])
+        self.assertNotIn("warning", self.spec('search = "reduced"\nexpect.counts = "undecided"')["markdown"])
+
+    def test_a_bound_of_the_model_is_in_every_format_unless_the_spec_has_it(self) -> None:
+        waits = COUNTER.replace("def ask", "async def ask").replace("server.add()", "await wait_for(server.add(), 2)")
+        waits = waits.replace("await wait_for", "with suppress(TimeoutError): await wait_for")
+        for head, sentence, keys in (
+            ("", "at most 1 early timeout", "faults.timeouts = 1"),
+            ("timing(delay=0)", "time in ticks of", 'time = { mode = "timed", delay = 0 }'),
+        ):
+            self.model(f"    from contextlib import suppress\n    {head}\n{waits}")
+            self.assert_in_every_format(self.spec(""), f"the model sets: {sentence}")
+            self.assertNotIn(sentence, self.spec(keys)["markdown"])
+
+    def test_strong_fairness_is_in_every_format(self) -> None:
+        self.model(SWITCH)
+        self.assert_in_every_format(self.spec(""), "enters holds assuming strong fairness of deliveries, timers")
+        self.assertNotIn("fairness", self.spec('fairness = "weak"\nexpect.enters = "violated"')["text"])
+
+    def test_another_proof_names_a_fault_that_never_happened(self) -> None:
+        self.model(FLAG)
+        command = "check model.py --search reduced --corruptions 1 --loss 1"
+        reports = self.reports(command, 0)
+        self.assert_in_every_format(reports, "allowed, but never happened: corrupt")
+        self.assertNotIn("drop", reports["markdown"])
+        self.model(FLAG.replace("Client.one()", "Client.many(8)"))
+        self.assert_in_every_format(self.reports(command, 0), "not seen to happen: corrupt")
 
     def test_the_last_line_names_a_fault_that_never_happened(self) -> None:
         self.quorate("check model.py -p times=0 --loss 1", 0, "warnings; never happened: drop")
@@ -350,6 +430,10 @@ class Texts(Reports):
                 return sum(user.balances) == 5
         """)
         self.quorate("check model.py", 1, "1 local user: buys a ticket balances[0] 5 -> 0")
+
+    def test_a_refused_mistake_is_not_called_a_limit(self) -> None:
+        self.model(COUNTER.replace("server.add()", "server.count = 1"))
+        self.assertNotIn("limit", self.quorate("check model.py", 2, "cause: the model cannot be checked as it is"))
 
     def test_each_call_on_the_page_belongs_to_a_lane(self) -> None:
         self.copy("examples/register.py")

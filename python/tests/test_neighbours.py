@@ -40,6 +40,7 @@ SHOP = """
     def not_oversold():
         assert shop.sold <= LIMIT
 """
+READS_SHELF = 'LIMIT, SHELF = 2, int(open("shelf.txt").read())'
 ONE_MORE = ("sold < LIMIT", "sold <= LIMIT")
 
 
@@ -92,6 +93,21 @@ class Neighbours(Shop):
         self.assertEqual(self.against("", 0)["edits"], [])
         self.versions(ONE_MORE)
         self.assertEqual(self.against("-p buyers=3", 1)["edits"], [])
+
+    def test_a_changed_data_file_is_an_edit(self):
+        self.versions(base=SHOP.replace("sold < LIMIT", "sold < SHELF").replace("LIMIT = 2", READS_SHELF))
+        self.write("old/shelf.txt", "2")
+        self.write("shelf.txt", "2")
+        self.assertEqual(self.against("", 0)["edits"], [])
+        self.write("shelf.txt", "3")
+        self.assertEqual(self.against("", 0)["edits"][0]["regression"]["difference"], "buyers = 3")
+
+    def test_a_check_with_an_expected_violation_has_neighbours_for_what_holds(self):
+        self.versions(ONE_MORE, base=f"{SHOP}\n    @always\n    def unsold():\n        assert not shop.sold\n")
+        expect = '{ unsold = "violated", not-oversold = "holds" }'
+        self.write("spec.toml", f'protocol = "shop.py"\n[[check]]\nname = "two"\nexpect = {expect}')
+        missed = "not-oversold is now violated with buyers = 3"
+        self.quorate(f"check spec.toml {AGAINST} --neighbour-time 80s", 0, missed, 'unsold = "violated"')
 
     def test_one_more_fault_is_a_neighbour(self):
         self.versions(("sold <= LIMIT", "sold <= len(buyers)"), base=SHOP.replace("LIMIT = 2", "LIMIT = 9"))

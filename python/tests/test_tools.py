@@ -66,6 +66,12 @@ class Testing(ProjectCase):
         self.write("specs/race.toml", spec)
         self.assertRegex(self.call("'specs/race.toml'"), "CheckFailed.*an update is lost")
 
+    def test_checks_that_are_skipped_for_their_size_are_counted(self):
+        self.write("race.py", RACE)
+        self.write("race.toml", 'protocol = "race.py"\n[[check]]\nname = "a"\n[[check]]\nname = "b"\nsize = "stress"')
+        self.assertRegex(self.call("'race.toml'"), 'CheckWarning: skipped 1 larger check; pass `size="all"`')
+        self.assertEqual(self.call("'race.toml', size='small'"), "")
+
     @slow
     def test_no_verdict_is_neither_a_pass_nor_a_violation(self):
         self.write("race.py", FIXED)

@@ -1,5 +1,7 @@
 """After a "holds", the report names the code that never ran, and the durations that were ignored."""
 
+import re
+
 from support import Case
 
 MODEL = '''
@@ -72,6 +74,34 @@ class Unreached(Case):
         self.assertNotIn("self.boots > 1", printed)
         junit = (self.folder / "junit.xml").read_text()
         self.assertEqual([junit.count(f"model.py:{line} never ran") for line in (9, 26)], [0, 2])
+
+    def test_a_check_that_switches_code_off_does_not_refute_its_warning(self):
+        self.model("""
+            CHECKS, SPARES, STRIDE = param("checks", True), param("spares", 1, 0), param("stride", 1)
+            class Server(Node):
+                count = 0
+                def start(self):
+                    self.count += STRIDE
+                    if CHECKS and self.count > 9:
+                        self.count = 0
+                    if self.count > 1:
+                        self.count = 1
+                    if not CHECKS:
+                        return
+                    if self.count > 8:
+                        self.reset()
+                def reset(self): self.count = 0
+            class Spare(Node):
+                def copy(self): pass
+            server, spares = Server.one(), Spare.many(SPARES)
+            @always
+            def small(): return server.count < 2
+        """)
+        checks = '[[check]]\nname = "on"\n[[check]]\nname = "off"\nparams = { checks = false, spares = 0, stride = 2 }'
+        self.write("spec.toml", f'protocol = "model.py"\n{checks}')
+        for command in ("check spec.toml --share 1/1 --output json=1.json", "report merge 1.json --load model.py"):
+            lines = re.findall(r"model.py:(\d+) never ran", self.quorate(command, 0))
+            self.assertEqual(lines, ["8", "14", "15", "17"])
 
     def test_an_untimed_check_names_the_durations_that_it_ignores(self):
         self.model("""
