@@ -157,7 +157,7 @@ class _File:
             body, header = [*body[0].orelse, *body[1:]], None
         if not body or _is_impossible(body[-1]):
             return
-        for statement in body:
+        for statement in body[: self._end(body)]:
             self._want(statement, is_deep=True)
         start = header if isinstance(header, (*FUNCTIONS, ast.ExceptHandler)) else body[0]
         shown = [start.lineno] if isinstance(header, FUNCTIONS) or header is None else []
