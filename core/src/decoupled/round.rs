@@ -37,7 +37,7 @@ impl<'r, 'a> Round<'r, 'a> {
     pub(super) fn new(mut space: Space<'r, 'a>, uses_symmetry: bool) -> Result<Self, Stop> {
         let count = space.tables.system().properties().len();
         Ok(Self {
-            stored: Stored::new(space.initial()?),
+            stored: Stored::new(space.initial()?, &space.sets),
             orbits: if uses_symmetry { Orbits::new(&mut space.tables) } else { Orbits::default() },
             sights: (0..count).map(Sights::new).collect(),
             asked: PropertySet::EMPTY,
@@ -67,7 +67,7 @@ impl<'r, 'a> Round<'r, 'a> {
             let state = self.stored.state(index).clone();
             for mut successor in self.space.successors(&state)? {
                 let exchanges = self.orbits.sort(&mut self.space, &mut successor.state);
-                self.stored.add_edge(index, successor.branch, exchanges, successor.state);
+                self.stored.add_edge(index, successor, exchanges, &self.space.sets);
             }
             self.orbits.verify(&mut self.space.tables)?;
             let (distinct, edge_count) = (self.stored.expanded().len(), self.stored.edges(index).len());

@@ -20,8 +20,16 @@ pub(super) type SetIx = u32;
 /// What has been spent, and the members that have spent at least that, with the rest of their costs.
 pub(super) type Split = (Budgets, SetIx);
 
-/// A bit for each part of a set, which other parts share.
-type Signature = [u64; 4];
+/// A bit for each part of some sets, which other parts share.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Signature([u64; 4]);
+
+impl Signature {
+    /// A quick test: `false` only if `other` lacks one of its parts.
+    pub(super) fn may_be_within(self, other: Self) -> bool {
+        self.0.iter().zip(other.0).fold(0, |lacking, (own, others)| lacking | own & !others) == 0
+    }
+}
 
 /// Each set is ascending, and has no member that costs more than another one with its part.
 pub(super) struct Sets {
@@ -58,7 +66,7 @@ impl Sets {
         }
         self.all.get_index_of(&members[..count]).unwrap_or_else(|| {
             let mut signature = Signature::default();
-            members[..count].iter().for_each(|it| signature[it.part as usize / 64 % 4] |= 1 << (it.part % 64));
+            members[..count].iter().for_each(|it| signature.0[it.part as usize / 64 % 4] |= 1 << (it.part % 64));
             self.signatures.push(signature);
             self.member_count += count;
             self.all.insert_full(members[..count].into()).0
@@ -83,10 +91,9 @@ impl Sets {
         splits
     }
 
-    /// A quick test: `false` only if `other` lacks a part of `set`.
-    pub(super) fn may_be_within(&self, set: SetIx, other: SetIx) -> bool {
-        let [own, others] = [set, other].map(|it| &self.signatures[it as usize]);
-        own.iter().zip(others).fold(0, |lacking, (own, others)| lacking | own & !others) == 0
+    pub(super) fn signature(&self, sets: &[SetIx]) -> Signature {
+        let word = |at: usize| sets.iter().fold(0, |word, set| word | self.signatures[*set as usize].0[at]);
+        Signature(std::array::from_fn(word))
     }
 
     /// How much more a part of `set` may cost in `other`. `None` if `other` lacks one.

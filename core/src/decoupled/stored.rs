@@ -8,7 +8,8 @@ use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use super::guards::Guard;
-use super::space::{Branch, Space, State};
+use super::sets::{Sets, Signature};
+use super::space::{Branch, Space, State, Successor};
 use super::tables::Stop;
 use crate::system::{Budgets, Centre};
 
@@ -33,21 +34,28 @@ struct Node {
     edges: Vec<Edge>,
 }
 
+/// A state, with what a quick test for a cover needs.
+struct Candidate {
+    state: StateIx,
+    left: Budgets,
+    signature: Signature,
+}
+
 #[derive(Default)]
 pub(super) struct Stored {
     states: IndexSet<State, FxBuildHasher>,
     nodes: Vec<Node>,
     /// The states that nothing is known to cover.
-    by_centre: FxHashMap<Centre, Vec<StateIx>>,
+    by_centre: FxHashMap<Centre, Vec<Candidate>>,
     /// Those with the most budgets come first, because they cover the others.
     queue: BinaryHeap<(u32, Reverse<StateIx>)>,
     expanded: Vec<StateIx>,
 }
 
 impl Stored {
-    pub(super) fn new(initial: State) -> Self {
+    pub(super) fn new(initial: State, sets: &Sets) -> Self {
         let mut stored = Self::default();
-        stored.insert(initial, None);
+        stored.insert(initial, sets, None);
         stored
     }
 
@@ -81,17 +89,18 @@ impl Stored {
         self.queue.len()
     }
 
-    pub(super) fn add_edge(&mut self, from: StateIx, branch: Rc<Branch>, exchanges: Exchanges, state: State) {
-        let to = self.insert(state, Some((from, self.edges(from).len())));
+    pub(super) fn add_edge(&mut self, from: StateIx, successor: Successor, exchanges: Exchanges, sets: &Sets) {
+        let (branch, to) = (successor.branch, self.insert(successor.state, sets, Some((from, self.edges(from).len()))));
         self.nodes[from as usize].edges.push(Edge { branch, exchanges, to });
     }
 
-    fn insert(&mut self, state: State, parent: Option<(StateIx, usize)>) -> StateIx {
-        let (centre, budget) = (state.centre, state.left.counts().into_iter().map(u32::from).sum());
+    fn insert(&mut self, state: State, sets: &Sets, parent: Option<(StateIx, usize)>) -> StateIx {
+        let (centre, left, signature) = (state.centre, state.left, sets.signature(&state.sets));
+        let budget = left.counts().into_iter().map(u32::from).sum();
         let (index, is_new) = self.states.insert_full(state);
         if is_new {
             self.nodes.push(Node { parent, ..Node::default() });
-            self.by_centre.entry(centre).or_default().push(index as StateIx);
+            self.by_centre.entry(centre).or_default().push(Candidate { state: index as StateIx, left, signature });
             self.queue.push((budget, Reverse(index as StateIx)));
         }
         index as StateIx
@@ -102,15 +111,18 @@ impl Stored {
         while let Some((_, Reverse(index))) = self.queue.pop() {
             let state = &self.states[index as usize];
             let others = self.by_centre.entry(state.centre).or_default();
+            let signature = space.sets.signature(&state.sets);
+            let likely =
+                others.iter().filter(|it| signature.may_be_within(it.signature) && it.left.affords(state.left));
             let is_cover = |other: &StateIx| *other != index && covers(space, &self.states[*other as usize], state);
-            let cover = others.iter().copied().find(is_cover);
-            space.tables.spend(1 + others.len() as u64 / 8)?;
-            space.tables.hold(size_of::<State>() + size_of::<Node>() + 4 * size_of::<Edge>());
+            let cover = likely.map(|it| it.state).find(is_cover);
+            space.tables.spend(1 + others.len() as u64 / 16)?;
+            space.tables.hold(size_of::<State>() + size_of::<Node>() + size_of::<Candidate>() + 4 * size_of::<Edge>());
             if cover.is_none() {
                 self.expanded.push(index);
                 return Ok(Some(index));
             }
-            others.retain(|other| *other != index);
+            others.retain(|other| other.state != index);
             self.nodes[index as usize].covered_by = cover;
         }
         Ok(None)
@@ -120,9 +132,6 @@ impl Stored {
 /// Whether each combination of `state` is one of `other` too, with at least as much left. They have the same centre.
 fn covers(space: &mut Space<'_, '_>, other: &State, state: &State) -> bool {
     let mut pairs = state.sets.iter().copied().zip(other.sets.iter().copied());
-    if !other.left.affords(state.left) || !pairs.clone().all(|(set, others)| space.sets.may_be_within(set, others)) {
-        return false;
-    }
     let ignores_costs = space.tables.lacks(Guard::CoveredCosts);
     let pay = |spare: Budgets, (set, others)| {
         let surcharge = space.sets.surcharge(set, others)?;

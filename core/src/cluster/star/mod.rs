@@ -16,6 +16,9 @@ use crate::behaviour::Reads;
 use crate::model::Clocks;
 use crate::system::{ActionKind, Budgets, Centre, Echo, FairInstance, FreeTimeouts, Part, StarRow, StarSystem, Word};
 
+/// A dynamic protocol keeps its results, and the full search needs most of them too. So little of that work is lost.
+const KEPT_CALL_DIVISOR: u64 = 4;
+
 pub(super) struct Star<'a> {
     steps: &'a Steps,
     parts: Parts<'a>,
@@ -193,7 +196,8 @@ impl StarSystem for Star<'_> {
     }
 
     fn call_work(&self) -> u64 {
-        self.steps.graphs().call_work()
+        let graphs = self.steps.graphs();
+        graphs.call_work() / if graphs.behaviour().is_dynamic() { KEPT_CALL_DIVISOR } else { 1 }
     }
 
     fn bytes(&self) -> usize {

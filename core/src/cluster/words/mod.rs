@@ -205,9 +205,10 @@ impl Words {
 
     /// Decides for each node whether to cache its steps. Caching stops if the node has half as many words as the system
     /// has states, because most entries would be used only once. Reductions and real nodes always cache, because they
-    /// need every step again after the search.
+    /// need every step again after the search. So does a dynamic protocol: it keeps its results anyway, in a slower table.
     pub(crate) fn update_caching(&self, distinct: u64) {
-        if self.rules().drops_stale() || self.rules().group().is_some() || self.graphs.has_real_nodes() {
+        let is_reduced = self.rules().drops_stale() || self.rules().group().is_some();
+        if is_reduced || self.graphs.behaviour().is_dynamic() || self.graphs.has_real_nodes() {
             return;
         }
         for node in 0..self.nodes.len() {
