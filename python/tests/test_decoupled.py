@@ -3,6 +3,23 @@
 from support import Case
 
 CRASH = """--crashes '{total=1,of=["client"]}'"""
+RETRIES = """
+    timing({timing})
+    class Server(Node):
+        count = 0
+        def add(self): self.count += 1
+    class Client(Node):
+        async def run(self):
+            while True:
+                try:
+                    return await wait_for(server.add(), 1)
+                except TimeoutError:
+                    pass
+    server, clients = Server.one(), Client.many(2)
+    @always
+    def few():
+        assert server.count <= {most}
+"""
 
 
 class Decoupled(Case):
@@ -101,6 +118,92 @@ class Decoupled(Case):
                 assert not any(client.has_given_up for client in clients)
         """)
         self.quorate("check model.py --timeouts 0 --search decoupled", 1, "none-gives-up is violated")
+
+    def test_a_step_that_closes_connections_replays(self):
+        self.model("""
+            class Server(Node):
+                count = 0
+                def add(self): self.count += 1
+            class Client(Node):
+                def start(self): server.add()
+            server, clients = Server.one(), Client.many(2)
+            connect(clients, server)
+            faults(crashes={"total": 1, "of": [server]})
+            @always_step
+            def rises():
+                return server.count >= before(server).count
+        """)
+        self.quorate("check model.py --search decoupled", 1, "rises is violated")
+
+    def test_forgotten_calls_still_take_effect(self):
+        self.model(RETRIES.format(timing="timeouts=2", most=4))
+        self.quorate("check model.py --search decoupled", 0)
+        self.model(RETRIES.format(timing="timeouts=2", most=3))
+        self.quorate("check model.py --search decoupled --output json=report.json", 1, "few is violated")
+        self.quorate("replay report.json --load model.py", 0, "confirmed")
+
+    def test_a_slow_network_keeps_the_bound_on_abandoned_calls(self):
+        self.model(RETRIES.format(timing="delay=2, tick=1", most=1000))
+        slow = """--timing '{mode="timed",delay={at_least=2,at_most=2}}'"""
+        self.quorate(f"check model.py --search decoupled {slow} --max-states 2000", 0, "timing(late=)")
+
+    def test_a_loop_behind_a_held_call_is_not_cut(self):
+        self.model("""
+            timing(late=1, timeouts=0)
+            class Log(History):
+                events = ()
+                def add(self, event): self.events = (*self.events, event)[:5]
+            class Server(Node):
+                was_asked = durable(False)
+                def start(self): log.add("start")
+                async def enter(self):
+                    if not self.was_asked:
+                        self.was_asked = True
+                        self.save()
+                        log.add("ask")
+                    await until(lambda: False)
+            class Client(Node):
+                done = False
+                async def run(self):
+                    while self.me.index == 0 and not self.done:
+                        try:
+                            await wait_for(server.enter(), 1)
+                            self.done = True
+                        except TimeoutError:
+                            log.add("timeout")
+            log, server, clients = Log(), Server.one(), Client.many(2)
+            faults(crashes={"total": 1, "of": [server]})
+            @leads_to(when=lambda: log.events == ("start", "ask", "timeout", "timeout", "start"))
+            def served():
+                return clients[0].done
+        """)
+        self.assertEqual(self.verdicts("check model.py --search decoupled", 1)["served"], "violated")
+
+    def test_an_abandoned_call_still_lets_a_notice_overtake_a_task(self):
+        self.model("""
+            network("fifo")
+            class Auth(Node):
+                def login(self): server.allow(self.sender)
+            class Server(Node):
+                allowed = set()
+                def allow(self, who): self.allowed.add(who)
+                def knows(self): return self.sender in self.allowed
+            class Client(Node):
+                is_surprised = False
+                async def run(self):
+                    spawn(auth.login())
+                    try:
+                        self.is_surprised = await server.knows() and not await server.knows()
+                    except ConnectionError:
+                        pass
+            auth, server, clients = Auth.one(), Server.one(), Client.many(2)
+            connect(clients, server)
+            faults(crashes={"total": 1, "of": [server]})
+            @always
+            def stays_known():
+                assert not any(client.is_surprised for client in clients)
+        """)
+        self.quorate("check model.py --search decoupled", 1, "stays-known is violated")
 
     def test_its_counterexample_replays(self):
         self.quorate("check quota.py --deviation no-lock --search decoupled --output json=report.json", 1)

@@ -26,7 +26,8 @@
 //!    that it can, and verifies this at its end. Otherwise the next round frees each timeout whose answer needs another
 //!    leaf, which can only add states.
 //! 7. A model may let a part forget the calls that its leaf has abandoned. That keeps every run, up to the names of
-//!    calls. If a finding then does not replay, the next round keeps the calls.
+//!    calls. If a finding then does not replay, or a leaf passes its bound on such calls, the next round
+//!    keeps the calls.
 //!
 //! A fair run ends in a *tail*: states that it visits forever. By the claim, these lie in a strongly connected component
 //! of the decoupled graph, and the parts of each leaf in one of a finer graph. A goal is proved if no such component can

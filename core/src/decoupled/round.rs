@@ -6,7 +6,7 @@ use super::sights::{Scene, Sight, Sights};
 use super::space::{Mover, Passage, Space, State};
 use super::stored::{StateIx, Stored};
 use super::tables::Stop;
-use crate::system::{Budgets, Centre, PropertySet, ShowsIn};
+use crate::system::{Budgets, Centre, Forgetting, PropertySet, ShowsIn};
 use crate::trace::settled;
 
 /// A round replays at most this many findings of one property.
@@ -52,9 +52,13 @@ impl<'r, 'a> Round<'r, 'a> {
         self.space.tables.open().filter(|ix| self.replay_counts[ix] > 0)
     }
 
-    /// Those of them that a round which keeps all calls may confirm.
+    /// The properties that need a round which keeps all calls.
     pub(super) fn doubted(&mut self) -> PropertySet {
-        if self.space.tables.star().has_forgotten() { self.unconfirmed() } else { PropertySet::EMPTY }
+        match self.space.tables.star().forgetting() {
+            Forgetting { has_changed: false, .. } => PropertySet::EMPTY,
+            Forgetting { is_at_bound: true, .. } => self.space.tables.open(),
+            Forgetting { is_at_bound: false, .. } => self.unconfirmed(),
+        }
     }
 
     pub(super) fn count_replay(&mut self, property_ix: usize) {

@@ -73,7 +73,7 @@ fn run(
             if (round.has_exchanging_tail || has_renewals) && !unproved.is_empty() {
                 Err(Stop::Asymmetry)
             } else {
-                Ok((unproved, round.doubted()))
+                Ok((unproved.union(round.doubted()), round.doubted()))
             }
         };
         match crate::cancel::within(None, search).unwrap_or_else(|cancelled| Err(Stop::Limit(cancelled.into()))) {

@@ -29,8 +29,7 @@ pub(super) enum Stop {
     Asymmetry,
     /// A wait may last forever, so its timeout may be free.
     EndlessWait,
-    /// These properties have findings that did not replay, after calls were forgotten. A round that keeps all calls
-    /// ends with none, once it has confirmed them.
+    /// These properties need a round that keeps all calls. That one ends with none, once it has findings for them.
     Doubt(PropertySet),
     /// One leaf alone has too many states.
     LargeLeaf,

@@ -63,7 +63,7 @@ pub(crate) use property::KnownFindings;
 pub use property::{PropertyCard, PropertyKind, PropertySet, ShowsIn};
 pub use snapshot::{InFlight, NodeSnapshot, Snapshot};
 #[doc(hidden)]
-pub use star::{Budgets, Centre, Echo, FreeTimeouts, Owed, Part, StarMove, StarRow, StarSystem};
+pub use star::{Budgets, Centre, Echo, Forgetting, FreeTimeouts, Owed, Part, StarMove, StarRow, StarSystem};
 pub use steps::{Action, ActionKind};
 #[doc(hidden)]
 pub use steps::{Cut, StepKind};

@@ -5,12 +5,13 @@ But its answer only frees that tag, so it may as well arrive at once. And its re
 becomes an *orphan*, which the server handles as before.
 
 A client has at most one orphan for each peer, besides those from before a crash, and that one counts as an abandoned
-call. So `timing(late=)` still bounds a loop.
+call. So a loop still reaches the bound `timing(late=)`, and the search then begins again with all calls.
 """
 
 from __future__ import annotations
 
 from .._context import context
+from .._environment import settings
 from .calls import EXCESS, HANG_UP
 from .waits import RETURN
 
@@ -22,8 +23,6 @@ if TYPE_CHECKING:
 
 ORPHAN = "-"
 """The tag of an orphan. No position has it."""
-_OF_PLAIN_ANSWER = frozenset(["await", "call", "value", "error", "~id"])
-"""An answer with another field may concern the client library of a store."""
 
 
 def forget(tasks: Json | None, peer: int, is_received: bool, message: Json) -> tuple[Json | None, Json | None] | None:
@@ -32,7 +31,7 @@ def forget(tasks: Json | None, peer: int, is_received: bool, message: Json) -> t
     `tasks` is None for a node that is down.
     """
     ((name, fields),) = message.items()
-    if "await" not in fields or is_received != (name == RETURN):
+    if "await" not in fields or is_received != (name == RETURN) or _do_open_calls_matter():
         return None
     key, orphan = ({"#tuple": [{"#node": peer}, tag]} for tag in (fields["await"], ORPHAN))
     abandoned = (tasks or {}).get("abandoned", {}).get("#set", [])
@@ -41,13 +40,19 @@ def forget(tasks: Json | None, peer: int, is_received: bool, message: Json) -> t
         return None
     rest = [it for it in abandoned if it != key or is_stale]
     if is_received:
-        return (_abandoning(tasks, rest), None) if fields.keys() <= _OF_PLAIN_ANSWER else None
+        return _abandoning(tasks, rest), None
     # A hang-up finds its blocking call by the tag.
     needs_tag = name == HANG_UP or name in context.nodes[peer]._role._blocking or EXCESS in fields
     if needs_tag or key == orphan or not is_stale and orphan in abandoned:
         return None
     untagged = {field: value for field, value in fields.items() if field != "~id"}
     return _abandoning(tasks, rest if is_stale else [*rest, orphan]), {name: {**untagged, "await": ORPHAN}}
+
+
+def _do_open_calls_matter() -> bool:
+    """Whether any open call lets a notice or an event overtake a task. See `Loop._can_be_overtaken`."""
+    has_events = any(node._role._is_store and node._role._is_ordered for node in context.nodes)
+    return has_events or bool(settings.connections) and settings.network() == "fifo"
 
 
 def _abandoning(tasks: Json | None, keys: list[Json]) -> Json | None:

@@ -14,7 +14,9 @@ use super::rules::message_of;
 use super::steps::Steps;
 use crate::behaviour::Reads;
 use crate::model::Clocks;
-use crate::system::{ActionKind, Budgets, Centre, Echo, FairInstance, FreeTimeouts, Part, StarRow, StarSystem, Word};
+use crate::system::{
+    ActionKind, Budgets, Centre, Echo, FairInstance, Forgetting, FreeTimeouts, Part, StarRow, StarSystem, Word,
+};
 
 /// A dynamic protocol keeps its results, and the full search needs most of them too. So little of that work is lost.
 const KEPT_CALL_DIVISOR: u64 = 4;
@@ -98,8 +100,8 @@ impl StarSystem for Star<'_> {
         self.parts.forget_calls();
     }
 
-    fn has_forgotten(&self) -> bool {
-        self.parts.has_forgotten()
+    fn forgetting(&self) -> Forgetting {
+        self.parts.forgetting()
     }
 
     fn lanes(&self) -> &[usize] {

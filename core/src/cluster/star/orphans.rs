@@ -8,11 +8,21 @@ use crate::cluster::rules::{left_of, message_of, with_message};
 use crate::cluster::words::Words;
 use crate::model::NetworkKind;
 
-/// Whether nothing but its delivery can happen to a message. Even the loss of a useless answer frees a timeout.
+/// Whether a message can arrive at once, and nothing else can happen to it. Even the loss of a useless answer frees a
+/// timeout.
 pub(super) fn may_forget(words: &Words) -> bool {
     let environment = words.rules().environment();
     let faults = [&environment.loss.total, &environment.duplicates.total, &environment.corruptions.total];
-    environment.network != NetworkKind::Duplicating && !faults.iter().any(|total| total.allows_any())
+    environment.network != NetworkKind::Duplicating
+        && !faults.iter().any(|total| total.allows_any())
+        && environment.timing().is_none_or(|timing| timing.delay.at_least == 0)
+}
+
+/// Whether the leaf has sent a request beyond the bound on abandoned calls.
+pub(super) fn is_at_bound(words: &Words, hubs: &[usize], part: &PartValue) -> bool {
+    hubs.iter().zip(&part.sent).any(|(hub, inbox)| {
+        words.numbered_inbox(*hub, *inbox).iter().any(|flight| words.graphs().is_excess(*hub, message_of(*flight)))
+    })
 }
 
 /// The part after one of its messages was forgotten. `None` if none can be.

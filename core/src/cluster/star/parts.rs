@@ -4,11 +4,11 @@ use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use smallvec::SmallVec;
 
-use super::orphans::{may_forget, simpler};
+use super::orphans::{is_at_bound, may_forget, simpler};
 use crate::cluster::rules::{left_of, message_of, with_message};
 use crate::cluster::words::Words;
 use crate::reduced::grown;
-use crate::system::{Budgets, Centre, Part, Word};
+use crate::system::{Budgets, Centre, Forgetting, Part, Word};
 
 /// More than any step takes of a budget.
 const PLENTY: Word = 1 << 20;
@@ -40,7 +40,7 @@ pub(super) struct Parts<'a> {
     parts: IndexSet<PartValue, FxBuildHasher>,
     /// By part: what is left of it without its abandoned calls. `None` if those are kept.
     simplest: Option<Vec<Option<Part>>>,
-    has_forgotten: bool,
+    forgetting: Forgetting,
     /// (hub, inbox, leaf) -> the inbox with only the messages of that leaf, or of the hubs.
     selected: FxHashMap<(usize, u32, Option<usize>), u32>,
     /// (hub, inbox, inbox) -> the inbox with the messages of both.
@@ -61,7 +61,7 @@ impl<'a> Parts<'a> {
             centres: IndexSet::default(),
             parts: IndexSet::default(),
             simplest: None,
-            has_forgotten: false,
+            forgetting: Forgetting::default(),
             selected: FxHashMap::default(),
             merged: FxHashMap::default(),
         }
@@ -130,7 +130,8 @@ impl<'a> Parts<'a> {
         let Some(known) = self.simplest.as_mut().map(|all| *grown(all, part, || None)) else { return part as Part };
         known.unwrap_or_else(|| {
             let simpler = simpler(self.words, node, &self.hubs, &self.parts[part]);
-            self.has_forgotten |= simpler.is_some();
+            self.forgetting.has_changed |= simpler.is_some();
+            self.forgetting.is_at_bound |= is_at_bound(self.words, &self.hubs, &self.parts[part]);
             let simplest = simpler.map_or(part as Part, |it| self.simplified(it));
             self.simplest.iter_mut().for_each(|all| all[part] = Some(simplest));
             simplest
@@ -141,8 +142,8 @@ impl<'a> Parts<'a> {
         self.simplest = may_forget(self.words).then(Vec::new);
     }
 
-    pub(super) fn has_forgotten(&self) -> bool {
-        self.has_forgotten
+    pub(super) fn forgetting(&self) -> Forgetting {
+        self.forgetting
     }
 
     /// What the steps from a projection to this state have taken of the budgets.
