@@ -15,7 +15,19 @@ Source: Gray and Cheriton, Leases (1989), https://doi.org/10.1145/74850.74870; K
     quorate check lease_lock.py --pauses '{total=1,of=["client"]}' --keep-going  # violates only no-late-write
 """
 
-from quorate import Node, always, always_step, before, deviation, durable, param, sleep, sometimes, timing
+from quorate import (
+    Node,
+    always,
+    always_step,
+    before,
+    deviation,
+    durable,
+    eventually_always,
+    param,
+    sleep,
+    sometimes,
+    timing,
+)
 
 FROM_REPLY = deviation("from-reply", "mutual-exclusion", "A client counts its lease from the answer.")
 GRANT_AT_ONCE = deviation("grant-at-once", "mutual-exclusion", "A server that restarts grants the lock at once.")
@@ -96,6 +108,13 @@ def mutual_exclusion():
     assert len(holders) <= 1, f"{holders} believe that they have the lock"
 
 
+@always
+def distinct_tokens():
+    """No two clients get the same token, so the resource can tell their writes apart."""
+    tokens = [client.token for client in clients if client.token is not None]
+    assert len(set(tokens)) == len(tokens), f"the clients have the tokens {tokens}"
+
+
 @always_step
 def no_late_write():
     """The resource accepts no write after another client has got a newer grant."""
@@ -108,6 +127,12 @@ def no_late_write():
 def no_stale_write():
     """The resource accepts no write after one with a newer grant."""
     assert resource.token >= before(resource).token, f"token {resource.token} writes after {before(resource).token}"
+
+
+@eventually_always
+def lease_ends():
+    """In the end, the lock is free."""
+    return not server.is_taken
 
 
 @sometimes

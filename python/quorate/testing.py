@@ -73,6 +73,13 @@ def check(target: str | os.PathLike[str], /, *, params: dict[str, Any] | None = 
         others = [it for it in checked.get("caveats", ()) if it["level"] == "warning" and it not in of_search]
         for warning in (*of_search, *others):
             warnings.warn(f"{checked['name']}: {warning['sentence']}", CheckWarning, stacklevel=2)
+    against = report.get("against") or {}
+    for edit in against.get("edits", ()):
+        if "regression" in edit or not edit["noticed"]:
+            warnings.warn(f"{edit['title']}: {edit['sentence']}", CheckWarning, stacklevel=2)
+    for skipped_check in against.get("not_compared", ()):
+        name = report["checks"][skipped_check["check"]]["name"]
+        warnings.warn(f"{name}: not compared: {skipped_check['reason']}", CheckWarning, stacklevel=2)
     if count := report.get("skipped_larger"):
         skipped = f"skipped {count} larger check{'s' * (count > 1)}"
         warnings.warn(f'{skipped}; pass `size="all"`, or `size="small"` to confirm that', CheckWarning, stacklevel=2)

@@ -143,9 +143,9 @@ class Decoupled(Case):
         self.quorate("replay report.json --load model.py", 0, "confirmed")
 
     def test_a_slow_network_keeps_the_bound_on_abandoned_calls(self):
-        self.model(RETRIES.format(timing="delay=2, tick=1", most=1000))
+        self.model(RETRIES.format(timing="delay=2, tick=1", most=10**9))
         slow = """--timing '{mode="timed",delay={at_least=2,at_most=2}}'"""
-        self.quorate(f"check model.py --search decoupled {slow} --max-states 2000", 0, "timing(late=)")
+        self.quorate(f"check model.py --search decoupled {slow} --max-states 500", 0, "timing(late=)")
 
     def test_a_loop_behind_a_held_call_is_not_cut(self):
         self.model("""

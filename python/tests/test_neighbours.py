@@ -109,6 +109,16 @@ class Neighbours(Shop):
         missed = "not-oversold is now violated with buyers = 3"
         self.quorate(f"check spec.toml {AGAINST} --neighbour-time 80s", 0, missed, 'unsold = "violated"')
 
+    def test_a_line_that_begins_with_a_division_is_code(self):
+        self.versions(("// 2", "// 1"), base=SHOP.replace("sold < LIMIT", "sold < (4\n                // 2)"))
+        self.assertEqual(self.against("", 0)["edits"][0]["regression"]["difference"], "buyers = 3")
+
+    def test_a_check_that_stops_at_a_violation_does_not_stand_for_a_neighbour(self):
+        self.versions(ONE_MORE, base=f"{SHOP}\n    @always\n    def few():\n        assert len(buyers) < 3\n")
+        three = '[[check]]\nname = "three"\nparams.buyers = 3\nexpect.few = "violated"'
+        self.write("spec.toml", f'protocol = "shop.py"\n[[check]]\nname = "two"\n{three}')
+        self.quorate(f"check spec.toml {AGAINST} --neighbour-time 80s", 0, "is now violated with buyers = 3")
+
     def test_one_more_fault_is_a_neighbour(self):
         self.versions(("sold <= LIMIT", "sold <= len(buyers)"), base=SHOP.replace("LIMIT = 2", "LIMIT = 9"))
         self.assertEqual(self.against("", 0)["edits"][0]["regression"]["difference"], "a crash of buyer")
@@ -172,6 +182,15 @@ class Renames(Repository):
         [change] = self.changes("counter.py --crashes 1 --against HEAD")
         line = self.line("self.number = new", "counter.py")
         self.assertEqual(change["place"], {"file": "counter.py", "line": line, "guess": False})
+
+    def test_a_base_that_imports_an_edited_module_from_the_working_tree_is_not_compared(self):
+        self.write("src/rules.py", "LIMIT = 2")
+        self.write("shop/model.py", SHOP.replace("LIMIT = 2", "from rules import LIMIT"))
+        self.commit()
+        self.env["PYTHONPATH"] = str(self.folder / "src")
+        self.assertNotIn("not compared", self.quorate("check shop/model.py --against HEAD", 0))
+        self.write("src/rules.py", "LIMIT = 3")
+        self.quorate("check shop/model.py --against HEAD", 0, "the base would read the edited")
 
     def test_a_renamed_module_is_followed(self):
         head, tail = textwrap.dedent(SHOP).split("class Buyer")

@@ -20,10 +20,11 @@ ALL_CHECKS = bool(os.environ.get("QUORATE_TEST_ALL_CHECKS"))
 # The properties that only the file has.
 OWN_PROPERTIES = {
     "etcd-lock": {"written"},
-    "raft": {"elected-by-majority", "committed-on-majority"},
+    "lease-lock": {"distinct-tokens", "lease-ends"},
+    "raft": {"elected-by-majority", "committed-on-majority", "terms-ascend"},
     "redis-lock": {"released"},
     "redlock": {"bare-majority"},
-    "zookeeper-lock": {"all-served", "irrevocable", "written"},
+    "zookeeper-lock": {"all-served", "irrevocable", "owner-writes", "written"},
 }
 
 # For each protocol, the parameters with which the Rust protocol models what the file does by default.

@@ -72,6 +72,11 @@ class Testing(ProjectCase):
         self.assertRegex(self.call("'race.toml'"), 'CheckWarning: skipped 1 larger check; pass `size="all"`')
         self.assertEqual(self.call("'race.toml', size='small'"), "")
 
+    def test_an_edit_that_no_check_notices_is_a_warning(self):
+        self.write("old/race.py", FIXED)
+        self.write("race.py", FIXED.replace("self.done = True", "self.done = not False"))
+        self.assertIn("CheckWarning", self.call("'race.py', against='old/race.py', neighbour_time='1s'"))
+
     @slow
     def test_no_verdict_is_neither_a_pass_nor_a_violation(self):
         self.write("race.py", FIXED)

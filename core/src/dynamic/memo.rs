@@ -12,6 +12,7 @@ use crate::system::{Caption, ShownNode};
 
 /// Random walks find new values without end, so a table starts again at this size.
 const RESULTS_MAX: usize = 1 << 19;
+const FREED_ELSEWHERE_MIN: usize = 1 << 14;
 
 /// Makes a call, and turns its error or its refusal into a value that can be kept.
 fn attempt<T>(call: impl FnOnce() -> Result<T, String>) -> Result<T, Breakdown> {
@@ -84,6 +85,16 @@ pub(crate) struct Memoised {
     objects: Memo<[Term; 2], (Term, Term)>,
     corruptions: Memo<(usize, Term), Vec<Term>>,
     forgotten: Memo<InFlight, Option<Forgotten>>,
+}
+
+impl Drop for Memoised {
+    /// Freeing many states takes seconds. The process usually ends before a thread has done that.
+    fn drop(&mut self) {
+        let steps = std::mem::take(self.steps.0.get_mut().unwrap_or_else(PoisonError::into_inner));
+        if steps.len() >= FREED_ELSEWHERE_MIN {
+            let _ = std::thread::Builder::new().spawn(move || drop(steps));
+        }
+    }
 }
 
 impl Memoised {

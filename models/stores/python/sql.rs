@@ -87,7 +87,7 @@ impl Hosted for Sql {
 
     fn save(&self) -> (Term, Term) {
         let rows = self.database.committed().map(|(table, row)| ((table, row.key()).term(), row_term(row)));
-        let is_idle = self.database == self.database.durable();
+        let is_idle = self.database.is_idle();
         (Term::map(rows.collect()), if is_idle { Term::Null } else { self.database.term() })
     }
 

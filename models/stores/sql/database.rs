@@ -94,6 +94,12 @@ impl Database {
         self.tables.committed().fold(Self::default(), |durable, (table, row)| durable.with_row(table, row.clone()))
     }
 
+    /// Whether its rows say everything.
+    #[cfg(feature = "python")]
+    pub(crate) fn is_idle(&self) -> bool {
+        self.transactions.is_empty() && *self == self.durable()
+    }
+
     /// The committed rows of a table, by primary key.
     pub fn rows(&self, table: &str) -> impl Iterator<Item = &Row> {
         self.committed().filter(move |(other, _)| *other == table).map(|(_, row)| row)

@@ -42,8 +42,11 @@ def forget(tasks: Json | None, peer: int, is_received: bool, message: Json) -> t
     if is_received:
         return _abandoning(tasks, rest), None
     # A hang-up finds its blocking call by the tag.
-    needs_tag = name == HANG_UP or name in context.nodes[peer]._role._blocking or EXCESS in fields
-    if needs_tag or key == orphan or not is_stale and orphan in abandoned:
+    role = context.nodes[peer]._role
+    needs_tag = name == HANG_UP or name in role._blocking or EXCESS in fields
+    # A store often holds the call of a transaction. It would have more states, with the tag and without.
+    may_be_held = role._is_store and fields.get("session") is not None
+    if needs_tag or may_be_held or key == orphan or not is_stale and orphan in abandoned:
         return None
     untagged = {field: value for field, value in fields.items() if field != "~id"}
     return _abandoning(tasks, rest if is_stale else [*rest, orphan]), {name: {**untagged, "await": ORPHAN}}

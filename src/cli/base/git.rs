@@ -98,6 +98,12 @@ impl Checkout {
         &self.top
     }
 
+    /// Whether a file is in the working tree, and has other contents in the copy.
+    pub(super) fn has_other(&self, own: &Path) -> bool {
+        let old = self.path(own).and_then(|old| std::fs::read(old).ok());
+        old.is_some_and(|old| std::fs::read(own).is_ok_and(|new| new != old))
+    }
+
     /// Where a path of the working tree is in the copy.
     pub(super) fn path(&self, own: &Path) -> Option<PathBuf> {
         Some(self.copy.path().join(own.strip_prefix(&self.top).ok()?))

@@ -101,7 +101,7 @@ impl Bases {
             }
             let copy = |path: &Path| bases.checkouts.get(&folder)?.path(path);
             let base = match (&first.1, &own) {
-                (Named::Model(old), Some(_)) => of_model(session, entry, old),
+                (Named::Model(old), Some(_)) => of_model(session, entry, old, None),
                 (Named::Library(name), _) => {
                     let (library, base) =
                         of_library(session, entry, name.as_deref()).map_err(|it| invalid(first.0, it))?;
@@ -110,7 +110,7 @@ impl Bases {
                 }
                 (_, Some(own)) if revision.is_some() => {
                     match bases.checkouts.get(&folder).and_then(|it| former_model(it, own)) {
-                        Some(old) => of_model(session, entry, &old),
+                        Some(old) => of_model(session, entry, &old, bases.checkouts.get(&folder)),
                         None => Err(format!("the base has no {}", program::target(entry))),
                     }
                 }
@@ -161,11 +161,14 @@ fn crate_folder(session: &Session<'_>) -> PathBuf {
 }
 
 /// The base of a model in a file.
-fn of_model(session: &Session<'_>, entry: &dyn Entry, old: &Path) -> Result<Base, String> {
+fn of_model(session: &Session<'_>, entry: &dyn Entry, old: &Path, checkout: Option<&Checkout>) -> Result<Base, String> {
     let (file, name) = (Path::new(program::target(entry)), entry.card().name);
     let unloaded = |error| format!("{} does not load in the base: {error}", file.display());
     let (base, own) =
         (source(session, old, None).map_err(unloaded)?, source(session, &session.folder.join(file), None)?);
+    if let Some(edited) = base.data_files().iter().find(|file| checkout.is_some_and(|it| it.has_other(file))) {
+        return Err(format!("the base would read the edited {}; put it beside the model", edited.display()));
+    }
     let mut texts = base.texts();
     let version = Version::Model(base.entry_with(&texts).map_err(unloaded)?);
     let main = old.file_name().and_then(|old| texts.remove(old.to_str()?));
@@ -210,7 +213,7 @@ fn of_library(
     let base = if is_python {
         let model = sources(&original, "py").into_keys().next();
         let advice = || format!("{}; name the protocol with `library:NAME`", library.error());
-        of_model(session, entry, &original.join(model.ok_or_else(advice)?))
+        of_model(session, entry, &original.join(model.ok_or_else(advice)?), None)
     } else {
         let edits = rust_edits(session, &original, &crate_folder(session));
         Ok(Base { version: Version::Program(Rc::clone(&library), None), edits })

@@ -15,7 +15,7 @@ use super::locate::Place;
 use super::neighbours::{Neighbour, is_same, neighbours};
 use super::version::{Answer, Answers, Question};
 use crate::cluster::{Entry, HANDLERS_BEHAVE};
-use crate::engine::{Limits, Method, Paths, StopWhen, Verdict};
+use crate::engine::{Ended, Limits, Method, Paths, StopWhen, Verdict};
 use crate::model::Reductions;
 use crate::project::{ModelOptions, SelectedProperties, Workspace, models};
 use crate::run::board::Job;
@@ -99,6 +99,11 @@ fn has_violation(outcome: &CheckOutcome) -> bool {
     (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Violated)
 }
 
+/// A check that has stopped at a violation says nothing about its other properties.
+fn has_stopped(checked: &CheckResult) -> bool {
+    checked.outcome().is_some_and(|it| has_violation(it) && it.decisions.first().ended == Ended::Stopped)
+}
+
 /// `results` are those of `jobs`.
 #[derive(Clone, Copy)]
 pub(super) struct Surveyor<'a> {
@@ -165,7 +170,7 @@ impl<'a> Surveyor<'a> {
             let Some((entry, base)) = self.workspace.entry(&own.protocol).zip(self.base(check_ix)) else { continue };
             let parameters = entry.parameters();
             for neighbour in neighbours(own, entry) {
-                let checked = self.jobs.iter().map(|job| &job.check.instance);
+                let checked = self.results.iter().filter(|it| !has_stopped(it)).map(|it| &it.check.instance);
                 let mut known = checked.chain(candidates.iter().map(|candidate| &candidate.neighbour.instance));
                 if !known.any(|other| is_same(other, &neighbour.instance, &parameters)) {
                     let properties = properties.clone();

@@ -19,16 +19,17 @@ pub(crate) struct Hunk {
     pub(crate) added: Vec<String>,
 }
 
-fn is_code(line: &str) -> bool {
-    let line = line.trim_start();
-    !(line.is_empty() || line.starts_with("//") || line.starts_with('#') && !line.starts_with("#["))
+/// In Python `//` divides, and other languages begin code with `#`. A comment that passes for code costs only time.
+fn is_code(file: &str, line: &str) -> bool {
+    let (line, is_python) = (line.trim_start(), file.ends_with(".py"));
+    !line.is_empty() && !line.starts_with(if is_python { "#" } else { "//" })
 }
 
 /// The hunks of all new files, without those that change only comments and empty lines.
 pub(crate) fn hunks(old: &Texts, new: &Texts) -> Vec<Hunk> {
     let of_file =
         |(file, text): (&String, &String)| between(file, old_text(file, old, new).map_or("", String::as_str), text);
-    let has_code = |hunk: &Hunk| hunk.removed.iter().chain(&hunk.added).any(|line| is_code(line));
+    let has_code = |hunk: &Hunk| hunk.removed.iter().chain(&hunk.added).any(|line| is_code(&hunk.file, line));
     new.iter().flat_map(of_file).filter(has_code).collect()
 }
 
@@ -57,7 +58,7 @@ impl Hunk {
 
     /// The first added line of code, or else the line before the hunk.
     pub(crate) fn line(&self) -> usize {
-        self.added.iter().position(|line| is_code(line)).map_or(self.at.max(1), |ix| self.at + 1 + ix)
+        self.added.iter().position(|line| is_code(&self.file, line)).map_or(self.at.max(1), |ix| self.at + 1 + ix)
     }
 }
 
@@ -79,12 +80,11 @@ pub(crate) fn with_old_lines(mut texts: Texts, undone: &[&Hunk], restored: &[&Hu
 
 /// The file among `gone` that `text` was renamed from: the most similar one, if they share half of their lines of code.
 pub(crate) fn former<'t>(text: &str, gone: impl Iterator<Item = (&'t String, &'t String)>) -> Option<&'t String> {
-    fn code(text: &str) -> BTreeSet<&str> {
-        text.lines().filter(|line| is_code(line)).collect()
-    }
-    let own = code(text);
-    let percent = |other: BTreeSet<&str>| 100 * own.intersection(&other).count() / own.len().max(other.len()).max(1);
-    let similar = gone.map(|(file, old)| (percent(code(old)), file)).filter(|(percent, _)| *percent >= 50);
+    let percent = |file: &str, old: &str| {
+        let [own, other] = [text, old].map(|text| BTreeSet::from_iter(text.lines().filter(|line| is_code(file, line))));
+        100 * own.intersection(&other).count() / own.len().max(other.len()).max(1)
+    };
+    let similar = gone.map(|(file, old)| (percent(file, old), file)).filter(|(percent, _)| *percent >= 50);
     similar.max_by_key(|(percent, _)| *percent).map(|(_, file)| file)
 }
 
