@@ -118,6 +118,15 @@ def no_stale_write():
     assert resource.grant >= before(resource).grant, f"grant {resource.grant} writes after {before(resource).grant}"
 
 
+@always
+def served():
+    """Unless a lease ends, no client fails, and a holder's write is applied before its key goes."""
+    for client in [] if LEASES_END else clients:
+        assert WAITERS_EXPIRE or client.phase != "failed", f"{client} has lost its key"
+        if client.phase == "done" and client.key in etcd.keys:
+            assert resource.grant == etcd.keys[client.key].created, f"{client} releases, and its write is missing"
+
+
 @always_possible
 def keys_freed():
     """Every key can still be deleted."""

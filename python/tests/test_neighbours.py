@@ -119,6 +119,10 @@ class Neighbours(Shop):
         self.write("spec.toml", f'protocol = "shop.py"\n[[check]]\nname = "two"\n{three}')
         self.quorate(f"check spec.toml {AGAINST} --neighbour-time 80s", 0, "is now violated with buyers = 3")
 
+    def test_a_violation_of_a_renamed_property_does_not_clear_a_neighbour(self):
+        self.versions(ONE_MORE, ("not_oversold", "within_limit"))
+        self.assertNotIn("The edit breaks no property", self.quorate(f"check shop.py {AGAINST} --neighbour-time 80s", 0))
+
     def test_one_more_fault_is_a_neighbour(self):
         self.versions(("sold <= LIMIT", "sold <= len(buyers)"), base=SHOP.replace("LIMIT = 2", "LIMIT = 9"))
         self.assertEqual(self.against("", 0)["edits"][0]["regression"]["difference"], "a crash of buyer")

@@ -19,7 +19,7 @@ ALL_CHECKS = bool(os.environ.get("QUORATE_TEST_ALL_CHECKS"))
 
 # The properties that only the file has.
 OWN_PROPERTIES = {
-    "etcd-lock": {"written"},
+    "etcd-lock": {"served", "written"},
     "lease-lock": {"distinct-tokens", "lease-ends"},
     "raft": {"elected-by-majority", "committed-on-majority", "terms-ascend"},
     "redis-lock": {"released"},

@@ -279,6 +279,10 @@ impl<'a> Surveyor<'a> {
         let all: Vec<Flip> = violated.map(flip).collect();
         let from = |before: Answer| Vec::from_iter(all.iter().filter(|flip| flip.before == Some(before)).cloned());
         let flips = [Answer::Holds, Answer::Undecided].into_iter().map(from).find(|flips| !flips.is_empty());
+        // The base says nothing about a property that it lacks, such as a renamed one.
+        if flips.is_none() && !old.raises && all.iter().any(|flip| flip.before.is_none()) {
+            return None;
+        }
         let Some(flips) = flips.filter(|_| !old.raises) else {
             let count = candidate.properties.len();
             candidate.properties.retain(|name| all.iter().all(|flip| flip.property != *name));
