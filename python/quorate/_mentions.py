@@ -20,6 +20,8 @@ class Mentions:
         """The variables that the model reads."""
         self.called: set[str] = set()
         """Those that it calls."""
+        self.coroutines: set[str] = set()
+        """The names of its functions with `async def`."""
         self.attributes: set[tuple[str, str]] = set()
         """Each `owner.attribute`. The owner is "" unless it is a variable."""
         self.keywords: set[str] = set()

@@ -199,6 +199,8 @@ class _Rewriter(ast.NodeTransformer):
         decorators = [getattr(it, "id", None) or getattr(it, "attr", None) for it in node.decorator_list]
         is_lowered = isinstance(node, ast.AsyncFunctionDef) or "contextmanager" in decorators
         is_lowered &= isinstance(node, ast.AsyncFunctionDef) or any(type(it) is ast.Yield for it in _inside(*node.body))
+        if isinstance(node, ast.AsyncFunctionDef):
+            mentions.coroutines.add(node.name)
         self._visit_scope(node, f"{node.name}.<locals>.", is_lowered)
         if not is_lowered:
             return node

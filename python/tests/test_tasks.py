@@ -129,6 +129,20 @@ class Tasks(Case):
         """
         self.check(model, VIOLATED, "cache: run continues", options="--network fifo")
 
+    def test_a_deadline_can_come_between_a_shielded_answer_and_its_task(self):
+        model = """
+            class Client(Node):
+                is_wasted = False
+                async def run(self):
+                    reply = spawn(server.echo(1))
+                    try: await wait_for(shield(reply), 1)
+                    except TimeoutError: self.is_wasted = reply.done()
+            client = Client.one()
+            @always
+            def none_wasted(): return not client.is_wasted
+        """
+        self.check(model, VIOLATED)
+
     def test_a_task_in_a_field_can_be_cancelled(self):
         model = """
             class Client(Node):

@@ -145,8 +145,9 @@ class Loop:
 
     def _can_be_seen(self, asking: Asking | None) -> bool:
         """Whether other code can learn that a call is done before the task that awaits it has continued."""
-        is_in_field = any(it is asking for it in self.in_fields)
-        return is_in_field and any(name in ("cancel", "done", "result") for _, name in mentions.attributes)
+        # With `shield`, the task itself can look at the call after its deadline.
+        is_at_hand = any(it is asking for it in self.in_fields) or "shield" in mentions.called
+        return is_at_hand and any(name in ("cancel", "done", "result") for _, name in mentions.attributes)
 
     def _can_be_overtaken(self, sender: Any) -> bool:
         """A task continues some time after its answer has arrived, and a later message may be handled first.

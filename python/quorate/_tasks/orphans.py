@@ -12,6 +12,7 @@ from __future__ import annotations
 
 from .._context import context
 from .._environment import settings
+from .._mentions import mentions
 from .calls import EXCESS, HANG_UP
 from .waits import RETURN
 
@@ -44,18 +45,22 @@ def forget(tasks: Json | None, peer: int, is_received: bool, message: Json) -> t
     # A hang-up finds its blocking call by the tag.
     role = context.nodes[peer]._role
     needs_tag = name == HANG_UP or name in role._blocking or EXCESS in fields
-    # A store often holds the call of a transaction. It would have more states, with the tag and without.
-    may_be_held = role._is_store and fields.get("session") is not None
-    if needs_tag or may_be_held or key == orphan or not is_stale and orphan in abandoned:
+    if needs_tag or _may_be_held(role, name, fields) or key == orphan or not is_stale and orphan in abandoned:
         return None
     untagged = {field: value for field, value in fields.items() if field != "~id"}
     return _abandoning(tasks, rest if is_stale else [*rest, orphan]), {name: {**untagged, "await": ORPHAN}}
 
 
+def _may_be_held(role: Any, name: str, fields: Json) -> bool:
+    """A server that holds a call would have more states: with its tag, and without."""
+    is_in_session = role._is_store and fields.get("session") is not None
+    return is_in_session or name in role._handlers and role._handlers[name].__name__ in mentions.coroutines
+
+
 def _do_open_calls_matter() -> bool:
-    """Whether any open call lets a notice or an event overtake a task. See `Loop._can_be_overtaken`."""
+    """Whether any open call lets a later message or a deadline overtake a task. See `Loop._can_be_overtaken`."""
     has_events = any(node._role._is_store and node._role._is_ordered for node in context.nodes)
-    return has_events or bool(settings.connections) and settings.network() == "fifo"
+    return has_events or settings.network() == "fifo"
 
 
 def _abandoning(tasks: Json | None, keys: list[Json]) -> Json | None:
