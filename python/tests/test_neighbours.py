@@ -121,7 +121,8 @@ class Neighbours(Shop):
 
     def test_a_violation_of_a_renamed_property_does_not_clear_a_neighbour(self):
         self.versions(ONE_MORE, ("not_oversold", "within_limit"))
-        self.assertNotIn("The edit breaks no property", self.quorate(f"check shop.py {AGAINST} --neighbour-time 80s", 0))
+        printed = self.quorate(f"check shop.py {AGAINST} --neighbour-time 80s", 0)
+        self.assertNotIn("The edit breaks no property", printed)
 
     def test_one_more_fault_is_a_neighbour(self):
         self.versions(("sold <= LIMIT", "sold <= len(buyers)"), base=SHOP.replace("LIMIT = 2", "LIMIT = 9"))
