@@ -7,6 +7,7 @@
 mod orphans;
 mod parts;
 mod rows;
+mod value;
 
 use self::parts::Parts;
 use self::rows::Rows;

@@ -2,7 +2,7 @@
 
 use smallvec::SmallVec;
 
-use super::parts::{PartValue, canonical};
+use super::value::{PartValue, canonical};
 use crate::behaviour::Kind;
 use crate::cluster::rules::{left_of, message_of, with_message};
 use crate::cluster::words::Words;

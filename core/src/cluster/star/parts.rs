@@ -5,6 +5,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 use smallvec::SmallVec;
 
 use super::orphans::{is_at_bound, may_forget, simpler};
+use super::value::{PartValue, canonical};
 use crate::cluster::rules::{left_of, message_of, with_message};
 use crate::cluster::words::Words;
 use crate::reduced::grown;
@@ -14,14 +15,6 @@ use crate::system::{Budgets, Centre, Forgetting, Part, Word};
 const PLENTY: Word = 1 << 20;
 
 pub(super) type State = SmallVec<[Word; 20]>;
-
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct PartValue {
-    pub(super) leaf: usize,
-    pub(super) word: Word,
-    /// By hub: the number of an inbox with the leaf's messages to it.
-    pub(super) sent: SmallVec<[u32; 4]>,
-}
 
 /// The centres and parts of a cluster. The nodes of the centre are its *hubs*.
 ///
@@ -202,10 +195,4 @@ impl<'a> Parts<'a> {
             + self.parts.capacity() * (size_of::<PartValue>() + 16)
             + memos
     }
-}
-
-/// The number of the inbox with these flights.
-pub(super) fn canonical(words: &Words, node: usize, flights: Vec<u32>) -> u32 {
-    let inbox = words.rules().inbox().in_order(flights, |message| words.graphs().channel(node, message));
-    words.number_inbox(node, inbox)
 }
