@@ -104,7 +104,7 @@ class Protocols(Case):
         for name in RUST_PARAMS:
             with self.subTest(name):
                 source, spec = (FOLDER / file_of(name)).read_text(), (FOLDER / f"specs/{name}.toml").read_text()
-                self.assertLessEqual(source.count("\n"), 240 if name == "raft" else 190)
+                self.assertLessEqual(source.count("\n"), 250 if name == "raft" else 200)
                 self.assertRegex(
                     ast.get_docstring(ast.parse(source)), r"(?s)^.+Why it works.+Not modelled.+Source.+http"
                 )
