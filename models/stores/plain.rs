@@ -25,7 +25,7 @@ macro_rules! plain {
             fn term(&self) -> ::quorate::dynamic::Term {
                 match self {
                     $(Self::$variant $(($($part),*))? => $crate::plain::tuple(
-                        [stringify!($variant).into() $($(, $crate::plain::Plain::term($part))*)?],
+                        [$crate::plain::Plain::term(&stringify!($variant)) $($(, $crate::plain::Plain::term($part))*)?],
                     )),*
                 }
             }
@@ -51,6 +51,7 @@ pub(crate) use self::terms::{Plain, interned, items, tagged, tuple};
 #[cfg(feature = "python")]
 mod terms {
     use std::borrow::Borrow;
+    use std::cell::RefCell;
     use std::collections::{BTreeMap, BTreeSet, VecDeque};
     use std::sync::{Mutex, PoisonError};
 
@@ -151,8 +152,11 @@ mod terms {
     }
 
     impl Plain for &'static str {
+        /// Each state of a store has the same few names many times, so their terms share the text.
         fn term(&self) -> Term {
-            (*self).into()
+            thread_local!(static BY_ADDRESS: RefCell<BTreeMap<(*const u8, usize), Term>> = RefCell::default());
+            let address = (self.as_ptr(), self.len());
+            BY_ADDRESS.with_borrow_mut(|terms| terms.entry(address).or_insert_with(|| (*self).into()).clone())
         }
 
         fn read(term: &Term) -> Option<Self> {

@@ -1,9 +1,9 @@
 //! Keeps the results of an instance's code, for all searches and reports of a run.
 
-use std::hash::Hash;
+use std::hash::{BuildHasher, Hash, Hasher};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use super::read_tree::ReadTree;
 use super::{Event, Forgotten, Handlers, InFlight, Judgement, Outcome, Term};
@@ -20,8 +20,21 @@ fn attempt<T>(call: impl FnOnce() -> Result<T, String>) -> Result<T, Breakdown> 
     crate::running::attempt(call)?.map_err(Breakdown::Panic)
 }
 
+/// A key with its hash. Hashing a large state again for each insertion and each growth of the table is expensive.
+#[derive(PartialEq, Eq)]
+struct Hashed<K> {
+    hash: u64,
+    key: K,
+}
+
+impl<K> Hash for Hashed<K> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        state.write_u64(self.hash);
+    }
+}
+
 /// Results by arguments. Errors are never forgotten: one that depends on chance or on time must still replay.
-pub(crate) struct Memo<K, V>(RwLock<FxHashMap<K, Result<V, Breakdown>>>);
+pub(crate) struct Memo<K, V>(RwLock<FxHashMap<Hashed<K>, Result<V, Breakdown>>>);
 
 impl<K, V> Default for Memo<K, V> {
     fn default() -> Self {
@@ -40,10 +53,11 @@ impl<K: Eq + Hash, V: Clone> Memo<K, V> {
         keeps_all: bool,
         compute: &dyn Fn(&K) -> Result<V, Breakdown>,
     ) -> Result<V, Breakdown> {
+        let key = Hashed { hash: FxBuildHasher.hash_one(&key), key };
         if let Some(result) = self.0.read().unwrap_or_else(PoisonError::into_inner).get(&key) {
             return result.clone();
         }
-        let result = compute(&key);
+        let result = compute(&key.key);
         if result.is_ok() && !keeps_all {
             return result;
         }
