@@ -120,6 +120,12 @@ class Changes(Repository):
         printed = self.one_message(self.line("self.number = new"), "holds -> violated in 5 steps", cause)
         self.assertNotIn("--update-lock", printed)
         self.quorate(f"check --against HEAD {CRASH} --output markdown", 1, "`demo.py`:22 ```diff - self.save() ```")
+        markdown = self.quorate("check --against HEAD --output markdown", 1, "## FAILED")
+        self.assertEqual((markdown.count("```mermaid"), markdown.count("**Cause:**")), (1, 0))
+
+    def test_a_removed_property_is_a_warning(self):
+        self.edit(("@eventually\n", ""))
+        self.quorate("check --against HEAD --name two --output github", 0, "::warning", "all-add is no longer checked")
 
     def test_a_typo_is_one_message_for_all_checks(self):
         self.edit(TYPO)

@@ -74,18 +74,21 @@ impl<'a> ChangeAccount<'a> {
                 format!("If the change is intended, {also}run `{} check --update-lock`.", program::name())
             }));
         }
-        let what = match (&finding, change.checks.iter().any(|changed| !changed.flips.is_empty())) {
+        let flips = || change.checks.iter().flat_map(|changed| &changed.flips);
+        let removed = flips().find(|flip| flip.after.is_none());
+        let what = match (&finding, removed) {
             (Some(Finding { trace, .. }), _) => format!("{} is now violated", trace.property),
-            (None, true) => "a verdict has changed".to_owned(),
-            (None, false) => "only counts have changed".to_owned(),
+            (None, Some(flip)) => format!("{} is no longer checked", visible(&flip.property)),
+            (None, None) if flips().next().is_some() => "a verdict has changed".to_owned(),
+            (None, None) => "only counts have changed".to_owned(),
         };
         Self {
             topic: Topic::Change(change),
             word: "CHANGED",
             title: format!("{}: {what}", visible(&checked.check.instance.protocol)),
             level: match checks().map(CheckResult::exit).fold(Exit::Expected, Exit::and) {
-                Exit::Expected => Level::Note,
-                Exit::Undecided | Exit::Interrupted => Level::Warning,
+                Exit::Expected if removed.is_none() => Level::Note,
+                Exit::Expected | Exit::Undecided | Exit::Interrupted => Level::Warning,
                 _ => Level::Error,
             },
             place: change.place.as_ref(),

@@ -72,6 +72,7 @@ fn searched(survey: &Survey) -> String {
     let found = match (cleared_count, open_count) {
         (0, 0) => "There is no neighbouring instance of a check in which a property holds".to_owned(),
         (_, 0) => format!("The edit breaks no property in {all}, with another parameter or one more fault"),
+        (0, _) => format!("The search of {all} decided nothing; --neighbour-time gives it more time"),
         _ => format!(
             "Of {all}, with another parameter or one more fault, the edit breaks no property in {cleared_count}, and \
              {open_count} stayed undecided; --neighbour-time gives them more time"

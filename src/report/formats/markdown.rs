@@ -125,7 +125,11 @@ fn failure(of_check: &CheckAccount<'_>, links: &dyn Fn(&Finding<'_>) -> String) 
     let mut text = format!("\n## {status} {}: {}\n\n", cell(&check.instance.protocol), cell(&check.name));
     text.extend(check.place.iter().map(|(file, line)| format!("{}:{line}\n\n", code(file))));
     text.extend(of_check.reasons.iter().map(|reason| format!("- {}\n", cell(&reason.text))));
-    text.extend(of_check.findings().iter().map(|finding| format!("\n{}", counterexample(finding, &links(finding)))));
+    for finding in of_check.findings() {
+        // The section of a change has the cause and a diagram for all its checks.
+        let shown = if of_check.is_explained { links(finding) } else { counterexample(finding, &links(finding)) };
+        text += &format!("\n{shown}");
+    }
     text
 }
 
@@ -134,7 +138,9 @@ fn change(message: &ChangeAccount<'_>) -> String {
     if let Some(place) = message.place {
         text += &format!("{}:{}\n\n{}\n", code(&place.file), place.line, fenced("diff", &diff(place)));
     }
-    text + &fenced("text", &message.lines())
+    text += &fenced("text", &message.lines());
+    text.extend(message.finding.iter().map(|it| format!("\n```mermaid\n{}```\n", mermaid(it.trace, &it.labels))));
+    text
 }
 
 fn fenced(language: &str, lines: &[String]) -> String {
