@@ -68,6 +68,71 @@ class Runs(Case):
         self.assertNotIn("fault", self.quorate("check model.py", 1, *texts))
         self.quorate("check model.py --loss 1", 1, "cause: the run needs no fault")
 
+    def test_the_cause_skips_equal_calls_in_both_branches_of_a_deviation(self):
+        self.model("""
+            from quorate import stores
+            BUG = deviation("bug", breaks="is-small", about="It writes 2.")
+            class Client(Node):
+                async def run(self):
+                    if BUG:
+                        async with db.transaction() as tx:
+                            await tx.update("item", 1, n=2)
+                    else:
+                        async with db.transaction() as tx:
+                            await tx.update("item", 1, n=1)
+            db, client = stores.Sql.one(rows={("item", 1): {"n": 0}}), Client.one()
+            @always
+            def is_small():
+                return db.row("item", 1)["n"] < 2
+        """)
+        texts = "bug first acts at step 2, where client sends `UPDATE item[1] SET n=2`", "`UPDATE item[1] SET n=1`"
+        self.assertNotIn("await", self.quorate("check model.py --deviation bug", 1, *texts))
+
+    def test_a_row_names_an_exception_before_its_consequences(self):
+        self.model("""
+            class Client(Node):
+                done = False
+                @action(times=1)
+                def finish(self):
+                    self.done = misspelt
+            client = Client.one()
+            @eventually
+            def finishes():
+                return client.done
+        """)
+        self.write("spec.toml", 'protocol = "model.py"\n[[check]]\nname = "all"\n')
+        self.quorate("check spec.toml", 1, "all handlers-behave violated in 1 (+1)")
+
+    def test_a_late_request_may_be_from_before_the_crash(self):
+        self.model("""
+            from quorate import stores
+            class Client(Node):
+                done = False
+                async def run(self):
+                    if await redis.setnx("lock", 1):
+                        await redis.delete("lock")
+                        self.done = True
+            redis, client = stores.Redis.one(), Client.one()
+            @always
+            def is_free():
+                return not (client.done and redis.get("lock"))
+        """)
+        self.quorate("""check model.py --crashes '{total=1,of=["client"]}'""", 1, "late, from the start or step 2")
+
+    def test_an_update_has_no_limit_and_says_so_unless_that_is_a_column(self):
+        for first, is_warned in [("n", True), ("limit", False)]:
+            self.model(f"""
+                from quorate import stores
+                class Client(Node):
+                    async def run(self):
+                        await db.update("job", limit=1)
+                db, client = stores.Sql.one(rows={{("job", 1): {{"{first}": 0}}}}), Client.one()
+                @always
+                def is_untouched():
+                    return db.row("job", 1).get("limit") != 1
+            """)
+            self.assertEqual("`limit=` sets a column" in self.quorate("check model.py", 1), is_warned)
+
     def test_the_model_of_the_readme_holds_with_its_fix(self):
         model = self.copy("examples/seats.py")
         self.quorate("check seats.py", 1, "the last seat is sold twice")

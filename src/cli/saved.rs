@@ -11,8 +11,8 @@ use crate::report::json;
 use crate::report::viewer::PAGE_DATA_TAG;
 use crate::run::share::Timings;
 use crate::spec::suggestion;
-use crate::system::{Action, Explain};
-use crate::trace::{Astray, CODE_PREFIX, Code, Trace, retake, settled};
+use crate::system::Explain;
+use crate::trace::{Astray, CODE_PREFIX, Code, Labels, Trace, retake, settled};
 
 /// A trace, and its source for messages.
 pub(crate) struct Found {
@@ -136,7 +136,7 @@ fn build(session: &Session<'_>, instance: &Instance) -> Result<Box<dyn Explain>,
 /// Checks that all steps of a code are possible.
 pub(crate) fn check_steps(session: &Session<'_>, code: &Code) -> Result<(), Error> {
     let system = build(session, &code.instance).map_err(|message| Error::Usage(format!("the code: {message}")))?;
-    code.follow(&*system).map(drop).map_err(|astray| impossible_step(code, &astray))
+    code.follow(&*system).map(drop).map_err(|astray| impossible_step(&*system, code, &astray))
 }
 
 /// The system that a trace was taken from, and the index of its property.
@@ -176,7 +176,7 @@ pub(crate) fn replay_saved(session: &Session<'_>, source: &str) -> Result<Replay
 fn follow(session: &Session<'_>, text: &str) -> Result<Trace, Error> {
     let code = Code::parse(text).map_err(|error| Error::Usage(error.to_string()))?;
     let (system, property_ix) = system(session, &code.instance, &code.property, "the code")?;
-    let path = code.follow(&*system).map_err(|astray| impossible_step(&code, &astray))?;
+    let path = code.follow(&*system).map_err(|astray| impossible_step(&*system, &code, &astray))?;
     let last = path.states.last().expect("a path has at least one state");
     // A code does not say where its loop begins.
     if let Some(path) = settled(&*system, &path, property_ix) {
@@ -192,8 +192,9 @@ fn follow(session: &Session<'_>, text: &str) -> Result<Trace, Error> {
     Ok(Trace::of(&*system, &path, &code.instance, property_ix))
 }
 
-fn impossible_step(code: &Code, astray: &Astray) -> Error {
-    let possible: Vec<String> = astray.enabled.iter().map(Action::to_string).map(|one| format!("\n  {one}")).collect();
+fn impossible_step(system: &dyn Explain, code: &Code, astray: &Astray) -> Error {
+    let labels = Labels::of_values(system);
+    let possible: Vec<String> = astray.enabled.iter().map(|action| format!("\n  {}", labels.text(action))).collect();
     Error::Gone(format!(
         "the code: not confirmed: step {} of {} is no longer possible\npossible steps:{}",
         astray.step,

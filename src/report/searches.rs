@@ -1,5 +1,6 @@
 //! Which search decided a property, and how far each search has come.
 
+use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::{Ended, Method, SearchRun, Statistics, StopReason, Verdict};
 use crate::report::numbers::{bytes, count, counted, elapsed};
 use crate::run::CheckOutcome;
@@ -69,8 +70,13 @@ pub(super) fn numbers(outcome: &CheckOutcome) -> String {
             outcome.decisions.deciding(*ix).method == search.method
                 && !matches!(outcome.verdict(*ix), Verdict::Undecided(_))
         };
-        let count = (0..outcome.properties.len()).filter(is_its).count();
-        Some(format!("  {}; decided {count} of the properties\n", self::counts(search)?))
+        // The list above omits the built-in property where it holds.
+        let decided = (0..outcome.properties.len()).filter(is_its);
+        let decided = match decided.clone().filter(|ix| outcome.properties[*ix].name != HANDLERS_BEHAVE).count() {
+            0 if decided.count() > 0 => HANDLERS_BEHAVE.to_owned(),
+            count => format!("{count} of the properties"),
+        };
+        Some(format!("  {}; decided {decided}\n", self::counts(search)?))
     };
     let others = outcome.decisions.searches()[1..].iter().filter(|it| it.method != first.method);
     let others: String = others.filter_map(line).collect();

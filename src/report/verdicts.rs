@@ -71,6 +71,8 @@ pub(super) fn kind_width(properties: &[PropertyCard]) -> usize {
 impl Words {
     fn add(&mut self, card: &PropertyCard, verdict: Verdict, steps: Option<u32>) {
         match verdict {
+            // Other violations usually follow from a failure of the model's code.
+            Verdict::Violated if card.name == HANDLERS_BEHAVE => self.violated.insert(0, (card.name.clone(), steps)),
             Verdict::Violated => self.violated.push((card.name.clone(), steps)),
             Verdict::Holds => self.holding += 1,
             Verdict::Reachable => self.reachable += 1,

@@ -18,7 +18,7 @@ fn report(test: &str, words: &str) -> Json {
 fn a_large_model_is_proved_by_the_reduced_search_without_options() {
     let parts = [
         "election-safety",
-        "; decided 2 of the properties",
+        "; decided 1 of the properties",
         "stopped when every property was decided",
         "maximal states",
         "note: the search recorded only the facts",

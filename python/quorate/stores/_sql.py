@@ -7,7 +7,7 @@ from types import FunctionType
 
 from .._ambient import has_token, note_order
 from .._context import PROPERTY, context, refuse, suggestion
-from .._nodes import actions, background, labels, local
+from .._nodes import Ref, actions, background, labels, local
 from .._values import Encoded, decode, known
 from ._node import Store, as_list, caveat, command, flag, form, incomplete, number, only_remote
 from ._session import Session, ignored
@@ -24,6 +24,8 @@ if TYPE_CHECKING:
     Where = Row | Callable[[Row], Any] | None
 
 _LEVELS = {"read committed": "ReadCommitted", "repeatable read": "RepeatableRead", "serializable": "Serializable"}
+_CLAUSES = ("limit", "order_by", "returning", "for_update", "skip_locked", "nowait")
+"""Keywords that look like options of a write, and are columns."""
 _indexes: list[tuple[Any, dict[Any, Any]]] = []
 """The encoded rows that properties have read last, with each row by its key."""
 
@@ -89,6 +91,14 @@ def _key(id: Any, where: Where) -> Any:
     if id is None:
         caveat("warning", "a write with `id=None` applies to all rows that match `where`; `id = NULL` would match none")
     return None if id is ... else id
+
+
+def _warn_of_clauses(on: Any, table: str, columns: Any) -> None:
+    db = on.db if type(on) is Transaction else on
+    first = (db._role if type(db) is Ref else db)._first_stored or {}
+    for name in filter(columns.__contains__, _CLAUSES):
+        if not any(key[0] == table and name in row for key, row in dict.items(first)):
+            caveat("warning", f"`{name}=` sets a column of that name, since a write has no such option")
 
 
 def _index(rows: Encoded) -> dict[Any, Any]:
@@ -177,6 +187,7 @@ class Statements:
         """The number of rows. A new value may be a function of the old row: `n=lambda row: row["n"] + 1`."""
         if not columns:
             refuse("an update needs a column to set, as in `update(table, id, state='done')`")
+        _warn_of_clauses(self, table, columns)
         return _run(self, number, _rows(("Update",), table, _key(id, where), where, columns))
 
     @local

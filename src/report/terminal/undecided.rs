@@ -32,11 +32,14 @@ pub(super) fn lines(outcome: &CheckOutcome, property_ixs: &[usize]) -> String {
 fn clear(outcome: &CheckOutcome, property_ixs: &[usize]) -> String {
     let kinds =
         property_ixs.iter().map(|ix| (*ix, outcome.properties[*ix].kind)).filter(|(_, kind)| !kind.is_witness());
-    let depths: Vec<Option<u32>> = kinds.map(|(ix, kind)| outcome.decisions.clear_steps(ix, kind)).collect();
+    let depths: Vec<Option<u32>> = kinds.clone().map(|(ix, kind)| outcome.decisions.clear_steps(ix, kind)).collect();
     let Some(steps) = depths.iter().flatten().min() else { return String::new() };
+    let clear = kinds.zip(&depths).filter(|(_, depth)| depth.is_some());
+    let names = clear.map(|((ix, _), _)| outcome.properties[ix].name.as_str());
     let of = match depths.iter().flatten().count() {
-        count if count < depths.len() => format!(" of {count} of them"),
-        _ => String::new(),
+        count if count == depths.len() => String::new(),
+        count if count <= NAMES_MAX => format!(" of {}", names.collect::<Vec<_>>().join(" or ")),
+        count => format!(" of {count} of them"),
     };
     format!("; no violation{of} in the first {}", counted((*steps).into(), "step"))
 }

@@ -62,9 +62,12 @@ fn write_list<T>(
     f.write_str(close)
 }
 
+/// The field of a request or an answer that names its call. Only the alternate form shows it.
+pub(crate) const CALL_TAG: &str = "await";
+
 fn write_fields(f: &mut fmt::Formatter<'_>, name: &str, fields: &[(String, Value)]) -> fmt::Result {
     f.write_str(name)?;
-    let fields: Vec<_> = fields.iter().filter(|(name, _)| f.alternate() || name != "await").collect();
+    let fields: Vec<_> = fields.iter().filter(|(name, _)| f.alternate() || name != CALL_TAG).collect();
     let brackets = if fields.is_empty() { ["", ""] } else { [" { ", " }"] };
     write_list(f, brackets, &fields, |(name, value), f| write!(f, "{name}: {value}"))
 }

@@ -18,6 +18,7 @@ mod serializer;
 pub mod words;
 
 pub(crate) use difference::{Difference, difference};
+pub(crate) use display::CALL_TAG;
 pub(crate) use json::present;
 use serde::Serialize;
 

@@ -1,6 +1,6 @@
 //! Adds the point of no return and the contrast to a trace.
 
-use super::contrast::follow;
+use super::contrast::{Likeness, follow};
 use crate::cluster::{Entry, Instance};
 use crate::engine::Path;
 use crate::model::NoOpDelivery;
@@ -65,5 +65,5 @@ fn no_return_in_any_run(
         let (here, there) = (system.snapshot(&path.states[steps]), consuming.snapshot(state));
         (here.nodes, here.history) == (there.nodes, there.history)
     };
-    search(&*consuming, &Path { ending: path.ending, ..follow(&*consuming, trace, bounds, &is_same)? })
+    search(&*consuming, &Path { ending: path.ending, ..follow(&*consuming, trace, Likeness::Exact, bounds, &is_same)? })
 }

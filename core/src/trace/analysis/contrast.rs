@@ -1,16 +1,46 @@
 //! The contrast: the same schedule on the protocol without its deviations, and where the two runs diverge.
 
 use rustc_hash::FxHashSet;
+use serde::Serialize;
+use serde_json::Value as Json;
 
 use crate::engine::{self, Path};
 use crate::running::quietly;
-use crate::system::{Action, Explain, PropertyKind, Snapshot, Successors, Value, Word};
+use crate::system::{Action, CALL_TAG, Explain, PropertyKind, Snapshot, Successors, Value, Word};
 use crate::trace::endless::evidence;
 use crate::trace::format::json;
 use crate::trace::record::step_between;
 use crate::trace::replay::{Replay, nearest, replay, retake};
 use crate::trace::written::Written;
 use crate::trace::{Bounds, Contrast, Ending, Part, Step, Trace};
+
+/// How the parts of two runs are compared.
+#[derive(Clone, Copy)]
+pub(in crate::trace) enum Likeness {
+    Exact,
+    /// Without the tags of calls. They name places in the code, so they differ between the branches of a deviation.
+    Untagged,
+}
+
+impl Likeness {
+    fn of(self, part: &impl Serialize) -> Json {
+        fn untag(json: &mut Json) {
+            match json {
+                Json::Object(members) => {
+                    members.shift_remove(CALL_TAG);
+                    members.values_mut().for_each(untag);
+                }
+                Json::Array(items) => items.iter_mut().for_each(untag),
+                _ => {}
+            }
+        }
+        let mut json = json(part);
+        if let Self::Untagged = self {
+            untag(&mut json);
+        }
+        json
+    }
+}
 
 /// Replays `trace` in `system`, the same instance without its deviations, until the runs diverge.
 pub fn contrast(system: &dyn Explain, trace: &Trace) -> Contrast {
@@ -28,7 +58,7 @@ pub fn contrast_within(system: &dyn Explain, trace: &Trace, bounds: &Bounds<'_>)
 
 /// A step that is enabled only in `system` after the actions of the trace, if the run does not end there.
 fn still_possible(system: &dyn Explain, trace: &Trace, bounds: &Bounds<'_>) -> Option<Action> {
-    let here = follow(system, trace, bounds, &|_, _| true)?.states.pop()?;
+    let here = follow(system, trace, Likeness::Exact, bounds, &|_, _| true)?.states.pop()?;
     let property_ix = system.properties().iter().position(|card| card.name == trace.property);
     if property_ix.is_some_and(|ix| matches!(replay(system, trace, ix), Replay::Confirmed { .. })) {
         return None;
@@ -48,10 +78,11 @@ fn still_possible(system: &dyn Explain, trace: &Trace, bounds: &Bounds<'_>) -> O
 pub(in crate::trace) fn follow(
     system: &dyn Explain,
     trace: &Trace,
+    likeness: Likeness,
     bounds: &Bounds<'_>,
     fits: &dyn Fn(usize, &[Word]) -> bool,
 ) -> Option<Path> {
-    let start = initial(system, &trace.start)?;
+    let start = initial(system, &trace.start, likeness)?;
     let mut path = Path { states: vec![start], steps: Vec::new(), ending: engine::Ending::Found };
     // By step: the other transitions with its action. A torn save and a power failure may have the same one.
     let mut others: Vec<Vec<(usize, Box<[Word]>)>> = Vec::new();
@@ -62,7 +93,7 @@ pub(in crate::trace) fn follow(
         }
         let ix = path.steps.len();
         if others.len() == ix {
-            others.push(taking(system, &path.states[ix], &recorded.action).into_iter().rev().collect());
+            others.push(taking(system, &path.states[ix], &recorded.action, likeness).into_iter().rev().collect());
         }
         match others[ix].pop() {
             Some((index, next)) if fits(ix + 1, &next) && !dead_ends.contains(&(ix + 1, next.clone())) => {
@@ -82,37 +113,44 @@ pub(in crate::trace) fn follow(
 
 /// The path of the trace's own system. Where several take its actions, it prefers one that ends in the finding.
 pub(in crate::trace) fn path_of(system: &dyn Explain, trace: &Trace) -> Option<Path> {
-    let path = follow(system, trace, &Bounds::NONE, &|_, _| true)?;
+    let path = follow(system, trace, Likeness::Exact, &Bounds::NONE, &|_, _| true)?;
     let property_ix = system.properties().iter().position(|card| card.name == trace.property);
     let is_missed = |ix: &usize| trace.ending.is_none() && evidence(system, &path, *ix).is_err();
     quietly(|| property_ix.filter(is_missed).and_then(|ix| retake(system, trace, ix).1)).or(Some(path))
 }
 
 /// The initial state with these nodes and messages. What an observer records is no behaviour of the protocol.
-fn initial(system: &dyn Explain, start: &Snapshot) -> Option<Box<[Word]>> {
-    let unobserved = |state: Snapshot| json(&Snapshot { history: Value::Unit, ..state });
+fn initial(system: &dyn Explain, start: &Snapshot, likeness: Likeness) -> Option<Box<[Word]>> {
+    let unobserved = |state: Snapshot| likeness.of(&Snapshot { history: Value::Unit, ..state });
     let start = unobserved(start.clone());
     system.initial().into_iter().find(|state| unobserved(system.snapshot(state)) == start)
 }
 
 /// A step without its changes of the history.
-fn unobserved(step: &Step) -> serde_json::Value {
+fn unobserved(step: &Step) -> Json {
     let mut step = step.clone();
     step.changes.retain(|change| change.part != Part::History);
-    json(&step)
+    Likeness::Untagged.of(&step)
 }
 
-/// The transitions out of `here` that are written as `action`, each with its index and its target.
-fn taking(system: &dyn Explain, here: &[Word], action: &Action) -> Vec<(usize, Box<[Word]>)> {
-    let (mut successors, wanted) = (Successors::default(), json(action));
+/// The transitions out of `here` that are written as `action`, each with its index and its target. `likeness` applies
+/// only if none is exactly equal.
+fn taking(system: &dyn Explain, here: &[Word], action: &Action, likeness: Likeness) -> Vec<(usize, Box<[Word]>)> {
+    let mut successors = Successors::default();
     system.successors(here, &mut successors);
-    let alike = successors.iter().enumerate().filter(|(index, _)| json(&system.action(here, *index)) == wanted);
-    let taken = alike.map(|(index, successor)| {
-        let mut next = Box::from(here);
-        successor.apply(&mut next);
-        (index, next)
-    });
-    taken.collect()
+    let alike = |likeness: Likeness| -> Vec<_> {
+        let wanted = likeness.of(action);
+        let all = successors.iter().enumerate();
+        let taken = all.filter(|(index, _)| likeness.of(&system.action(here, *index)) == wanted);
+        let with_target = taken.map(|(index, successor)| {
+            let mut next = Box::from(here);
+            successor.apply(&mut next);
+            (index, next)
+        });
+        with_target.collect()
+    };
+    let equal = alike(Likeness::Exact);
+    if equal.is_empty() { alike(likeness) } else { equal }
 }
 
 /// Like [`contrast`], for any sequence of steps. `keeps_delivered` is whether delivered messages stay in flight.
@@ -127,7 +165,7 @@ fn part(
     keeps_delivered: bool,
     bounds: &Bounds<'_>,
 ) -> Option<Contrast> {
-    let Some(mut here) = initial(system, start) else {
+    let Some(mut here) = initial(system, start, Likeness::Untagged) else {
         return Some(Contrast::AtStart);
     };
     // A deviation may only record a fact, such as a commit. That counts if the nodes never behave differently.
@@ -141,11 +179,12 @@ fn part(
             let action = system.action(&here, index);
             (step_between(action, &before, &system.snapshot(&next), keeps_delivered).written(), next)
         };
-        let mut taken: Vec<_> = taking(system, &here, &recorded.action).into_iter().map(with_effects).collect();
+        let taken = taking(system, &here, &recorded.action, Likeness::Untagged);
+        let mut taken: Vec<_> = taken.into_iter().map(with_effects).collect();
         match taken.iter().position(|(there, _)| unobserved(there) == unobserved(recorded)) {
             Some(same) => {
                 let (there, next) = taken.swap_remove(same);
-                if in_history.is_none() && json(&there) != json(recorded) {
+                if in_history.is_none() && Likeness::Untagged.of(&there) != Likeness::Untagged.of(recorded) {
                     in_history = Some(Contrast::Otherwise { step: ix + 1, there });
                 }
                 here = next;

@@ -17,7 +17,7 @@ use crate::system::{
     Action, ActionKind, Declarations, Explain, Grounds, Labelled, Lane, Meaning, NodeSnapshot, ShownTask, Snapshot,
     StepKind, Successors, Value,
 };
-use crate::trace::analysis::contrast::{contrast_of, follow, path_of};
+use crate::trace::analysis::contrast::{Likeness, contrast_of, follow, path_of};
 use crate::trace::record::{part_changes, step_between};
 use crate::trace::{Bounds, Change, Contrast, Ending, Part, Step, Trace, Written, contrast, setting, steps};
 
@@ -236,7 +236,7 @@ impl Labels {
     /// A step of the trace, from 1, with the effects that readers see in another system.
     fn step_in(&mut self, system: &dyn Explain, trace: &Trace, step: usize) -> Option<Step> {
         let first = Trace { steps: trace.steps.get(..step)?.to_vec(), ..trace.clone() };
-        let path = follow(system, &first, &Bounds::NONE, &|_, _| true)?;
+        let path = follow(system, &first, Likeness::Untagged, &Bounds::NONE, &|_, _| true)?;
         let shown = self.record(system, &path, &trace.instance).1.pop();
         shown.filter(|_| system.declarations().is_some_and(Declarations::has_internals))
     }
