@@ -33,6 +33,12 @@ pub fn manifest(entry: &dyn Entry, catalogue: &[&dyn Entry]) -> Manifest {
     spec::read(Source::file(file, text), catalogue).unwrap_or_else(|mistakes| panic!("{mistakes:?}"))
 }
 
+/// Every `step`th item, or all of them with `QUORATE_TEST_ALL_CHECKS=1`, as in `.ci/long library`.
+pub fn sample<T>(items: impl IntoIterator<Item = T>, step: usize) -> Vec<T> {
+    let takes_all = std::env::var_os("QUORATE_TEST_ALL_CHECKS").is_some();
+    items.into_iter().step_by(if takes_all { 1 } else { step }).collect()
+}
+
 /// Whether to rewrite generated pages: `QUORATE_BLESS=1`.
 pub fn blesses() -> bool {
     std::env::var_os("QUORATE_BLESS").is_some()

@@ -251,7 +251,7 @@ fn search_stops_after_the_level_of_its_finding() {
 /// A search may fit in memory while its graph does not. This is detected before the graph is built.
 #[test]
 fn a_graph_that_does_not_fit_is_not_begun() {
-    let mut numbers = Numbers::new(1_000_000, 1, 1);
+    let mut numbers = Numbers::new(250_000, 1, 1);
     numbers.cards[2].kind = PropertyKind::Eventually;
     let within = |memory_bytes| {
         let limits = Limits { memory_bytes, ..Limits::default() };

@@ -8,6 +8,7 @@ use quorate::engine::{Paths, Silent, Statistics, Verdict};
 use quorate::spec::{self, Check, Failure, Manifest, RunOptions, Size};
 use quorate::trace::Trace;
 use quorate_models::CATALOGUE;
+pub use quorate_test_support::sample;
 
 /// The spec of a protocol.
 pub fn manifest(entry: &dyn Entry) -> Manifest {
@@ -23,12 +24,6 @@ pub fn entry_of(check: &Check) -> &'static dyn Entry {
 /// The small checks of all protocols.
 pub fn small_checks() -> Vec<Check> {
     CATALOGUE.iter().flat_map(|entry| manifest(*entry).checks).filter(|check| check.size == Size::Small).collect()
-}
-
-/// Every `step`th item, or all of them with `QUORATE_TEST_ALL_CHECKS=1`, as in `.ci/long library`.
-pub fn sample<T>(items: impl IntoIterator<Item = T>, step: usize) -> Vec<T> {
-    let takes_all = std::env::var_os("QUORATE_TEST_ALL_CHECKS").is_some();
-    items.into_iter().step_by(if takes_all { 1 } else { step }).collect()
 }
 
 /// The result for each item, in any order.

@@ -444,7 +444,7 @@ pub fn is_violated(protocol: &Lively, environment: &Environment, fairness: Fairn
 
 #[test]
 fn verdicts_match_the_written_definition_and_every_counterexample_replays() {
-    let (counts, config) = (Counts::default(), Config { max_global_rejects: u32::MAX, ..super::seeded(600) });
+    let (counts, config) = (Counts::default(), Config { max_global_rejects: u32::MAX, ..super::sampled(600) });
     let cases = (
         prop_oneof![1 => drawn().boxed(), 4 => talkative().boxed()],
         environment(),

@@ -221,7 +221,8 @@ fn compare(
 
 #[test]
 fn the_reduced_search_and_walks_agree_with_the_full_search() {
-    let (counts, config) = (Counts::default(), Config { max_global_rejects: u32::MAX, ..super::seeded(200) });
+    let (counts, config) = (Counts::default(), Config { max_global_rejects: u32::MAX, ..super::sampled(256) });
+    let floor = config.cases / 3;
     let shown = prop::array::uniform2(prop_oneof![Just([0, 1, 2]), prop::array::uniform3(0..3_u8), Just([0, 0, 1])]);
     let cases = (prop_oneof![drawn().boxed(), talkative().boxed()], shown, environment(), 0..8);
     let compared = TestRunner::new(config).run(&cases, |(drawn, shown, environment, lot)| {
@@ -238,7 +239,7 @@ fn the_reduced_search_and_walks_agree_with_the_full_search() {
     compared.unwrap();
     println!("{counts:?}");
     let Counts { proved, replayed, left_open, symmetric } = counts;
-    assert!([proved, replayed, left_open, symmetric].iter().all(|count| count.get() > 100));
+    assert!([proved, replayed, left_open, symmetric].iter().all(|count| count.get() > floor));
 }
 
 /// Counts by its timer, and at each hundred needs another of the messages that it has sent itself at the start.

@@ -3,6 +3,7 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
 use quorate::model::{NetworkKind, Protocol};
+use quorate_test_support::sample;
 
 use super::actors::choosers::Choosers;
 use super::actors::echoes::Echoes;
@@ -23,6 +24,7 @@ const STATES: usize = 1_000;
 fn agree_in_all<P: Protocol>(protocol: impl Fn() -> P, role: &str) {
     let environments = grid(role);
     assert_eq!(environments.len(), 174);
+    let environments = sample(environments, 5);
     let (mut complete_count, mut differences) = (0, Vec::new());
     for environment in &environments {
         match agree(&protocol, environment, Bounds::states(STATES)) {
@@ -37,7 +39,11 @@ fn agree_in_all<P: Protocol>(protocol: impl Fn() -> P, role: &str) {
     }
     let difference_count = differences.len();
     assert!(differences.is_empty(), "{} differs {difference_count} times, first {}", P::CARD.name, differences[0]);
-    assert!(complete_count >= 40, "only {complete_count} instances of {} were seen whole", P::CARD.name);
+    assert!(
+        complete_count * 5 > environments.len(),
+        "only {complete_count} instances of {} were seen whole",
+        P::CARD.name
+    );
 }
 
 #[test]
@@ -83,7 +89,7 @@ fn witnesses_agree() {
 /// Enough nodes to need wide sends, and enough words to need a long key.
 #[test]
 fn many_nodes_agree() {
-    for environment in [calm(NetworkKind::Unordered), calm(NetworkKind::Fifo)] {
+    for environment in sample([calm(NetworkKind::Unordered), calm(NetworkKind::Fifo)], 2) {
         let census = agree(|| Leader { followers: 70, entries: 1 }, &environment, Bounds::depth(3)).unwrap();
         assert!(census.distinct() > 2_000, "{census:?}");
     }

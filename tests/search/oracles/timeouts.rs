@@ -249,7 +249,9 @@ fn early_timeouts(cluster: &Cluster<Awaiting>) -> u64 {
 #[test]
 fn timeouts_match_the_reference() {
     let (cases, with_early) = ((awaiting(), environment(), vec(0..999_usize, 12), 0..5), Cell::new(0));
-    let compared = TestRunner::new(super::seeded(400)).run(&cases, |(mut protocol, environment, turns, connects)| {
+    let config = super::sampled(400);
+    let floor = config.cases / 20;
+    let compared = TestRunner::new(config).run(&cases, |(mut protocol, environment, turns, connects)| {
         if connects == 0 && environment.network != NetworkKind::Duplicating {
             protocol.drawn.notices = vec![Some((1, 2))];
         }
@@ -263,7 +265,7 @@ fn timeouts_match_the_reference() {
         Ok(())
     });
     compared.unwrap();
-    assert!(with_early.get() >= 20, "{with_early:?}");
+    assert!(with_early.get() >= floor, "{with_early:?}");
 }
 
 /// Node 0 waits for both others, or by mistake for one of them. They wait for node 0, or for each other.

@@ -131,7 +131,7 @@ fn stopped_search_reports_its_checked_depth() {
         "protocol = \"errand\"\n[[check]]\nname = \"a\"\nparams = { rounds = 4 }\nlimits = { depth = 5 }\n",
     );
     let ran = project.errand(&["check", "a.toml"]);
-    assert!(ran.out.contains(" of them in the first 4 steps"), "{}", ran.out);
+    assert!(ran.out.contains("of few-asked or done-stays or answered in the first 4 steps"), "{}", ran.out);
 }
 
 const RECIPE: &str = r#"protocol = "errand"

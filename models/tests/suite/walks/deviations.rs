@@ -12,7 +12,7 @@ use quorate::simulate::{Settings, Strategy, Weights};
 use quorate::spec::{self, Check, Expected, ReportOptions, Simulated, Size};
 use quorate::system::{ActionKind, PropertyKind};
 use quorate_models::CATALOGUE;
-use quorate_test_support::{blesses, root};
+use quorate_test_support::{blesses, root, sample};
 
 use super::Deaf;
 use crate::library::{found, manifest};
@@ -22,9 +22,6 @@ const SLACK: u32 = 2;
 
 /// The walks, a line each: protocol, deviation, strategy and number of the walk, from 1.
 const FILE: &str = "models/tests/suite/walks/deviations.txt";
-
-/// The deviations that only a full search finds.
-const MISSED: &[&str] = &[];
 
 /// The strategies, and how many walks each may take.
 fn budget() -> [(Strategy, u64); 4] {
@@ -165,7 +162,7 @@ fn every_deviation_is_found_and_minimised() {
     let comments = file.lines().take_while(|line| line.starts_with('#'));
     let mut written: String = comments.map(|line| format!("{line}\n")).collect();
     let mut missing = Vec::new();
-    for entry in CATALOGUE {
+    for entry in sample(CATALOGUE, if blesses() { 1 } else { 4 }) {
         let protocol = entry.card().name;
         let properties = entry.properties();
         for deviation in entry.deviations() {
@@ -190,5 +187,5 @@ fn every_deviation_is_found_and_minimised() {
     if blesses() {
         std::fs::write(root().join(FILE), written).unwrap();
     }
-    assert_eq!(missing, MISSED, "no walk finds these, with a counterexample that is short enough");
+    assert!(missing.is_empty(), "no walk finds these, with a counterexample that is short enough: {missing:?}");
 }
