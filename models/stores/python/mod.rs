@@ -22,6 +22,7 @@
 //! or else a `refusal`. A statement of SQL may have functions of rows. Then the answer may be what it `needs`, and the
 //! node asks again with more `results`.
 
+mod databases;
 mod host;
 mod hosted;
 mod others;

@@ -1,10 +1,12 @@
 //! SQL in Python. A row is a dict, and a condition or a new value may be a function of the row.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use quorate::dynamic::Term;
 use quorate::model::Refusal;
 
+use super::databases::{self, Columns, row_term};
 use super::hosted::{Caveat, Hosted, Outcome, or_default};
 use crate::plain::{Plain, tagged};
 use crate::server::{Effects, Session, Store};
@@ -12,11 +14,9 @@ use crate::sql::{
     Access, Change, Comparison, Database, Error, Isolation, Reply, Row, Statement, UPDATES_KEY, Value, Verb,
 };
 
-type Columns = BTreeMap<&'static str, Value>;
-
 #[derive(Clone)]
 pub(super) struct Sql {
-    database: Database,
+    database: Rc<Database>,
     functions: Results,
 }
 
@@ -39,10 +39,6 @@ impl Results {
     }
 }
 
-fn row_term(row: &Row) -> Term {
-    row.columns().chain([("id", row.key())]).collect::<Columns>().term()
-}
-
 /// Answers the action `activity`.
 pub(super) fn activity(request: &Term) -> Option<Term> {
     let sql = Sql::load(&request["stored"], &request["live"][0], request)?;
@@ -54,11 +50,13 @@ impl Store for Sql {
     type Reply = Reply;
 
     fn serve(&mut self, session: Session, statement: &Statement) -> Effects<Reply> {
-        self.database.execute_with(session, statement.clone(), &mut |it, row| self.functions.get(it, row)).into()
+        Rc::make_mut(&mut self.database)
+            .execute_with(session, statement.clone(), &mut |it, row| self.functions.get(it, row))
+            .into()
     }
 
     fn disconnect(&mut self, session: Session) -> Effects<Reply> {
-        self.database.close_with(session, &mut |it, row| self.functions.get(it, row)).into()
+        Rc::make_mut(&mut self.database).close_with(session, &mut |it, row| self.functions.get(it, row)).into()
     }
 
     fn has_session(&self, session: Session) -> bool {
@@ -71,24 +69,14 @@ impl Store for Sql {
 }
 
 impl Hosted for Sql {
-    /// `live` is the whole database, unless its rows say everything.
     fn load(stored: &Term, live: &Term, request: &Term) -> Option<Self> {
-        let with_row = |database: Database, ((table, id), columns): ((&'static str, Value), Columns)| {
-            let others = columns.into_iter().filter(|(column, _)| *column != "id");
-            database.with_row(table, others.fold(Row::with_key(id), |row, (column, value)| row.with(column, value)))
-        };
-        let database = match Option::read(live)? {
-            Some(database) => database,
-            None => or_default::<BTreeMap<_, _>>(stored)?.into_iter().fold(Database::default(), with_row),
-        };
+        let database = databases::load(stored, live)?;
         let known = or_default::<Vec<_>>(&request["results"])?.into_iter().collect();
         Some(Self { database, functions: Results { known, needs: Vec::new() } })
     }
 
     fn save(&self) -> (Term, Term) {
-        let rows = self.database.committed().map(|(table, row)| ((table, row.key()).term(), row_term(row)));
-        let is_idle = self.database.is_idle();
-        (Term::map(rows.collect()), if is_idle { Term::Null } else { self.database.term() })
+        databases::save(&self.database)
     }
 
     fn request(command: &Term) -> Option<Statement> {
