@@ -24,6 +24,7 @@ OWN_PROPERTIES = {
     "raft": {"elected-by-majority", "committed-on-majority", "terms-ascend"},
     "redis-lock": {"released"},
     "redlock": {"bare-majority"},
+    "two-phase-commit": {"irrevocable"},  # in Rust it covers only the outcomes that are saved
     "zookeeper-lock": {"all-served", "irrevocable", "owner-writes", "written"},
 }
 
