@@ -177,23 +177,28 @@ mod terms {
     }
 
     macro_rules! collections {
-        ($($type:ident<T: $($bound:ident),*> => $make:expr;)*) => {$(
+        ($($type:ident<T: $($bound:ident),*> => $make:expr, $add:ident;)*) => {$(
             impl<T: $($bound +)*> Plain for $type<T> {
                 fn term(&self) -> Term {
                     $make(self.iter().map(T::term).collect::<Vec<_>>())
                 }
 
                 fn read(term: &Term) -> Option<Self> {
-                    items(term)?.iter().map(T::read).collect()
+                    let mut all = Self::new();
+                    for item in items(term)? {
+                        all.$add(T::read(item)?);
+                    }
+                    Some(all)
                 }
             }
         )*};
     }
 
+    // `collect` would compile a sort for each type of set and map.
     collections! {
-        Vec<T: Plain> => tuple;
-        VecDeque<T: Plain> => tuple;
-        BTreeSet<T: Plain, Ord> => Term::set;
+        Vec<T: Plain> => tuple, push;
+        VecDeque<T: Plain> => tuple, push_back;
+        BTreeSet<T: Plain, Ord> => Term::set, insert;
     }
 
     impl<K: Plain + Ord, V: Plain> Plain for BTreeMap<K, V> {
@@ -203,7 +208,11 @@ mod terms {
 
         fn read(term: &Term) -> Option<Self> {
             let Term::Map { entries, .. } = term else { return None };
-            entries.iter().map(|(key, value)| K::read(key).zip(V::read(value))).collect()
+            let mut all = Self::new();
+            for (key, value) in entries.iter() {
+                all.insert(K::read(key)?, V::read(value)?);
+            }
+            Some(all)
         }
     }
 
