@@ -99,7 +99,7 @@ mod tests {
         for number in (0..ROWS_MAX as i32 / 2).chain(0..10) {
             let mut database = Database::default().with_row("item", Row::with_key(Value::Number(number)));
             if number % 8 > 0 {
-                database.execute(Id::from(0).into(), Statement::Begin(Isolation::ReadCommitted));
+                database.execute(Id::from(0), Statement::Begin(Isolation::ReadCommitted));
             }
             let database = Rc::new(database);
             let (stored, live) = save(&database);
