@@ -124,8 +124,8 @@ class Changes(Repository):
         self.assertEqual((markdown.count("```mermaid"), markdown.count("**Cause:**")), (1, 0))
 
     def test_a_removed_property_is_a_warning(self):
-        self.edit(("@eventually\n", ""))
-        self.quorate("check --against HEAD --name two --output github", 0, "::warning", "all-add is no longer checked")
+        self.edit(("@sometimes\n", ""))
+        self.quorate("check --against HEAD --name two --output github", 0, "::warning", "counts-all is no longer checked")
 
     def test_a_typo_is_one_message_for_all_checks(self):
         self.edit(TYPO)

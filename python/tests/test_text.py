@@ -128,10 +128,10 @@ class Runs(Case):
                         await db.update("job", limit=1)
                 db, client = stores.Sql.one(rows={{("job", 1): {{"{first}": 0}}}}), Client.one()
                 @always
-                def is_untouched():
-                    return db.row("job", 1).get("limit") != 1
+                def is_small():
+                    return db.row("job", 1).get("limit", 0) < 2
             """)
-            self.assertEqual("`limit=` sets a column" in self.quorate("check model.py", 1), is_warned)
+            self.assertEqual("`limit=` sets a column" in self.quorate("check model.py", 0), is_warned)
 
     def test_the_model_of_the_readme_holds_with_its_fix(self):
         model = self.copy("examples/seats.py")
