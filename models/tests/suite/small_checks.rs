@@ -13,11 +13,11 @@ fn name(check: &Check) -> String {
     format!("{} {}", check.instance.protocol, check.name)
 }
 
-/// Most states of the library are in its wide checks, and `quorate check` runs them all.
+/// Most states of the library are in its wide checks. `quorate check` runs all checks.
 #[test]
 fn each_has_its_expected_result_and_its_traces_replay_after_a_round_trip_through_json() {
     let (wide, narrow): (Vec<Check>, Vec<Check>) = small_checks().into_iter().partition(is_wide);
-    in_parallel([narrow, sample(wide, 10)].concat(), |check| {
+    in_parallel([sample(narrow, 2), sample(wide, 10)].concat(), |check| {
         let found = found(&check);
         assert!(found.failures.is_empty(), "{}: {:?}", name(&check), found.failures);
         replay_all(entry_of(&check), &found, &name(&check));

@@ -60,7 +60,9 @@ fn compare<P: Protocol + Clone>(protocol: &P, environment: &Environment, counts:
 fn reductions_change_no_verdict() {
     let counts = Counts::default();
     let cases = (reducible(), any_environment(), prop::bool::ANY);
-    let compared = TestRunner::new(super::seeded(1_000)).run(&cases, |(drawn, mut environment, allows_stale)| {
+    let config = super::sampled(1_000);
+    let floor = config.cases / 50;
+    let compared = TestRunner::new(config).run(&cases, |(drawn, mut environment, allows_stale)| {
         if allows_stale {
             (environment.time, environment.no_op) = (Time::Asynchronous, NoOpDelivery::Wait);
             (environment.corruptions, environment.pauses) = Default::default();
@@ -69,5 +71,5 @@ fn reductions_change_no_verdict() {
         compare(&Lively(drawn), &environment, &counts)
     });
     compared.unwrap();
-    assert!(counts.smaller.iter().chain([&counts.refused]).all(|count| count.get() >= 20), "{counts:?}");
+    assert!(counts.smaller.iter().chain([&counts.refused]).all(|count| count.get() >= floor), "{counts:?}");
 }

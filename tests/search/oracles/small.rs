@@ -89,7 +89,7 @@ fn witnesses_agree() {
 /// Enough nodes to need wide sends, and enough words to need a long key.
 #[test]
 fn many_nodes_agree() {
-    for environment in sample([calm(NetworkKind::Unordered), calm(NetworkKind::Fifo)], 2) {
+    for environment in sample([calm(NetworkKind::Fifo), calm(NetworkKind::Unordered)], 2) {
         let census = agree(|| Leader { followers: 70, entries: 1 }, &environment, Bounds::depth(3)).unwrap();
         assert!(census.distinct() > 2_000, "{census:?}");
     }
