@@ -19,8 +19,8 @@ pub(super) fn greeting(session: &Session<'_>) -> Option<String> {
     Some(report::families(session.catalogue, session.layout(Detail::Brief).width()) + &invitation)
 }
 
-/// What follows the report of all specs, if they pass and include the incident.
-pub(super) fn after_all(session: &Session<'_>, checks: &[CheckResult], exit: Exit) -> Option<String> {
+/// What follows the report of all specs, or of the checks with a tag, if they pass and include the incident.
+pub(super) fn after_tour(session: &Session<'_>, checks: &[CheckResult], exit: Exit) -> Option<String> {
     let was_run = |bug: &str| exit == Exit::Expected && checks.iter().any(|checked| checked.check.name == bug);
     invitation(session, &was_run)
 }

@@ -157,8 +157,9 @@ impl Report<'_> {
                 report::total_line(checks, run.elapsed_us) + &report::notes(checks) + &larger
             }
             checks => {
-                let is_of_all = selected.is_some() && self.args.targets.is_empty();
-                let invitation = is_of_all.then(|| start::after_all(self.session, checks, run.exit)).flatten();
+                let is_tour =
+                    selected.is_some() && (self.args.targets.is_empty() || !self.args.selection.tag.is_empty());
+                let invitation = is_tour.then(|| start::after_tour(self.session, checks, run.exit)).flatten();
                 report::summary(run, self.width()) + &larger + &invitation.unwrap_or_default()
             }
         };
