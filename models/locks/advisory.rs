@@ -39,7 +39,7 @@ quorate::protocol! {
 
     params {
         /// The number of clients.
-        clients = 2 in 1..=3,
+        clients = 2 in 1..=6,
         /// What the lock belongs to.
         scope = Scope::Session,
         /// The number of sessions in a pool in transaction mode. With 0, each client has its own session.

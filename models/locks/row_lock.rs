@@ -37,7 +37,7 @@ quorate::protocol! {
 
     params {
         /// The number of clients.
-        clients = 2 in 1..=3,
+        clients = 2 in 1..=6,
     }
     deviations {
         /// The client releases the row whatever its token is.

@@ -33,7 +33,7 @@ quorate::protocol! {
 
     params {
         /// The number of clients.
-        clients = 2 in 1..=3,
+        clients = 2 in 1..=6,
         /// The number of rows. The clients take them in turn.
         rows = 1 in 1..=2,
         /// How many bookings all rows together may have.

@@ -83,7 +83,7 @@ quorate::protocol! {
 
     params Sizes {
         /// Number of clients.
-        clients = 2 in 1..=5,
+        clients = 2 in 1..=6,
         /// How often each client requests the lock; 0 means forever.
         rounds = 1 in 0..=3,
         /// How often each client retries after a timeout before it fails; with 0 it waits indefinitely.

@@ -60,7 +60,7 @@ quorate::protocol! {
 
     params Sizes {
         /// Number of clients.
-        clients = 2 in 1..=4,
+        clients = 2 in 1..=6,
         /// How often each client wants the lock.
         rounds = 1 in 1..=3,
         /// How often a client asks for the lock in one round before it gives up because another has it.

@@ -65,7 +65,7 @@ quorate::protocol! {
 
     params Sizes {
         /// Number of clients.
-        clients = 2 in 1..=4,
+        clients = 2 in 1..=6,
         /// Number of servers.
         masters = 3 in 1..=7,
         /// How often each client tries to get the lock.
