@@ -125,7 +125,9 @@ class Changes(Repository):
 
     def test_a_removed_property_is_a_warning(self):
         self.edit(("@sometimes\n", ""))
-        self.quorate("check --against HEAD --name two --output github", 0, "::warning", "counts-all is no longer checked")
+        self.quorate(
+            "check --against HEAD --name two --output github", 0, "::warning", "counts-all is no longer checked"
+        )
 
     def test_a_typo_is_one_message_for_all_checks(self):
         self.edit(TYPO)
