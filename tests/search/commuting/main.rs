@@ -7,6 +7,7 @@
 
 #![allow(unreachable_pub, missing_docs, clippy::unwrap_used, reason = "this is a test")]
 
+mod beginning;
 mod dice;
 mod random;
 mod written;

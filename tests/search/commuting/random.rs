@@ -7,14 +7,14 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use quorate::model::{
-    Budget, Cause, Condition, Deviations, Environment, Facts, History, NetworkKind, NoDeviation, NoOpDelivery, Node,
-    Property, PropertyBuilder, Protocol, ProtocolInfo, Reductions, Rename, Renaming, Roster, Step, Symmetry,
+    Budget, Cause, Condition, Deviations, Environment, Facts, NetworkKind, NoDeviation, NoOpDelivery, Node, Property,
+    PropertyBuilder, Protocol, ProtocolInfo, Reductions, Roster, Step, Symmetry,
 };
-use quorate::system::Evidence;
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::Command;
 
+use super::beginning::{Beginning, NoParams, found};
 use super::dice::Dice;
 use super::written::Written;
 
@@ -304,33 +304,6 @@ impl Actor for Random {
     fn on_random(&self, id: Id, state: &mut Cow<'_, State>, option: &u8, out: &mut Out<Self>) {
         self.handle(id, state.to_mut(), Event::Choice(*option), out);
     }
-}
-
-/// The first two facts, in their order.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize)]
-pub struct Beginning(Vec<u8>);
-
-impl Rename for Beginning {
-    fn rename(&self, _: &Renaming<'_>) -> Self {
-        self.clone()
-    }
-}
-
-impl History for Beginning {
-    type Fact = u8;
-
-    fn record(&mut self, fact: &u8) {
-        self.0.extend((self.0.len() < 2).then_some(*fact));
-    }
-}
-
-quorate::params! {
-    /// Nothing to set.
-    pub struct NoParams {}
-}
-
-fn found(is_found: bool) -> Option<Evidence> {
-    is_found.then(|| Evidence::new("it is so"))
 }
 
 impl Protocol for Random {

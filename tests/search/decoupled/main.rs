@@ -7,6 +7,8 @@
 
 #![allow(unreachable_pub, missing_docs, clippy::unwrap_used, reason = "this is a test")]
 
+#[path = "../commuting/beginning.rs"]
+mod beginning;
 #[path = "../commuting/dice.rs"]
 mod dice;
 mod random;
