@@ -130,23 +130,30 @@ class Neighbours(Shop):
 
 
 class WeakSpecs(Case):
-    """`weak` has three forks as their specs once were: each of these mistakes passes all their checks."""
+    """With a spec of `weak` and only these properties, a fork passes all checks despite each of the mistakes."""
+
+    PROPERTIES = {
+        "paxos": "agreement chosen carried-over rivals",
+        "raft": "election-safety leader-completeness state-machine-safety committed next-leader-commits",
+        "redlock": "mutual-exclusion keys-freed contention handover",
+    }
 
     def assert_found(self, name, old, new, violated):
-        self.copy(f"tests/weak/{name}.py", "old")
-        model, spec = self.copy(f"tests/weak/{name}.py"), self.copy(f"tests/weak/{name}.toml")
+        fork = self.copy(f"../models/python/{name}.py", "old")
+        model, spec = self.copy(fork), self.copy(f"tests/weak/{name}.toml")
+        check = f"check {spec.name}" + "".join(f" --property {it}" for it in self.PROPERTIES[name].split())
         self.assertEqual(model.read_text().count(old), 1)
         model.write_text(model.read_text().replace(old, new))
         selection = "" if ALL_CHECKS else "--name 'one term'"
-        command = f"check {spec.name} {selection} --against old/{model.name} --neighbour-time 80s --output json"
+        command = f"{check} {selection} --against old/{model.name} --neighbour-time 80s --output json"
         [edit] = json.loads(self.quorate(command, 0))["against"]["edits"]
         [verdict] = edit["regression"]["verdicts"]
         self.assertEqual((verdict["property"], verdict["before"], verdict["after"]), (violated, "holds", "violated"))
         if ALL_CHECKS:
             spec.write_text(f"{spec.read_text()}\n{edit['regression']['spec']}")
-            added = f"check {spec.name} --name ', with {edit['regression']['difference']}'"
+            added = f"{check} --name ', with {edit['regression']['difference']}'"
             self.quorate(added, 1, f"{violated} is violated")
-            shutil.copy(PYTHON / "tests/weak" / model.name, model)
+            shutil.copy(fork, model)
             self.quorate(added, 0, "1 as expected")
 
     @slow
