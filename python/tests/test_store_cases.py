@@ -57,6 +57,7 @@ class Refusals(StoreCase):
             ("Redis", 'await store.lpop("k", 2)', "lpop(name)"),
             ("Redis", 'await store.set("k", 1, exat=5)', "`exat`"),
             ("Redis", "store.pipeline()", "use `watch` and `multi`"),
+            ("Redis", 'await store.zadd("k", {"a": 1})', "no sorted sets"),
             ("Redis", 'won = await store.set("k", 1, nx=True)\nassert won is not None', "test it with `not`"),
             ("Sql", 'await store.delete("file", None)', "matches no row"),
             ("Sql", "async with store.transaction() as tx:\n    await tx.commit()", "lacks `commit`"),
