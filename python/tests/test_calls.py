@@ -7,6 +7,7 @@ from support import PYTHON, Case
 HOLDS, VIOLATED, REFUSED, UNDECIDED = 0, 1, 2, 3
 TIMED = "--timing '{mode=\"timed\",delay=0,tick_ms=1000}'"
 BOUND = "timing(late=)"
+CUT = "a run that small cuts is no counterexample to"
 OVERTAKES = "a call after a restart that overtakes"
 
 
@@ -91,8 +92,14 @@ class Calls(Case):
         self.check("old_connection_late.py --partitions 1", HOLDS, "after its connection has closed")
 
     def test_a_run_that_an_assumption_cuts_is_no_counterexample(self) -> None:
-        self.check("assume_eventually.py --assume small", HOLDS)
-        self.check("assume_possible.py --assume small", HOLDS)
+        self.check("assume_eventually.py --assume small", HOLDS, f"{CUT} finishes or not-stuck or can-finish")
+
+    def test_no_note_is_about_cut_runs_if_no_run_can_wait_for_what_is_cut(self) -> None:
+        safety = {"@eventually": "@always", "return client.done": "return client.n < 2"}
+        guard = {"@assumption": "@assumption(guard=True)", "choose(1, 2)": "choose(1, 2); self.n = n"}
+        fault = {"client.n < 2": "client.up"}
+        for options, edits in ("--property finishes", safety), ("", guard), ("--crashes 1", fault):
+            self.assertNotIn(CUT, self.check(f"assume_eventually.py --assume small {options}", HOLDS, edits=edits))
 
     def test_a_run_that_needs_what_a_guard_forbids_is_stuck(self) -> None:
         guard = {"@assumption": "@assumption(guard=True)"}

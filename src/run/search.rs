@@ -12,7 +12,7 @@ use super::confirm::faults::TakenSteps;
 use super::interrupt::Until;
 use super::judge::{Failure, another_shape, failures_of, is_proof_despite_reductions};
 use super::unsupported::Unsupported;
-use super::warning::{Warning, is_proved, warnings_of};
+use super::warning::{Warning, cut_runs, is_proved, warnings_of};
 use super::worker;
 use crate::auto::{Decided, Searches};
 use crate::cancel;
@@ -131,7 +131,8 @@ pub(crate) fn search_with(
     let searched_at = Instant::now();
     let progress_in_time = Until::new(progress, cancel::deadline(started, check.limits.time));
     let mut warnings = warnings_of(&check, entry, &*system, &searched, &progress_in_time);
-    let Omissions { mut not_explored, notes, mut raised } = searched.omissions(&*system);
+    let Omissions { mut not_explored, notes, mut raised, cutting } = searched.omissions(&*system);
+    warnings.extend(cut_runs(&cutting, &properties, searched.decisions()));
     let mut decisions = searched.into_decisions();
     let needs_sample = is_proved(&properties, &decisions) && !decisions.has_seen_all();
     let sampled_steps =

@@ -69,6 +69,9 @@ pub enum Warning {
         /// The declaration.
         assumption: String,
     },
+    /// Properties about the end of runs hold, and assumptions that are no guards may have cut runs before their end.
+    #[doc(hidden)]
+    CutRuns { assumptions: Vec<String>, properties: Vec<String> },
     /// What the reduced or the commuting search has proved rests on [`reads_fact`](crate::model::Protocol::reads_fact).
     NamedFacts,
     /// Only the reduced or the commuting search has finished, and the deviations were not seen to act in a real run.
@@ -103,6 +106,7 @@ impl Warning {
             Self::NeverActed { .. } => "never-acted",
             Self::UnusedAssumption { .. } => "unused-assumption",
             Self::Retransmission { .. } => "retransmission",
+            Self::CutRuns { .. } => "cut-runs",
             Self::NamedFacts => "named-facts",
             Self::MayNotAct { .. } => "may-not-act",
             Self::Oversight(Oversight::NeverRan(_)) | Self::NotSeenToRun(_) => "never-ran",
@@ -126,6 +130,7 @@ impl Warning {
                 | Self::Intended { .. }
                 | Self::UnusedAssumption { .. }
                 | Self::Retransmission { .. }
+                | Self::CutRuns { .. }
                 | Self::NamedFacts
                 | Self::Oversight(_)
                 | Self::Known { .. }
@@ -201,6 +206,12 @@ impl fmt::Display for Warning {
                 write!(f, "assumption {assumption} removed nothing: the run without it is the same")
             }
             Self::Retransmission { property, assumption } => write!(f, "{property} holds assuming that {assumption}"),
+            Self::CutRuns { assumptions, properties } => write!(
+                f,
+                "a run that {} cuts is no counterexample to {}. If an assumption says when a step can happen, make it a guard",
+                assumptions.join(" or "),
+                properties.join(" or ")
+            ),
             Self::NamedFacts => f.write_str("the search recorded only the facts that `reads_fact` names"),
             Self::Oversight(oversight) => oversight.fmt(f),
             Self::NotSeenToRun(lines) => {
@@ -277,6 +288,22 @@ fn all_ruled_out(Statistics { actions, ruled_out, .. }: &Statistics) -> Option<W
         return Some(Warning::NoDelivery);
     }
     are_all_gone(&[Deliver, Timeout, Choose]).then_some(Warning::NoStep)
+}
+
+/// The note on properties that hold although a run may wait forever for a step that an assumption cuts.
+pub(super) fn cut_runs(cutting: &[&str], cards: &[PropertyCard], decisions: &Decisions) -> Option<Warning> {
+    // No run waits for a fault.
+    let is_cut = |kind: &ActionKind| !kind.is_fault() && decisions.statistics().ruled_out[*kind as usize] > 0;
+    if cutting.is_empty() || decisions.has_seen_all() && !ActionKind::ALL.iter().any(is_cut) {
+        return None;
+    }
+    let is_affected = |(ix, card): &(usize, &PropertyCard)| {
+        matches!(card.kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph)
+            && decisions.verdict(*ix, card.kind) == Verdict::Holds
+    };
+    let properties = Vec::from_iter(cards.iter().enumerate().filter(is_affected).map(|(_, card)| card.name.clone()));
+    let assumptions = cutting.iter().map(|name| (*name).to_owned()).collect();
+    (!properties.is_empty()).then_some(Warning::CutRuns { assumptions, properties })
 }
 
 /// Whether something holds and nothing is violated. Only then does it matter what never ran.

@@ -231,6 +231,12 @@ impl Outline {
         }
     }
 
+    /// The assumptions that are made and are no guards.
+    pub(crate) fn cutting(&self) -> Vec<&'static str> {
+        let conditions = self.conditions.len() - self.assumptions.len()..;
+        conditions.zip(&self.assumptions).filter(|(ix, _)| !self.guards.contains(ix)).map(|(_, name)| *name).collect()
+    }
+
     fn add_condition(&mut self, source: Source, condition: ConditionInfo) -> usize {
         self.sources.push(source);
         self.conditions.push(condition);

@@ -222,6 +222,7 @@ impl Explain for AnyCluster {
             omissions.not_explored.push("a request that arrives late, after its connection has closed".to_owned());
         }
         omissions.not_explored.extend(self.steps.omitted_timeouts());
+        omissions.cutting = self.steps.graphs().behaviour().outline().cutting();
         omissions
     }
 

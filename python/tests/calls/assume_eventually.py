@@ -1,4 +1,4 @@
-from quorate import Node, assumption, choose, eventually, no_deadlock, sleep
+from quorate import Node, always_possible, assumption, choose, eventually, no_deadlock, sleep
 
 
 class Client(Node):
@@ -28,4 +28,9 @@ def finishes():
 
 @no_deadlock
 def not_stuck():
+    return client.done
+
+
+@always_possible
+def can_finish():
     return client.done
