@@ -7,7 +7,7 @@ from support import PYTHON, Case
 HOLDS, VIOLATED, REFUSED, UNDECIDED = 0, 1, 2, 3
 TIMED = "--timing '{mode=\"timed\",delay=0,tick_ms=1000}'"
 BOUND = "timing(late=)"
-CUT = "a run that small cuts is no counterexample to"
+CUT = "a run cut by assumption small is no counterexample to"
 OVERTAKES = "a call after a restart that overtakes"
 
 
@@ -92,7 +92,7 @@ class Calls(Case):
         self.check("old_connection_late.py --partitions 1", HOLDS, "after its connection has closed")
 
     def test_a_run_that_an_assumption_cuts_is_no_counterexample(self) -> None:
-        self.check("assume_eventually.py --assume small", HOLDS, f"{CUT} finishes or not-stuck or can-finish")
+        self.check("assume_eventually.py --assume small", HOLDS, f"{CUT} finishes, not-stuck, can-finish")
 
     def test_no_note_is_about_cut_runs_if_no_run_can_wait_for_what_is_cut(self) -> None:
         safety = {"@eventually": "@always", "return client.done": "return client.n < 2"}

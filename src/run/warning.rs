@@ -208,9 +208,9 @@ impl fmt::Display for Warning {
             Self::Retransmission { property, assumption } => write!(f, "{property} holds assuming that {assumption}"),
             Self::CutRuns { assumptions, properties } => write!(
                 f,
-                "a run that {} cuts is no counterexample to {}. If an assumption says when a step can happen, make it a guard",
+                "a run cut by assumption {} is no counterexample to {}; make it a guard if it says when a step can happen",
                 assumptions.join(" or "),
-                properties.join(" or ")
+                properties.join(", ")
             ),
             Self::NamedFacts => f.write_str("the search recorded only the facts that `reads_fact` names"),
             Self::Oversight(oversight) => oversight.fmt(f),
