@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use quorate::model::{
     Budget, Cause, Condition, Deviations, Environment, Facts, NetworkKind, NoDeviation, NoOpDelivery, Node, Property,
-    PropertyBuilder, Protocol, ProtocolInfo, Reductions, Roster, Step, Symmetry,
+    PropertyBuilder, Protocol, ProtocolInfo, Reductions, Rename, Renaming, Roster, Step, Symmetry,
 };
 use quorate::{Actor, Id, Out};
 use serde::Serialize;

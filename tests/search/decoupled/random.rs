@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use quorate::model::{
     Awaited, Budget, Cause, Choosing, Condition, Delay, Deviations, Environment, Facts, InFlightAtCrash, NetworkKind,
-    NoDeviation, NoOpDelivery, Node, Property, PropertyBuilder, Protocol, ProtocolInfo, Reductions, Roster, Step,
-    Symmetry, Time, Timing,
+    NoDeviation, NoOpDelivery, Node, Property, PropertyBuilder, Protocol, ProtocolInfo, Reductions, Rename, Renaming,
+    Roster, Step, Symmetry, Time, Timing,
 };
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
