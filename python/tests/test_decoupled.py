@@ -41,6 +41,28 @@ class Decoupled(Case):
                 full, other = (self.verdicts(f"check {check} --search {it}", code) for it in ("full", "decoupled"))
                 self.assertEqual(other, full)
 
+    def test_the_disk_of_a_server_can_lose_a_write(self):
+        self.model("""
+            class Server(Node):
+                count = durable(0, buffered=True)
+                def add(self):
+                    self.count += 1
+                    self.save()
+            class Client(Node):
+                added = 0
+                async def run(self):
+                    await server.add()
+                    self.added = 1
+            server, clients = Server.one(), Client.many(2)
+            @always
+            def kept():
+                assert not server.up or server.count >= sum(client.added for client in clients)
+        """)
+        check = "check model.py --crashes 1 --search decoupled"
+        self.quorate(check, 0)
+        for fault in "--lost-saves", "--power-failures":
+            self.quorate(f"{check} {fault} 1", 1, "kept is violated")
+
     def test_clients_are_interchangeable_although_the_store_has_their_names(self):
         report = self.report(f"check nightly.py -p clients=5 {CRASH} --search decoupled")
         self.assertEqual({(it["verdict"], it["search"]) for it in report["properties"]}, {("holds", "decoupled")})

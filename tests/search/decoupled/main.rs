@@ -18,6 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use quorate::cluster::Cluster;
 use quorate::decoupled::{Guard, Inspection, inspect};
 use quorate::engine::{Decisions, Paths, Settings, Silent, Verdict, decide};
+use quorate::model::Environment;
 use quorate::system::{Explain, PropertySet, Successors, Word};
 
 use self::random::Random;
@@ -98,8 +99,12 @@ fn first_lacking<'s>(states: &[&'s [Word]], others: &[&[Word]], lanes: &[usize])
 
 impl Case {
     fn new(seed: u64) -> Option<Self> {
+        Self::in_surroundings(seed, Random::surroundings)
+    }
+
+    fn in_surroundings(seed: u64, surroundings: fn(&Random) -> Environment) -> Option<Self> {
         let protocol = Random::new(seed);
-        let system = Box::new(Cluster::new(protocol.clone(), &protocol.surroundings()).unwrap());
+        let system = Box::new(Cluster::new(protocol.clone(), &surroundings(&protocol)).unwrap());
         let states = states_of(&*system)?;
         let full = decide(&*system, &Settings { threads: 1, paths: Paths::None, ..Settings::default() }, &Silent);
         Some(Self { seed, system, states, full })
@@ -176,6 +181,19 @@ fn the_decoupled_search_agrees_with_the_full_search() {
     assert!([timed, connected, symmetric].iter().all(|count| count * 10 > systems));
     assert!(equal * 10 > systems * 9 && declined * 10 < systems && cleared.min(found) > systems);
     assert!(undecided * 10 < cleared + found, "too much is undecided");
+}
+
+#[test]
+fn it_agrees_with_faults_of_disks_crashes_within_steps_and_corruptions() {
+    let seeds = variable("PROPTEST_RNG_SEED").unwrap_or(0)..;
+    let mut cases = seeds.filter_map(|seed| Case::in_surroundings(seed, Random::harsher_surroundings));
+    let mut counts = Counts::default();
+    while counts.systems < variable("PROPTEST_CASES").unwrap_or(0).max(150) / 3 {
+        let case = cases.next().unwrap();
+        case.compare(None, &mut counts).unwrap_or_else(|mistake| panic!("seed {}: {mistake}", case.seed));
+    }
+    println!("{counts:?}");
+    assert!(counts.declined * 5 < counts.systems && counts.cleared.min(counts.found) > counts.systems);
 }
 
 #[test]

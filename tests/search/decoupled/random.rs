@@ -9,7 +9,7 @@ use std::time::Duration;
 use quorate::model::{
     Awaited, Budget, Cause, Choosing, Condition, Delay, Deviations, Environment, Facts, InFlightAtCrash, NetworkKind,
     NoDeviation, NoOpDelivery, Node, Property, PropertyBuilder, Protocol, ProtocolInfo, Reductions, Rename, Renaming,
-    Roster, Step, Symmetry, Time, Timing,
+    Roster, Step, Symmetry, Time, Timing, WithinSteps,
 };
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
@@ -115,6 +115,19 @@ impl Random {
         }
         let timeouts = dice.pick(&[never, once, once, twice]);
         environment.with_fault_options(|options| options.timeouts.total = timeouts)
+    }
+
+    /// The same with faults of disks, crashes within steps, or corruptions.
+    pub fn harsher_surroundings(&self) -> Environment {
+        let (mut environment, mut dice) = (self.surroundings(), self.dice(&[12]));
+        let [never, once, twice] = [0, 1, 2].map(Budget::AtMost);
+        if environment.crashes.total == never {
+            environment.crashes.total = once;
+        }
+        environment.lost_saves.total = dice.pick(&[never, never, once, twice]);
+        environment.torn_saves.total = dice.pick(&[never, never, once]);
+        environment.corruptions.total = dice.pick(&[never, never, never, once]);
+        environment.with_crashes_within(dice.pick(&[WithinSteps::Never, WithinSteps::Saves, WithinSteps::Messages]))
     }
 
     fn dice(&self, key: &[u64]) -> Dice {
@@ -304,6 +317,14 @@ impl Protocol for Random {
 
     fn closed(&self, one: Id, _: Id) -> Option<u8> {
         (self.has_connections && self.is_server(one)).then_some(CLOSED)
+    }
+
+    fn corrupt(&self, message: &u8) -> Vec<u8> {
+        Vec::from_iter((*message != CLOSED).then(|| 1 - message))
+    }
+
+    fn tear(&self, _: Option<&u8>, saved: &u8) -> Vec<u8> {
+        vec![saved / 2]
     }
 
     fn is_fair(&self, timer: &u8) -> bool {

@@ -172,8 +172,11 @@ impl<'a> Rows<'a> {
     pub(super) fn echoed(&mut self, parts: &mut Parts<'_>, echo: Echo, part: Part) -> Part {
         let (&EchoValue { hub, leaf, .. }, &sample) = self.echoes.get_index(echo as usize).expect("a row has the echo");
         let state = parts.project(sample.centre, sample.part.into_iter().chain([part]));
-        let is_wanted = |_, event: Option<NodeEvent>| {
-            event == sample.name.event || event == sample.name.message.map(NodeEvent::Deliver)
+        // The name of a crash does not say what becomes of the disk, which no leaf can see.
+        let is_wanted = |kind: StepKind, event: Option<NodeEvent>| {
+            event == sample.name.event
+                || event == sample.name.message.map(NodeEvent::Deliver)
+                || kind.is_crash() && sample.name.event == Some(NodeEvent::Crash)
         };
         let rows = self.steps.selected_moves(hub, state[hub], &is_wanted);
         let mut moves = rows.iter().flat_map(|(_, _, moves)| read_moves(moves.row()));
