@@ -16,7 +16,8 @@ from ._declare import declared
 from ._frames import new_frame, plans, register
 from ._inputs import Inputs
 from ._labels import declarations
-from ._mentions import mentions, mistakes
+from ._mentions import mentions
+from ._mistakes import mistakes, raise_mistake, unsuppressed
 from ._nodes import Durable, prepare
 from ._properties import conditions
 from ._revision import revision
@@ -48,6 +49,8 @@ _BUILTINS = {
     "_quorate_iter": iter,
     "_quorate_mistakes": mistakes,
     "_quorate_next": _next,
+    "_quorate_raise_mistake": raise_mistake,
+    "_quorate_unsuppressed": unsuppressed,
     "_quorate_used": note_use,
     "_quorate_ordered": _order.ordered,
     _probes.PROBE: _probes.reached.add,

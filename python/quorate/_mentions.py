@@ -5,13 +5,9 @@ from __future__ import annotations
 import sys
 from types import FunctionType
 
-from ._context import HANDLER, ModelError, context
-
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
-
-_TYPOS = (AssertionError, AttributeError, NameError, TypeError)
 
 
 class Mentions:
@@ -51,13 +47,6 @@ class Mentions:
 
 
 mentions = Mentions()
-
-
-def mistakes() -> tuple[type[BaseException], ...]:
-    """The exceptions that no `except` and no `__exit__` gets, since a model that swallows a typo would hold."""
-    if context.phase is not HANDLER:
-        return ()
-    return ModelError, *(kind for kind in _TYPOS if kind.__name__ not in mentions.names)
 
 
 def is_expected(error: BaseException) -> bool:

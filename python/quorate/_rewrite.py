@@ -176,13 +176,28 @@ class _Rewriter(ast.NodeTransformer):
         return node
 
     def visit_Try(self, node: Any) -> Any:
-        """Keeps `except Exception` from swallowing a typo or a failed `assert`. Lowered code does that itself."""
+        """See `_mistakes`."""
         self.generic_visit(node)
-        broad = [it for it in node.handlers if it.type is None or getattr(it.type, "id", "").endswith("Exception")]
-        if broad and not self.is_lowered:
-            mistakes = ast.Call(ast.Name("_quorate_mistakes", ast.Load()), [], [])
-            handler = ast.copy_location(ast.ExceptHandler(mistakes, None, [ast.Raise()]), broad[0])
-            node.handlers.insert(0, ast.fix_missing_locations(handler))
+        if self.is_lowered:
+            return node
+        handlers, node.handlers = node.handlers, []
+        for handler in handlers:
+            caught = [handler.type] if handler.type else []
+            mistakes = ast.Call(ast.Name("_quorate_mistakes", ast.Load()), caught, [])
+            guard = ast.copy_location(ast.ExceptHandler(mistakes, None, [ast.Raise()]), handler)
+            node.handlers += [ast.fix_missing_locations(guard), handler]
+        if node.finalbody and self.path in context.files:
+            first = ast.Expr(ast.Call(ast.Name("_quorate_raise_mistake", ast.Load()), [], []))
+            node.finalbody.insert(0, ast.fix_missing_locations(ast.copy_location(first, node.finalbody[0])))
+        return node
+
+    visit_TryStar = visit_Try  # noqa: N815
+
+    def visit_With(self, node: Any) -> Any:
+        self.generic_visit(node)
+        if not self.is_lowered and self.path in context.files:
+            for item in node.items:
+                item.context_expr = _call("_quorate_unsuppressed", item.context_expr)
         return node
 
     def visit_ClassDef(self, node: Any) -> Any:

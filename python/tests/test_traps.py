@@ -151,6 +151,19 @@ class Traps(Case):
         self.handler("self.value = 2**63", REFUSED, "more than 64 bits")
         self.handler("self.value = self.me == self", REFUSED, "compare `self.me`")
 
+    def test_a_plain_function_swallows_no_mistake(self):
+        top = "from contextlib import suppress\nRETRIED = (OSError, Exception)"
+        for body in (
+            "try: FAILS\nexcept (TimeoutError, Exception): pass",
+            "try: FAILS\nexcept RETRIED: pass",
+            "try: FAILS\nexcept: pass",
+            "try: FAILS\nfinally: return",
+            "with suppress(Exception): FAILS",
+        ):
+            self.handler(body.replace("FAILS", "assert self.value"), VIOLATED, "AssertionError", top)
+            self.handler(body.replace("FAILS", "self.table['z']"), HOLDS, "holds", top)
+        self.handler("with suppress(AssertionError): assert self.value", HOLDS, "holds", top)
+
     def test_a_missing_await_is_refused(self):
         self.handler("if server.put(1): pass", REFUSED, "no value without `await`")
         self.handler("self.helper()", REFUSED, "lacks its `await`")

@@ -35,6 +35,7 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "_lower/statements",
     "_lower/syntax",
     "_mentions",
+    "_mistakes",
     "_nodes",
     "_order",
     "_probes",
