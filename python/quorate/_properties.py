@@ -331,7 +331,7 @@ class _Decorator:
         name = new_name(function, name)
         if when is not None:
             new_name(when, f"{name}:when")
-            if self._kind == "always-step":
+            if self._kind != "leads-to":
                 refuse("only `leads_to` has a `when`")
         card: dict[str, Any] = {"name": name, "about": " ".join((function.__doc__ or "").split())}
         if self._kind != "assumption":

@@ -6,7 +6,7 @@ import shutil
 import textwrap
 import unittest
 
-from support import PYTHON, Case
+from support import Case
 from test_account import Reports
 from test_against import Repository
 

@@ -61,6 +61,7 @@ class Refusals(StoreCase):
             ("Redis", 'won = await store.set("k", 1, nx=True)\nassert won is not None', "test it with `not`"),
             ("Sql", 'await store.delete("file", None)', "matches no row"),
             ("Sql", "async with store.transaction() as tx:\n    await tx.commit()", "lacks `commit`"),
+            ("Sql", "async with store.transaction() as tx:\n    await tx.advisory_lock(12345)", "from 0 to 255"),
             ("ZooKeeper", 'await store.delete("/a", recursive=True)', "`recursive`"),
         ):
             with self.subTest(body):

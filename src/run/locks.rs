@@ -20,7 +20,11 @@ pub(crate) fn write(workspace: Workspace<'_>, checked: &[CheckResult], log: &mut
         let locks: Vec<Counted> = of_file().filter_map(counts).collect();
         for checked in of_file().filter(|checked| counts(checked).is_none()) {
             let name = visible(&checked.check.name);
-            let _ = writeln!(log, "{file}: not locked: `{name}` is not as expected");
+            let reason = match checked.outcome().is_some_and(|outcome| outcome.failures.is_empty()) {
+                true => "has no exact counts, which need a full search that ends by itself or at a depth",
+                false => "is not as expected",
+            };
+            let _ = writeln!(log, "{file}: not locked: `{name}` {reason}");
         }
         if write_file(workspace, &file, &locks)? {
             let _ = writeln!(log, "{file}: locks written");

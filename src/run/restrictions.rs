@@ -19,6 +19,7 @@ const STATES_MAX: usize = 300;
 pub(crate) fn restrictions_of(check: &CheckRequest, entry: &dyn Entry) -> Vec<String> {
     let mut found = Vec::new();
     if !check.reductions.is_none()
+        && !matches!(check.method, Some(Method::Commuting | Method::Decoupled))
         && let Ok(system) = entry.build_reduced(&check.instance, check.reductions)
     {
         let cards = system.properties().iter().enumerate();

@@ -32,6 +32,7 @@ _INSTEAD = {
     "pipeline": "use `watch` and `multi`",
     "pubsub": "use `subscribe`",
     "register_script": "write the script as a method of a subclass",
+    "smembers": "use `sismember` and `scard`, or a hash",
     "transaction": "use `watch` and `multi`",
     "xadd": "it has no streams, so use a list or a `Queue`",
     "zadd": "it has no sorted sets, so keep the scores in a hash, and sort in a method of a subclass",

@@ -220,12 +220,18 @@ class Transaction(Statements):
     @local
     def advisory_lock(self, key: int) -> Reply[bool]:
         """`pg_advisory_xact_lock`, with a key from 0 to 255."""
-        return _run(self, flag, ("Advisory", ("TransactionLock",), key))
+        return _run(self, flag, ("Advisory", ("TransactionLock",), _advisory_key(key)))
 
     @local
     def try_advisory_lock(self, key: int) -> Reply[bool]:
         """The same without waiting. Whether the lock was taken."""
-        return _run(self, flag, ("Advisory", ("TryTransactionLock",), key))
+        return _run(self, flag, ("Advisory", ("TryTransactionLock",), _advisory_key(key)))
+
+
+def _advisory_key(key: int) -> int:
+    if not isinstance(key, int) or not 0 <= key <= 255:
+        refuse(f"the key of an advisory lock is {key!r}; in the model it is a number from 0 to 255")
+    return key
 
 
 class Sql(Statements, Store):

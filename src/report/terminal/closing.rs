@@ -57,13 +57,13 @@ pub(crate) fn closing_line(checked: &CheckResult, account: &Account<'_>) -> Stri
             let unused = Vec::from_iter(checked.unused_steps().into_iter().map(StepKind::word));
             let unseen = Vec::from_iter(checked.unseen_steps().into_iter().map(StepKind::word));
             let mut answer = match holding {
-                0 => "nothing fails".to_owned(),
-                1 => "1 property holds".to_owned(),
-                _ => format!("{holding} properties hold"),
+                0 => "nothing fails in any run".to_owned(),
+                1 => "1 property holds in every run".to_owned(),
+                _ => format!("{holding} properties hold in every run"),
             };
             let instance = &checked.check.instance;
             let own = outcome.setting.as_ref().map(|own| format!("{}; {own}", instance.protocol));
-            answer += &format!(" in every run ({})", own.unwrap_or_else(|| trace::setting(instance)));
+            answer += &format!(" ({})", own.unwrap_or_else(|| trace::setting(instance)));
             answer.extend(cut.map(|_| "; the others are undecided"));
             answer.extend((warning_count > 0).then(|| format!(", with {}", counted(warning_count as u64, "warning"))));
             answer.extend((!unused.is_empty()).then(|| format!("; never happened: {}", unused.join(", "))));

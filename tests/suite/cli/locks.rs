@@ -40,6 +40,8 @@ fn counts_are_written_where_all_is_as_expected() {
     let again = project.run(&["check", "--update-lock"]);
     assert_eq!(again.err, "specs/turnstile.toml: not locked: `wrong` is not as expected\n");
     assert_eq!(project.read("specs/turnstile.toml"), written);
+    let cut = project.run(&["check", "--update-lock", "--name", "two", "--max-states", "2", "--undecided", "allowed"]);
+    assert!(cut.err.contains("has no exact counts"), "{}", cut.err);
     assert_eq!(project.run(&["check", "--name", "two", "--name", "every"]).exit, Exit::Expected);
     assert_eq!(project.files("specs"), ["turnstile.toml"]);
 }

@@ -75,7 +75,7 @@ pub const FAULTS: [Fault; 11] = [
     },
     Fault {
         key: "lost_saves",
-        about: "Lose the last save in at most this many crashes",
+        about: "Lose at most this many saves, each the last before a crash",
         nouns: ["lost save", "lost saves"],
         step: Some(LoseSave),
         needs_crash: true,
