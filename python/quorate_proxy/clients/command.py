@@ -1,6 +1,7 @@
 """A command of the spec that runs in a shell, with the URLs of new ports."""
 
 import contextlib
+import hashlib
 import os
 import re
 import shutil
@@ -90,7 +91,11 @@ class Command:
         # Python ends with the exception. Node, Go and psql print more lines after it.
         panics = [line for line in lines if line.startswith("panic: ")]
         errors = [line for line in lines if not line[0].isspace() and re.search("error|exception", line, re.I)]
-        return End(code, _tail(self._output), shortened("".join((panics or errors or lines)[-1:]), 200))
+        return End(
+            code,
+            _digest_of_head(self._output) + _tail(self._output),
+            shortened("".join((panics or errors or lines)[-1:]), 200),
+        )
 
     def printed(self) -> str:
         """All of its output and its errors."""
@@ -108,6 +113,14 @@ class Command:
         for resource in (self.clock, self._output, self._errors):
             resource.close()
         shutil.rmtree(self._folder, ignore_errors=True)
+
+
+def _digest_of_head(file: IO[bytes]) -> bytes:
+    """A line that stands for all before the tail, so that a difference there is one of the outcome."""
+    size, digest = os.fstat(file.fileno()).st_size - OUTPUT_BYTES_MAX, hashlib.sha256()
+    for start in range(0, size, OUTPUT_BYTES_MAX):
+        digest.update(os.pread(file.fileno(), min(size - start, OUTPUT_BYTES_MAX), start))
+    return f"[{size} bytes with the SHA-256 {digest.hexdigest()}]\n".encode() if size > 0 else b""
 
 
 def _tail(file: IO[bytes]) -> bytes:

@@ -100,6 +100,8 @@ class Verdicts(Programs):
         reads = psql("select a from item where id = 1", "select a from item where id = 2")
         self.spec([reads, psql("update item set a = 1")])
         self.check(1, "client0 prints `0 1`")
+        self.spec([f"{reads}; seq 20000", psql("update item set a = 1")])
+        self.check(1)
 
     def test_new_ids_and_random_defaults_are_no_difference(self):
         schema = """create table a (id uuid primary key default gen_random_uuid(), n int);
