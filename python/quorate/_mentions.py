@@ -20,6 +20,8 @@ class Mentions:
         """The names of its functions with `async def`."""
         self.attributes: set[tuple[str, str]] = set()
         """Each `owner.attribute`. The owner is "" unless it is a variable."""
+        self.awaited: set[str] = set()
+        """The variables and attributes in what it awaits, or asks for a `result()`."""
         self.keywords: set[str] = set()
         """The names of its keyword arguments."""
         self.durations: list[tuple[str, Any, int]] = []

@@ -1,4 +1,4 @@
-"""Keeps a handler from swallowing a typo or a failed `assert`, since such a model would hold.
+"""Keeps a model from swallowing a typo, a failed `assert` or a failed test, since such a model would hold.
 
 `_rewrite` puts these into plain functions. In a coroutine, `_lower` lets no `except`, `finally` or `__exit__` get one.
 """
@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import sys
 
-from ._context import HANDLER, ModelError, context
+from ._context import LOADING, PROPERTY, ModelError, context, refuse
 from ._mentions import mentions
 
 TYPE_CHECKING = False
@@ -19,7 +19,7 @@ _TYPOS = (AssertionError, AttributeError, NameError, TypeError)
 
 def mistakes(caught: Any = Exception) -> tuple[type[BaseException], ...]:
     """The exceptions that `except caught` must not get."""
-    if context.phase is not HANDLER or not issubclass(Exception, caught):
+    if context.phase is LOADING or not issubclass(Exception, caught):
         return ()
     return ModelError, *(kind for kind in _TYPOS if kind.__name__ not in mentions.names)
 
@@ -28,6 +28,12 @@ def raise_mistake() -> None:
     """Begins a `finally`, which could replace the exception or return."""
     if isinstance(sys.exc_info()[1], mistakes()):
         raise
+
+
+def dropped(result: Any) -> None:
+    """Gets the result of a function of the model whose call is a statement."""
+    if result is False and context.phase is PROPERTY:
+        refuse("this call returns False, which is not used; put `assert` or `return` before it")
 
 
 class _Unsuppressed:

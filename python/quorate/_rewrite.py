@@ -42,7 +42,9 @@ _LOCAL_WAITS = ("choose", "sleep", "until")
 
 
 def compile_model(source: str, path: str) -> CodeType:
-    tree = _Rewriter(path).visit(probed(ast.parse(source, path), path))
+    tree = ast.parse(source, path)
+    functions = {it.name for it in ast.walk(tree) if isinstance(it, ast.FunctionDef) and path in context.files}
+    tree = _Rewriter(path, functions).visit(probed(tree, path))
     # With `-O`, the asserts of the properties would be removed.
     return compile(tree, path, "exec", dont_inherit=True, optimize=0)
 
@@ -66,9 +68,34 @@ def _call(function: str, argument: Any) -> Any:
     return ast.copy_location(ast.Call(name, [argument], []), argument)
 
 
+def _name(node: Any) -> str:
+    """That of a variable or an attribute."""
+    return getattr(node, "id", None) or getattr(node, "attr", "")
+
+
+def _is_test(node: Any) -> bool:
+    if isinstance(node, ast.BoolOp):
+        return isinstance(node.values[-1], ast.Compare)
+    is_quantifier = isinstance(node, ast.Call) and getattr(node.func, "id", "") in ("all", "any")
+    is_negation = isinstance(node, ast.UnaryOp) and isinstance(node.op, ast.Not)
+    return is_quantifier or is_negation or isinstance(node, ast.Compare)
+
+
+def _is_never_false(node: Any) -> bool:
+    """Whether it is a text, or a collection whose tests decide nothing."""
+    if isinstance(node, ast.ListComp | ast.SetComp):
+        return _is_test(node.elt) and not any(it.ifs for it in node.generators)
+    if isinstance(node, ast.List | ast.Set):
+        return any(map(_is_test, node.elts))
+    if isinstance(node, ast.JoinedStr):
+        return any(map(_is_never_false, node.values))
+    is_text = isinstance(node, ast.Constant) and isinstance(node.value, str) and node.value != ""
+    return is_text or isinstance(node, ast.Tuple | ast.GeneratorExp | ast.Lambda)
+
+
 class _Rewriter(ast.NodeTransformer):
-    def __init__(self, path: str) -> None:
-        self.path = path
+    def __init__(self, path: str, functions: set[str]) -> None:
+        self.path, self.functions = path, functions
         self.mentions = mentions if path in context.files else Mentions()
         self.prefix = ""
         """Of the qualified names in the current scope."""
@@ -86,21 +113,23 @@ class _Rewriter(ast.NodeTransformer):
         return _call("_quorate_ordered", node) if may_be_set and not isinstance(node.right, ast.Constant) else node
 
     def visit_Expr(self, node: Any) -> Any:
-        value = node.value
-        is_quantifier = isinstance(value, ast.Call) and getattr(value.func, "id", "") in ("all", "any")
-        is_test = isinstance(value, ast.Compare) or isinstance(value, ast.UnaryOp) and isinstance(value.op, ast.Not)
-        if is_test or is_quantifier or isinstance(value, ast.BoolOp) and isinstance(value.values[-1], ast.Compare):
+        if _is_test(node.value):
             _refuse(self.path, node, "the result of this test is not used; put `assert` or `return` before it")
-        return self.generic_visit(node)
+        self.generic_visit(node)
+        if not self.is_lowered and isinstance(node.value, ast.Call) and _name(node.value.func) in self.functions:
+            node.value = _call("_quorate_dropped", node.value)
+        return node
 
     def visit_Assert(self, node: Any) -> Any:
-        if isinstance(node.test, ast.Tuple | ast.GeneratorExp):
+        if _is_never_false(node.test):
             _refuse(self.path, node, "this is always true; write `assert test, message` or `assert all(...)`")
         return self.generic_visit(node)
 
     def visit_Attribute(self, node: Any) -> Any:
         """These methods are written in C, where `_purity` cannot guard them."""
-        owner = getattr(node.value, "id", None) or getattr(node.value, "attr", None)
+        owner = _name(node.value)
+        if node.attr == "result":
+            self.mentions.awaited.update(map(_name, _inside(node.value)))
         self.mentions.attributes.add((getattr(node.value, "id", ""), node.attr))
         if owner in ("date", "datetime") and node.attr in ("now", "today", "utcnow"):
             _refuse(self.path, node, "a model cannot read the clock; use a timer")
@@ -117,13 +146,14 @@ class _Rewriter(ast.NodeTransformer):
 
     def visit_Await(self, node: Any) -> Any:
         operand = node.value
+        self.mentions.awaited.update(map(_name, _inside(operand)))
         self.mentions.awaits_calls |= getattr(getattr(operand, "func", None), "id", "") not in _LOCAL_WAITS
         return self.generic_visit(node)
 
     def visit_For(self, node: Any) -> Any:
         if self.is_lowered and any(isinstance(it, ast.Await | ast.AsyncWith) for it in _inside(node)):
             sources = [it.iter for it in getattr(node, "generators", [node])]
-            names = {getattr(it, "id", None) or getattr(it, "attr", "") for it in _inside(*sources)}
+            names = set(map(_name, _inside(*sources)))
             self.mentions.waiting_loops.append((self.path, node.lineno, names))
         return self.generic_visit(node)
 
@@ -136,8 +166,12 @@ class _Rewriter(ast.NodeTransformer):
     visit_AsyncFor = visit_AsyncWith  # noqa: N815
 
     def visit_Call(self, node: Any) -> Any:
+        items = node.args[0] if _is_test(node) and node.args else None
+        if isinstance(items, ast.GeneratorExp | ast.ListComp) and _is_never_false(items.elt):
+            if node.func.id == "all" or not any(it.ifs for it in items.generators):
+                _refuse(self.path, node, "each of these items is true; make it one test, with `all(...)` or `and`")
         self.generic_visit(node)
-        name = getattr(node.func, "id", None) or getattr(node.func, "attr", "")
+        name = _name(node.func)
         self.mentions.called.add(getattr(node.func, "id", ""))
         self.mentions.keywords.update(it.arg for it in node.keywords if it.arg)
         first, unit = _DURATIONS.get(name) or _ONE_DURATION.get(name, (len(node.args), 0))
@@ -211,7 +245,7 @@ class _Rewriter(ast.NodeTransformer):
             elif isinstance(inner, ast.Return) and inner.value:
                 returning.add(place)
         # Other generators stay real ones, which a task cannot keep across an `await`.
-        decorators = [getattr(it, "id", None) or getattr(it, "attr", None) for it in node.decorator_list]
+        decorators = list(map(_name, node.decorator_list))
         is_lowered = isinstance(node, ast.AsyncFunctionDef) or "contextmanager" in decorators
         is_lowered &= isinstance(node, ast.AsyncFunctionDef) or any(type(it) is ast.Yield for it in _inside(*node.body))
         if isinstance(node, ast.AsyncFunctionDef):

@@ -164,6 +164,12 @@ class Traps(Case):
             self.handler(body.replace("FAILS", "self.table['z']"), HOLDS, "holds", top)
         self.handler("with suppress(AssertionError): assert self.value", HOLDS, "holds", top)
 
+    def test_a_history_swallows_no_mistake(self):
+        top = (
+            "class Log(History):\n  def add(self):\n    try: assert False\n    except Exception: pass\nhistory = Log()"
+        )
+        self.handler("history.add()", VIOLATED, "AssertionError", top)
+
     def test_a_missing_await_is_refused(self):
         self.handler("if server.put(1): pass", REFUSED, "no value without `await`")
         self.handler("self.helper()", REFUSED, "lacks its `await`")
@@ -175,6 +181,13 @@ class Traps(Case):
             ("assert (server.value is None, 'no')", REFUSED, "always true"),
             ("return (value is None for value in [server.value])", REFUSED, "returns a generator"),
             ("return server.value and False", REFUSED, "returns None"),
+            ("assert [it.value is None for it in [server]]", REFUSED, "always true"),
+            ("assert f'{server.value} is set', server.value is None", REFUSED, "always true"),
+            ("return all([it.value is None] for it in [server])", REFUSED, "each of these items is true"),
+            ("assert all(it.put for it in [server])", REFUSED, "`put` is a method"),
+            ("assert server.up; is_small(server.value)", REFUSED, "returns False, which is not used"),
+            ("try: assert server.value is None\n    except Exception: pass", VIOLATED, "small is violated"),
+            ("assert [it.up is True for it in [server] if it.value is None]", VIOLATED, "small is violated"),
         ):
             top = f"def is_small(value): return value is None\n@always\ndef small():\n    {body}"
             self.handler("self.value = 1", code, text, top)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from .._context import context, refuse
+from .._context import context, emit, refuse
 from .._environment import settings
 from .._frames import Frame, loose, resumable
 from .._mentions import is_expected, mentions
@@ -36,8 +36,8 @@ class Loop:
         self.calls = Calls()
         self.started: tuple[tuple[str, Any], ...] = ()
         """The function and the sender of each task that this step has started."""
-        self.in_fields: list[Future] = []
-        """The futures that the node's fields held before this step."""
+        self.in_fields: dict[int, str] = {}
+        """By the identity of each future that a field held before this step: the name of that field."""
         self.restarts = 0
         self.ticks = 0
         """Its clock, if the model has a horizon."""
@@ -129,6 +129,15 @@ class Loop:
         elif error is not None and not is_cancelled and not is_gathered:
             task.raised_at = _last_place(error)
             loose[id(task)] = task, task.raised_at
+            self._warn_if_forgotten(task)
+
+    def _warn_if_forgotten(self, task: Task) -> None:
+        """A field can keep a failed task forever, and then its exception is never raised."""
+        field, waits = self.in_fields.get(id(task)), [it.wait for it in self.tasks.values() if it.wait is not None]
+        is_awaited = field in mentions.awaited or any(part is task for wait in waits for part in wait.parts())
+        if field and task.raised_at and not is_awaited:
+            failure = f"{type(task.error).__name__} ({task.raised_at[0]}:{task.raised_at[1]})"
+            emit("caveat", "warning", f"a task in `{field}` ends with {failure}, and nothing awaits it")
 
     def on_answer(self, sender: Any, fields: dict[str, Any]) -> None:
         key = self.calls.answered_by(sender, fields)
@@ -146,7 +155,7 @@ class Loop:
     def _can_be_seen(self, asking: Asking | None) -> bool:
         """Whether other code can learn that a call is done before the task that awaits it has continued."""
         # With `shield`, the task itself can look at the call after its deadline.
-        is_at_hand = any(it is asking for it in self.in_fields) or "shield" in mentions.called
+        is_at_hand = id(asking) in self.in_fields or "shield" in mentions.called
         return is_at_hand and any(name in ("cancel", "done", "result") for _, name in mentions.attributes)
 
     def _can_be_overtaken(self, sender: Any) -> bool:

@@ -43,7 +43,7 @@ class Reader:
         if "abandoned" in self.state:
             loop.calls.open.update(dict.fromkeys(items_of(decode(self.state["abandoned"]))))
         handles = [(self.follow(path), contents) for path, contents in self.entries("handles")]
-        loop.in_fields = [stub for stub, _ in handles]
+        loop.in_fields = {id(self.follow(path)): path[0] for path, _ in self.entries("handles")}
         loop.tasks.update((decode(contents["task"]), stub) for stub, contents in handles if "task" in contents)
         tasks = [(decode(key), attributes) for key, attributes in self.entries("tasks")]
         for key, _ in tasks:
