@@ -21,7 +21,9 @@ class Mentions:
         self.attributes: set[tuple[str, str]] = set()
         """Each `owner.attribute`. The owner is "" unless it is a variable."""
         self.awaited: set[str] = set()
-        """The variables and attributes in what it awaits, or asks for a `result()`."""
+        """The fields from which it awaits something, or takes a `result()`."""
+        self.awaits_variables = False
+        """The same for any variable."""
         self.keywords: set[str] = set()
         """The names of its keyword arguments."""
         self.durations: list[tuple[str, Any, int]] = []
@@ -55,6 +57,7 @@ def is_expected(error: BaseException) -> bool:
     """Whether an exception is part of the protocol, and goes to the caller. Others are reported at once."""
     if not isinstance(error, Exception) or isinstance(error, AssertionError):
         return False
-    if type(error).__module__ != "builtins" or isinstance(error, OSError):
+    if type(error).__module__.partition(".")[0] not in sys.stdlib_module_names or isinstance(error, OSError):
         return True
-    return any(kind.__name__ in mentions.names for kind in (type(error), *type(error).__mro__[1:-3]))
+    names = mentions.names | {name for _, name in mentions.attributes}
+    return any(kind.__name__ in names for kind in (type(error), *type(error).__mro__[1:-3]))

@@ -6,14 +6,17 @@
 from __future__ import annotations
 
 import sys
+from types import FunctionType, MethodType
 
 from ._context import LOADING, PROPERTY, ModelError, context, refuse
+from ._frames import Resumable
 from ._mentions import mentions
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
+_FUNCTIONS = (FunctionType, MethodType)
 _TYPOS = (AssertionError, AttributeError, NameError, TypeError)
 
 
@@ -30,10 +33,26 @@ def raise_mistake() -> None:
         raise
 
 
-def dropped(result: Any) -> None:
-    """Gets the result of a function of the model whose call is a statement."""
-    if result is False and context.phase is PROPERTY:
-        refuse("this call returns False, which is not used; put `assert` or `return` before it")
+def tested(value: Any, name: str) -> Any:
+    """Gets a variable or an attribute that is used as a test, or compared with a constant."""
+    if type(value) in _FUNCTIONS and context.phase is PROPERTY and value.__name__ == name:
+        refuse(f"`{name}` is a function, which passes every test; call it: `{name}(...)`")
+    return value
+
+
+def as_statement(function: Any) -> Any:
+    """Gets the function of a call whose result is not used."""
+    if context.phase is not PROPERTY or type(function) not in _FUNCTIONS:
+        return function
+
+    def call(*args: Any, **named: Any) -> None:
+        result = function(*args, **named)
+        if isinstance(result, Resumable):
+            refuse(f"a property cannot await `{function.__name__}`, so it never runs; make it a plain `def`")
+        if result is False and function.__code__.co_filename in context.files:
+            refuse(f"`{function.__name__}` returns False, which is not used; put `assert`, `return` or `_ =` before it")
+
+    return call
 
 
 class _Unsuppressed:

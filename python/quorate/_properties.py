@@ -198,8 +198,7 @@ class Scene:
             for base in kind.__mro__:
                 if name in vars(base) and not name.startswith("__"):
                     member = vars(base)[name]
-                    bound = member.__get__(view, kind) if hasattr(member, "__get__") else member
-                    return _Method(name, bound) if type(member) is FunctionType else bound
+                    return member.__get__(view, kind) if hasattr(member, "__get__") else member
             raise AttributeError(f"`{kind.__name__}` has no field `{name}`{suggestion(name, kind._fields)}")
         if type(subject) is Recorder:
             self.require("history" in self.request[end], name)
@@ -218,21 +217,6 @@ class Scene:
             self._is_incomplete = True
             advice = f'add `reads=["{name}"]` to its decorator'
             refuse(f"the code of the property does not show that it reads `{name}`; {advice}")
-
-
-class _Method:
-    """A method of a node or of the history. Without its parentheses it would pass every test."""
-
-    def __init__(self, name: str, bound: Callable[..., Any]) -> None:
-        self._name, self._bound = name, bound
-
-    def __call__(self, *args: Any, **named: Any) -> Any:
-        return self._bound(*args, **named)
-
-    def __bool__(self, *_: object) -> bool:
-        refuse(f"`{self._name}` is a method; call it: `{self._name}()`")
-
-    __eq__ = __bool__
 
 
 class View:

@@ -1,6 +1,6 @@
 """Compiles the source of a model.
 
-Sets become those of `_order`, and a few mistakes that would make a property hold are refused.
+Sets become those of `_order`, and `_mistakes` sees what could hide a failure.
 
 `_lower` makes coroutines plain data, and `_mentions` gets what the checker must know in advance.
 """
@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import ast
 
+from ._constant_tests import is_quantifier, refuse_constant_tests, refuse_syntax
 from ._context import context
 from ._mentions import Mentions, mentions
 from ._probes import probed
@@ -17,7 +18,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from types import CodeType
-    from typing import Any, NoReturn
+    from typing import Any
 
 asserting: set[tuple[str, int, str]] = set()
 """File, first line and name of each function that has `assert` or `raise`."""
@@ -43,14 +44,11 @@ _LOCAL_WAITS = ("choose", "sleep", "until")
 
 def compile_model(source: str, path: str) -> CodeType:
     tree = ast.parse(source, path)
-    functions = {it.name for it in ast.walk(tree) if isinstance(it, ast.FunctionDef) and path in context.files}
-    tree = _Rewriter(path, functions).visit(probed(tree, path))
+    if path in context.files:
+        refuse_constant_tests(tree, path)
+    tree = _Rewriter(path).visit(probed(tree, path))
     # With `-O`, the asserts of the properties would be removed.
     return compile(tree, path, "exec", dont_inherit=True, optimize=0)
-
-
-def _refuse(path: str, node: Any, message: str) -> NoReturn:
-    raise SyntaxError(message, (path, node.lineno, node.col_offset + 1, None))
 
 
 def _inside(*nodes: Any) -> Iterator[Any]:
@@ -73,29 +71,13 @@ def _name(node: Any) -> str:
     return getattr(node, "id", None) or getattr(node, "attr", "")
 
 
-def _is_test(node: Any) -> bool:
-    if isinstance(node, ast.BoolOp):
-        return isinstance(node.values[-1], ast.Compare)
-    is_quantifier = isinstance(node, ast.Call) and getattr(node.func, "id", "") in ("all", "any")
-    is_negation = isinstance(node, ast.UnaryOp) and isinstance(node.op, ast.Not)
-    return is_quantifier or is_negation or isinstance(node, ast.Compare)
-
-
-def _is_never_false(node: Any) -> bool:
-    """Whether it is a text, or a collection whose tests decide nothing."""
-    if isinstance(node, ast.ListComp | ast.SetComp):
-        return _is_test(node.elt) and not any(it.ifs for it in node.generators)
-    if isinstance(node, ast.List | ast.Set):
-        return any(map(_is_test, node.elts))
-    if isinstance(node, ast.JoinedStr):
-        return any(map(_is_never_false, node.values))
-    is_text = isinstance(node, ast.Constant) and isinstance(node.value, str) and node.value != ""
-    return is_text or isinstance(node, ast.Tuple | ast.GeneratorExp | ast.Lambda)
+def _fields(*nodes: Any) -> set[str]:
+    return {it.attr for it in _inside(*nodes) if isinstance(it, ast.Attribute) and _name(it.value) == "self"}
 
 
 class _Rewriter(ast.NodeTransformer):
-    def __init__(self, path: str, functions: set[str]) -> None:
-        self.path, self.functions = path, functions
+    def __init__(self, path: str) -> None:
+        self.path = path
         self.mentions = mentions if path in context.files else Mentions()
         self.prefix = ""
         """Of the qualified names in the current scope."""
@@ -112,27 +94,52 @@ class _Rewriter(ast.NodeTransformer):
         may_be_set = isinstance(node.op, ast.BitAnd | ast.BitOr | ast.BitXor | ast.Sub)
         return _call("_quorate_ordered", node) if may_be_set and not isinstance(node.right, ast.Constant) else node
 
-    def visit_Expr(self, node: Any) -> Any:
-        if _is_test(node.value):
-            _refuse(self.path, node, "the result of this test is not used; put `assert` or `return` before it")
-        self.generic_visit(node)
-        if not self.is_lowered and isinstance(node.value, ast.Call) and _name(node.value.func) in self.functions:
-            node.value = _call("_quorate_dropped", node.value)
+    def _is_plain_model_code(self) -> bool:
+        return not self.is_lowered and self.path in context.files
+
+    def _tested(self, node: Any) -> Any:
+        """An expression whose truth is used."""
+        if isinstance(node, ast.BoolOp):
+            node.values = list(map(self._tested, node.values))
+        elif isinstance(node, ast.UnaryOp) and isinstance(node.op, ast.Not):
+            node.operand = self._tested(node.operand)
+        elif isinstance(node, ast.Name | ast.Attribute) and self._is_plain_model_code():
+            name, node = ast.copy_location(ast.Constant(_name(node)), node), _call("_quorate_tested", node)
+            node.args.append(name)
         return node
 
     def visit_Assert(self, node: Any) -> Any:
-        if _is_never_false(node.test):
-            _refuse(self.path, node, "this is always true; write `assert test, message` or `assert all(...)`")
-        return self.generic_visit(node)
+        self.generic_visit(node)
+        node.test = self._tested(node.test)
+        return node
+
+    visit_If = visit_IfExp = visit_Assert  # noqa: N815
+
+    def visit_comprehension(self, node: Any) -> Any:
+        self.generic_visit(node)
+        node.ifs = list(map(self._tested, node.ifs))
+        return node
+
+    def visit_Return(self, node: Any) -> Any:
+        self.generic_visit(node)
+        if isinstance(node.value, ast.BoolOp | ast.UnaryOp):
+            node.value = self._tested(node.value)
+        return node
+
+    def visit_Expr(self, node: Any) -> Any:
+        self.generic_visit(node)
+        if isinstance(node.value, ast.Call) and self._is_plain_model_code():
+            node.value.func = _call("_quorate_as_statement", node.value.func)
+        return node
 
     def visit_Attribute(self, node: Any) -> Any:
         """These methods are written in C, where `_purity` cannot guard them."""
         owner = _name(node.value)
         if node.attr == "result":
-            self.mentions.awaited.update(map(_name, _inside(node.value)))
+            self._note_awaited(node.value)
         self.mentions.attributes.add((getattr(node.value, "id", ""), node.attr))
         if owner in ("date", "datetime") and node.attr in ("now", "today", "utcnow"):
-            _refuse(self.path, node, "a model cannot read the clock; use a timer")
+            refuse_syntax(self.path, node, "a model cannot read the clock; use a timer")
         return self.generic_visit(node)
 
     def visit_arg(self, node: Any) -> Any:
@@ -146,14 +153,24 @@ class _Rewriter(ast.NodeTransformer):
 
     def visit_Await(self, node: Any) -> Any:
         operand = node.value
-        self.mentions.awaited.update(map(_name, _inside(operand)))
+        self._note_awaited(operand)
         self.mentions.awaits_calls |= getattr(getattr(operand, "func", None), "id", "") not in _LOCAL_WAITS
         return self.generic_visit(node)
+
+    def _note_awaited(self, node: Any) -> None:
+        self.mentions.awaited |= _fields(node)
+        if isinstance(node, ast.Call) and _name(node.func) in ("gather", "shield", "wait_for"):
+            for work in node.args[: 1 if _name(node.func) == "wait_for" else None]:
+                self._note_awaited(work)
+        elif isinstance(node, ast.Starred | ast.Subscript):
+            self._note_awaited(node.value)
+        self.mentions.awaits_variables |= isinstance(node, ast.Name)
 
     def visit_For(self, node: Any) -> Any:
         if self.is_lowered and any(isinstance(it, ast.Await | ast.AsyncWith) for it in _inside(node)):
             sources = [it.iter for it in getattr(node, "generators", [node])]
             names = set(map(_name, _inside(*sources)))
+            self.mentions.awaited |= _fields(*sources)
             self.mentions.waiting_loops.append((self.path, node.lineno, names))
         return self.generic_visit(node)
 
@@ -166,10 +183,6 @@ class _Rewriter(ast.NodeTransformer):
     visit_AsyncFor = visit_AsyncWith  # noqa: N815
 
     def visit_Call(self, node: Any) -> Any:
-        items = node.args[0] if _is_test(node) and node.args else None
-        if isinstance(items, ast.GeneratorExp | ast.ListComp) and _is_never_false(items.elt):
-            if node.func.id == "all" or not any(it.ifs for it in items.generators):
-                _refuse(self.path, node, "each of these items is true; make it one test, with `all(...)` or `and`")
         self.generic_visit(node)
         name = _name(node.func)
         self.mentions.called.add(getattr(node.func, "id", ""))
@@ -179,6 +192,8 @@ class _Rewriter(ast.NodeTransformer):
         found += [(it.value, unit) for it in node.keywords if it.arg == "time"]
         found += [(it.value, _UNITS[it.arg]) for it in node.keywords if it.arg in _UNITS]
         self.mentions.durations += [(self.path, *duration) for duration in found]
+        if is_quantifier(node) and node.args and isinstance(node.args[0], ast.GeneratorExp | ast.ListComp):
+            node.args[0].elt = self._tested(node.args[0].elt)
         if name == "isinstance" and node.args:
             node.args[0] = _used(node.args[0])
         return node
@@ -202,6 +217,8 @@ class _Rewriter(ast.NodeTransformer):
         self.generic_visit(node)
         if isinstance(node.ops[0], ast.Is | ast.IsNot):
             node.left = _used(node.left)
+        elif isinstance(node.comparators[0], ast.Constant):
+            node.left = self._tested(node.left)
         return node
 
     def visit_Match(self, node: Any) -> Any:
@@ -220,7 +237,7 @@ class _Rewriter(ast.NodeTransformer):
             mistakes = ast.Call(ast.Name("_quorate_mistakes", ast.Load()), caught, [])
             guard = ast.copy_location(ast.ExceptHandler(mistakes, None, [ast.Raise()]), handler)
             node.handlers += [ast.fix_missing_locations(guard), handler]
-        if node.finalbody and self.path in context.files:
+        if node.finalbody and self._is_plain_model_code():
             first = ast.Expr(ast.Call(ast.Name("_quorate_raise_mistake", ast.Load()), [], []))
             node.finalbody.insert(0, ast.fix_missing_locations(ast.copy_location(first, node.finalbody[0])))
         return node
@@ -229,7 +246,7 @@ class _Rewriter(ast.NodeTransformer):
 
     def visit_With(self, node: Any) -> Any:
         self.generic_visit(node)
-        if not self.is_lowered and self.path in context.files:
+        if self._is_plain_model_code():
             for item in node.items:
                 item.context_expr = _call("_quorate_unsuppressed", item.context_expr)
         return node

@@ -51,6 +51,8 @@ class Tasks(Case):
         self.run_body("try: await server.ecko(1)\nexcept Exception: pass", VIOLATED, "did you mean `echo`?")
         self.run_body("try: await server.divide()\nexcept Exception: pass", VIOLATED, "ZeroDivisionError", "model.py:8")
         self.run_body("try: assert await server.echo(0)\nfinally: await until(lambda: False)", VIOLATED, "Assertion")
+        parse = "import json\nasync def parse(): json.loads('{')\nawait gather(parse(), return_exceptions=True)"
+        self.run_body(parse, VIOLATED, "JSONDecodeError")
         self.run_body("spawn(wait_for(server.refuse(), None))", VIOLATED, "Refused")
         self.run_body(
             "t = spawn(wait_for(server.refuse(), None))\nawait sleep()\ntry: await t\nexcept Refused: pass", HOLDS
@@ -68,8 +70,10 @@ class Tasks(Case):
             client = Client.one()
             from contextlib import suppress
         """
-        warning = "a task in `worker` ends with Refused"
-        self.check(model.format("pass"), HOLDS, warning)
+        warning = "the task `work` ends with Refused"
+        self.check(model.format("await server.echo(1)"), HOLDS, warning)
+        kept = "job = spawn(self.work()); await until(lambda: False); job.cancel()"
+        self.check(model.format(kept).replace("self.worker = spawn(self.work())", "pass"), HOLDS, warning)
         for body in "await self.worker", "self.worker.done() and self.worker.result()":
             self.assertNotIn(warning, self.check(model.format(body), HOLDS))
 

@@ -19,6 +19,7 @@ macro_rules! modules {
 pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "__init__",
     "_ambient",
+    "_constant_tests",
     "_context",
     "_declare",
     "_environment",

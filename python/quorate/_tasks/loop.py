@@ -132,12 +132,12 @@ class Loop:
             self._warn_if_forgotten(task)
 
     def _warn_if_forgotten(self, task: Task) -> None:
-        """A field can keep a failed task forever, and then its exception is never raised."""
+        """A field or a variable can keep a failed task forever, and then its exception is never raised."""
         field, waits = self.in_fields.get(id(task)), [it.wait for it in self.tasks.values() if it.wait is not None]
-        is_awaited = field in mentions.awaited or any(part is task for wait in waits for part in wait.parts())
-        if field and task.raised_at and not is_awaited:
+        may_be_awaited = field in mentions.awaited if field else mentions.awaits_variables
+        if task.raised_at and not may_be_awaited and not any(part is task for it in waits for part in it.parts()):
             failure = f"{type(task.error).__name__} ({task.raised_at[0]}:{task.raised_at[1]})"
-            emit("caveat", "warning", f"a task in `{field}` ends with {failure}, and nothing awaits it")
+            emit("caveat", "warning", f"the task `{task.name}` ends with {failure}, and nothing awaits it")
 
     def on_answer(self, sender: Any, fields: dict[str, Any]) -> None:
         key = self.calls.answered_by(sender, fields)

@@ -1,0 +1,57 @@
+"""Refuses tests that cannot fail, or whose result is not used, from their syntax alone."""
+
+from __future__ import annotations
+
+import ast
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, NoReturn
+
+
+def refuse_syntax(path: str, node: Any, message: str) -> NoReturn:
+    raise SyntaxError(message, (path, node.lineno, node.col_offset + 1, None))
+
+
+def refuse_constant_tests(tree: ast.Module, path: str) -> None:
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Expr) and _is_test(node.value):
+            refuse_syntax(path, node, "the result of this test is not used; put `assert` or `return` before it")
+        elif isinstance(node, ast.Assert) and _is_never_false(node.test):
+            refuse_syntax(path, node, "this is always true; write `assert test, message` or `assert all(...)`")
+        elif is_quantifier(node) and _has_only_true_items(node):
+            refuse_syntax(path, node, "each of these items is true; make it one test, with `all(...)` or `in`")
+
+
+def is_quantifier(node: Any) -> bool:
+    return isinstance(node, ast.Call) and getattr(node.func, "id", "") in ("all", "any")
+
+
+def _has_only_true_items(call: Any) -> bool:
+    """`any` of true items is fine if a filter is the test."""
+    items = call.args[0] if call.args else None
+    if not isinstance(items, ast.GeneratorExp | ast.ListComp) or not _is_never_false(items.elt):
+        return False
+    return call.func.id == "all" or not any(it.ifs for it in items.generators)
+
+
+def _is_test(node: Any) -> bool:
+    if isinstance(node, ast.BoolOp):
+        return isinstance(node.values[-1], ast.Compare)
+    is_negation = isinstance(node, ast.UnaryOp) and isinstance(node.op, ast.Not)
+    return is_quantifier(node) or is_negation or isinstance(node, ast.Compare)
+
+
+def _is_never_false(node: Any) -> bool:
+    """A constant `True` is meant to be, so it does not count."""
+    if isinstance(node, ast.BoolOp):
+        return isinstance(node.op, ast.Or) and any(map(_is_never_false, node.values))
+    if isinstance(node, ast.ListComp | ast.SetComp):
+        return (_is_test(node.elt) or isinstance(node.elt, ast.Call)) and not any(it.ifs for it in node.generators)
+    if isinstance(node, ast.List | ast.Set):
+        return any(map(_is_test, node.elts))
+    if isinstance(node, ast.JoinedStr):
+        return any(map(_is_never_false, node.values))
+    if isinstance(node, ast.Constant):
+        return bool(node.value) and node.value is not True
+    return isinstance(node, ast.Tuple | ast.GeneratorExp | ast.Lambda)
