@@ -19,12 +19,20 @@ def refuse_constant_tests(tree: ast.Module, path: str) -> None:
             refuse_syntax(path, node, "the result of this test is not used; put `assert` or `return` before it")
         elif isinstance(node, ast.Assert) and _is_never_false(node.test):
             refuse_syntax(path, node, "this is always true; write `assert test, message` or `assert all(...)`")
+        elif isinstance(node, ast.Expr) and _is_lazy(node.value):
+            refuse_syntax(path, node, "nothing takes the items of this, so it never runs; use a loop")
+        elif isinstance(node, ast.If | ast.IfExp) and isinstance(node.test, ast.BoolOp) and _is_never_false(node.test):
+            refuse_syntax(path, node, "this is always true; to compare with several values, use `in`")
         elif is_quantifier(node) and _has_only_true_items(node):
             refuse_syntax(path, node, "each of these items is true; make it one test, with `all(...)` or `in`")
 
 
 def is_quantifier(node: Any) -> bool:
     return isinstance(node, ast.Call) and getattr(node.func, "id", "") in ("all", "any")
+
+
+def _is_lazy(node: Any) -> bool:
+    return isinstance(node, ast.GeneratorExp) or isinstance(node, ast.Call) and getattr(node.func, "id", "") == "map"
 
 
 def _has_only_true_items(call: Any) -> bool:
@@ -47,7 +55,7 @@ def _is_never_false(node: Any) -> bool:
     if isinstance(node, ast.BoolOp):
         return isinstance(node.op, ast.Or) and any(map(_is_never_false, node.values))
     if isinstance(node, ast.ListComp | ast.SetComp):
-        return (_is_test(node.elt) or isinstance(node.elt, ast.Call)) and not any(it.ifs for it in node.generators)
+        return _is_test(node.elt) and not any(it.ifs for it in node.generators)
     if isinstance(node, ast.List | ast.Set):
         return any(map(_is_test, node.elts))
     if isinstance(node, ast.JoinedStr):

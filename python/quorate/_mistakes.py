@@ -6,7 +6,7 @@
 from __future__ import annotations
 
 import sys
-from types import FunctionType, MethodType
+from types import FunctionType, GeneratorType, MethodType
 
 from ._context import LOADING, PROPERTY, ModelError, context, refuse
 from ._frames import Resumable
@@ -17,6 +17,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 _FUNCTIONS = (FunctionType, MethodType)
+_LAZY = (GeneratorType, filter, map)
 _TYPOS = (AssertionError, AttributeError, NameError, TypeError)
 
 
@@ -34,9 +35,21 @@ def raise_mistake() -> None:
 
 
 def tested(value: Any, name: str) -> Any:
-    """Gets a variable or an attribute that is used as a test, or compared with a constant."""
-    if type(value) in _FUNCTIONS and context.phase is PROPERTY and value.__name__ == name:
-        refuse(f"`{name}` is a function, which passes every test; call it: `{name}(...)`")
+    """Gets a value that is tested or compared. `name` is its variable or attribute, unless that is a parameter."""
+    if context.phase is PROPERTY:
+        if type(value) in _FUNCTIONS and value.__name__ == name:
+            refuse(f"`{name}` is a function, which passes every test; call it: `{name}(...)`")
+        if isinstance(value, Resumable):
+            refuse("a property cannot await this, so it passes every test; make it a plain `def`")
+        if isinstance(value, _LAZY):
+            refuse("a generator passes every test; use `all(...)` or `any(...)`")
+    return value
+
+
+def asserted(value: Any) -> Any:
+    """Gets the value of an `assert`."""
+    if type(value) is list and context.phase is PROPERTY and {type(it) for it in value} == {bool} and not all(value):
+        refuse("a list is true although it has `False`; use `all(...)` or `any(...)`")
     return value
 
 

@@ -82,6 +82,7 @@ class _Rewriter(ast.NodeTransformer):
         self.prefix = ""
         """Of the qualified names in the current scope."""
         self.is_lowered = False
+        self.parameters: set[str] = set()
 
     def visit_Set(self, node: Any) -> Any:
         return _call("_quorate_ordered", self.generic_visit(node))
@@ -103,17 +104,24 @@ class _Rewriter(ast.NodeTransformer):
             node.values = list(map(self._tested, node.values))
         elif isinstance(node, ast.UnaryOp) and isinstance(node.op, ast.Not):
             node.operand = self._tested(node.operand)
-        elif isinstance(node, ast.Name | ast.Attribute) and self._is_plain_model_code():
-            name, node = ast.copy_location(ast.Constant(_name(node)), node), _call("_quorate_tested", node)
-            node.args.append(name)
+        elif isinstance(node, ast.Name | ast.Attribute | ast.Call) and self._is_plain_model_code():
+            name = ast.Constant("" if getattr(node, "id", "") in self.parameters else _name(node))
+            node = _call("_quorate_tested", node)
+            node.args.append(ast.copy_location(name, node))
         return node
 
-    def visit_Assert(self, node: Any) -> Any:
+    def visit_If(self, node: Any) -> Any:
         self.generic_visit(node)
         node.test = self._tested(node.test)
         return node
 
-    visit_If = visit_IfExp = visit_Assert  # noqa: N815
+    visit_IfExp = visit_If  # noqa: N815
+
+    def visit_Assert(self, node: Any) -> Any:
+        is_checked = isinstance(node.test, ast.Name | ast.Call | ast.ListComp) and self._is_plain_model_code()
+        self.visit_If(node)
+        node.test = _call("_quorate_asserted", node.test) if is_checked else node.test
+        return node
 
     def visit_comprehension(self, node: Any) -> Any:
         self.generic_visit(node)
@@ -128,8 +136,9 @@ class _Rewriter(ast.NodeTransformer):
 
     def visit_Expr(self, node: Any) -> Any:
         self.generic_visit(node)
-        if isinstance(node.value, ast.Call) and self._is_plain_model_code():
-            node.value.func = _call("_quorate_as_statement", node.value.func)
+        call = node.value.elt if isinstance(node.value, ast.ListComp) else node.value
+        if isinstance(call, ast.Call) and self._is_plain_model_code():
+            call.func = _call("_quorate_as_statement", call.func)
         return node
 
     def visit_Attribute(self, node: Any) -> Any:
@@ -144,6 +153,11 @@ class _Rewriter(ast.NodeTransformer):
 
     def visit_arg(self, node: Any) -> Any:
         """An annotation such as `int | Entry` stays as it is."""
+        self.parameters.add(node.arg)
+        return node
+
+    def visit_alias(self, node: Any) -> Any:
+        self.mentions.names.update([node.name] if node.asname else [])
         return node
 
     def visit_Name(self, node: Any) -> Any:
@@ -217,7 +231,7 @@ class _Rewriter(ast.NodeTransformer):
         self.generic_visit(node)
         if isinstance(node.ops[0], ast.Is | ast.IsNot):
             node.left = _used(node.left)
-        elif isinstance(node.comparators[0], ast.Constant):
+        elif isinstance(node.comparators[0], ast.Constant) or isinstance(node.left, ast.Attribute):
             node.left = self._tested(node.left)
         return node
 

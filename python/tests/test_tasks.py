@@ -53,6 +53,7 @@ class Tasks(Case):
         self.run_body("try: assert await server.echo(0)\nfinally: await until(lambda: False)", VIOLATED, "Assertion")
         parse = "import json\nasync def parse(): json.loads('{')\nawait gather(parse(), return_exceptions=True)"
         self.run_body(parse, VIOLATED, "JSONDecodeError")
+        self.run_body(f"from json import JSONDecodeError as Garbled\n{parse}", HOLDS)
         self.run_body("spawn(wait_for(server.refuse(), None))", VIOLATED, "Refused")
         self.run_body(
             "t = spawn(wait_for(server.refuse(), None))\nawait sleep()\ntry: await t\nexcept Refused: pass", HOLDS

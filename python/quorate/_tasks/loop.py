@@ -137,7 +137,7 @@ class Loop:
         may_be_awaited = field in mentions.awaited if field else mentions.awaits_variables
         if task.raised_at and not may_be_awaited and not any(part is task for it in waits for part in it.parts()):
             failure = f"{type(task.error).__name__} ({task.raised_at[0]}:{task.raised_at[1]})"
-            emit("caveat", "warning", f"the task `{task.name}` ends with {failure}, and nothing awaits it")
+            emit("caveat", "warning", f"the task `{task.name}` ends with {failure} while nothing awaits it")
 
     def on_answer(self, sender: Any, fields: dict[str, Any]) -> None:
         key = self.calls.answered_by(sender, fields)
