@@ -34,11 +34,11 @@ def raise_mistake() -> None:
         raise
 
 
-def tested(value: Any, name: str) -> Any:
+def tested(value: Any, name: bytes) -> Any:
     """Gets a value that is tested or compared. `name` is its variable or attribute, unless that is a parameter."""
     if context.phase is PROPERTY:
-        if type(value) in _FUNCTIONS and value.__name__ == name:
-            refuse(f"`{name}` is a function, which passes every test; call it: `{name}(...)`")
+        if type(value) in _FUNCTIONS and value.__name__.encode() == name:
+            refuse(f"`{value.__name__}` is a function, which passes every test; call it: `{value.__name__}(...)`")
         if isinstance(value, Resumable):
             refuse("a property cannot await this, so it passes every test; make it a plain `def`")
         if isinstance(value, _LAZY):

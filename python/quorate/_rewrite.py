@@ -105,7 +105,8 @@ class _Rewriter(ast.NodeTransformer):
         elif isinstance(node, ast.UnaryOp) and isinstance(node.op, ast.Not):
             node.operand = self._tested(node.operand)
         elif isinstance(node, ast.Name | ast.Attribute | ast.Call) and self._is_plain_model_code():
-            name = ast.Constant("" if getattr(node, "id", "") in self.parameters else _name(node))
+            # `_reach` would take a text for the name of a field.
+            name = ast.Constant(b"" if getattr(node, "id", "") in self.parameters else _name(node).encode())
             node = _call("_quorate_tested", node)
             node.args.append(ast.copy_location(name, node))
         return node
