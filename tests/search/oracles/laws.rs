@@ -11,7 +11,7 @@ use quorate::model::{Budget, Condition, Delay, Environment, NetworkKind, NoOpDel
 use quorate::system::{Fairness, PropertyCard, PropertyKind};
 
 use super::actors::lively::{FIRST, Lively, SEEN_TWICE};
-use super::actors::table::talkative;
+use super::actors::table::{close_choices_for_good, talkative};
 use super::agreement::everything;
 use super::environments::calm;
 
@@ -37,6 +37,10 @@ fn assert_kept(applies: fn(&PropertyCard) -> bool, pair: fn(u8, u32) -> [Environ
         drawn.goal = goal;
         // A node that reads its clock is another program in timed mode.
         drawn.clock = (0..).take(drawn.clock.len()).collect();
+        // An option that only sets a running timer again changes nothing without time, so it is a step only with time.
+        if pair(fault, total)[0].timing().is_some() {
+            close_choices_for_good(&mut drawn);
+        }
         let limits = Limits { states: Some(300), depth: Some(40), ..Limits::default() };
         let [fewer, more] = pair(fault, total).map(|environment| {
             let cluster = Cluster::new(Lively(drawn.clone()), &environment).ok()?;

@@ -136,6 +136,13 @@ pub fn drawn() -> impl Strategy<Value = Drawn> {
     )
 }
 
+/// Keeps options from opening a choice, so that each one changes its node.
+pub fn close_choices_for_good(drawn: &mut Drawn) {
+    for row in drawn.roles.iter_mut().flat_map(|(table, _)| &mut table.on_choice) {
+        row.acts.retain(|act| !matches!(act, Act::Open(..)));
+    }
+}
+
 /// A random protocol in which most steps use the disk.
 pub fn writing() -> impl Strategy<Value = Drawn> {
     (drawn(), vec(vec(disk_act(), 0..=2), 23)).prop_map(|(mut drawn, writes)| {
