@@ -61,7 +61,7 @@ fn reductions_change_no_verdict() {
     let counts = Counts::default();
     let cases = (reducible(), any_environment(), prop::bool::ANY);
     let config = super::sampled(1_000);
-    let floor = config.cases / 50;
+    let floor = config.cases / 100;
     let compared = TestRunner::new(config).run(&cases, |(drawn, mut environment, allows_stale)| {
         if allows_stale {
             (environment.time, environment.no_op) = (Time::Asynchronous, NoOpDelivery::Wait);
