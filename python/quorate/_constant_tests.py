@@ -8,6 +8,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, NoReturn
 
+UNUSED_TEST = "the result of this test is not used; put `assert` or `return` before it"
+
 
 def refuse_syntax(path: str, node: Any, message: str) -> NoReturn:
     raise SyntaxError(message, (path, node.lineno, node.col_offset + 1, None))
@@ -15,8 +17,8 @@ def refuse_syntax(path: str, node: Any, message: str) -> NoReturn:
 
 def refuse_constant_tests(tree: ast.Module, path: str) -> None:
     for node in ast.walk(tree):
-        if isinstance(node, ast.Expr) and _is_test(node.value):
-            refuse_syntax(path, node, "the result of this test is not used; put `assert` or `return` before it")
+        if isinstance(node, ast.Expr) and _is_test(node.value) and not _is_loop(node.value):
+            refuse_syntax(path, node, UNUSED_TEST)
         elif isinstance(node, ast.Assert) and _is_never_false(node.test):
             refuse_syntax(path, node, "this is always true; write `assert test, message` or `assert all(...)`")
         elif isinstance(node, ast.Expr) and _is_lazy(node.value):
@@ -29,6 +31,11 @@ def refuse_constant_tests(tree: ast.Module, path: str) -> None:
 
 def is_quantifier(node: Any) -> bool:
     return isinstance(node, ast.Call) and getattr(node.func, "id", "") in ("all", "any")
+
+
+def _is_loop(node: Any) -> bool:
+    """A handler may use `any(attempt(it) for it in items)` to stop at the first success."""
+    return is_quantifier(node) and any(isinstance(getattr(it, "elt", it), ast.Call) for it in node.args)
 
 
 def _is_lazy(node: Any) -> bool:

@@ -17,7 +17,7 @@ from ._frames import new_frame, plans, register
 from ._inputs import Inputs
 from ._labels import declarations
 from ._mentions import mentions
-from ._mistakes import as_statement, asserted, mistakes, raise_mistake, tested, unsuppressed
+from ._mistakes import alternative, as_statement, asserted, mistakes, raise_mistake, tested, unsuppressed
 from ._nodes import Durable, prepare
 from ._properties import conditions
 from ._revision import revision
@@ -44,6 +44,7 @@ _BUILTINS = {
     "id": _purity.model_id,
     "set": _order.Set,
     "sorted": _order.model_sorted,
+    "_quorate_alternative": alternative,
     "_quorate_as_statement": as_statement,
     "_quorate_asserted": asserted,
     "_quorate_frame": new_frame,

@@ -45,6 +45,10 @@ class Mentions:
                 return True
         return False
 
+    def has_name(self, name: str) -> bool:
+        """Whether the model reads a variable or an attribute with this name."""
+        return name in self.names or any(name == it for _, it in self.attributes)
+
     def may_send(self, handler: str) -> bool:
         """Whether any node may send the message of this handler."""
         return "getattr" in self.names or any(name == handler and owner != "self" for owner, name in self.attributes)
@@ -59,5 +63,4 @@ def is_expected(error: BaseException) -> bool:
         return False
     if type(error).__module__.partition(".")[0] not in sys.stdlib_module_names or isinstance(error, OSError):
         return True
-    names = mentions.names | {name for _, name in mentions.attributes}
-    return any(kind.__name__ in names for kind in (type(error), *type(error).__mro__[1:-3]))
+    return any(mentions.has_name(kind.__name__) for kind in (type(error), *type(error).__mro__[1:-3]))

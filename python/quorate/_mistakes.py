@@ -6,8 +6,10 @@
 from __future__ import annotations
 
 import sys
+from enum import Enum
 from types import FunctionType, GeneratorType, MethodType
 
+from ._constant_tests import UNUSED_TEST
 from ._context import LOADING, PROPERTY, ModelError, context, refuse
 from ._frames import Resumable
 from ._mentions import mentions
@@ -22,9 +24,12 @@ _TYPOS = (AssertionError, AttributeError, NameError, TypeError)
 
 
 def mistakes(caught: Any = Exception) -> tuple[type[BaseException], ...]:
-    """The exceptions that `except caught` must not get."""
+    """The exceptions that `except caught` must not get. The one that is being raised may be of a foreseen subclass."""
     if context.phase is LOADING or not issubclass(Exception, caught):
         return ()
+    raised = type(sys.exc_info()[1])
+    if raised not in _TYPOS and mentions.has_name(raised.__name__):
+        return (ModelError,)
     return ModelError, *(kind for kind in _TYPOS if kind.__name__ not in mentions.names)
 
 
@@ -46,15 +51,24 @@ def tested(value: Any, name: bytes) -> Any:
     return value
 
 
+def alternative(value: Any) -> Any:
+    """Gets the constant `B` of `x == A or B`."""
+    if context.phase is PROPERTY and isinstance(value, str | Enum) and value:
+        refuse(f"`or {value!r}` is always true; to compare with several values, use `in`")
+    return value
+
+
 def asserted(value: Any) -> Any:
     """Gets the value of an `assert`."""
     if type(value) is list and context.phase is PROPERTY and {type(it) for it in value} == {bool} and not all(value):
-        refuse("a list is true although it has `False`; use `all(...)` or `any(...)`")
+        refuse("a list is true although it has `False`; use `all(...)`, `any(...)` or `len(...)`")
     return value
 
 
 def as_statement(function: Any) -> Any:
     """Gets the function of a call whose result is not used."""
+    if context.phase is PROPERTY and (function is all or function is any):
+        refuse(UNUSED_TEST)
     if context.phase is not PROPERTY or type(function) not in _FUNCTIONS:
         return function
 

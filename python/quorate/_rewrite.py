@@ -111,6 +111,14 @@ class _Rewriter(ast.NodeTransformer):
             node.args.append(ast.copy_location(name, node))
         return node
 
+    def visit_BoolOp(self, node: Any) -> Any:
+        self.generic_visit(node)
+        if isinstance(node.op, ast.Or) and self._is_plain_model_code():
+            for ix, (before, value) in enumerate(zip(node.values, node.values[1:], strict=False), 1):
+                if isinstance(before, ast.Compare) and _name(value).isupper():
+                    node.values[ix] = _call("_quorate_alternative", value)
+        return node
+
     def visit_If(self, node: Any) -> Any:
         self.generic_visit(node)
         node.test = self._tested(node.test)

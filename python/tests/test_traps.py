@@ -164,6 +164,26 @@ class Traps(Case):
             self.handler(body.replace("FAILS", "self.table['z']"), HOLDS, "holds", top)
         self.handler("with suppress(AssertionError): assert self.value", HOLDS, "holds", top)
 
+    def test_a_handler_may_loop_with_any(self):
+        self.handler("any(self.log.append(it) for it in 'ab'); assert not self.log", VIOLATED, "AssertionError")
+        self.handler("any(it == 1 for it in self.log)", REFUSED, "is not used")
+
+    def test_a_coroutine_catches_a_foreseen_subclass_of_a_mistake(self):
+        for caught, code in [("dataclasses.FrozenInstanceError", HOLDS), ("Exception", VIOLATED)]:
+            self.model(f"""
+                import dataclasses
+                Entry = dataclasses.make_dataclass("Entry", ["term"], frozen=True)
+                class Server(Node):
+                    async def run(self):
+                        try:
+                            await sleep(1)
+                            Entry(1).term = 2
+                        except {caught}:
+                            pass
+                server = Server.one()
+            """)
+            self.quorate("check model.py", code)
+
     def test_a_history_swallows_no_mistake(self):
         top = (
             "class Log(History):\n  def add(self):\n    try: assert False\n    except Exception: pass\nhistory = Log()"
@@ -195,13 +215,18 @@ class Traps(Case):
             ("return True if server.value == 2 or 3 else False", REFUSED, "always true"),
             ("return (lambda is_small: is_small(server.value) if is_small else True)(is_small)", VIOLATED, "violated"),
             ("assert server.value == 2 or 3", REFUSED, "always true"),
+            ("assert server.value is None or DONE", REFUSED, "`or 'done'` is always true"),
+            ("return server.value is None or Phase.OPEN", REFUSED, "is always true"),
+            ("assert server.value is None or LAX", HOLDS, "holds"),
+            ("assert server.up; all(is_small(it.value) for it in [server])", REFUSED, "is not used"),
             ("assert server.up; server.helper()", REFUSED, "cannot await `helper`"),
             ("[False].pop(); test = is_small; assert test and test(server.value)", VIOLATED, "small is violated"),
             ("assert server.up; is_small(server.value)", REFUSED, "returns False, which is not used"),
             ("try: assert server.value is None\n    except Exception: pass", VIOLATED, "small is violated"),
             ("assert [it.up is True for it in [server] if it.value is None]", VIOLATED, "small is violated"),
         ):
-            top = f"def is_small(value): return value is None\n@always\ndef small():\n    {body}"
+            top = "import enum\nDONE, LAX = 'done', True\nclass Phase(enum.Enum): OPEN = 1\n"
+            top += f"def is_small(value): return value is None\n@always\ndef small():\n    {body}"
             self.handler("self.value = 1", code, text, top)
         top = "@always(reads=['value'])\ndef small():\n    return getattr(server, 'VALUE'.lower()) is None"
         self.model(HANDLER.format(top=top, body="        self.value = 1"))
