@@ -58,6 +58,8 @@ class Redis(Store):
         self._commands = Commands(self._admin, check, self.caveats)
         #: Every script that was ever sent, by its name.
         self._scripts: dict[bytes, bytes] = {}
+        #: The code of the library of each function that `setup` has loaded.
+        self._libraries: dict[bytes, bytes] = {}
         self._infos: dict[bytes, bytes] = {}
 
     def _open_admin(self) -> None:
@@ -101,6 +103,9 @@ class Redis(Store):
             raise Refused("`setup` leaves keys outside database 0, which is not explored; use REDIS_URL as it is")
         self._keys = Keys(self._admin, self.check)
         self._first_scripts = self._loaded_scripts()
+        for library in self._admin.ask("FUNCTION", "LIST", "WITHCODE").items():
+            *_, functions, _, code = library.items()
+            self._libraries |= {function.items()[1].raw().lower(): code.raw() for function in functions.items()}
 
     def reset(self) -> None:
         while self._connections:
@@ -115,7 +120,12 @@ class Redis(Store):
             super().let_pass(ms)
 
     def admit(self, request: Request) -> None:
-        self._commands.admit(words_of(request))
+        words = words_of(request)
+        self._commands.admit(words)
+        if words[0] in (b"EVALSHA", b"EVALSHA_RO") and words[1:]:
+            rediscommands.admit_lua(self._scripts.get(words[1].lower(), b""))
+        elif words[0] in (b"FCALL", b"FCALL_RO") and words[1:]:
+            rediscommands.admit_lua(self._libraries.get(words[1].lower(), b""))
 
     def perform(self, session: Session, action: Request | Signal, is_answered: bool) -> bytes | None:
         if not isinstance(action, Request):

@@ -46,6 +46,11 @@ def blocking(words: list[bytes]) -> Blocking:
     return Blocking.NOT
 
 
+def admit_lua(code: bytes) -> None:
+    if re.search(rb"\bmath\.random\b", code):
+        raise Refused("math.random is not explored; let the client choose")
+
+
 def _reads_clock(words: list[bytes]) -> bool:
     if words[0] in (b"XCLAIM", b"XAUTOCLAIM") or words[0] == b"XPENDING" and b"".join(words[3:4]).upper() == b"IDLE":
         # How long an entry must have been idle.
@@ -70,8 +75,8 @@ class Commands:
                 raise Refused(f"{found[0]} is not explored; {remedy}")
         if {words[0].lower(), b"|".join(words[:2]).lower()} & self._unknown:
             raise Refused(f"it uses more of the server than its keys, which is not explored; {_REMOVE}")
-        if words[0] in (*SCRIPTS, b"SCRIPT") and re.search(r"\bmath\.random\b", text):
-            raise Refused("math.random is not explored; let the client choose")
+        if words[0] in (*SCRIPTS, b"SCRIPT"):
+            admit_lua(b" ".join(words))
         if _reads_clock(words) and self._check.ticks_ms is None:
             raise Refused(f"it reads the server's clock; {TICKS_REMEDY}")
         if words[0] in (b"PUBLISH", b"SPUBLISH"):

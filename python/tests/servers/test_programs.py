@@ -1,6 +1,7 @@
 """Unmodified programs against real servers. `.ci/programs` installs what they need."""
 
 import contextlib
+import hashlib
 import json
 import os
 import re
@@ -238,6 +239,16 @@ class Refusals(Programs):
         self.refused(psql("do $$ begin create table t (); end $$"), "it changes the schema", "in `setup`")
         self.refused(redis("eval 'return redis.call(ARGV[1], 1)' 0 spop"), "SPOP is not explored", store="redis")
         self.refused(redis("set lock 1 px 100"), "the key lock expires", "ticks", store="redis")
+
+    def test_random_script_that_the_set_up_loads(self):
+        script, library = "return math.random(2)", "#!lua name=%s\nredis.register_function('%s', function() %s end)"
+        loads = [f"script load '{script}'"]
+        loads += [f"function load {shlex.quote(library % (it, it, code))}" for it, code in [("a", script), ("b", "")]]
+        setup = f"setup = {json.dumps(redis(*loads))}"
+        for call in [f"evalsha {hashlib.sha1(script.encode()).hexdigest()} 0", "fcall a 0"]:
+            self.refused(redis(call), "math.random is not explored", lines=[setup], store="redis")
+        self.spec([redis("fcall b 0", "incr n")] * 2, setup, store="redis")
+        self.check(0)
 
     def test_random_function_in_the_server(self):
         function = "create function coin() returns float language sql as 'select random()'"
