@@ -31,6 +31,17 @@ class Processes(Case):
         )
         self.quorate("check", 0)
 
+    def test_a_misspelt_field_that_a_condition_reads_gets_a_warning(self):
+        self.copy("examples/counter.pl")
+        self.assertNotIn("no node has had", self.quorate("check ./counter.pl -p atomic=true", 0))
+        text = (self.folder / "counter.pl").read_text().replace("'added']", "'adedd']")
+        self.write("counter.pl", text)
+        self.quorate("check ./counter.pl", 0, "the field `adedd`, which no node has had; did you mean `added`?")
+
+    def test_a_script_without_a_folder_gets_the_remedy(self):
+        self.copy("examples/counter.pl")
+        self.quorate("check counter.pl", 2, "as in `./model`")
+
     def program(self, script):
         self.write("model", f"#!/bin/sh\n{script}\n").chmod(0o755)
 

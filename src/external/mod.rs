@@ -13,6 +13,7 @@
 //! | `pool` | the children of one instance, and what happens if one fails |
 //! | `debugger` | a further child, in which `breakpoint()` stops |
 //! | `edits` | a model with other source texts, its safeguards, and the code that is switched off |
+//! | `fields` | the warning about a field that conditions read and no node has |
 //! | `programs`, `programs_entry` | the checks of unmodified programs in a spec, whose one process keeps a server |
 //! | `stores` | the requests of a child to the models of servers |
 //! | `wire` | requests and answers |
@@ -21,6 +22,7 @@ pub(crate) mod activity;
 mod debugger;
 #[cfg(feature = "cli")]
 mod edits;
+mod fields;
 mod launch;
 mod pool;
 mod process;

@@ -10,6 +10,7 @@ use serde_json::{Map, Value as Json, json};
 use sha2::{Digest, Sha256};
 
 use super::debugger::Debugger;
+use super::fields::Fields;
 use super::launch::Launcher;
 use super::pool::{CallError, Pool, VERSION, excerpt};
 use super::stores;
@@ -124,6 +125,8 @@ impl Program {
             pool,
             debugger,
             description,
+            // The Python library lists every name that a condition may read, and checks the fields itself.
+            fields: answer["interpreter"].is_null().then(|| Fields::read_by(&model)),
             store_steps: stores::steps().filter(|_| offers("store_actions")),
             has_labels: offers("labels"),
             has_probes: offers("probes"),
@@ -146,6 +149,7 @@ struct Instance {
     pool: Pool,
     debugger: Option<Debugger>,
     description: Description,
+    fields: Option<Fields>,
     store_steps: Option<StoreSteps>,
     has_labels: bool,
     has_probes: bool,
@@ -231,6 +235,10 @@ impl Instance {
             let problem = || format!("invalid effect {}", excerpt(&effect.to_json()));
             self.effect(effect).unwrap_or_else(|| self.pool.misbehaved(&problem()).raise())
         };
+        if let Some(fields) = &self.fields {
+            let disks = effects.iter().filter(|effect| effect[0] == Term::from("save")).map(|effect| &effect[1]);
+            fields.note(disks.chain([&state]));
+        }
         Ok((Outcome::new(state, effects.iter().map(effect).collect()).reaching(reached), action))
     }
 
@@ -393,12 +401,15 @@ impl Handlers for Instance {
 
     /// Unlike a label, a caveat must not get lost: the verdict would claim too much.
     fn caveats(&self) -> Vec<Caveat> {
+        let mut caveats: Vec<Caveat> = self.fields.iter().flat_map(Fields::warnings).collect();
         if !self.has_caveats {
-            return Vec::new();
+            return caveats;
         }
         let expected = "an array `caveats` of objects with `kind` and `text`";
-        let answer = self.call("caveats", Vec::new(), expected, |answer| parsed(&answer["caveats"]));
-        answer.unwrap_or_else(|error| self.pool.misbehaved(&format!("`caveats` fails: {}", excerpt(&error))).raise())
+        let answer = self.call("caveats", Vec::new(), expected, |answer| parsed::<Vec<_>>(&answer["caveats"]));
+        let fail = |error: String| self.pool.misbehaved(&format!("`caveats` fails: {}", excerpt(&error))).raise();
+        caveats.extend(answer.unwrap_or_else(fail));
+        caveats
     }
 
     fn comparable(&self, answer: &Term) -> Result<Term, String> {

@@ -65,6 +65,8 @@ pub(super) struct Entry {
     pub(super) node: Node,
 }
 
+const EXPECTED_OF_SCRIPT: &str = "a model must be executable, and have a `/` in its path, as in `./model`";
+
 /// A fixed set of keywords and their values.
 pub(super) type Words<T> = [(&'static str, T)];
 
@@ -87,7 +89,8 @@ impl Reader {
                 let end = source.text.len();
                 let span = error.span().unwrap_or(end..end);
                 let wrong = "this is not TOML".to_owned();
-                let mistake = Mistake { span, wrong, expected: error.message().to_owned(), nearest: None };
+                let expected = if source.text.starts_with("#!") { EXPECTED_OF_SCRIPT } else { error.message() };
+                let mistake = Mistake { span, wrong, expected: expected.to_owned(), nearest: None };
                 Err(Mistakes { source, mistakes: vec![mistake] })
             }
         }
