@@ -8,7 +8,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, NoReturn
 
-UNUSED_TEST = "the result of this test is not used; put `assert` or `return` before it"
+UNUSED_TEST = "the result of this test is not used; put `assert`, `return` or `_ =` before it"
 
 
 def refuse_syntax(path: str, node: Any, message: str) -> NoReturn:
@@ -35,7 +35,10 @@ def is_quantifier(node: Any) -> bool:
 
 def _is_loop(node: Any) -> bool:
     """A handler may use `any(attempt(it) for it in items)` to stop at the first success."""
-    return is_quantifier(node) and any(isinstance(getattr(it, "elt", it), ast.Call) for it in node.args)
+    if not is_quantifier(node) or node.func.id != "any" or not node.args:
+        return False
+    item = getattr(node.args[0], "elt", node.args[0])
+    return isinstance(item.values[-1] if isinstance(item, ast.BoolOp) else item, ast.Call)
 
 
 def _is_lazy(node: Any) -> bool:

@@ -53,7 +53,7 @@ def tested(value: Any, name: bytes) -> Any:
 
 def alternative(value: Any) -> Any:
     """Gets the constant `B` of `x == A or B`."""
-    if context.phase is PROPERTY and isinstance(value, str | Enum) and value:
+    if context.phase is PROPERTY and isinstance(value, str | int | Enum) and value and value is not True:
         refuse(f"`or {value!r}` is always true; to compare with several values, use `in`")
     return value
 
@@ -67,7 +67,7 @@ def asserted(value: Any) -> Any:
 
 def as_statement(function: Any) -> Any:
     """Gets the function of a call whose result is not used."""
-    if context.phase is PROPERTY and (function is all or function is any):
+    if context.phase is PROPERTY and function is any:
         refuse(UNUSED_TEST)
     if context.phase is not PROPERTY or type(function) not in _FUNCTIONS:
         return function

@@ -71,6 +71,11 @@ def _name(node: Any) -> str:
     return getattr(node, "id", None) or getattr(node, "attr", "")
 
 
+def _is_named_constant(node: Any) -> bool:
+    """As in `DONE` and `Phase.done`."""
+    return _name(node).isupper() or isinstance(node, ast.Attribute) and _name(node.value)[:1].isupper()
+
+
 def _fields(*nodes: Any) -> set[str]:
     return {it.attr for it in _inside(*nodes) if isinstance(it, ast.Attribute) and _name(it.value) == "self"}
 
@@ -114,9 +119,12 @@ class _Rewriter(ast.NodeTransformer):
     def visit_BoolOp(self, node: Any) -> Any:
         self.generic_visit(node)
         if isinstance(node.op, ast.Or) and self._is_plain_model_code():
-            for ix, (before, value) in enumerate(zip(node.values, node.values[1:], strict=False), 1):
-                if isinstance(before, ast.Compare) and _name(value).isupper():
+            follows_constant = False
+            for ix, value in enumerate(node.values):
+                if follows_constant and _is_named_constant(value):
                     node.values[ix] = _call("_quorate_alternative", value)
+                else:
+                    follows_constant = isinstance(value, ast.Compare) and _is_named_constant(value.comparators[-1])
         return node
 
     def visit_If(self, node: Any) -> Any:

@@ -11,7 +11,7 @@ TRAPS = {
     "dies": (REFUSED, "its process ended (exit status: 7)", "dies.py:11", "after 1 step"),
     "exception": (VIOLATED, "ZeroDivisionError", "exception.py:12", "after 2 steps"),
     "float_value": (REFUSED, "`log`: a float cannot be in a state", "float_value.py:10"),
-    "forgot_assert": (REFUSED, "put `assert` or `return` before it", "forgot_assert.py:23"),
+    "forgot_assert": (REFUSED, "put `assert`, `return` or `_ =` before it", "forgot_assert.py:23"),
     "global_state": (REFUSED, "it changes `calls`", "global_state.py:10"),
     "hang": (REFUSED, "endless loop", "hang.py:11", "after 1 step"),
     "hidden_read": (VIOLATED, "never-two is violated after 2 steps"),
@@ -166,7 +166,9 @@ class Traps(Case):
 
     def test_a_handler_may_loop_with_any(self):
         self.handler("any(self.log.append(it) for it in 'ab'); assert not self.log", VIOLATED, "AssertionError")
+        self.handler("any(it > 'a' and self.log.append(it) for it in 'ab')", HOLDS, "holds")
         self.handler("any(it == 1 for it in self.log)", REFUSED, "is not used")
+        self.handler("all(bool(it) for it in self.log)", REFUSED, "is not used")
 
     def test_a_coroutine_catches_a_foreseen_subclass_of_a_mistake(self):
         for caught, code in [("dataclasses.FrozenInstanceError", HOLDS), ("Exception", VIOLATED)]:
@@ -215,17 +217,19 @@ class Traps(Case):
             ("return True if server.value == 2 or 3 else False", REFUSED, "always true"),
             ("return (lambda is_small: is_small(server.value) if is_small else True)(is_small)", VIOLATED, "violated"),
             ("assert server.value == 2 or 3", REFUSED, "always true"),
-            ("assert server.value is None or DONE", REFUSED, "`or 'done'` is always true"),
-            ("return server.value is None or Phase.OPEN", REFUSED, "is always true"),
-            ("assert server.value is None or LAX", HOLDS, "holds"),
-            ("assert server.up; all(is_small(it.value) for it in [server])", REFUSED, "is not used"),
+            ("assert server.value == ZERO or DONE", REFUSED, "`or 'done'` is always true"),
+            ("assert server.value == DONE or ZERO or TWO", REFUSED, "`or 2` is always true"),
+            ("return server.value is Phase.open or Phase.closed", REFUSED, "is always true"),
+            ("assert server.value == ZERO or LAX", HOLDS, "holds"),
+            ("assert server.value == 0 or TWO", HOLDS, "holds"),
+            ("assert server.up; any(is_small(it.value) for it in [server])", REFUSED, "is not used"),
             ("assert server.up; server.helper()", REFUSED, "cannot await `helper`"),
             ("[False].pop(); test = is_small; assert test and test(server.value)", VIOLATED, "small is violated"),
             ("assert server.up; is_small(server.value)", REFUSED, "returns False, which is not used"),
             ("try: assert server.value is None\n    except Exception: pass", VIOLATED, "small is violated"),
             ("assert [it.up is True for it in [server] if it.value is None]", VIOLATED, "small is violated"),
         ):
-            top = "import enum\nDONE, LAX = 'done', True\nclass Phase(enum.Enum): OPEN = 1\n"
+            top = "import enum\nDONE, LAX, ZERO, TWO = 'done', True, 0, 2\nPhase = enum.Enum('Phase', 'open closed')\n"
             top += f"def is_small(value): return value is None\n@always\ndef small():\n    {body}"
             self.handler("self.value = 1", code, text, top)
         top = "@always(reads=['value'])\ndef small():\n    return getattr(server, 'VALUE'.lower()) is None"
