@@ -19,7 +19,9 @@ from .store import Blocking, Fact, Footprint, Request, Row, Session, Signal, Sto
 
 _HANDSHAKE = {b"HELLO", b"CLIENT", b"PING", b"INFO", b"SELECT"}
 _UNORDERED = {b"KEYS", b"SMEMBERS", b"SUNION", b"SINTER", b"SDIFF"}
-_INVALID = re.compile(rb"-WRONGTYPE|-ERR (wrong number|unknown (sub)?command|syntax error|.*user_script)")
+_INVALID = re.compile(
+    rb"-WRONGTYPE|-ERR (wrong number|unknown (sub)?command|syntax error|Function not found|.*user_(script|function))"
+)
 _NOTHING = (b"*-1\r\n", b"_\r\n")
 
 
@@ -125,7 +127,8 @@ class Redis(Store):
         if words[0] in (b"EVALSHA", b"EVALSHA_RO") and words[1:]:
             rediscommands.admit_lua(self._scripts.get(words[1].lower(), b""))
         elif words[0] in (b"FCALL", b"FCALL_RO") and words[1:]:
-            rediscommands.admit_lua(self._libraries.get(words[1].lower(), b""))
+            remedy = "let the client choose, or move the functions that use it out of this one's library"
+            rediscommands.admit_lua(self._libraries.get(words[1].lower(), b""), remedy)
 
     def perform(self, session: Session, action: Request | Signal, is_answered: bool) -> bytes | None:
         if not isinstance(action, Request):

@@ -46,9 +46,9 @@ def blocking(words: list[bytes]) -> Blocking:
     return Blocking.NOT
 
 
-def admit_lua(code: bytes) -> None:
+def admit_lua(code: bytes, remedy: str = "let the client choose") -> None:
     if re.search(rb"\bmath\.random\b", code):
-        raise Refused("math.random is not explored; let the client choose")
+        raise Refused(f"math.random is not explored; {remedy}")
 
 
 def _reads_clock(words: list[bytes]) -> bool:

@@ -250,6 +250,13 @@ class Refusals(Programs):
         self.spec([redis("fcall b 0", "incr n")] * 2, setup, store="redis")
         self.check(0)
 
+    def test_mistake_in_a_function_of_redis_is_a_warning(self):
+        library = shlex.quote("#!lua name=a\nredis.register_function('a', function(keys) return KEYS[1] end)")
+        setup = f"setup = {json.dumps(redis(f'function load {library}'))}"
+        for name, text in [("a", "nonexistent global variable"), ("b", "Function not found")]:
+            self.spec([redis(f"fcall {name} 1 n", "incr n")] * 2, setup, store="redis")
+            self.assertRegex(self.check(0), f"warning: .*{text}")
+
     def test_random_function_in_the_server(self):
         function = "create function coin() returns float language sql as 'select random()'"
         self.spec([psql("select coin()", "update item set a = 1")] * 2, schema=f"{SCHEMA}; {function}")
