@@ -9,6 +9,23 @@ from pathlib import Path
 from support import Case
 
 DESCRIPTION = '{"version":1,"model":{"roles":[{"name":"node"}]}}'
+SAVER = """#!/usr/bin/env python3
+import json, sys
+more, is_optional = [], False
+ends = {"name": "ends", "kind": "eventually", "reads": ["done"], "reads_disk": True}
+model = {"roles": [{"name": "node"}], "buffered": ["done"], "marks": ["optional"], "properties": [ends]}
+for request in map(json.loads, sys.stdin):
+    if request["op"] == "describe":
+        answer = {"version": 1, "model": model}
+    elif request["op"] == "start":
+        answer = {"state": {"done": 0}, "effects": [["set_timer", {"Save": {"~optional": is_optional}}]]}
+    elif request["op"] == "timer":
+        effects = [["cut"]] if request["state"]["done"] else [["save", {"done": 1}], *more]
+        answer = {"state": {"done": 1}, "effects": effects}
+    else:
+        answer = {"found": None if request["scene"]["nodes"][0]["fields"]["done"] else "it has not saved"}
+    print(json.dumps(answer), flush=True)
+"""
 
 
 def is_running(pid):
@@ -31,12 +48,31 @@ class Processes(Case):
         )
         self.quorate("check", 0)
 
-    def test_a_misspelt_field_that_a_condition_reads_gets_a_warning(self):
-        self.copy("examples/counter.pl")
-        self.assertNotIn("no node has had", self.quorate("check ./counter.pl -p atomic=true", 0))
-        text = (self.folder / "counter.pl").read_text().replace("'added']", "'adedd']")
-        self.write("counter.pl", text)
-        self.quorate("check ./counter.pl", 0, "the field `adedd`, which no node has had; did you mean `added`?")
+    def test_each_slip_gets_a_warning(self):
+        self.write("model", SAVER).chmod(0o755)
+        self.assertNotIn("warning", self.quorate("check ./model", 0))
+        for right, wrong, text in (
+            ('"reads": ["done"]', '"reads": ["done", "dnoe"]', "`dnoe`, which no node has had; did you mean `done`?"),
+            ('"buffered": ["done"]', '"buffered": ["dnoe"]', "`buffered` has the field `dnoe`, which no disk has had"),
+            ('["save", {"done": 1}]', '["save", {"end": 1}]', "no disk has had a field of its `reads`"),
+            ('"marks": ["optional"]', '"marks": []', "`marks` lacks `optional`"),
+            ('"version": 1', '"version": 1, "faults": {}', "`faults` has no effect outside of `model`"),
+            ("[], False", '[["set_timer", "again"]], False', "a step has the effect `cut`"),
+        ):
+            self.write("model", SAVER.replace(right, wrong))
+            self.quorate("check ./model", 0, "warning", text)
+        blind = '[ends, {"name": "blind", "kind": "always"}]'
+        self.write(
+            "model",
+            SAVER.replace("[ends]", blind).replace(
+                "None if request", 'None if "nodes" not in request["scene"] or request'
+            ),
+        )
+        self.quorate("check ./model", 0, "blind reads nothing")
+
+    def test_a_mark_that_is_false_is_absent(self):
+        self.write("model", SAVER.replace("[], False", "[], True")).chmod(0o755)
+        self.quorate("check ./model", 1, "ends is violated")
 
     def test_a_script_without_a_folder_gets_the_remedy(self):
         self.copy("examples/counter.pl")

@@ -13,8 +13,8 @@
 //! | `pool` | the children of one instance, and what happens if one fails |
 //! | `debugger` | a further child, in which `breakpoint()` stops |
 //! | `edits` | a model with other source texts, its safeguards, and the code that is switched off |
-//! | `fields` | the warning about a field that conditions read and no node has |
 //! | `programs`, `programs_entry` | the checks of unmodified programs in a spec, whose one process keeps a server |
+//! | `slips` | warnings about a model in another language, such as a misspelt field |
 //! | `stores` | the requests of a child to the models of servers |
 //! | `wire` | requests and answers |
 
@@ -22,7 +22,6 @@ pub(crate) mod activity;
 mod debugger;
 #[cfg(feature = "cli")]
 mod edits;
-mod fields;
 mod launch;
 mod pool;
 mod process;
@@ -30,6 +29,7 @@ mod process;
 mod programs;
 #[cfg(feature = "cli")]
 mod programs_entry;
+mod slips;
 mod stores;
 mod wire;
 

@@ -10,9 +10,9 @@ use serde_json::{Map, Value as Json, json};
 use sha2::{Digest, Sha256};
 
 use super::debugger::Debugger;
-use super::fields::Fields;
 use super::launch::Launcher;
 use super::pool::{CallError, Pool, VERSION, excerpt};
+use super::slips::Slips;
 use super::stores;
 use crate::dynamic::{
     DeclaredStep, Description, DynamicProtocol, Effect, Event, Forgotten, Handlers, InFlight, Judgement, Outcome,
@@ -125,8 +125,8 @@ impl Program {
             pool,
             debugger,
             description,
-            // The Python library lists every name that a condition may read, and checks the fields itself.
-            fields: answer["interpreter"].is_null().then(|| Fields::read_by(&model)),
+            // The Python library makes no slips, and its `reads` has every name that a condition may read.
+            slips: answer["interpreter"].is_null().then(|| Slips::new(model, &answer)),
             store_steps: stores::steps().filter(|_| offers("store_actions")),
             has_labels: offers("labels"),
             has_probes: offers("probes"),
@@ -149,7 +149,7 @@ struct Instance {
     pool: Pool,
     debugger: Option<Debugger>,
     description: Description,
-    fields: Option<Fields>,
+    slips: Option<Slips>,
     store_steps: Option<StoreSteps>,
     has_labels: bool,
     has_probes: bool,
@@ -235,11 +235,9 @@ impl Instance {
             let problem = || format!("invalid effect {}", excerpt(&effect.to_json()));
             self.effect(effect).unwrap_or_else(|| self.pool.misbehaved(&problem()).raise())
         };
-        if let Some(fields) = &self.fields {
-            let disks = effects.iter().filter(|effect| effect[0] == Term::from("save")).map(|effect| &effect[1]);
-            fields.note(disks.chain([&state]));
-        }
-        Ok((Outcome::new(state, effects.iter().map(effect).collect()).reaching(reached), action))
+        let mut effects = effects.iter().map(effect).collect();
+        self.slips.iter().for_each(|slips| slips.review(&state, &mut effects));
+        Ok((Outcome::new(state, effects).reaching(reached), action))
     }
 
     /// The name and the fields of the request for an event.
@@ -401,7 +399,7 @@ impl Handlers for Instance {
 
     /// Unlike a label, a caveat must not get lost: the verdict would claim too much.
     fn caveats(&self) -> Vec<Caveat> {
-        let mut caveats: Vec<Caveat> = self.fields.iter().flat_map(Fields::warnings).collect();
+        let mut caveats: Vec<Caveat> = self.slips.iter().flat_map(Slips::warnings).collect();
         if !self.has_caveats {
             return caveats;
         }

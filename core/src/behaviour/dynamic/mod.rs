@@ -499,7 +499,7 @@ impl Behaviour for Dynamic {
     }
 
     fn has_mark(&self, input: Input, mark: Mark) -> bool {
-        self.mark(input, mark).is_some()
+        !matches!(self.mark(input, mark), None | Some(Term::Null | Term::Bool(false)))
     }
 
     fn owner(&self, option: Input) -> Option<usize> {
