@@ -17,7 +17,9 @@ def refuse_syntax(path: str, node: Any, message: str) -> NoReturn:
 
 def refuse_constant_tests(tree: ast.Module, path: str) -> None:
     for node in ast.walk(tree):
-        if isinstance(node, ast.Expr) and _is_test(node.value) and not _is_loop(node.value):
+        if isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or) and _differs_from_one(node.values):
+            refuse_syntax(path, node, "this is always true, since a value differs from one of two; use `not in`")
+        elif isinstance(node, ast.Expr) and _is_test(node.value) and not _is_loop(node.value):
             refuse_syntax(path, node, UNUSED_TEST)
         elif isinstance(node, ast.Assert) and _is_never_false(node.test):
             refuse_syntax(path, node, "this is always true; write `assert test, message` or `assert all(...)`")
@@ -31,6 +33,25 @@ def refuse_constant_tests(tree: ast.Module, path: str) -> None:
 
 def is_quantifier(node: Any) -> bool:
     return isinstance(node, ast.Call) and getattr(node.func, "id", "") in ("all", "any")
+
+
+def is_named_constant(node: Any) -> bool:
+    """As in `DONE` and `Phase.done`."""
+    if isinstance(node, ast.Attribute):
+        return node.attr.isupper() or getattr(node.value, "id", getattr(node.value, "attr", ""))[:1].isupper()
+    return isinstance(node, ast.Name) and node.id.isupper()
+
+
+def _differs_from_one(tests: list[Any]) -> bool:
+    """Whether they have `x != A` and `x != B`."""
+    constants: dict[str, set[str]] = {}
+    for it in tests:
+        if isinstance(it, ast.Compare) and [type(op) for op in it.ops] in ([ast.NotEq], [ast.IsNot]):
+            (other,) = it.comparators
+            may_change = any(isinstance(part, ast.Call) for part in ast.walk(it.left))
+            if not may_change and (isinstance(other, ast.Constant) or is_named_constant(other)):
+                constants.setdefault(ast.dump(it.left), set()).add(ast.dump(other))
+    return any(len(it) > 1 for it in constants.values())
 
 
 def _is_loop(node: Any) -> bool:

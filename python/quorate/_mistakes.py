@@ -51,9 +51,10 @@ def tested(value: Any, name: bytes) -> Any:
     return value
 
 
-def alternative(value: Any) -> Any:
+def alternative(value: Any, is_asserted: bool) -> Any:
     """Gets the constant `B` of `x == A or B`."""
-    if context.phase is PROPERTY and isinstance(value, str | int | Enum) and value and value is not True:
+    is_always_true = isinstance(value, str | int | Enum) and value and value is not True
+    if is_always_true and (is_asserted or context.phase is PROPERTY):
         refuse(f"`or {value!r}` is always true; to compare with several values, use `in`")
     return value
 

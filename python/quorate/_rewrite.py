@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import ast
 
-from ._constant_tests import is_quantifier, refuse_constant_tests, refuse_syntax
+from ._constant_tests import is_named_constant, is_quantifier, refuse_constant_tests, refuse_syntax
 from ._context import context
 from ._mentions import Mentions, mentions
 from ._probes import probed
@@ -71,11 +71,6 @@ def _name(node: Any) -> str:
     return getattr(node, "id", None) or getattr(node, "attr", "")
 
 
-def _is_named_constant(node: Any) -> bool:
-    """As in `DONE` and `Phase.done`."""
-    return _name(node).isupper() or isinstance(node, ast.Attribute) and _name(node.value)[:1].isupper()
-
-
 def _fields(*nodes: Any) -> set[str]:
     return {it.attr for it in _inside(*nodes) if isinstance(it, ast.Attribute) and _name(it.value) == "self"}
 
@@ -86,7 +81,7 @@ class _Rewriter(ast.NodeTransformer):
         self.mentions = mentions if path in context.files else Mentions()
         self.prefix = ""
         """Of the qualified names in the current scope."""
-        self.is_lowered = False
+        self.is_lowered = self.is_asserted = False
         self.parameters: set[str] = set()
 
     def visit_Set(self, node: Any) -> Any:
@@ -118,13 +113,14 @@ class _Rewriter(ast.NodeTransformer):
 
     def visit_BoolOp(self, node: Any) -> Any:
         self.generic_visit(node)
-        if isinstance(node.op, ast.Or) and self._is_plain_model_code():
+        if isinstance(node.op, ast.Or) and self.path in context.files:
             follows_constant = False
             for ix, value in enumerate(node.values):
-                if follows_constant and _is_named_constant(value):
+                if follows_constant and is_named_constant(value):
                     node.values[ix] = _call("_quorate_alternative", value)
+                    node.values[ix].args.append(ast.copy_location(ast.Constant(self.is_asserted), value))
                 else:
-                    follows_constant = isinstance(value, ast.Compare) and _is_named_constant(value.comparators[-1])
+                    follows_constant = isinstance(value, ast.Compare) and is_named_constant(value.comparators[-1])
         return node
 
     def visit_If(self, node: Any) -> Any:
@@ -136,7 +132,9 @@ class _Rewriter(ast.NodeTransformer):
 
     def visit_Assert(self, node: Any) -> Any:
         is_checked = isinstance(node.test, ast.Name | ast.Call | ast.ListComp) and self._is_plain_model_code()
+        self.is_asserted = True
         self.visit_If(node)
+        self.is_asserted = False
         node.test = _call("_quorate_asserted", node.test) if is_checked else node.test
         return node
 

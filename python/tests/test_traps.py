@@ -164,6 +164,10 @@ class Traps(Case):
             self.handler(body.replace("FAILS", "self.table['z']"), HOLDS, "holds", top)
         self.handler("with suppress(AssertionError): assert self.value", HOLDS, "holds", top)
 
+    def test_an_assert_of_a_handler_needs_whole_comparisons(self):
+        self.handler("assert self.value == ONE or TWO", REFUSED, "`or 2` is always true", "ONE, TWO = 1, 2")
+        self.handler("self.value = self.value == ONE or TWO", HOLDS, "holds", "ONE, TWO = 1, 2")
+
     def test_a_handler_may_loop_with_any(self):
         self.handler("any(self.log.append(it) for it in 'ab'); assert not self.log", VIOLATED, "AssertionError")
         self.handler("any(it > 'a' and self.log.append(it) for it in 'ab')", HOLDS, "holds")
@@ -220,6 +224,8 @@ class Traps(Case):
             ("assert server.value == ZERO or DONE", REFUSED, "`or 'done'` is always true"),
             ("assert server.value == DONE or ZERO or TWO", REFUSED, "`or 2` is always true"),
             ("return server.value is Phase.open or Phase.closed", REFUSED, "is always true"),
+            ("return server.value != 1 or server.value != TWO", REFUSED, "use `not in`"),
+            ("return server.value != 1 or server.log != TWO", HOLDS, "holds"),
             ("assert server.value == ZERO or LAX", HOLDS, "holds"),
             ("assert server.value == 0 or TWO", HOLDS, "holds"),
             ("assert server.up; any(is_small(it.value) for it in [server])", REFUSED, "is not used"),
