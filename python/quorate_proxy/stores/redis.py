@@ -20,9 +20,14 @@ from .store import Blocking, Fact, Footprint, Request, Row, Session, Signal, Sto
 _HANDSHAKE = {b"HELLO", b"CLIENT", b"PING", b"INFO", b"SELECT"}
 _UNORDERED = {b"KEYS", b"SMEMBERS", b"SUNION", b"SINTER", b"SDIFF"}
 _INVALID = re.compile(
-    rb"-WRONGTYPE|-ERR (wrong number|unknown (sub)?command|syntax error|Function not found|.*user_(script|function))"
+    rb"-WRONGTYPE|-ERR (wrong number|unknown (sub)?command|syntax error|value is not|(Bad n|N)umber of keys"
+    rb"|Function not found|Can not execute a script|.*user_(script|function))"
 )
 _NOTHING = (b"*-1\r\n", b"_\r\n")
+
+
+def _never_loaded(script: bytes) -> Caveat:
+    return Caveat("warning", f"nothing loads the script {shortened(shown(script))}, so its effect was not checked")
 
 
 @dataclass
@@ -93,7 +98,12 @@ class Redis(Store):
     def _note_script(self, words: list[bytes]) -> None:
         if words[0] in (b"EVAL", b"EVAL_RO", b"SCRIPT") and words[1:]:
             script = words[-1 if words[0] == b"SCRIPT" else 1]
-            self._scripts[hashlib.sha1(script).hexdigest().encode()] = script
+            name = hashlib.sha1(script).hexdigest().encode()
+            self._scripts[name] = script
+            self.caveats.discard(_never_loaded(name))
+        elif words[0] in (b"EVALSHA", b"EVALSHA_RO") and words[1:] and words[1].lower() not in self._scripts:
+            # A driver tries the name first, and then sends the script.
+            self.caveats.add(_never_loaded(words[1].lower()))
 
     def _loaded_scripts(self) -> list[bytes]:
         names = sorted(self._scripts)

@@ -47,7 +47,7 @@ def blocking(words: list[bytes]) -> Blocking:
 
 
 def admit_lua(code: bytes, remedy: str = "let the client choose") -> None:
-    if re.search(rb"\bmath\.random\b", code):
+    if re.search(rb"\bmath\.random\b", re.sub(rb"(?m)^[ \t]*--(?!.*\]\]).*", b"", code)):
         raise Refused(f"math.random is not explored; {remedy}")
 
 
@@ -76,7 +76,7 @@ class Commands:
         if {words[0].lower(), b"|".join(words[:2]).lower()} & self._unknown:
             raise Refused(f"it uses more of the server than its keys, which is not explored; {_REMOVE}")
         if words[0] in (*SCRIPTS, b"SCRIPT"):
-            admit_lua(b" ".join(words))
+            admit_lua(b"\n".join(words))
         if _reads_clock(words) and self._check.ticks_ms is None:
             raise Refused(f"it reads the server's clock; {TICKS_REMEDY}")
         if words[0] in (b"PUBLISH", b"SPUBLISH"):

@@ -250,12 +250,23 @@ class Refusals(Programs):
         self.spec([redis("fcall b 0", "incr n")] * 2, setup, store="redis")
         self.check(0)
 
-    def test_mistake_in_a_function_of_redis_is_a_warning(self):
+    def test_lua_that_never_runs_is_a_warning(self):
         library = shlex.quote("#!lua name=a\nredis.register_function('a', function(keys) return KEYS[1] end)")
         setup = f"setup = {json.dumps(redis(f'function load {library}'))}"
-        for name, text in [("a", "nonexistent global variable"), ("b", "Function not found")]:
-            self.spec([redis(f"fcall {name} 1 n", "incr n")] * 2, setup, store="redis")
+        for call, text in [
+            ("fcall a 1 n", "nonexistent global variable"),
+            ("fcall b 1 n", "Function not found"),
+            ("fcall a n", "Bad number of keys"),
+            ("fcall_ro a 1 n", "Can not execute"),
+            ("eval 'return 1' n", "not an integer"),
+            (f"evalsha {'0' * 40} 0", "nothing loads the script"),
+        ]:
+            self.spec([redis(call, "incr n")] * 2, setup, store="redis")
             self.assertRegex(self.check(0), f"warning: .*{text}")
+        script = "-- no math.random"
+        calls = [f"evalsha {hashlib.sha1(script.encode()).hexdigest()} 0 > /dev/null", f"eval '{script}' 0", "incr n"]
+        self.spec([redis(*calls)] * 2, store="redis")
+        self.assertNotIn("warning", self.check(0))
 
     def test_random_function_in_the_server(self):
         function = "create function coin() returns float language sql as 'select random()'"
