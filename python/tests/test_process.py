@@ -56,6 +56,10 @@ class Processes(Case):
             ('"buffered": ["done"]', '"buffered": ["dnoe"]', "`buffered` has the field `dnoe`, which no disk has had"),
             ('["save", {"done": 1}]', '["save", {"end": 1}]', "no disk has had a field of its `reads`"),
             ('"marks": ["optional"]', '"marks": []', "`marks` lacks `optional`"),
+            ('{"Save": {"~optional": is_optional}}', '{"~optional": 1}', "it is no field of a variant"),
+            ('"~optional"', '"~urgent"', "only an option can have it"),
+            ("[], False", '[["record", 1]], False', "`model` lacks `history`"),
+            ('["save", {"done": 1}]', '["save", {"Done": 1}]', "no disk has had; did you mean `Done`?"),
             ('"version": 1', '"version": 1, "faults": {}', "`faults` has no effect outside of `model`"),
             ("[], False", '[["set_timer", "again"]], False', "a step has the effect `cut`"),
         ):
@@ -69,6 +73,15 @@ class Processes(Case):
             ),
         )
         self.quorate("check ./model", 0, "blind reads nothing")
+
+    def test_a_search_that_ends_early_misses_no_field(self):
+        text = SAVER.replace('"buffered": ["done"]', '"buffered": ["late"]').replace("eventually", "always")
+        self.write("model", text).chmod(0o755)
+        self.assertNotIn("warning", self.quorate("check ./model", 1, "ends is violated"))
+
+    def test_an_error_that_is_null_is_absent(self):
+        self.write("model", SAVER.replace("dumps(answer)", 'dumps({**answer, "error": None})')).chmod(0o755)
+        self.quorate("check ./model", 0)
 
     def test_a_mark_that_is_false_is_absent(self):
         self.write("model", SAVER.replace("[], False", "[], True")).chmod(0o755)

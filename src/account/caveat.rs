@@ -147,7 +147,7 @@ pub(crate) fn onward_caveats(system: &dyn crate::system::Explain, check: &CheckR
     let omissions = system.omissions(false);
     let mut declared =
         std::collections::BTreeSet::from_iter(omissions.raised.into_iter().map(crate::system::Caveat::unconfirmed));
-    declared.extend(system.declarations().into_iter().flat_map(crate::system::Declarations::caveats));
+    declared.extend(system.declarations().into_iter().flat_map(|it| it.caveats(false)));
     let declared = declared.into_iter().map(|it| Caveat::of_warning(&Warning::Declared(it)));
     let settings = settings(check).map(|(sentence, _)| sentence).chain(omissions.notes);
     let settings = settings.map(|it| Caveat::note(Origin::Setting, "setting", it));

@@ -184,6 +184,11 @@ impl Launcher {
         &self.name
     }
 
+    /// Whether the Python library answers for the model.
+    pub(super) fn is_python(&self) -> bool {
+        self.python.is_some()
+    }
+
     pub(super) fn folder(&self) -> &Path {
         self.file.parent().unwrap_or(&self.file)
     }

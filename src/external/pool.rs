@@ -35,6 +35,7 @@ impl CallError {
     /// The error of an answer, if it has one.
     fn of(answer: &Term) -> Option<Self> {
         let text = match answer.get("error")? {
+            Term::Null => return None,
             Term::Text(text) => text.to_string(),
             other => excerpt(&other.to_json()),
         };

@@ -1,6 +1,4 @@
 //! Warnings about slips in a model that speaks the protocol itself. Each slip is valid, and can hide a violation.
-//!
-//! A field may appear late in a run, so a misspelt one is known only after the search.
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
@@ -12,58 +10,55 @@ use crate::dynamic::{Effect, Term};
 use crate::system::{Caveat, CaveatKind};
 
 /// The keys of `model` whose absence changes verdicts.
-const KEYS: [&str; 10] = [
-    "assumptions",
-    "buffered",
-    "connections",
-    "faults",
-    "marks",
-    "network",
-    "pools",
-    "properties",
-    "timeouts",
-    "timing",
-];
-const MARKS: [&str; 4] = ["excess", "optional", "owner", "urgent"];
+const KEYS: &str =
+    "assumptions buffered connections faults history marks network object pools properties timeouts timing";
+/// Each mark, and the values that can have it.
+const MARKS: [(&str, &str); 4] = [("~excess", MESSAGE), ("~optional", TIMER), ("~owner", OPTION), ("~urgent", OPTION)];
+const MESSAGE: &str = "a message";
+const OPTION: &str = "an option";
+const TIMER: &str = "a timer";
 
 type Names = BTreeSet<&'static str>;
 
 pub(super) struct Slips {
     /// A valid description.
     model: Json,
-    /// The [`KEYS`] that are beside it.
-    misplaced: Names,
     seen: Mutex<Seen>,
 }
 
-/// The fields that the steps have had so far.
+/// What the answers have had so far.
 #[derive(Default)]
 struct Seen {
-    /// Those of states and of disks.
-    of_nodes: Names,
+    of_states: Names,
     of_disks: Names,
-    marks: Names,
+    slips: BTreeSet<String>,
 }
 
 impl Slips {
     /// `answer` is the rest of the answer to `describe`.
     pub(super) fn new(model: Json, answer: &Json) -> Self {
-        let misplaced = KEYS.into_iter().filter(|key| answer.get(key).is_some() && model.get(key).is_none()).collect();
-        Self { model, misplaced, seen: Mutex::default() }
+        let misplaced = KEYS.split(' ').filter(|key| answer.get(key).is_some() && model.get(key).is_none());
+        let misplaced = misplaced.map(|key| format!("`{key}` has no effect outside of `model`"));
+        let blind = conditions(&model).filter(|(_, condition)| reads_nothing(condition));
+        let blind = blind.map(|(name, _)| format!("{name} reads nothing; list its fields in `reads`"));
+        let seen = Seen { slips: misplaced.chain(blind).collect(), ..Seen::default() };
+        Self { model, seen: seen.into() }
     }
 
     /// Notes the result of a step. If it is cut and does not say why, it gets a caveat.
     pub(super) fn review(&self, state: &Term, effects: &mut Vec<Effect>) {
         let seen = &mut *self.seen.lock().unwrap_or_else(PoisonError::into_inner);
-        seen.of_nodes.extend(names(state));
+        seen.of_states.extend(names(state));
         for effect in &*effects {
             match effect {
-                Effect::Save(disk) => {
-                    seen.of_nodes.extend(names(disk));
-                    seen.of_disks.extend(names(disk));
+                Effect::Save(disk) => seen.of_disks.extend(names(disk)),
+                Effect::Send(_, message) => seen.slips.extend(self.idle_marks(message, MESSAGE)),
+                Effect::SetTimer(timer, _) => seen.slips.extend(self.idle_marks(timer, TIMER)),
+                Effect::Choose(_, options) => {
+                    seen.slips.extend(options.iter().flat_map(|it| self.idle_marks(it, OPTION)))
                 }
-                Effect::Send(_, value) | Effect::SetTimer(value, _) => seen.marks.extend(marks(value)),
-                Effect::Choose(_, options) => seen.marks.extend(options.iter().flat_map(marks)),
+                Effect::Record(_) => seen.slips.extend(self.idle_effect("record", "history")),
+                Effect::Invoke(_) => seen.slips.extend(self.idle_effect("invoke", "object")),
                 _ => {}
             }
         }
@@ -72,37 +67,66 @@ impl Slips {
         }
     }
 
-    pub(super) fn warnings(&self) -> Vec<Caveat> {
+    fn idle_effect(&self, effect: &str, key: &str) -> Option<String> {
+        self.model.get(key).is_none().then(|| format!("`{effect}` has no effect, because `model` lacks `{key}`"))
+    }
+
+    fn idle_marks(&self, value: &Term, kind: &str) -> impl Iterator<Item = String> {
+        MARKS.into_iter().filter_map(move |(mark, owner)| {
+            let reason = match value.fields().iter().any(|(_, fields)| fields.get(mark).is_some()) {
+                false => value.get(mark).map(|_| "it is no field of a variant".to_owned())?,
+                true if kind != owner => format!("only {owner} can have it"),
+                true if texts(&self.model["marks"]).any(|it| it == &mark[1..]) => return None,
+                true => format!("`marks` lacks `{}`", &mark[1..]),
+            };
+            Some(format!("`{mark}` has no effect, because {reason}"))
+        })
+    }
+
+    /// A field may appear late in a run, so only a complete search shows that one is misspelt.
+    pub(super) fn warnings(&self, is_complete: bool) -> Vec<Caveat> {
         let (model, seen) = (&self.model, self.seen.lock().unwrap_or_else(PoisonError::into_inner));
-        let misplaced = self.misplaced.iter().map(|key| format!("`{key}` has no effect outside of `model`"));
-        let mut found: BTreeSet<String> = misplaced.collect();
-        let undeclared = seen.marks.iter().filter(|mark| !texts(&model["marks"]).any(|it| it == **mark));
-        found.extend(undeclared.map(|mark| format!("`~{mark}` has no effect, because `marks` lacks `{mark}`")));
-        for field in items(&model["roles"]).chain([model]).flat_map(|it| texts(&it["buffered"])) {
-            found.extend(absent(field, &seen.of_disks, "disk").map(|field| format!("`buffered` has {field}")));
-        }
-        for condition in items(&model["properties"]).chain(items(&model["assumptions"])) {
-            let name = condition["name"].as_str().unwrap_or_default();
-            let slips = [condition, &condition["when"]].into_iter().flat_map(|it| seen.slips_of_reads(it));
-            found.extend(slips.map(|slip| format!("{name} reads {slip}")));
+        let mut found = seen.slips.clone();
+        if is_complete {
+            for field in items(&model["roles"]).chain([model]).flat_map(|it| texts(&it["buffered"])) {
+                found.extend(absent(field, &seen.of_disks, "disk").map(|field| format!("`buffered` has {field}")));
+            }
+            for (name, condition) in conditions(model) {
+                found.extend(seen.absent_reads(condition).into_iter().map(|slip| format!("{name} reads {slip}")));
+            }
         }
         found.into_iter().map(|text| Caveat::new(CaveatKind::Warning, text)).collect()
     }
 }
 
 impl Seen {
-    fn slips_of_reads(&self, condition: &Json) -> Vec<String> {
-        let fields = || texts(&condition["reads"]);
-        let mut slips: Vec<_> = fields().filter_map(|field| absent(field, &self.of_nodes, "node")).collect();
-        if condition["reads_disk"] == true && !fields().any(|field| self.of_disks.contains(field)) {
-            slips.push("the disks, but no disk has had a field of its `reads`".to_owned());
-        }
-        let reads_other = ["linearizable", "reads_history", "reads_in_flight"].iter().any(|key| condition[key] == true);
-        if condition.is_object() && condition["reads"].is_null() && !reads_other && condition["kind"] != "no-deadlock" {
-            slips.push("nothing; list its fields in `reads`".to_owned());
+    fn absent_reads(&self, condition: &Json) -> Vec<String> {
+        let (fields, known) = (|| texts(&condition["reads"]), &self.of_states | &self.of_disks);
+        let mut slips: Vec<_> = fields().filter_map(|field| absent(field, &known, "node")).collect();
+        if condition["reads_disk"] == true {
+            // It may also read fields that are not durable.
+            let unread =
+                || self.of_disks.difference(&self.of_states).copied().filter(|it| fields().all(|read| read != *it));
+            let respelt = fields().filter(|field| nearest(field, unread()).is_some());
+            slips.extend(respelt.filter_map(|field| absent(field, &self.of_disks, "disk")));
+            if slips.is_empty() && !fields().any(|field| self.of_disks.contains(field)) {
+                slips.push("the disks, but no disk has had a field of its `reads`".to_owned());
+            }
         }
         slips
     }
+}
+
+/// The properties, their triggers and the assumptions, with their names.
+fn conditions(model: &Json) -> impl Iterator<Item = (&str, &Json)> {
+    let named = items(&model["properties"]).chain(items(&model["assumptions"]));
+    let all = named.flat_map(|it| [it, &it["when"]].map(|part| (it["name"].as_str().unwrap_or_default(), part)));
+    all.filter(|(_, condition)| condition.is_object())
+}
+
+fn reads_nothing(condition: &Json) -> bool {
+    let reads_other = ["linearizable", "reads_history", "reads_in_flight"].iter().any(|key| condition[key] == true);
+    condition["reads"].is_null() && !reads_other && condition["kind"] != "no-deadlock"
 }
 
 fn absent(field: &str, known: &Names, owner: &str) -> Option<String> {
@@ -114,11 +138,6 @@ fn absent(field: &str, known: &Names, owner: &str) -> Option<String> {
 
 fn names(record: &Term) -> impl Iterator<Item = &'static str> {
     record.fields().iter().map(|(name, _)| *name)
-}
-
-fn marks(value: &Term) -> impl Iterator<Item = &'static str> {
-    let hidden = value.fields().iter().flat_map(|(_, fields)| names(fields)).filter_map(|name| name.strip_prefix('~'));
-    hidden.filter(|name| MARKS.contains(name))
 }
 
 fn items(list: &Json) -> impl Iterator<Item = &Json> {

@@ -126,7 +126,7 @@ impl Program {
             debugger,
             description,
             // The Python library makes no slips, and its `reads` has every name that a condition may read.
-            slips: answer["interpreter"].is_null().then(|| Slips::new(model, &answer)),
+            slips: (!self.launcher.is_python()).then(|| Slips::new(model, &answer)),
             store_steps: stores::steps().filter(|_| offers("store_actions")),
             has_labels: offers("labels"),
             has_probes: offers("probes"),
@@ -398,8 +398,8 @@ impl Handlers for Instance {
     }
 
     /// Unlike a label, a caveat must not get lost: the verdict would claim too much.
-    fn caveats(&self) -> Vec<Caveat> {
-        let mut caveats: Vec<Caveat> = self.slips.iter().flat_map(Slips::warnings).collect();
+    fn caveats(&self, is_complete: bool) -> Vec<Caveat> {
+        let mut caveats: Vec<Caveat> = self.slips.iter().flat_map(|slips| slips.warnings(is_complete)).collect();
         if !self.has_caveats {
             return caveats;
         }

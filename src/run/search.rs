@@ -148,7 +148,8 @@ pub(crate) fn search_with(
     if !(0..properties.len()).any(is_violated) {
         warnings.extend(notes.into_iter().map(|sentence| Warning::OfCode { sentence }));
     }
-    let declared = system.declarations().map(|declarations| attempt(|| declarations.caveats()));
+    let is_complete = decisions.has_seen_all() || needs_sample;
+    let declared = system.declarations().map(|declarations| attempt(|| declarations.caveats(is_complete)));
     let (observation, refusal) = (system.observation(), system.refusal());
     let problems = if options.audit { system.audit() } else { Vec::new() };
     let found = decisions.findings().iter().map(|finding| finding.as_ref()?.path.clone());

@@ -286,7 +286,7 @@ pub(crate) trait Declaring {
     /// The caveats that a handler raises.
     fn raised(&self, node: usize, reason: Reason, before: NodeView) -> Vec<Caveat>;
     /// The caveats that the model knows after a search.
-    fn caveats(&self) -> Vec<Caveat>;
+    fn caveats(&self, is_complete: bool) -> Vec<Caveat>;
 }
 
 impl dyn Behaviour + '_ {

@@ -70,8 +70,8 @@ impl Declarations for Steps {
         declaring.grounds(property_ix, before.map(world).as_ref(), &world(state))
     }
 
-    fn caveats(&self) -> Vec<Caveat> {
-        declaring(self).map(Declaring::caveats).unwrap_or_default()
+    fn caveats(&self, is_complete: bool) -> Vec<Caveat> {
+        declaring(self).map(|it| it.caveats(is_complete)).unwrap_or_default()
     }
 
     fn reach(&self, caveats: &[Caveat], may_continue: &dyn Fn(usize) -> bool) -> Vec<Reach> {

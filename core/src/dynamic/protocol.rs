@@ -133,9 +133,9 @@ pub trait Handlers: Send + Sync {
         None
     }
 
-    /// The caveats that are known only after a search.
+    /// The caveats that are known only after a search. One that is complete has run every handler that can run.
     #[doc(hidden)]
-    fn caveats(&self) -> Vec<Caveat> {
+    fn caveats(&self, _is_complete: bool) -> Vec<Caveat> {
         Vec::new()
     }
 

@@ -59,7 +59,7 @@ impl Declaring for Dynamic {
         outcome.map(|outcome| outcome.caveats().cloned().collect()).unwrap_or_default()
     }
 
-    fn caveats(&self) -> Vec<Caveat> {
-        self.code.code.caveats()
+    fn caveats(&self, is_complete: bool) -> Vec<Caveat> {
+        self.code.code.caveats(is_complete)
     }
 }

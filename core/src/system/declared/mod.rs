@@ -54,8 +54,9 @@ pub trait Declarations {
     /// The grounds of a property's finding in `state`, or in the step to it from `before`.
     fn grounds(&self, before: Option<&[u32]>, state: &[u32], property_ix: usize) -> Option<Grounds>;
 
-    /// After a search: the caveats that need no [run](Self::reach) to confirm them.
-    fn caveats(&self) -> Vec<Caveat>;
+    /// After a search: the caveats that need no [run](Self::reach) to confirm them. One that is complete has
+    /// seen every state, or has proved the properties.
+    fn caveats(&self, is_complete: bool) -> Vec<Caveat>;
 
     /// For each caveat, whether a step of a real run raises it. A search also calls handlers for events that turn out
     /// to be impossible. `may_continue` gets the number of states so far.
