@@ -16,10 +16,14 @@ def refuse_syntax(path: str, node: Any, message: str) -> NoReturn:
 
 
 def refuse_constant_tests(tree: ast.Module, path: str) -> None:
+    constants = constant_names(tree)
+    tests = {it.name for it in ast.walk(tree) if isinstance(it, ast.FunctionDef) and _only_returns(it)}
     for node in ast.walk(tree):
-        if isinstance(node, ast.BoolOp) and isinstance(node.op, ast.Or) and _differs_from_one(node.values):
+        if _compares_twice(node, ast.Or, ast.NotEq | ast.IsNot, constants):
             refuse_syntax(path, node, "this is always true, since a value differs from one of two; use `not in`")
-        elif isinstance(node, ast.Expr) and _is_test(node.value) and not _is_loop(node.value):
+        elif _compares_twice(node, ast.And, ast.Eq | ast.Is, constants):
+            refuse_syntax(path, node, "this is never true, since it compares one value with two")
+        elif isinstance(node, ast.Expr) and _is_test(node.value) and not _is_loop(node.value, tests):
             refuse_syntax(path, node, UNUSED_TEST)
         elif isinstance(node, ast.Assert) and _is_never_false(node.test):
             refuse_syntax(path, node, "this is always true; write `assert test, message` or `assert all(...)`")
@@ -35,31 +39,51 @@ def is_quantifier(node: Any) -> bool:
     return isinstance(node, ast.Call) and getattr(node.func, "id", "") in ("all", "any")
 
 
-def is_named_constant(node: Any) -> bool:
+def constant_names(tree: ast.Module) -> set[str]:
+    """The globals that cannot depend on a parameter, as in `A = "a"` and `A, B = range(2)`."""
+    assignments = [it for it in tree.body if isinstance(it, ast.Assign | ast.AnnAssign)]
+    parts = [part for it in assignments if not any(map(_is_computed, ast.walk(it))) for part in ast.walk(it)]
+    return {it.id for it in parts if isinstance(it, ast.Name) and it.id.isupper()}
+
+
+def _is_computed(node: Any) -> bool:
+    return isinstance(node, ast.Name) and isinstance(node.ctx, ast.Load) and node.id not in ("range", "str", "int")
+
+
+def is_named_constant(node: Any, constants: set[str]) -> bool:
     """As in `DONE` and `Phase.done`."""
     if isinstance(node, ast.Attribute):
-        return node.attr.isupper() or getattr(node.value, "id", getattr(node.value, "attr", ""))[:1].isupper()
-    return isinstance(node, ast.Name) and node.id.isupper()
+        owner: str = getattr(node.value, "id", "")
+        return owner[:1].isupper() and not owner.isupper()
+    return isinstance(node, ast.Name) and node.id in constants
 
 
-def _differs_from_one(tests: list[Any]) -> bool:
-    """Whether they have `x != A` and `x != B`."""
-    constants: dict[str, set[str]] = {}
-    for it in tests:
-        if isinstance(it, ast.Compare) and [type(op) for op in it.ops] in ([ast.NotEq], [ast.IsNot]):
+def _compares_twice(node: Any, connective: type, operator: Any, constants: set[str]) -> bool:
+    """Whether it compares one value with two constants, as in `x != A or x != B`."""
+    if not isinstance(node, ast.BoolOp) or not isinstance(node.op, connective):
+        return False
+    compared: dict[str, set[str]] = {}
+    for it in node.values:
+        if isinstance(it, ast.Compare) and len(it.ops) == 1 and isinstance(it.ops[0], operator):
             (other,) = it.comparators
             may_change = any(isinstance(part, ast.Call) for part in ast.walk(it.left))
-            if not may_change and (isinstance(other, ast.Constant) or is_named_constant(other)):
-                constants.setdefault(ast.dump(it.left), set()).add(ast.dump(other))
-    return any(len(it) > 1 for it in constants.values())
+            if not may_change and (isinstance(other, ast.Constant) or is_named_constant(other, constants)):
+                compared.setdefault(ast.dump(it.left), set()).add(ast.dump(other))
+    return any(len(it) > 1 for it in compared.values())
 
 
-def _is_loop(node: Any) -> bool:
-    """A handler may use `any(attempt(it) for it in items)` to stop at the first success."""
+def _only_returns(function: ast.FunctionDef) -> bool:
+    body = function.body[1:] if ast.get_docstring(function) else function.body
+    return [type(it) for it in body] == [ast.Return] and _is_test(getattr(body[0], "value", None))
+
+
+def _is_loop(node: Any, tests: set[str]) -> bool:
+    """A handler may use `any(attempt(it) for it in items)` to stop at the first success. `tests` attempt nothing."""
     if not is_quantifier(node) or node.func.id != "any" or not node.args:
         return False
     item = getattr(node.args[0], "elt", node.args[0])
-    return isinstance(item.values[-1] if isinstance(item, ast.BoolOp) else item, ast.Call)
+    call = item.values[-1] if isinstance(item, ast.BoolOp) else item
+    return isinstance(call, ast.Call) and getattr(call.func, "id", getattr(call.func, "attr", "")) not in tests
 
 
 def _is_lazy(node: Any) -> bool:

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import ast
 
-from ._constant_tests import is_named_constant, is_quantifier, refuse_constant_tests, refuse_syntax
+from ._constant_tests import constant_names, is_named_constant, is_quantifier, refuse_constant_tests, refuse_syntax
 from ._context import context
 from ._mentions import Mentions, mentions
 from ._probes import probed
@@ -39,6 +39,7 @@ _UNITS = {
     **dict.fromkeys(("at_most", "ex", "seconds", "timeout", "ttl", "visibility"), 1000),
 }
 """The same for keyword arguments."""
+_EQUALITIES = (ast.Eq, ast.Is, ast.IsNot, ast.NotEq)
 _LOCAL_WAITS = ("choose", "sleep", "until")
 
 
@@ -46,7 +47,7 @@ def compile_model(source: str, path: str) -> CodeType:
     tree = ast.parse(source, path)
     if path in context.files:
         refuse_constant_tests(tree, path)
-    tree = _Rewriter(path).visit(probed(tree, path))
+    tree = _Rewriter(path, constant_names(tree)).visit(probed(tree, path))
     # With `-O`, the asserts of the properties would be removed.
     return compile(tree, path, "exec", dont_inherit=True, optimize=0)
 
@@ -76,8 +77,8 @@ def _fields(*nodes: Any) -> set[str]:
 
 
 class _Rewriter(ast.NodeTransformer):
-    def __init__(self, path: str) -> None:
-        self.path = path
+    def __init__(self, path: str, constants: set[str]) -> None:
+        self.path, self.constants = path, constants
         self.mentions = mentions if path in context.files else Mentions()
         self.prefix = ""
         """Of the qualified names in the current scope."""
@@ -116,11 +117,12 @@ class _Rewriter(ast.NodeTransformer):
         if isinstance(node.op, ast.Or) and self.path in context.files:
             follows_constant = False
             for ix, value in enumerate(node.values):
-                if follows_constant and is_named_constant(value):
+                if follows_constant and is_named_constant(value, self.constants):
                     node.values[ix] = _call("_quorate_alternative", value)
                     node.values[ix].args.append(ast.copy_location(ast.Constant(self.is_asserted), value))
                 else:
-                    follows_constant = isinstance(value, ast.Compare) and is_named_constant(value.comparators[-1])
+                    follows_constant = isinstance(value, ast.Compare) and isinstance(value.ops[-1], _EQUALITIES)
+                    follows_constant = follows_constant and is_named_constant(value.comparators[-1], self.constants)
         return node
 
     def visit_If(self, node: Any) -> Any:

@@ -172,6 +172,7 @@ class Traps(Case):
         self.handler("any(self.log.append(it) for it in 'ab'); assert not self.log", VIOLATED, "AssertionError")
         self.handler("any(it > 'a' and self.log.append(it) for it in 'ab')", HOLDS, "holds")
         self.handler("any(it == 1 for it in self.log)", REFUSED, "is not used")
+        self.handler("any(is_a(it) for it in self.log)", REFUSED, "is not used", "def is_a(it): return it == 'a'")
         self.handler("all(bool(it) for it in self.log)", REFUSED, "is not used")
 
     def test_a_coroutine_catches_a_foreseen_subclass_of_a_mistake(self):
@@ -226,6 +227,11 @@ class Traps(Case):
             ("return server.value is Phase.open or Phase.closed", REFUSED, "is always true"),
             ("return server.value != 1 or server.value != TWO", REFUSED, "use `not in`"),
             ("return server.value != 1 or server.log != TWO", HOLDS, "holds"),
+            ("return not (server.value == 1 and server.value == TWO)", REFUSED, "compares one value with two"),
+            ("return not server.up and server.value == server.N and server.value == server.V", VIOLATED, "is violated"),
+            ("assert server.value == ZERO or RETRIES", HOLDS, "holds"),
+            ("assert (server.value or 0) <= ZERO or TWO", HOLDS, "holds"),
+            ("return server.value != 1 or server.value != RETRIES", VIOLATED, "small is violated"),
             ("assert server.value == ZERO or LAX", HOLDS, "holds"),
             ("assert server.value == 0 or TWO", HOLDS, "holds"),
             ("assert server.up; any(is_small(it.value) for it in [server])", REFUSED, "is not used"),
@@ -236,6 +242,7 @@ class Traps(Case):
             ("assert [it.up is True for it in [server] if it.value is None]", VIOLATED, "small is violated"),
         ):
             top = "import enum\nDONE, LAX, ZERO, TWO = 'done', True, 0, 2\nPhase = enum.Enum('Phase', 'open closed')\n"
+            top += "RETRIES = param('retries', 1)\n"
             top += f"def is_small(value): return value is None\n@always\ndef small():\n    {body}"
             self.handler("self.value = 1", code, text, top)
         top = "@always(reads=['value'])\ndef small():\n    return getattr(server, 'VALUE'.lower()) is None"
