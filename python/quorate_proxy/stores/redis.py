@@ -20,10 +20,14 @@ from .store import Blocking, Fact, Footprint, Request, Row, Session, Signal, Sto
 _HANDSHAKE = {b"HELLO", b"CLIENT", b"PING", b"INFO", b"SELECT"}
 _UNORDERED = {b"KEYS", b"SMEMBERS", b"SUNION", b"SINTER", b"SDIFF"}
 _INVALID = re.compile(
-    rb"-WRONGTYPE|-ERR (wrong number|unknown (sub)?command|syntax error|value is not|(Bad n|N)umber of keys"
+    rb"-WRONGTYPE|-NOGROUP|-ERR (wrong number|unknown (sub)?command|syntax error|value is not|(Bad n|N)umber of keys"
     rb"|Function not found|Can not execute a script|.*user_(script|function))"
 )
 _NOTHING = (b"*-1\r\n", b"_\r\n")
+
+
+def _name_of(script: bytes) -> bytes:
+    return hashlib.sha1(script).hexdigest().encode()
 
 
 def _never_loaded(script: bytes) -> Caveat:
@@ -98,9 +102,10 @@ class Redis(Store):
     def _note_script(self, words: list[bytes]) -> None:
         if words[0] in (b"EVAL", b"EVAL_RO", b"SCRIPT") and words[1:]:
             script = words[-1 if words[0] == b"SCRIPT" else 1]
-            name = hashlib.sha1(script).hexdigest().encode()
+            name = _name_of(script)
             self._scripts[name] = script
-            self.caveats.discard(_never_loaded(name))
+            # A shell drops the last newline of a file, which `sha1sum` has counted.
+            self.caveats -= {_never_loaded(name), _never_loaded(_name_of(script + b"\n"))}
         elif words[0] in (b"EVALSHA", b"EVALSHA_RO") and words[1:] and words[1].lower() not in self._scripts:
             # A driver tries the name first, and then sends the script.
             self.caveats.add(_never_loaded(words[1].lower()))
@@ -113,8 +118,10 @@ class Redis(Store):
     def remember(self) -> None:
         if self._commands.has_written_another_database():
             raise Refused("`setup` leaves keys outside database 0, which is not explored; use REDIS_URL as it is")
-        self._keys = Keys(self._admin, self.check)
         self._first_scripts = self._loaded_scripts()
+        cached = re.search(rb"number_of_cached_scripts:(\d+)", self._admin.ask("INFO", "memory").raw())
+        self._has_missed_scripts = cached is not None and int(cached[1]) > len(self._first_scripts)
+        self._keys = Keys(self._admin, self.check)
         for library in self._admin.ask("FUNCTION", "LIST", "WITHCODE").items():
             *_, functions, _, code = library.items()
             self._libraries |= {function.items()[1].raw().lower(): code.raw() for function in functions.items()}
@@ -135,6 +142,8 @@ class Redis(Store):
         words = words_of(request)
         self._commands.admit(words)
         if words[0] in (b"EVALSHA", b"EVALSHA_RO") and words[1:]:
+            if self._has_missed_scripts and words[1].lower() not in self._scripts:
+                raise Refused("`setup` sends a script as plain text, which is not kept; load it without `--pipe`")
             rediscommands.admit_lua(self._scripts.get(words[1].lower(), b""))
         elif words[0] in (b"FCALL", b"FCALL_RO") and words[1:]:
             remedy = "let the client choose, or move the functions that use it out of this one's library"

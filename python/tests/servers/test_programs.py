@@ -247,15 +247,18 @@ class Refusals(Programs):
         setup = f"setup = {json.dumps(redis(*loads))}"
         for call in [f"evalsha {hashlib.sha1(script.encode()).hexdigest()} 0", "fcall a 0"]:
             self.refused(redis(call), "math.random is not explored", lines=[setup], store="redis")
+        piped = json.dumps(f"echo 'script load return' | {redis('--pipe')}")
+        self.refused(redis(f"evalsha {0:040} 0"), "without `--pipe`", lines=[f"setup = {piped}"], store="redis")
         self.spec([redis("fcall b 0", "incr n")] * 2, setup, store="redis")
         self.check(0)
 
-    def test_lua_that_never_runs_is_a_warning(self):
+    def test_command_that_never_runs_is_a_warning(self):
         library = shlex.quote("#!lua name=a\nredis.register_function('a', function(keys) return KEYS[1] end)")
         setup = f"setup = {json.dumps(redis(f'function load {library}'))}"
         for call, text in [
             ("fcall a 1 n", "nonexistent global variable"),
             ("fcall b 1 n", "Function not found"),
+            ("xreadgroup group a b streams c '>'", "NOGROUP"),
             ("fcall a n", "Bad number of keys"),
             ("fcall_ro a 1 n", "Can not execute"),
             ("eval 'return 1' n", "not an integer"),
