@@ -20,7 +20,7 @@ for request in map(json.loads, sys.stdin):
     elif request["op"] == "start":
         answer = {"state": {"done": 0}, "effects": [["set_timer", {"Save": {"~optional": is_optional}}]]}
     elif request["op"] == "timer":
-        effects = [["cut"]] if request["state"]["done"] else [["save", {"done": 1}], *more]
+        effects = [["caveat", "assumes", "a"], ["cut"]] if request["state"]["done"] else [["save", {"done": 1}], *more]
         answer = {"state": {"done": 1}, "effects": effects}
     else:
         answer = {"found": None if request["scene"]["nodes"][0]["fields"]["done"] else "it has not saved"}
@@ -55,11 +55,12 @@ class Processes(Case):
             ('"reads": ["done"]', '"reads": ["done", "dnoe"]', "`dnoe`, which no node has had; did you mean `done`?"),
             ('"buffered": ["done"]', '"buffered": ["dnoe"]', "`buffered` has the field `dnoe`, which no disk has had"),
             ('["save", {"done": 1}]', '["save", {"end": 1}]', "no disk has had a field of its `reads`"),
-            ('"marks": ["optional"]', '"marks": []', "`marks` lacks `optional`"),
+            ('"~optional": is_optional', '"~owner": 1', "only an option can have it"),
             ('{"Save": {"~optional": is_optional}}', '{"~optional": 1}', "it is no field of a variant"),
-            ('"~optional"', '"~urgent"', "only an option can have it"),
             ("[], False", '[["record", 1]], False', "`model` lacks `history`"),
             ('["save", {"done": 1}]', '["save", {"Done": 1}]', "no disk has had; did you mean `Done`?"),
+            ('{"name": "node"}', '{"name": "node", "buffered": ["log"]}', "which no disk of node has had"),
+            ('{"Save": {"~optional": is_optional}}', '{"a": 1, "b": {"~optional": 1}}', "it is no field of a variant"),
             ('"version": 1', '"version": 1, "faults": {}', "`faults` has no effect outside of `model`"),
             ("[], False", '[["set_timer", "again"]], False', "a step has the effect `cut`"),
         ):
@@ -83,9 +84,14 @@ class Processes(Case):
         self.write("model", SAVER.replace("dumps(answer)", 'dumps({**answer, "error": None})')).chmod(0o755)
         self.quorate("check ./model", 0)
 
-    def test_a_mark_that_is_false_is_absent(self):
+    def test_a_mark_must_be_declared_and_not_false(self):
         self.write("model", SAVER.replace("[], False", "[], True")).chmod(0o755)
         self.quorate("check ./model", 1, "ends is violated")
+        unmarked = SAVER.replace('"marks": ["optional"]', '"marks": []')
+        self.write("model", unmarked)
+        self.assertNotIn("warning", self.quorate("check ./model", 0))
+        self.write("model", unmarked.replace("[], False", "[], True"))
+        self.quorate("check ./model", 0, "`marks` lacks `optional`")
 
     def test_a_script_without_a_folder_gets_the_remedy(self):
         self.copy("examples/counter.pl")

@@ -1,6 +1,7 @@
 //! Warnings about slips in a model that speaks the protocol itself. Each slip is valid, and can hide a violation.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeBounds;
 use std::sync::{Mutex, PoisonError};
 
 use quorate_core::nearest::nearest;
@@ -30,7 +31,9 @@ pub(super) struct Slips {
 #[derive(Default)]
 struct Seen {
     of_states: Names,
-    of_disks: Names,
+    of_disks: BTreeMap<usize, Names>,
+    /// Each mark that has had no effect somewhere, with the reason. `None` if it has had one.
+    marks: BTreeMap<&'static str, Option<String>>,
     slips: BTreeSet<String>,
 }
 
@@ -46,23 +49,22 @@ impl Slips {
     }
 
     /// Notes the result of a step. If it is cut and does not say why, it gets a caveat.
-    pub(super) fn review(&self, state: &Term, effects: &mut Vec<Effect>) {
+    pub(super) fn review(&self, node: usize, state: &Term, effects: &mut Vec<Effect>) {
         let seen = &mut *self.seen.lock().unwrap_or_else(PoisonError::into_inner);
         seen.of_states.extend(names(state));
         for effect in &*effects {
             match effect {
-                Effect::Save(disk) => seen.of_disks.extend(names(disk)),
-                Effect::Send(_, message) => seen.slips.extend(self.idle_marks(message, MESSAGE)),
-                Effect::SetTimer(timer, _) => seen.slips.extend(self.idle_marks(timer, TIMER)),
-                Effect::Choose(_, options) => {
-                    seen.slips.extend(options.iter().flat_map(|it| self.idle_marks(it, OPTION)))
-                }
+                Effect::Save(disk) => seen.of_disks.entry(node).or_default().extend(names(disk)),
+                Effect::Send(_, message) => self.note_marks(message, MESSAGE, seen),
+                Effect::SetTimer(timer, _) => self.note_marks(timer, TIMER, seen),
+                Effect::Choose(_, options) => options.iter().for_each(|it| self.note_marks(it, OPTION, seen)),
                 Effect::Record(_) => seen.slips.extend(self.idle_effect("record", "history")),
                 Effect::Invoke(_) => seen.slips.extend(self.idle_effect("invoke", "object")),
                 _ => {}
             }
         }
-        if effects.contains(&Effect::Cut) && !effects.iter().any(|effect| matches!(effect, Effect::Caveat(_))) {
+        let is_bound = |it: &Effect| matches!(it, Effect::Caveat(it) if it.kind() == CaveatKind::BoundReached);
+        if effects.contains(&Effect::Cut) && !effects.iter().any(is_bound) {
             effects.push(Effect::Caveat(Caveat::new(CaveatKind::BoundReached, "a step has the effect `cut`")));
         }
     }
@@ -71,26 +73,37 @@ impl Slips {
         self.model.get(key).is_none().then(|| format!("`{effect}` has no effect, because `model` lacks `{key}`"))
     }
 
-    fn idle_marks(&self, value: &Term, kind: &str) -> impl Iterator<Item = String> {
-        MARKS.into_iter().filter_map(move |(mark, owner)| {
-            let reason = match value.fields().iter().any(|(_, fields)| fields.get(mark).is_some()) {
-                false => value.get(mark).map(|_| "it is no field of a variant".to_owned())?,
-                true if kind != owner => format!("only {owner} can have it"),
-                true if texts(&self.model["marks"]).any(|it| it == &mark[1..]) => return None,
-                true => format!("`marks` lacks `{}`", &mark[1..]),
+    /// A value may be passed on with its mark, so it is enough that the mark has an effect somewhere.
+    fn note_marks(&self, value: &Term, kind: &str, seen: &mut Seen) {
+        for (mark, owner) in MARKS {
+            let has_mark = |record: &Term| !matches!(record[mark], Term::Null | Term::Bool(false));
+            let parts = || value.fields().iter().map(|(_, part)| part);
+            let reason = match parts().next().is_some_and(has_mark) {
+                false if parts().chain([value]).any(has_mark) => Some("it is no field of a variant".to_owned()),
+                false => continue,
+                true if kind != owner => Some(format!("only {owner} can have it")),
+                true if texts(&self.model["marks"]).any(|it| it == &mark[1..]) => None,
+                true => Some(format!("`marks` lacks `{}`", &mark[1..])),
             };
-            Some(format!("`{mark}` has no effect, because {reason}"))
-        })
+            let known = seen.marks.entry(mark).or_insert_with(|| reason.clone());
+            *known = reason.min(known.take());
+        }
     }
 
     /// A field may appear late in a run, so only a complete search shows that one is misspelt.
     pub(super) fn warnings(&self, is_complete: bool) -> Vec<Caveat> {
         let (model, seen) = (&self.model, self.seen.lock().unwrap_or_else(PoisonError::into_inner));
         let mut found = seen.slips.clone();
+        let idle = seen.marks.iter().filter_map(|(mark, reason)| Some((mark, reason.as_ref()?)));
+        found.extend(idle.map(|(mark, reason)| format!("`{mark}` has no effect, because {reason}")));
         if is_complete {
-            for field in items(&model["roles"]).chain([model]).flat_map(|it| texts(&it["buffered"])) {
-                found.extend(absent(field, &seen.of_disks, "disk").map(|field| format!("`buffered` has {field}")));
+            let mut nodes = 0..0;
+            for role in items(&model["roles"]) {
+                nodes = nodes.end..nodes.end + role["count"].as_u64().unwrap_or(1) as usize;
+                let owner = format!("disk of {}", role["name"].as_str().unwrap_or_default());
+                found.extend(absent_buffers(role, &seen.on_disks(nodes.clone()), &owner).filter(|_| !nodes.is_empty()));
             }
+            found.extend(absent_buffers(model, &seen.on_disks(..), "disk"));
             for (name, condition) in conditions(model) {
                 found.extend(seen.absent_reads(condition).into_iter().map(|slip| format!("{name} reads {slip}")));
             }
@@ -100,21 +113,31 @@ impl Slips {
 }
 
 impl Seen {
+    fn on_disks(&self, nodes: impl RangeBounds<usize>) -> Names {
+        self.of_disks.range(nodes).flat_map(|(_, names)| names).copied().collect()
+    }
+
     fn absent_reads(&self, condition: &Json) -> Vec<String> {
-        let (fields, known) = (|| texts(&condition["reads"]), &self.of_states | &self.of_disks);
+        let (fields, on_disks) = (|| texts(&condition["reads"]), self.on_disks(..));
+        let known = &self.of_states | &on_disks;
         let mut slips: Vec<_> = fields().filter_map(|field| absent(field, &known, "node")).collect();
         if condition["reads_disk"] == true {
             // It may also read fields that are not durable.
-            let unread =
-                || self.of_disks.difference(&self.of_states).copied().filter(|it| fields().all(|read| read != *it));
+            let unread = || on_disks.difference(&self.of_states).copied().filter(|it| fields().all(|read| read != *it));
             let respelt = fields().filter(|field| nearest(field, unread()).is_some());
-            slips.extend(respelt.filter_map(|field| absent(field, &self.of_disks, "disk")));
-            if slips.is_empty() && !fields().any(|field| self.of_disks.contains(field)) {
+            slips.extend(respelt.filter_map(|field| absent(field, &on_disks, "disk")));
+            if slips.is_empty() && !fields().any(|field| on_disks.contains(field)) {
                 slips.push("the disks, but no disk has had a field of its `reads`".to_owned());
             }
         }
         slips
     }
+}
+
+fn absent_buffers(declared: &Json, known: &Names, owner: &str) -> impl Iterator<Item = String> {
+    texts(&declared["buffered"])
+        .filter_map(|field| absent(field, known, owner))
+        .map(|it| format!("`buffered` has {it}"))
 }
 
 /// The properties, their triggers and the assumptions, with their names.

@@ -224,7 +224,7 @@ impl Instance {
         Ok(read(&answer).unwrap_or_else(|| self.pool.misbehaved(&problem()).raise()))
     }
 
-    fn step(&self, (op, fields): Request) -> Result<DeclaredStep, String> {
+    fn step(&self, node: usize, (op, fields): Request) -> Result<DeclaredStep, String> {
         let read = |answer: &Term| {
             let action = record(&answer["store_action"]);
             Some((record(&answer["state"])?, items(&answer["effects"])?.to_vec(), probes(&answer["reached"]), action))
@@ -236,7 +236,7 @@ impl Instance {
             self.effect(effect).unwrap_or_else(|| self.pool.misbehaved(&problem()).raise())
         };
         let mut effects = effects.iter().map(effect).collect();
-        self.slips.iter().for_each(|slips| slips.review(&state, &mut effects));
+        self.slips.iter().for_each(|slips| slips.review(node, &state, &mut effects));
         Ok((Outcome::new(state, effects).reaching(reached), action))
     }
 
@@ -314,15 +314,15 @@ impl Handlers for Instance {
     fn restart_at(&self, node: usize, disk: Option<&Term>, restarts: u32, ticks: u32) -> Result<Outcome, String> {
         let (op, mut fields) = start_request(node, disk, restarts);
         fields.extend((ticks > 0).then(|| ("ticks", Term::Int(ticks.into()))));
-        Ok(self.step((op, fields))?.0)
+        Ok(self.step(node, (op, fields))?.0)
     }
 
     fn restart(&self, node: usize, disk: Option<&Term>, restarts: u32) -> Result<Outcome, String> {
-        Ok(self.step(start_request(node, disk, restarts))?.0)
+        Ok(self.step(node, start_request(node, disk, restarts))?.0)
     }
 
     fn handle(&self, node: usize, state: &Term, event: &Event) -> Result<Outcome, String> {
-        let call = || self.step(self.request(node, state, event));
+        let call = || self.step(node, self.request(node, state, event));
         match &self.store_steps {
             Some(steps) => steps.handle(node, state, event, &call),
             None => Ok(call()?.0),
