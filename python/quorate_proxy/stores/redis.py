@@ -69,8 +69,8 @@ class Redis(Store):
         self._commands = Commands(self._admin, check, self.caveats)
         #: Every script that was ever sent, by its name.
         self._scripts: dict[bytes, bytes] = {}
-        #: The code of the library of each function that `setup` has loaded.
-        self._libraries: dict[bytes, bytes] = {}
+        #: The functions whose library uses `math.random`, perhaps only in others.
+        self._random_functions: set[bytes] = set()
         self._infos: dict[bytes, bytes] = {}
 
     def _open_admin(self) -> None:
@@ -124,7 +124,8 @@ class Redis(Store):
         self._keys = Keys(self._admin, self.check)
         for library in self._admin.ask("FUNCTION", "LIST", "WITHCODE").items():
             *_, functions, _, code = library.items()
-            self._libraries |= {function.items()[1].raw().lower(): code.raw() for function in functions.items()}
+            if rediscommands.is_random(code.raw()):
+                self._random_functions |= {function.items()[1].raw().lower() for function in functions.items()}
 
     def reset(self) -> None:
         while self._connections:
@@ -145,9 +146,9 @@ class Redis(Store):
             if self._has_missed_scripts and words[1].lower() not in self._scripts:
                 raise Refused("`setup` sends a script as plain text, which is not kept; load it without `--pipe`")
             rediscommands.admit_lua(self._scripts.get(words[1].lower(), b""))
-        elif words[0] in (b"FCALL", b"FCALL_RO") and words[1:]:
-            remedy = "let the client choose, or move the functions that use it out of this one's library"
-            rediscommands.admit_lua(self._libraries.get(words[1].lower(), b""), remedy)
+        elif words[0] in (b"FCALL", b"FCALL_RO") and words[1:] and words[1].lower() in self._random_functions:
+            text = f"the library of {shortened(shown(words[1]))} uses math.random, whose other results are not explored"
+            self.caveats.add(Caveat("warning", text))
 
     def perform(self, session: Session, action: Request | Signal, is_answered: bool) -> bytes | None:
         if not isinstance(action, Request):

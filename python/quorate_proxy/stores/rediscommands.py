@@ -46,9 +46,13 @@ def blocking(words: list[bytes]) -> Blocking:
     return Blocking.NOT
 
 
-def admit_lua(code: bytes, remedy: str = "let the client choose") -> None:
-    if re.search(rb"\bmath\.random\b", re.sub(rb"(?m)^[ \t]*--(?!.*\]\]).*", b"", code)):
-        raise Refused(f"math.random is not explored; {remedy}")
+def is_random(lua: bytes) -> bool:
+    return bool(re.search(rb"\bmath\.random\b", re.sub(rb"(?m)^[ \t]*--(?!.*\]\]).*", b"", lua)))
+
+
+def admit_lua(code: bytes) -> None:
+    if is_random(code):
+        raise Refused("math.random is not explored; let the client choose")
 
 
 def _reads_clock(words: list[bytes]) -> bool:

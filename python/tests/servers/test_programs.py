@@ -243,14 +243,18 @@ class Refusals(Programs):
     def test_random_script_that_the_set_up_loads(self):
         script, library = "return math.random(2)", "#!lua name=%s\nredis.register_function('%s', function() %s end)"
         loads = [f"script load '{script}'"]
-        loads += [f"function load {shlex.quote(library % (it, it, code))}" for it, code in [("a", script), ("b", "")]]
+        loads += [
+            f"function load {shlex.quote(library % (it, it, code))}" for it, code in [("a", "math.random()"), ("b", "")]
+        ]
         setup = f"setup = {json.dumps(redis(*loads))}"
-        for call in [f"evalsha {hashlib.sha1(script.encode()).hexdigest()} 0", "fcall a 0"]:
-            self.refused(redis(call), "math.random is not explored", lines=[setup], store="redis")
+        call = f"evalsha {hashlib.sha1(script.encode()).hexdigest()} 0"
+        self.refused(redis(call), "math.random is not explored", lines=[setup], store="redis")
+        self.spec([redis("fcall a 0", "incr n")] * 2, setup, store="redis")
+        self.check(0, "the library of a uses math.random")
         piped = json.dumps(f"echo 'script load return' | {redis('--pipe')}")
         self.refused(redis(f"evalsha {0:040} 0"), "without `--pipe`", lines=[f"setup = {piped}"], store="redis")
         self.spec([redis("fcall b 0", "incr n")] * 2, setup, store="redis")
-        self.check(0)
+        self.assertNotIn("warning", self.check(0))
 
     def test_command_that_never_runs_is_a_warning(self):
         library = shlex.quote("#!lua name=a\nredis.register_function('a', function(keys) return KEYS[1] end)")
