@@ -72,6 +72,13 @@ def _name(node: Any) -> str:
     return getattr(node, "id", None) or getattr(node, "attr", "")
 
 
+def _is_data(node: Any) -> bool:
+    """Whether it takes a value of a state, or selects some."""
+    if isinstance(node, ast.ListComp):
+        return any(it.ifs for it in node.generators) and (isinstance(node.elt, ast.Name) or _is_data(node.elt))
+    return isinstance(node, ast.Attribute | ast.Subscript)
+
+
 def _fields(*nodes: Any) -> set[str]:
     return {it.attr for it in _inside(*nodes) if isinstance(it, ast.Attribute) and _name(it.value) == "self"}
 
@@ -84,6 +91,8 @@ class _Rewriter(ast.NodeTransformer):
         """Of the qualified names in the current scope."""
         self.is_lowered = self.is_asserted = False
         self.parameters: set[str] = set()
+        self.data: set[str] = set()
+        """The variables that were last assigned a part of a state. Their `assert` means "not empty"."""
 
     def visit_Set(self, node: Any) -> Any:
         return _call("_quorate_ordered", self.generic_visit(node))
@@ -134,6 +143,7 @@ class _Rewriter(ast.NodeTransformer):
 
     def visit_Assert(self, node: Any) -> Any:
         is_checked = isinstance(node.test, ast.Name | ast.Call | ast.ListComp) and self._is_plain_model_code()
+        is_checked &= getattr(node.test, "id", "") not in self.data and not _is_data(node.test)
         self.is_asserted = True
         self.visit_If(node)
         self.is_asserted = False
@@ -232,6 +242,8 @@ class _Rewriter(ast.NodeTransformer):
     def visit_Assign(self, node: Any) -> Any:
         self.generic_visit(node)
         targets = getattr(node, "targets", None) or [node.target]
+        names = {it.id for it in targets if isinstance(it, ast.Name)}
+        self.data = self.data | names if _is_data(node.value) else self.data - names
         if isinstance(node.value, ast.Call) and any(getattr(it, "id", "_") != "_" for it in targets):
             node.value = _used(node.value)
         return node

@@ -215,6 +215,8 @@ class Traps(Case):
             ("assert server.put != 1", REFUSED, "`put` is a function"),
             ("return server.up and is_small and True", REFUSED, "`is_small` is a function"),
             ("small = [is_small(it.value) for it in [server]]; assert small", REFUSED, "although it has `False`"),
+            ("votes = [[not server.value]][0]; assert votes", HOLDS, "holds"),
+            ("votes = [vote for vote in [not server.value] if server.up]; assert votes", HOLDS, "holds"),
             ("assert server.helper()", REFUSED, "cannot await this"),
             ("assert map(is_small, [server.value])", REFUSED, "a generator passes"),
             ("assert server.up; map(is_small, [server.value])", REFUSED, "never runs"),
