@@ -7,15 +7,16 @@ use std::time::Instant;
 
 use rustc_hash::FxBuildHasher;
 
+use crate::cancel;
 use crate::cluster::{Entry, Instance};
 use crate::engine::{
     Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason, StopWhen,
 };
 use crate::model::{Environment, NoOpDelivery, Reductions};
-use crate::reduced::Proof;
+use crate::proof::reduced::Proof;
+use crate::proof::{commuting, decoupled};
 use crate::system::{Explain, FairnessOverride, Omissions, Oversight, PropertyCard, PropertySet, Successors, Vacuity};
 use crate::trace::{Bounds, minimise_within};
-use crate::{cancel, commuting, decoupled};
 
 /// How many candidates are tried to shorten a violation, and a witness.
 const VIOLATION_TRIES: i32 = 20_000;

@@ -8,7 +8,7 @@ use std::sync::Mutex;
 use super::task::{Found, Part, Task};
 use crate::engine::{Decisions, Ended, Method, Phase, Silent, Statistics, StopReason};
 use crate::parallel;
-use crate::reduced::{Bursts, Cache};
+use crate::proof::reduced::{Bursts, Cache};
 use crate::running;
 use crate::simulate::{WalkPlan, WalkSettings, WalkStrategy};
 use crate::sort::Arrange;

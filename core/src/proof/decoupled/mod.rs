@@ -39,20 +39,20 @@
 //! |---|---|
 //! | `tables`, `sets` | the steps of each part, and the work; sets of parts with costs |
 //! | `space`, `stored`, `orbits` | states and their successors; their graph; interchangeable leaves |
-//! | `sights` | what a property sees in the combinations of a state |
+//! | `evaluator` | what a property sees in the combinations of a state |
 //! | `threads`, `tails` | where one leaf can stay forever, and where a run can |
-//! | `run` | from a combination to a run of the real system |
-//! | `round`, `ends`, `rounds` | one search; what needs its whole graph; the loop over rounds, and the result |
+//! | `replay` | from a combination to a run of the real system |
+//! | `round`, `ends`, `prover` | one search; what needs its whole graph; the loop over rounds, and the result |
 //! | `guards` | the conditions that tests switch off |
 
 mod ends;
+mod evaluator;
 mod guards;
 mod orbits;
+mod prover;
+mod replay;
 mod round;
-mod rounds;
-mod run;
 mod sets;
-mod sights;
 mod space;
 mod stored;
 mod tables;
@@ -60,5 +60,5 @@ mod tails;
 mod threads;
 
 pub use guards::Guard;
-pub use rounds::{Inspection, inspect};
-pub(crate) use rounds::{decides, prove};
+pub use prover::{Inspection, inspect};
+pub(crate) use prover::{decides, prove};

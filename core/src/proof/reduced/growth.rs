@@ -6,7 +6,7 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::run::Event;
+use super::replay::Event;
 use super::tables::{MessageId, Tables};
 use crate::system::Word;
 

@@ -6,7 +6,7 @@ use super::round::Round;
 use super::space::{Space, State};
 use super::tables::{Ledger, Stop, Tables};
 use crate::engine::{Path, Statistics, StopReason};
-use crate::reduced::{Proof, Supervisor, WorkLimit};
+use crate::proof::reduced::{Proof, Supervisor, WorkLimit};
 use crate::system::{Budgets, Explain, FairnessOverride, FreeTimeouts, PropertySet, StarSystem, Word};
 
 /// The star with at least these hubs that shows no conflict at the start.

@@ -4,7 +4,7 @@ use smallvec::SmallVec;
 
 use super::antichain::Antichain;
 use super::classes::Classes;
-use super::run::Wanted;
+use super::replay::Wanted;
 use super::tables::{Numbered, Tables, is_affordable, pay};
 use super::words::Words;
 use crate::system::{NodeSystem, PropertySet, TransitionSystem, Word};
@@ -33,7 +33,7 @@ struct Successor {
 }
 
 /// A finding in the relaxed system.
-pub(super) struct Sighting {
+pub(super) struct Unconfirmed {
     pub(super) properties: PropertySet,
     /// The state from which a step leads to it, and that step's node and result. `None` for the initial state.
     last: Option<(u32, usize, State)>,
@@ -85,7 +85,7 @@ impl<'r, 'a> Round<'r, 'a> {
     }
 
     /// Stores the initial state.
-    pub(super) fn begin(&mut self, open: Open) -> Sighting {
+    pub(super) fn begin(&mut self, open: Open) -> Unconfirmed {
         let (start, sent) = self.nodes.start();
         let mut state = State::from_slice(&start);
         for (node, word) in state[..self.node_count].iter_mut().enumerate() {
@@ -96,11 +96,11 @@ impl<'r, 'a> Round<'r, 'a> {
         self.words.send(&mut state, &sends);
         self.words.answer(&mut state, u64::MAX >> (u64::BITS as usize - self.node_count));
         self.states.insert(&self.words, &state, None);
-        Sighting { properties: self.system.findings(&start, open.in_states), last: None }
+        Unconfirmed { properties: self.system.findings(&start, open.in_states), last: None }
     }
 
-    /// Expands the next state, and adds what it finds to `sightings`. Returns `false` if no state is left.
-    pub(super) fn expand(&mut self, open: Open, sightings: &mut Vec<Sighting>) -> bool {
+    /// Expands the next state, and adds what it finds to `candidates`. Returns `false` if no state is left.
+    pub(super) fn expand(&mut self, open: Open, candidates: &mut Vec<Unconfirmed>) -> bool {
         let Some(number) = self.states.pop() else { return false };
         let state = State::from_slice(self.states.state(number));
         let before = self.slots(&state);
@@ -118,7 +118,7 @@ impl<'r, 'a> Round<'r, 'a> {
                         properties = properties.union(self.system.step_findings(&before, &after, open.in_steps));
                     }
                     if !properties.is_empty() {
-                        sightings.push(Sighting { properties, last: Some((number, node, state)) });
+                        candidates.push(Unconfirmed { properties, last: Some((number, node, state)) });
                     }
                 }
             }
@@ -193,9 +193,9 @@ impl<'r, 'a> Round<'r, 'a> {
         best.expect("some permutation leads to the representative")
     }
 
-    /// The steps that lead to a sighting, without the answers.
-    pub(super) fn steps_to(&mut self, sighting: &Sighting) -> Option<Vec<Wanted>> {
-        let Some((last, node, end)) = &sighting.last else { return Some(Vec::new()) };
+    /// The steps that lead to a candidate, without the answers.
+    pub(super) fn steps_to(&mut self, candidate: &Unconfirmed) -> Option<Vec<Wanted>> {
+        let Some((last, node, end)) = &candidate.last else { return Some(Vec::new()) };
         let (path, mut steps) = (self.states.path_to(*last), Vec::new());
         for pair in path.windows(2) {
             let [before, after] = [pair[0], pair[1]].map(|number| State::from_slice(self.states.state(number)));

@@ -3,7 +3,7 @@
 //! They keep the messages in plain lists and store no states, so a step is far cheaper than one of
 //! [`simulate`](crate::simulate).
 
-use super::run::{Event, replay};
+use super::replay::{Event, replay};
 use super::tables::{Cache, MessageId, NO_STEPS, Tables, grown, is_affordable, is_answer, pay};
 use crate::engine::Path;
 use crate::simulate::{Burst, WalkRng};

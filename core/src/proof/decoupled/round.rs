@@ -1,8 +1,8 @@
 //! One search with a fixed star, and the properties that show in a state or a step.
 
+use super::evaluator::{Evaluation, Evaluator, Scene};
 use super::orbits::Orbits;
-use super::run::run_to;
-use super::sights::{Scene, Sight, Sights};
+use super::replay::run_to;
 use super::space::{Mover, Passage, Space, State};
 use super::stored::{StateIx, Stored};
 use super::tables::Stop;
@@ -12,10 +12,10 @@ use crate::trace::settled;
 /// A round replays at most this many findings of one property.
 pub(super) const REPLAYS_MAX: usize = 8;
 
-/// A combination with its sight, and the centre and the cost of the branch if it is a step.
-pub(super) struct Sighting {
+/// A combination with its evaluation, and the centre and the cost of the branch if it is a step.
+pub(super) struct Unconfirmed {
     pub(super) passages: Vec<Passage>,
-    pub(super) sight: Sight,
+    pub(super) evaluation: Evaluation,
     pub(super) end: (Centre, Budgets),
 }
 
@@ -24,7 +24,7 @@ pub(super) struct Round<'r, 'a> {
     pub(super) stored: Stored,
     pub(super) orbits: Orbits,
     /// By property.
-    pub(super) sights: Vec<Sights>,
+    pub(super) evaluators: Vec<Evaluator>,
     /// The liveness properties whose trigger holds somewhere.
     pub(super) asked: PropertySet,
     /// Whether a tail exchanges leaves. Fairness is not followed through that.
@@ -39,7 +39,7 @@ impl<'r, 'a> Round<'r, 'a> {
         Ok(Self {
             stored: Stored::new(space.initial()?, &space.sets),
             orbits: if uses_symmetry { Orbits::new(&mut space.tables) } else { Orbits::default() },
-            sights: (0..count).map(Sights::new).collect(),
+            evaluators: (0..count).map(Evaluator::new).collect(),
             asked: PropertySet::EMPTY,
             has_exchanging_tail: false,
             replay_counts: vec![0; count],
@@ -95,11 +95,11 @@ impl<'r, 'a> Round<'r, 'a> {
         loop {
             let wanted = self.space.tables.open().filter(|ix| self.replay_counts[ix] < REPLAYS_MAX);
             let mut is_asked = false;
-            let mut is_wanted = |sight: Sight| {
-                is_asked |= sight.asks && sight.misses;
-                !sight.shows.intersection(wanted).is_empty()
+            let mut is_wanted = |evaluation: Evaluation| {
+                is_asked |= evaluation.asks && evaluation.misses;
+                !evaluation.shows.intersection(wanted).is_empty()
             };
-            let sighting = match shows_in {
+            let candidate = match shows_in {
                 _ if !wanted.contains(property_ix) => None,
                 ShowsIn::State | ShowsIn::Graph => self.find_in_state(state, property_ix, &mut is_wanted)?,
                 ShowsIn::Step => self.find_in_steps(index, property_ix, &mut is_wanted)?,
@@ -107,10 +107,10 @@ impl<'r, 'a> Round<'r, 'a> {
             };
             self.asked = if is_asked { self.asked.with(property_ix) } else { self.asked };
             self.verify(property_ix)?;
-            let Some(Sighting { passages, sight, end }) = sighting else { return Ok(()) };
+            let Some(Unconfirmed { passages, evaluation, end }) = candidate else { return Ok(()) };
             let (system, path) =
                 (self.space.tables.system(), run_to(&mut self.space, &self.stored, index, &passages, end)?);
-            let shown = sight.shows.intersection(wanted);
+            let shown = evaluation.shows.intersection(wanted);
             for ix in shown.iter() {
                 self.count_replay(ix);
                 // A goal that panics is violated where it does.
@@ -127,19 +127,19 @@ impl<'r, 'a> Round<'r, 'a> {
 
     /// Compares what a property has seen with its images.
     pub(super) fn verify(&mut self, property_ix: usize) -> Result<(), Stop> {
-        self.sights[property_ix].verify(&mut self.space.tables, self.orbits.exchanges())
+        self.evaluators[property_ix].verify(&mut self.space.tables, self.orbits.exchanges())
     }
 
     pub(super) fn find_in_state(
         &mut self,
         state: &State,
         property_ix: usize,
-        is_wanted: &mut dyn FnMut(Sight) -> bool,
-    ) -> Result<Option<Sighting>, Stop> {
-        let sights = &mut self.sights[property_ix];
-        let scene = sights.scene(&mut self.space, state)?;
-        let found = sights.find(&mut self.space.tables, &scene, is_wanted)?;
-        Ok(found.map(|(passages, sight)| Sighting { passages, sight, end: (state.centre, Budgets::ZERO) }))
+        is_wanted: &mut dyn FnMut(Evaluation) -> bool,
+    ) -> Result<Option<Unconfirmed>, Stop> {
+        let evaluator = &mut self.evaluators[property_ix];
+        let scene = evaluator.scene(&mut self.space, state)?;
+        let found = evaluator.find(&mut self.space.tables, &scene, is_wanted)?;
+        Ok(found.map(|(passages, evaluation)| Unconfirmed { passages, evaluation, end: (state.centre, Budgets::ZERO) }))
     }
 
     /// Looks at the local moves and the branches of a state that has its edges.
@@ -147,32 +147,32 @@ impl<'r, 'a> Round<'r, 'a> {
         &mut self,
         index: StateIx,
         property_ix: usize,
-        is_wanted: &mut dyn FnMut(Sight) -> bool,
-    ) -> Result<Option<Sighting>, Stop> {
-        let Self { space, stored, sights, .. } = self;
-        let (state, sights) = (stored.state(index), &mut sights[property_ix]);
-        let still = sights.scene(space, state)?;
+        is_wanted: &mut dyn FnMut(Evaluation) -> bool,
+    ) -> Result<Option<Unconfirmed>, Stop> {
+        let Self { space, stored, evaluators, .. } = self;
+        let (state, evaluator) = (stored.state(index), &mut evaluators[property_ix]);
+        let still = evaluator.scene(space, state)?;
         let mut scenes = Vec::new();
         for (leaf, set) in state.sets.iter().enumerate() {
             let mut menus = still.menus.clone();
-            menus[leaf] = sights.local_menu(space, state.centre, leaf, *set)?;
+            menus[leaf] = evaluator.local_menu(space, state.centre, leaf, *set)?;
             scenes.push((Scene { menus, ..still }, Budgets::ZERO, &[][..]));
         }
         for edge in stored.edges(index) {
             let (branch, mut menus) = (&edge.branch, still.menus.clone());
             // Only a leaf's own step and a tick change what a property reads of it.
             for leaf in (0..menus.len()).filter(|leaf| [Mover::Leaf(*leaf), Mover::Time].contains(&branch.mover)) {
-                menus[leaf] = sights.branch_menu(space, state.centre, branch, leaf, state.sets[leaf])?;
+                menus[leaf] = evaluator.branch_menu(space, state.centre, branch, leaf, state.sets[leaf])?;
             }
             let left = state.left.beyond(branch.cost());
             scenes.push((Scene { centres: [state.centre, branch.centre], left, menus }, branch.cost(), &branch.echoes));
         }
         for (scene, cost, echoes) in scenes {
-            if let Some((mut passages, sight)) = sights.find(&mut space.tables, &scene, is_wanted)? {
+            if let Some((mut passages, evaluation)) = evaluator.find(&mut space.tables, &scene, is_wanted)? {
                 for &(leaf, echo) in echoes {
                     passages[leaf].after.part = space.tables.echoed(echo, passages[leaf].before.part);
                 }
-                return Ok(Some(Sighting { passages, sight, end: (scene.centres[1], cost) }));
+                return Ok(Some(Unconfirmed { passages, evaluation, end: (scene.centres[1], cost) }));
             }
         }
         Ok(None)

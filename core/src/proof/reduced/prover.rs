@@ -3,8 +3,8 @@
 use super::bursts::Walker;
 use super::classes::Classes;
 use super::growth::Growth;
-use super::round::{Open, Round, Sighting};
-use super::run::{events, replay};
+use super::replay::{events, replay};
+use super::round::{Open, Round, Unconfirmed};
 use super::tables::{Cache, Tables};
 use crate::engine::{Path, Statistics, StopReason};
 use crate::simulate::WalkRng;
@@ -184,12 +184,12 @@ impl<'p> Prover<'p> {
             (PropertySet::EMPTY, if is_judged { PropertySet::EMPTY } else { PropertySet::ALL });
         let open =
             |open: PropertySet| Open { in_states: open.without(in_steps), in_steps: open.intersection(in_steps) };
-        let mut sightings = vec![round.begin(open(self.open.without(muted)))];
+        let mut candidates = vec![round.begin(open(self.open.without(muted)))];
         loop {
-            for sighting in sightings.drain(..) {
-                for property_ix in sighting.properties.intersection(self.open).without(muted).iter() {
+            for candidate in candidates.drain(..) {
+                for property_ix in candidate.properties.intersection(self.open).without(muted).iter() {
                     (sighted, tries[property_ix]) = (sighted.with(property_ix), tries[property_ix] + 1);
-                    self.confirm(&mut round, &sighting, property_ix);
+                    self.confirm(&mut round, &candidate, property_ix);
                     // Wrong classes can cause any number of findings.
                     if tries[property_ix] >= REPLAYS_MAX {
                         muted = muted.with(property_ix);
@@ -204,16 +204,16 @@ impl<'p> Prover<'p> {
                 self.proof.obstacle = Some("answers cause new answers without end".to_owned());
                 return Err(StopReason::Reduced);
             }
-            if self.open.is_empty() || !round.expand(open(self.open.without(muted)), &mut sightings) {
+            if self.open.is_empty() || !round.expand(open(self.open.without(muted)), &mut candidates) {
                 self.work += work;
                 return Ok(sighted.intersection(self.open));
             }
         }
     }
 
-    /// Replays a sighting on the real network, and closes its property if that works or has failed too often.
-    fn confirm(&mut self, round: &mut Round<'_, '_>, sighting: &Sighting, property_ix: usize) {
-        let Some(events) = round.steps_to(sighting).and_then(|steps| events(round.tables(), &steps)) else { return };
+    /// Replays a candidate on the real network, and closes its property if that works or has failed too often.
+    fn confirm(&mut self, round: &mut Round<'_, '_>, candidate: &Unconfirmed, property_ix: usize) {
+        let Some(events) = round.steps_to(candidate).and_then(|steps| events(round.tables(), &steps)) else { return };
         let property = PropertySet::EMPTY.with(property_ix);
         let path = replay(self.system, round.tables(), &events, property_ix);
         if path.is_some_and(|path| self.supervisor.found(property_ix, path)) {

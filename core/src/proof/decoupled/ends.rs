@@ -1,9 +1,9 @@
 //! What needs the whole graph: endless waits, time that stands still, deadlocks and liveness.
 
+use super::evaluator::Evaluation;
 use super::guards::Guard;
-use super::round::{REPLAYS_MAX, Round, Sighting};
-use super::run::{run_to, with_ending};
-use super::sights::Sight;
+use super::replay::{run_to, with_ending};
+use super::round::{REPLAYS_MAX, Round, Unconfirmed};
 use super::space::{Space, State};
 use super::tables::{Place, Stop};
 use super::tails::{Tail, Tails};
@@ -104,7 +104,7 @@ fn places(space: &Space<'_, '_>, tail: &Tail) -> Vec<Place> {
 }
 
 /// A test of a combination. A property, with the test that the tail of a counterexample passes.
-type Test = fn(Sight) -> bool;
+type Test = fn(Evaluation) -> bool;
 type Suspicion = (usize, Test);
 
 fn suspicion(round: &mut Round<'_, '_>, property_ix: usize) -> Result<Test, Stop> {
@@ -113,16 +113,16 @@ fn suspicion(round: &mut Round<'_, '_>, property_ix: usize) -> Result<Test, Stop
         return Ok(|_| false);
     }
     if kind != PropertyKind::LeadsTo {
-        return Ok(|sight| sight.misses);
+        return Ok(|evaluation| evaluation.misses);
     }
     // If no step withdraws a request, it is still there in the tail.
     let states = if round.space.tables.lacks(Guard::Lapses) { Vec::new() } else { round.stored.expanded().to_vec() };
     for state in states {
-        if round.find_in_steps(state, property_ix, &mut |sight| sight.lapses)?.is_some() {
-            return Ok(|sight| sight.misses);
+        if round.find_in_steps(state, property_ix, &mut |evaluation| evaluation.lapses)?.is_some() {
+            return Ok(|evaluation| evaluation.misses);
         }
     }
-    Ok(|sight| sight.misses && sight.asks)
+    Ok(|evaluation| evaluation.misses && evaluation.asks)
 }
 
 /// What is left of these tails for a counterexample.
@@ -132,17 +132,17 @@ fn suspects_in(
     duty: Duty,
     (property_ix, test): Suspicion,
 ) -> Result<Vec<Tail>, Stop> {
-    let Round { space, stored, orbits, sights, .. } = round;
-    let sights = &mut sights[property_ix];
-    sights.forget();
+    let Round { space, stored, orbits, evaluators, .. } = round;
+    let evaluator = &mut evaluators[property_ix];
+    evaluator.forget();
     if space.tables.system().properties()[property_ix].kind != PropertyKind::EventuallyAlways {
         return Tails::new(stored, orbits, duty)
-            .refine(space, tails, &mut |space, state| sights.narrow(space, state, &test));
+            .refine(space, tails, &mut |space, state| evaluator.narrow(space, state, &test));
     }
     // It suffices to miss the goal again and again.
     for tail in &mut tails {
         for (index, state) in std::mem::take(&mut tail.states) {
-            tail.states.extend(sights.narrow(space, &state, &test)?.map(|state| (index, state)));
+            tail.states.extend(evaluator.narrow(space, &state, &test)?.map(|state| (index, state)));
         }
     }
     tails.retain(|tail| !tail.states.is_empty());
@@ -155,7 +155,7 @@ fn refute(round: &mut Round<'_, '_>, suspects: &[Tail], (property_ix, mut test):
         suspects.iter().filter_map(|tail| tail.states.iter().min_by_key(|(index, _)| *index)).collect();
     states.sort_by_key(|(index, _)| *index);
     for (index, state) in states.into_iter().take(REPLAYS_MAX) {
-        let Some(Sighting { passages, end, .. }) = round.find_in_state(state, property_ix, &mut test)? else {
+        let Some(Unconfirmed { passages, end, .. }) = round.find_in_state(state, property_ix, &mut test)? else {
             continue;
         };
         let (system, path) =

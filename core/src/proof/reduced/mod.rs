@@ -24,19 +24,19 @@
 //! | `words` | slots with inboxes, and their steps |
 //! | `antichain` | the maximal states, and the order in which they are expanded |
 //! | `round` | one search with fixed classes |
-//! | `run` | from a path of a round to a run of the real system |
-//! | `rounds` | learning, the loop over rounds, and the result |
+//! | `replay` | from a path of a round to a run of the real system |
+//! | `prover` | learning, the loop over rounds, and the result |
 
 mod antichain;
 mod bursts;
 mod classes;
 mod growth;
+mod prover;
+mod replay;
 mod round;
-mod rounds;
-mod run;
 mod tables;
 mod words;
 
 pub(crate) use bursts::Bursts;
-pub(crate) use rounds::{Proof, Supervisor, WorkLimit, prove};
+pub(crate) use prover::{Proof, Supervisor, WorkLimit, prove};
 pub(crate) use tables::{Cache, Numbered, grown};

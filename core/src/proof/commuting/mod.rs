@@ -49,7 +49,7 @@
 //!   component, the property holds. Otherwise the search starts again and *watches* the property: no step of `T` may
 //!   change its readings, so both runs show the same sequence of them.
 //!
-//! **Learning** (`rounds`). The graphs grow during the search, and a round counts only if all its answers are those of
+//! **Learning** (`prover`). The graphs grow during the search, and a round counts only if all its answers are those of
 //! the final graphs. Suppose that some run from a state of that round has a step that the graphs lack, and take a
 //! shortest one. All its other steps are known, so the answers cover them, and the search follows it as above. It cannot
 //! reach the last step, because it learns each step that is enabled. It cannot erase or reorder that step either, because
@@ -74,8 +74,8 @@
 //! | `stored`, `round` | the graph of one round, and its search |
 //! | `ends` | deadlocks, traps and fair runs in that graph |
 //! | `timers` | the timers that need not fire, which leave those to the full search |
-//! | `run` | from a path of a round to a run of the real system |
-//! | `walks`, `rounds` | learning from random runs; the loop over rounds, and the result |
+//! | `replay` | from a path of a round to a run of the real system |
+//! | `walks`, `prover` | learning from random runs; the loop over rounds, and the result |
 
 mod bits;
 mod choice;
@@ -89,14 +89,14 @@ mod harmless;
 mod images;
 mod network;
 mod orbits;
+mod prover;
+mod replay;
 mod round;
-mod rounds;
-mod run;
 mod stored;
 mod timers;
 mod walks;
 mod words;
 
 pub use guards::{Guard, Tuning};
-pub use rounds::{Inspection, inspect};
-pub(crate) use rounds::{decides, next_group, prove};
+pub use prover::{Inspection, inspect};
+pub(crate) use prover::{decides, next_group, prove};

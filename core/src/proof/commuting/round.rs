@@ -31,7 +31,7 @@ pub(super) struct Open {
 }
 
 /// A finding of a safety property.
-pub(super) struct Sighting {
+pub(super) struct Unconfirmed {
     pub(super) properties: PropertySet,
     /// The edge in which it is found. `None` for the initial state.
     pub(super) edge: Option<EdgeIx>,
@@ -100,8 +100,8 @@ impl<'r, 'a> Round<'r, 'a> {
         Self { model, stored, orbits, first_renaming, chooser: Chooser::new(scope), ahead, confirmed_count }
     }
 
-    /// Expands the next state, and adds what it finds to `sightings`. Returns `false` if no state is left.
-    pub(super) fn expand(&mut self, open: Open, sightings: &mut Vec<Sighting>) -> bool {
+    /// Expands the next state, and adds what it finds to `candidates`. Returns `false` if no state is left.
+    pub(super) fn expand(&mut self, open: Open, candidates: &mut Vec<Unconfirmed>) -> bool {
         if self.ahead.is_empty() && !self.model.network.graphs.lacks(Guard::Cycles) {
             self.model.network.graphs.add_work(self.stored.len() as u64 / 2);
             self.ahead.extend(self.stored.cycle_breakers().into_iter().map(|state| (state, false)));
@@ -115,7 +115,7 @@ impl<'r, 'a> Round<'r, 'a> {
         let all = rows.iter().flat_map(|row| &row.moves).filter(|_| reduced.is_none());
         for first in reduced.iter().flat_map(|it| &it.row.moves[it.moves.clone()]).chain(all) {
             if self.model.network.allows(&state, first) && !self.only_repeats(first, &rows) {
-                self.add_edge((number, &state), first, open, sightings);
+                self.add_edge((number, &state), first, open, candidates);
             }
         }
         true
@@ -131,7 +131,13 @@ impl<'r, 'a> Round<'r, 'a> {
             })
     }
 
-    fn add_edge(&mut self, (from, state): (StateIx, &State), first: &Move, open: Open, sightings: &mut Vec<Sighting>) {
+    fn add_edge(
+        &mut self,
+        (from, state): (StateIx, &State),
+        first: &Move,
+        open: Open,
+        candidates: &mut Vec<Unconfirmed>,
+    ) {
         let mut next = self.model.network.apply(state, first);
         let mut properties = self.model.step_findings([state, &next], first, open.in_steps);
         let Model { network, conditions, images } = &mut *self.model;
@@ -153,7 +159,7 @@ impl<'r, 'a> Round<'r, 'a> {
             self.ahead.push((to, true));
             properties = properties.union(self.model.findings(&next, open.in_states));
         }
-        sightings.extend((!properties.is_empty()).then_some(Sighting { properties, edge: Some(edge) }));
+        candidates.extend((!properties.is_empty()).then_some(Unconfirmed { properties, edge: Some(edge) }));
     }
 
     /// Whether all answers so far are those of the graphs as they are now, and all exchanges are still valid.

@@ -18,7 +18,7 @@ use crate::system::{Budgets, Centre, Part, PropertyKind, PropertySet, ShowsIn, W
 
 /// What a property says of a state, or of a step.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub(super) struct Sight {
+pub(super) struct Evaluation {
     /// The properties that have a finding here: this one, or the built-in one if a witness panics.
     pub(super) shows: PropertySet,
     /// Whether the goal does not hold, or work remains.
@@ -62,11 +62,11 @@ pub(super) struct Scene {
 struct Sample {
     centres: [Centre; 2],
     parts: Box<[[Part; 2]]>,
-    sight: Sight,
+    evaluation: Evaluation,
 }
 
-/// The sights of one property.
-pub(super) struct Sights {
+/// The evaluator of one property.
+pub(super) struct Evaluator {
     property_ix: usize,
     readings: IndexSet<Box<[u32]>, FxBuildHasher>,
     of_parts: FxHashMap<Part, Reading>,
@@ -84,7 +84,7 @@ pub(super) struct Sights {
     compared_count: usize,
 }
 
-impl Sights {
+impl Evaluator {
     pub(super) fn new(property_ix: usize) -> Self {
         let (readings, of_parts, of_centres, menu_numbers, menus, samples, searched, images, uncompared) =
             Default::default();
@@ -186,21 +186,21 @@ impl Sights {
         self.known_menu(space, (leaf, key), |space| space.passages(centre, branch, leaf, set))
     }
 
-    /// The first combination with a wanted sight. A scene without one is not searched again, so later calls must want
+    /// The first combination with a wanted evaluation. A scene without one is not searched again, so later calls must want
     /// no more, until [`forget`](Self::forget).
     pub(super) fn find(
         &mut self,
         tables: &mut Tables<'_, '_>,
         scene: &Scene,
-        is_wanted: &mut dyn FnMut(Sight) -> bool,
-    ) -> Result<Option<(Vec<Passage>, Sight)>, Stop> {
+        is_wanted: &mut dyn FnMut(Evaluation) -> bool,
+    ) -> Result<Option<(Vec<Passage>, Evaluation)>, Stop> {
         let centres = scene.centres.map(|centre| self.reading(tables, None, centre));
         let key = (scene.left, centres.into_iter().chain(scene.menus.iter().map(|menu| menu.number)).collect());
         if self.searched.contains(&key) {
             return Ok(None);
         }
-        let mut stop = |_: &[[Reading; 2]], passages: &[Passage], sight| match is_wanted(sight) {
-            true => Break((passages.to_vec(), sight)),
+        let mut stop = |_: &[[Reading; 2]], passages: &[Passage], evaluation| match is_wanted(evaluation) {
+            true => Break((passages.to_vec(), evaluation)),
             false => Continue(()),
         };
         let found =
@@ -216,20 +216,20 @@ impl Sights {
         self.searched.clear();
     }
 
-    /// The state with only the members that are in a combination with a wanted sight. `None` if there is none.
+    /// The state with only the members that are in a combination with a wanted evaluation. `None` if there is none.
     pub(super) fn narrow(
         &mut self,
         space: &mut Space<'_, '_>,
         state: &State,
-        is_wanted: &dyn Fn(Sight) -> bool,
+        is_wanted: &dyn Fn(Evaluation) -> bool,
     ) -> Result<Option<State>, Stop> {
         let scene = self.scene(space, state)?;
-        if self.find(&mut space.tables, &scene, &mut |sight| is_wanted(sight))?.is_none() {
+        if self.find(&mut space.tables, &scene, &mut |evaluation| is_wanted(evaluation))?.is_none() {
             return Ok(None);
         }
         let (mut kept, centre) = (FxHashSet::default(), self.reading(&mut space.tables, None, state.centre));
-        let mut keep = |readings: &[[Reading; 2]], _: &[Passage], sight| -> ControlFlow<()> {
-            kept.extend(readings[1..].iter().map(|it| it[0]).enumerate().filter(|_| is_wanted(sight)));
+        let mut keep = |readings: &[[Reading; 2]], _: &[Passage], evaluation| -> ControlFlow<()> {
+            kept.extend(readings[1..].iter().map(|it| it[0]).enumerate().filter(|_| is_wanted(evaluation)));
             Continue(())
         };
         let _ =
@@ -254,8 +254,8 @@ impl Sights {
         let Some(menu) = scene.menus.get(passages.len()) else {
             tables.spend(2)?;
             let parts = || passages.iter().map(|it| [it.before.part, it.after.part]).collect();
-            let sight = self.sight(tables, readings, scene.centres, parts)?;
-            return Ok(visit(readings, passages, sight));
+            let evaluation = self.evaluation(tables, readings, scene.centres, parts)?;
+            return Ok(visit(readings, passages, evaluation));
         };
         for (read, passage) in menu.items.iter() {
             let Some(left) = left.minus(passage.after.cost) else { continue };
@@ -270,28 +270,28 @@ impl Sights {
         Ok(Continue(()))
     }
 
-    fn sight(
+    fn evaluation(
         &mut self,
         tables: &mut Tables<'_, '_>,
         readings: &[[Reading; 2]],
         centres: [Centre; 2],
         parts: impl FnOnce() -> Box<[[Part; 2]]>,
-    ) -> Result<Sight, Stop> {
+    ) -> Result<Evaluation, Stop> {
         if let Some(sample) = self.samples.get(readings) {
-            return Ok(sample.sight);
+            return Ok(sample.evaluation);
         }
         let parts = parts();
         let ends = [0, 1].map(|end| {
             tables.star().join(centres[end], &parts.iter().map(|it| it[end]).collect::<Vec<_>>(), Budgets::ZERO)
         });
-        let sight = evaluate(tables, self.property_ix, &ends, readings.iter().any(|[one, other]| one != other));
+        let evaluation = evaluate(tables, self.property_ix, &ends, readings.iter().any(|[one, other]| one != other));
         tables.hold(96 + 16 * parts.len());
-        self.samples.insert(readings.into(), Sample { centres, parts, sight });
+        self.samples.insert(readings.into(), Sample { centres, parts, evaluation });
         let work = tables.star().call_work();
-        tables.spend(work).map(|()| sight)
+        tables.spend(work).map(|()| evaluation)
     }
 
-    /// Compares the new readings and sights with those of their images.
+    /// Compares the new readings and evaluations with those of their images.
     pub(super) fn verify(&mut self, tables: &mut Tables<'_, '_>, exchanges: &[usize]) -> Result<(), Stop> {
         if exchanges.is_empty() || tables.lacks(Guard::SymmetricConditions) {
             self.uncompared.clear();
@@ -320,7 +320,7 @@ impl Sights {
                 let mut parts: Box<[_]> =
                     sample.parts.iter().map(|it| it.map(|part| tables.exchanged_part(part, exchange))).collect();
                 parts.swap(exchange, exchange + 1);
-                (self.sight(tables, &readings, centres, || parts)? == sample.sight)
+                (self.evaluation(tables, &readings, centres, || parts)? == sample.evaluation)
                     .then_some(())
                     .ok_or(Stop::Asymmetry)?;
             }
@@ -330,10 +330,15 @@ impl Sights {
     }
 }
 
-/// It gets the readings of the centre and the leaves, the passages, and their sight.
-type Visit<'v, T> = dyn FnMut(&[[Reading; 2]], &[Passage], Sight) -> ControlFlow<T> + 'v;
+/// It gets the readings of the centre and the leaves, the passages, and their evaluation.
+type Visit<'v, T> = dyn FnMut(&[[Reading; 2]], &[Passage], Evaluation) -> ControlFlow<T> + 'v;
 
-fn evaluate(tables: &Tables<'_, '_>, property_ix: usize, [before, after]: &[Box<[Word]>; 2], is_step: bool) -> Sight {
+fn evaluate(
+    tables: &Tables<'_, '_>,
+    property_ix: usize,
+    [before, after]: &[Box<[Word]>; 2],
+    is_step: bool,
+) -> Evaluation {
     let (system, own) = (tables.system(), PropertySet::EMPTY.with(property_ix));
     let kind = system.properties()[property_ix].kind;
     let of_goal = |state: &[Word]| {
@@ -344,9 +349,9 @@ fn evaluate(tables: &Tables<'_, '_>, property_ix: usize, [before, after]: &[Box<
             _ => misses,
         };
         let panics = kind != PropertyKind::NoDeadlock && system.panics(state, property_ix);
-        Sight { shows: own.filter(|_| panics), misses, asks, lapses: false }
+        Evaluation { shows: own.filter(|_| panics), misses, asks, lapses: false }
     };
-    let showing = |shows| Sight { shows, ..Sight::default() };
+    let showing = |shows| Evaluation { shows, ..Evaluation::default() };
     match kind.shows_in() {
         ShowsIn::State if kind.is_witness() => {
             showing(system.findings(before, own.with(system.properties().len() - 1)))
@@ -355,7 +360,7 @@ fn evaluate(tables: &Tables<'_, '_>, property_ix: usize, [before, after]: &[Box<
         ShowsIn::Step => showing(system.step_findings(before, after, own)),
         ShowsIn::Deadlock | ShowsIn::Graph if is_step => {
             let [from, to] = [of_goal(before), of_goal(after)];
-            Sight { lapses: from.misses && from.asks && to.misses && !to.asks, ..Sight::default() }
+            Evaluation { lapses: from.misses && from.asks && to.misses && !to.asks, ..Evaluation::default() }
         }
         ShowsIn::Deadlock | ShowsIn::Graph => of_goal(before),
     }

@@ -7,7 +7,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use super::guards::Guard;
 use crate::engine::{Path, Statistics, StopReason};
-use crate::reduced::Supervisor;
+use crate::proof::reduced::Supervisor;
 use crate::system::{
     Centre, Echo, Explain, FairInstance, FreeTimeouts, Part, PropertySet, StarMove, StarRow, StarSystem,
 };

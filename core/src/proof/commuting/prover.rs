@@ -7,12 +7,12 @@ use super::graphs::Graphs;
 use super::guards::{Guard, Tuning};
 use super::images::Images;
 use super::network::Network;
-use super::round::{Model, Open, Round, Sighting};
-use super::run::Run;
+use super::replay::Run;
+use super::round::{Model, Open, Round, Unconfirmed};
 use super::timers;
 use super::walks::walk;
 use crate::engine::{Path, StopReason};
-use crate::reduced::{Proof, Supervisor, WorkLimit};
+use crate::proof::reduced::{Proof, Supervisor, WorkLimit};
 use crate::system::{
     Delivery, EventSystem, Explain, FairClass, FairnessOverride, Faults, Level, PropertyKind, PropertySet, ShowsIn,
     Vacuity, Word,
@@ -219,11 +219,11 @@ impl<'p> Prover<'p> {
         let (wanted, mut tries) = (self.open, vec![0; self.system.properties().len()]);
         let (mut sighted, mut muted, initial) =
             (PropertySet::EMPTY, PropertySet::EMPTY, round.stored.state(0).to_vec());
-        let mut sightings =
-            vec![Sighting { properties: round.model.findings(&initial, self.safety(muted).in_states), edge: None }];
+        let mut candidates =
+            vec![Unconfirmed { properties: round.model.findings(&initial, self.safety(muted).in_states), edge: None }];
         let mut open = self.safety(muted);
         loop {
-            for Sighting { properties, edge } in sightings.drain(..) {
+            for Unconfirmed { properties, edge } in candidates.drain(..) {
                 for property_ix in properties.intersection(self.open).without(muted).iter() {
                     (sighted, tries[property_ix]) = (sighted.with(property_ix), tries[property_ix] + 1);
                     let mut stem =
@@ -250,7 +250,7 @@ impl<'p> Prover<'p> {
                     return Ok(false);
                 }
             }
-            if !round.expand(open, &mut sightings) {
+            if !round.expand(open, &mut candidates) {
                 self.note(&round.model.network, round.bytes());
                 return self.conclude(&mut round, sighted);
             }
