@@ -13,9 +13,8 @@ use crate::engine::{
     Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason, StopWhen,
 };
 use crate::model::{Environment, NoOpDelivery, Reductions};
-use crate::proof::reduced::Proof;
-use crate::proof::{commuting, decoupled};
-use crate::system::{Explain, FairnessOverride, Omissions, Oversight, PropertyCard, PropertySet, Successors, Vacuity};
+use crate::proof::{Obstacle, Proof, Reduction, decidable};
+use crate::system::{Explain, Omissions, Oversight, PropertyCard, PropertySet, Successors, Vacuity};
 use crate::trace::{Bounds, minimise_within};
 
 /// How many candidates are tried to shorten a violation, and a witness.
@@ -113,30 +112,24 @@ impl<'a> Task<'a> {
     }
 
     /// See [`decidable`].
-    pub(super) fn decidable(&self, method: Method) -> Result<PropertySet, String> {
-        decidable(self.system, method, self.settings.fairness)
-    }
-
-    /// Those of the `open` properties that the commuting search takes next.
-    pub(super) fn next_group(&self, open: PropertySet) -> PropertySet {
-        let nodes = self.system.nodes().expect("the search applies");
-        commuting::next_group(self.system, &*nodes.events(open).expect("the search applies"), open)
+    pub(super) fn decidable(&self, reduction: &dyn Reduction) -> Result<PropertySet, Obstacle> {
+        decidable(reduction, self.system, self.settings.fairness)
     }
 
     /// The instance that a search explores, and its system without reductions.
     fn instance_of(&self, method: Method) -> (&Instance, &OnceLock<Arc<dyn Explain>>) {
-        match method {
-            Method::Commuting | Method::Decoupled => (&self.consuming.0, &self.consuming.1),
+        match <dyn Reduction>::named(method) {
+            Some(reduction) if reduction.card().consumes_no_ops => (&self.consuming.0, &self.consuming.1),
             _ => (self.subject.instance, &self.shown),
         }
     }
 
-    /// A new system with these properties for a search. Only the reduced search takes the symmetry of the check.
+    /// A new system with these properties for a search.
     pub(super) fn part(&self, properties: PropertySet, method: Method) -> Part {
         let Subject { entry, reductions, .. } = self.subject;
         let names: Vec<String> = properties.iter().map(|ix| self.cards()[ix].name.clone()).collect();
-        let reductions =
-            Reductions { symmetry: method == Method::Reduced && reductions.symmetry, stale_messages: false };
+        let takes_symmetry = <dyn Reduction>::named(method).is_some_and(|it| it.card().takes_symmetry);
+        let reductions = Reductions { symmetry: takes_symmetry && reductions.symmetry, stale_messages: false };
         let system =
             entry.build_for(&names, self.instance_of(method).0, reductions).expect("the instance was built before");
         let index =
@@ -187,9 +180,8 @@ impl<'a> Task<'a> {
     }
 
     /// What a proof has covered in its part.
-    pub(super) fn coverage_of(&self, part: &Part, proof: &Proof) -> Coverage {
-        let vacuities =
-            proof.cleared.iter().filter_map(|ix| Some((part.indices[ix], part.system.vacuity(ix)?))).collect();
+    pub(super) fn coverage_of(&self, part: &Part, cleared: PropertySet, proof: &Proof) -> Coverage {
+        let vacuities = cleared.iter().filter_map(|ix| Some((part.indices[ix], part.system.vacuity(ix)?))).collect();
         let hash = |sum: u64, call: &(u64, u64)| sum.wrapping_add(FxBuildHasher.hash_one(call));
         let fingerprint = self.subject.is_compared.then(|| part.system.hashed_calls().iter().fold(0, hash));
         Coverage {
@@ -267,25 +259,6 @@ impl<'a> Task<'a> {
         let search = SearchRun::new(method, ended, decided, Statistics { elapsed_us: self.elapsed_us(), ..statistics });
         Decisions::new(SearchRun { system: Some(Arc::clone(shown)), ..search }, findings)
     }
-}
-
-/// The properties that the reduced, the commuting or the decoupled search can decide. Bursts evaluate those of the reduced search.
-///
-/// # Errors
-/// Says why the search does not apply.
-pub(super) fn decidable(
-    system: &dyn Explain,
-    method: Method,
-    fairness: FairnessOverride,
-) -> Result<PropertySet, String> {
-    if method == Method::Decoupled {
-        return decoupled::decides(system);
-    }
-    let nodes = system.nodes()?;
-    Ok(match method {
-        Method::Commuting => commuting::decides(system, &*nodes.events(PropertySet::EMPTY)?, fairness),
-        _ => PropertySet::of(system.properties().len(), |ix| nodes.decides(ix)),
-    })
 }
 
 impl Coverage {

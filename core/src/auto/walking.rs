@@ -8,7 +8,7 @@ use std::sync::Mutex;
 use super::task::{Found, Part, Task};
 use crate::engine::{Decisions, Ended, Method, Phase, Silent, Statistics, StopReason};
 use crate::parallel;
-use crate::proof::reduced::{Bursts, Cache};
+use crate::proof::reduced::{Bursts, Cache, Reduced};
 use crate::running;
 use crate::simulate::{WalkPlan, WalkSettings, WalkStrategy};
 use crate::sort::Arrange;
@@ -69,7 +69,7 @@ impl<'a> Walking<'a> {
 
     fn alone(task: &'a Task<'a>) -> Self {
         let (bursts, mixed, of_nodes) =
-            (Series::default(), Series::default(), task.decidable(Method::Reduced).unwrap_or_default());
+            (Series::default(), Series::default(), task.decidable(&Reduced).unwrap_or_default());
         Self {
             task,
             of_nodes,

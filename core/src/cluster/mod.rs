@@ -238,6 +238,7 @@ mod declarations;
 mod dynamic;
 mod entry;
 mod explain;
+mod features;
 mod forward;
 mod import;
 mod judge;

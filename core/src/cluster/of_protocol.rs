@@ -9,9 +9,9 @@ use crate::behaviour::Erase;
 use crate::model::{Environment, Protocol, Reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Label, Labeller, Linearization, NodeSystem,
-    ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, StarSystem,
-    Successors, TimerClaims, TransitionSystem, Vacuity, Word,
+    Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Feature, Label, Labeller, Linearization,
+    NodeSystem, ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot,
+    StarSystem, Successors, TimerClaims, TransitionSystem, Vacuity, Word,
 };
 
 /// The transition system of a protocol in an environment. [The module documentation](super) defines the rules.
@@ -59,8 +59,9 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn successors(&self, state: &[Word], out: &mut Successors);
         fn expand_batch(&self, batch: &mut Batch) -> bool;
         fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>);
-        fn nodes(&self) -> Result<Box<dyn NodeSystem + '_>, String>;
-        fn star(&self, hubs: &[usize]) -> Result<Box<dyn StarSystem + '_>, String>;
+        fn features(&self) -> Vec<Feature>;
+        fn nodes(&self) -> Option<Box<dyn NodeSystem + '_>>;
+        fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>>;
         fn properties(&self) -> &[PropertyCard];
         fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet;
         fn step_findings(&self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet;

@@ -12,9 +12,9 @@ use super::unlinked::Unlinked;
 use super::verify::{audit, confirm_reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Label, Labeller, Linearization, NodeSystem,
-    ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot, StarSystem,
-    Successors, TimerClaims, TransitionSystem, Vacuity, Word,
+    Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Feature, Label, Labeller, Linearization,
+    NodeSystem, ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot,
+    StarSystem, Successors, TimerClaims, TransitionSystem, Vacuity, Word,
 };
 
 /// Each timer that waits for an answer looks ahead, in every state.
@@ -54,12 +54,16 @@ impl TransitionSystem for AnyCluster {
         vec![self.steps.words().initial()]
     }
 
-    fn nodes(&self) -> Result<Box<dyn NodeSystem + '_>, String> {
-        Ok(Box::new(Unlinked::new(&self.steps)?))
+    fn features(&self) -> Vec<Feature> {
+        super::features::of(&self.steps)
     }
 
-    fn star(&self, hubs: &[usize]) -> Result<Box<dyn StarSystem + '_>, String> {
-        Ok(Box::new(Star::new(&self.steps, hubs)?))
+    fn nodes(&self) -> Option<Box<dyn NodeSystem + '_>> {
+        Some(Box::new(Unlinked::new(&self.steps)))
+    }
+
+    fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
+        Some(Box::new(Star::new(&self.steps, hubs)?))
     }
 
     fn properties(&self) -> &[PropertyCard] {

@@ -3,6 +3,7 @@
 mod chunks;
 mod index;
 mod intern;
+mod local;
 pub mod memo;
 mod pages;
 mod pairs;
@@ -15,6 +16,7 @@ pub(crate) use chunks::Chunks;
 pub(crate) use index::Index;
 pub use intern::Interner;
 pub(crate) use intern::long_hash_of;
+pub(crate) use local::{Numbered, grown};
 pub(crate) use pages::Pages;
 pub use pairs::PairInterner;
 pub(crate) use slices::{Slices, Span};

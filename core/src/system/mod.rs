@@ -17,18 +17,17 @@ mod fairness;
 mod label;
 mod labeller;
 mod linearization;
-mod nodes;
 mod obligations;
 mod observable;
 mod observation;
 mod property;
 mod snapshot;
-mod star;
 mod steps;
 mod successors;
 mod transitions;
 mod vacuity;
 mod value;
+mod views;
 
 pub use batch::Batch;
 pub(crate) use batch::{BATCH_STATES, BatchStep, Change, Column, Edit};
@@ -54,16 +53,12 @@ pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOve
 pub use label::Label;
 pub use labeller::{Labelled, Labeller};
 pub use linearization::Linearization;
-#[doc(hidden)]
-pub use nodes::{Cause, Delivery, EventSystem, Faults, Handling, NodeLife, NodeStep, NodeSystem, Receipt};
 pub(crate) use obligations::{Obligation, Obligations, may_stop};
 pub use observable::{ObservableCard, ObservableKind};
 pub use observation::Observation;
 pub(crate) use property::KnownFindings;
 pub use property::{PropertyCard, PropertyKind, PropertySet, ShowsIn};
 pub use snapshot::{InFlight, NodeSnapshot, Snapshot};
-#[doc(hidden)]
-pub use star::{Budgets, Centre, Echo, Forgetting, FreeTimeouts, Owed, Part, StarMove, StarRow, StarSystem};
 pub use steps::{Action, ActionKind};
 #[doc(hidden)]
 pub use steps::{Cut, StepKind};
@@ -75,6 +70,8 @@ pub(crate) use value::present;
 pub use value::words;
 pub(crate) use value::{CALL_TAG, Difference, difference};
 pub use value::{Payload, Value};
+#[doc(hidden)]
+pub use views::*;
 
 pub use crate::compat::steps::CutLinks;
 pub use crate::compat::system::*;

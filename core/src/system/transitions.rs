@@ -3,11 +3,11 @@
 //! The groups of methods are one trait, because released programs override methods of several groups in one `impl`.
 
 use super::{
-    Batch, Census, FairInstance, FairInstances, Label, NodeSystem, Observation, Oversight, PropertyCard, PropertySet,
-    StarSystem, Successors, TimerClaims, Vacuity, Word,
+    Batch, Census, FairInstance, FairInstances, Feature, Label, NodeSystem, Observation, Oversight, PropertyCard,
+    PropertySet, StarSystem, Successors, TimerClaims, Vacuity, Word,
 };
 #[cfg(doc)]
-use super::{PropertyKind, ShowsIn};
+use super::{Feature, PropertyKind, ShowsIn};
 
 /// States and transitions over vectors of [`Word`]s. Every search works through this trait.
 ///
@@ -164,21 +164,22 @@ pub trait TransitionSystem: Send + Sync {
     }
 
     /// The system without its network.
-    ///
-    /// # Errors
-    /// Says why there is none.
+    /// It is valid only for a search that supports all [features](Self::features).
     #[doc(hidden)]
-    fn nodes(&self) -> Result<Box<dyn NodeSystem + '_>, String> {
-        Err("the model is not made of actors".to_owned())
+    fn nodes(&self) -> Option<Box<dyn NodeSystem + '_>> {
+        None
     }
 
-    /// The system as a star, with these nodes as its centre.
-    ///
-    /// # Errors
-    /// Says why it is none.
+    /// The system as a star with these nodes as its centre, if two leaves remain. It is valid under the same condition.
     #[doc(hidden)]
-    fn star(&self, hubs: &[usize]) -> Result<Box<dyn StarSystem + '_>, String> {
-        Err("the model is not made of actors".to_owned())
+    fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
+        None
+    }
+
+    /// What a reduction must support to search the system.
+    #[doc(hidden)]
+    fn features(&self) -> Vec<Feature> {
+        vec![Feature::NoActors]
     }
 
     // ---- Searches of a system that merges states

@@ -59,7 +59,7 @@ fn a_run_that_needs_duplicates_is_no_counterexample_on_a_network_without_them() 
 
 #[test]
 fn the_reduced_search_says_why_it_does_not_apply() {
-    assert_check("lease-lock --timing timed --search reduced", 2, &["does not apply: in timed mode"]);
+    assert_check("lease-lock --timing timed --search reduced", 2, &["does not apply: it does not support timed mode"]);
     assert_check("raft --search reduced --max-depth 5", 2, &["only the full search has a limit on depth"]);
     assert_check("raft --search reduced --checkpoint c", 2, &["cannot use checkpoints"]);
     assert_check("raft -p terms=9 --search reduced --property progress", 3, &["undecided"]);

@@ -12,8 +12,9 @@ use quorate::model::{
     Awaited, Budget, Environment, Facts, InFlightAcrossSides, InFlightAtCrash, NetworkKind, NoOpDelivery, Property,
     Protocol, Reductions, Roster, Step, StoragePart, Symmetry, Time,
 };
+use quorate::proof::{Obstacle, Reduction, decidable};
 use quorate::stateright::actor::model_timeout;
-use quorate::system::{Evidence, StepKind, TransitionSystem};
+use quorate::system::{Evidence, Feature, StepKind, TransitionSystem};
 use quorate::{Actor, Id, Out};
 
 use super::actors::table::{Drawn, Member, Tally, drawn, reducible, talkative};
@@ -156,8 +157,12 @@ fn a_peer_that_never_answers_does_not_hang_its_client() {
 
 #[test]
 fn the_reduced_search_declines_unless_timeouts_are_unlimited() {
-    let declines = |total| Cluster::new(Retry::default(), &with_timeouts(total)).unwrap().nodes().err();
-    assert!(declines(Budget::AtMost(1)).unwrap().contains("--timeouts unlimited"));
+    let reduced = <dyn Reduction>::named(quorate::engine::Method::Reduced).unwrap();
+    let declines = |total| {
+        let cluster = Cluster::new(Retry::default(), &with_timeouts(total)).unwrap();
+        decidable(reduced, &cluster, Default::default()).err()
+    };
+    assert_eq!(declines(Budget::AtMost(1)), Some(Obstacle::Unsupported(Feature::AwaitedTimeouts)));
     assert_eq!(declines(Budget::Unlimited), None);
 }
 

@@ -1,4 +1,4 @@
-//! A cluster as a centre and leaves, for the [decoupled search](crate::decoupled).
+//! A cluster as a centre and leaves, for the [decoupled search](crate::proof::decoupled).
 //!
 //! No rule of the cluster is written again here. A step reads and changes only the centre and the part of one leaf, and
 //! what it does to another leaf depends only on that leaf's part. So the ordinary steps, applied to a state in which
@@ -14,7 +14,6 @@ use self::rows::Rows;
 use super::rules::message_of;
 use super::steps::Steps;
 use crate::behaviour::Reads;
-use crate::model::Clocks;
 use crate::system::{
     ActionKind, Budgets, Centre, Echo, FairInstance, Forgetting, FreeTimeouts, Part, StarRow, StarSystem, Word,
 };
@@ -29,26 +28,10 @@ pub(super) struct Star<'a> {
 }
 
 impl<'a> Star<'a> {
-    /// # Errors
-    /// If something other than the centre couples the leaves.
-    pub(super) fn new(steps: &'a Steps, hubs: &[usize]) -> Result<Self, String> {
-        let (rules, environment) = (steps.rules(), steps.rules().environment());
-        let obstacle = if environment.partitions.total.allows_any() {
-            "a partition concerns several clients at once"
-        } else if steps.judge().conditions().assume_any() {
-            "an assumption may relate clients to each other"
-        } else if environment.timing().is_some_and(|timing| timing.clocks != Clocks::Perfect) {
-            "it takes only perfect clocks"
-        } else if environment.pauses.total.allows_any() && rules.longest_pause().is_some() {
-            "it takes no limit on the length of a pause"
-        } else if steps.graphs().has_real_nodes() {
-            "it takes no real nodes"
-        } else if rules.node_count() < hubs.len() + 2 {
-            "it needs two clients that send each other no messages"
-        } else {
-            return Ok(Self { steps, parts: Parts::new(steps.words(), hubs), rows: Rows::new(steps) });
-        };
-        Err(obstacle.to_owned())
+    /// `None` if fewer than two leaves remain.
+    pub(super) fn new(steps: &'a Steps, hubs: &[usize]) -> Option<Self> {
+        let has_leaves = steps.rules().node_count() >= hubs.len() + 2;
+        has_leaves.then(|| Self { steps, parts: Parts::new(steps.words(), hubs), rows: Rows::new(steps) })
     }
 
     /// The nodes with the role of this one.

@@ -8,7 +8,7 @@ use super::orphans::{is_at_bound, may_forget, simpler};
 use super::value::{PartValue, canonical};
 use crate::cluster::rules::{left_of, message_of, with_message};
 use crate::cluster::words::Words;
-use crate::proof::reduced::grown;
+use crate::store::grown;
 use crate::system::{Budgets, Centre, Forgetting, Part, Word};
 
 /// More than any step takes of a budget.

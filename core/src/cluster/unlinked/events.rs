@@ -1,42 +1,13 @@
-//! The events of a cluster's nodes, for the [commuting search](crate::commuting).
+//! The events of a cluster's nodes, for the [commuting search](crate::proof::commuting).
 
 use super::Unlinked;
 use crate::behaviour::{Input, Kind, Mark, Reads};
 use crate::cluster::nodes::{NodeEvent, Pace};
-use crate::cluster::steps::{Delivery, Move, Step, Steps, read_moves};
-use crate::model::{Crashes, Environment, Losses, NetworkKind};
+use crate::cluster::steps::{Delivery, Move, Step, read_moves};
+use crate::model::NetworkKind;
 use crate::system::{
     Cause, EventSystem, Faults, Handling, NodeLife, NodeStep, PropertySet, StepKind, Successors, Word,
 };
-
-/// Accepts only the settings that are listed here, so that a new one is declined.
-///
-/// # Errors
-/// If the cluster has anything else.
-pub(super) fn check(steps: &Steps) -> Result<(), String> {
-    let (rules, given) = (steps.rules(), steps.rules().environment());
-    // This budget has no effect here: a cluster whose timers it applies to has no nodes without a network.
-    let given = &given.clone().with_fault_options(|options| options.timeouts = Losses::default());
-    let Crashes { total, restart, .. } = given.crashes;
-    let crashes = Crashes { total, restart, of_roles: given.crashes.of_roles.clone(), ..Crashes::default() };
-    let (loss, duplicates) = (given.loss.clone(), given.duplicates.clone());
-    let known =
-        Environment { network: given.network, no_op: given.no_op, loss, duplicates, crashes, ..Environment::default() };
-    let budget_count =
-        [&known.loss.total, &known.duplicates.total, &total].iter().filter(|it| it.bound() > Some(0)).count();
-    let obstacle = if steps.judge().conditions().assume_any() {
-        "an assumption can forbid one order of two steps"
-    } else if *given != known || steps.layout().word_count() != rules.node_count() + 1 + budget_count {
-        "it supports only the faults `loss`, `duplicates`, and `crashes` with `total`, `of` and `restart`"
-    } else if total.bound().is_none() {
-        "it needs a bound on crashes"
-    } else if rules.has_global_steps() {
-        "it supports only steps of single nodes"
-    } else {
-        return Ok(());
-    };
-    Err(obstacle.to_owned())
-}
 
 impl Unlinked<'_> {
     fn cause(&self, node: usize, word: Word, step: &Move<'_>) -> Option<Cause> {

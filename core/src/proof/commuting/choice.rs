@@ -14,7 +14,7 @@ use super::guards::Guard;
 use super::harmless::Harmless;
 use super::network::{Move, Network, Row};
 use crate::engine::StopReason;
-use crate::proof::reduced::grown;
+use crate::store::grown;
 use crate::system::{Delivery, PropertySet, Word};
 
 /// The properties of a round, by what it must keep for them.

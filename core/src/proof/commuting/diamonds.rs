@@ -8,7 +8,7 @@ use super::futures::Poll;
 use super::graphs::{EventId, Graphs, SlotId, Step, StepId};
 use super::guards::Guard;
 use crate::engine::StopReason;
-use crate::proof::reduced::grown;
+use crate::store::grown;
 use crate::system::{Cause, PropertySet};
 
 /// A message that is added to a list each time it comes has no last diamond.

@@ -11,7 +11,7 @@ use super::network::{Network, State};
 use super::round::{Model, Round};
 use super::stored::{EdgeIx, StateIx};
 use crate::engine::StopReason;
-use crate::proof::reduced::Numbered;
+use crate::store::Numbered;
 use crate::system::{Handling, PropertyKind, PropertySet, Word};
 
 /// What the graph says about a deadlock or liveness property.

@@ -9,7 +9,7 @@ use super::graphs::{EventId, Graphs, SlotId};
 use super::guards::Guard;
 use crate::components::{Arrival, Digraph, Tarjan};
 use crate::engine::StopReason;
-use crate::proof::reduced::{Numbered, grown};
+use crate::store::{Numbered, grown};
 
 /// The number of a set of messages.
 pub(super) type SetId = u32;

@@ -10,7 +10,7 @@ use smallvec::SmallVec;
 
 use super::bits::Bits;
 use super::guards::{Guard, Tuning};
-use crate::proof::reduced::Numbered;
+use crate::store::Numbered;
 use crate::system::{Cause, Delivery, EventSystem, Faults, NodeLife, NodeStep, PropertySet, Receipt, Word};
 
 pub(super) type SlotId = u32;

@@ -92,6 +92,7 @@ mod orbits;
 mod prover;
 mod replay;
 mod round;
+mod scope;
 mod stored;
 mod timers;
 mod walks;
@@ -99,4 +100,4 @@ mod words;
 
 pub use guards::{Guard, Tuning};
 pub use prover::{Inspection, inspect};
-pub(crate) use prover::{decides, next_group, prove};
+pub(super) use scope::Commuting;

@@ -13,7 +13,7 @@ use super::futures::{Futures, NOTHING, SetId};
 use super::graphs::{EventId, Graphs, SlotId, StepId};
 use super::guards::Guard;
 use super::words::{Flight, Words};
-use crate::proof::reduced::grown;
+use crate::store::grown;
 use crate::system::{Cause, Delivery, Handling, Word};
 
 /// A word for each node, the history, and what is left of the crashes, the losses and the duplicates.

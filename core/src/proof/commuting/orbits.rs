@@ -12,7 +12,7 @@ use super::graphs::{EventId, Graphs, SlotId};
 use super::images::{Exchange, Images};
 use super::network::{Inbox, Network, State};
 use super::words::Flight;
-use crate::proof::reduced::{Numbered, grown};
+use crate::store::{Numbered, grown};
 use crate::system::{Delivery, Word};
 
 /// The number of a list of exchanges.

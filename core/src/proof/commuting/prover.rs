@@ -9,14 +9,12 @@ use super::images::Images;
 use super::network::Network;
 use super::replay::Run;
 use super::round::{Model, Open, Round, Unconfirmed};
+use super::scope::Commuting;
 use super::timers;
 use super::walks::walk;
 use crate::engine::{Path, StopReason};
-use crate::proof::reduced::{Proof, Supervisor, WorkLimit};
-use crate::system::{
-    Delivery, EventSystem, Explain, FairClass, FairnessOverride, Faults, Level, PropertyKind, PropertySet, ShowsIn,
-    Vacuity, Word,
-};
+use crate::proof::{Ledger, Obstacle, Stage, WorkLimit, decidable};
+use crate::system::{EventSystem, Explain, FairnessOverride, Level, PropertyKind, PropertySet, ShowsIn, Vacuity, Word};
 use crate::trace::settled;
 
 /// Walks end when a batch adds less than one known step in this many, or after [`BATCHES_MAX`].
@@ -30,38 +28,8 @@ const REPLAYS_MAX: u32 = 8;
 /// The work between two reports, in steps of the full search.
 const REPORT_WORK: u64 = 1 << 14;
 
-/// The properties that the search can decide.
-pub(crate) fn decides(system: &dyn Explain, nodes: &dyn EventSystem, fairness: FairnessOverride) -> PropertySet {
-    let cards = system.properties();
-    let is_weak =
-        |ix: usize| FairClass::ALL.iter().all(|class| fairness.over(cards[ix].fairness).of(*class) >= Level::Weak);
-    // A fair run could then duplicate a message forever and never deliver it, if it is ignored in between.
-    let Faults { duplicates, duplicating, .. } = nodes.faults();
-    let is_bounded = duplicates.is_some() || !duplicating.contains(&true) || nodes.delivery() != Delivery::Once;
-    let is_fair = |ix: usize| !cards[ix].kind.assumes_fairness() || is_weak(ix) && is_bounded;
-    PropertySet::of(cards.len(), |ix| !nodes.reads_world(ix) && is_fair(ix))
-}
-
-/// The properties to decide next. Those that read the history come last, because facts commute with nothing.
-///
-/// The built-in property covers the panics of all witnesses, so it is part of each group that has one. Only the last
-/// group clears it.
-pub(crate) fn next_group(system: &dyn Explain, nodes: &dyn EventSystem, open: PropertySet) -> PropertySet {
-    let (cards, built_in) = (system.properties(), system.properties().len() - 1);
-    let needs_history = |ix| nodes.reads_history(ix) || cards[ix].kind.is_witness() && nodes.reads_history(built_in);
-    let plain = open.filter(|ix| !needs_history(ix));
-    if plain.iter().any(|ix| ix != built_in) { plain } else { open }
-}
-
-/// Searches for findings of the `open` properties, which it must [decide](decides). The system must consume messages
-/// that it ignores.
-pub(crate) fn prove(
-    system: &dyn Explain,
-    open: PropertySet,
-    fairness: FairnessOverride,
-    supervisor: &mut dyn Supervisor,
-) -> Proof {
-    Prover::new(system, open, fairness, supervisor, Tuning::default()).prove(&mut |_| {})
+pub(super) fn prove(ledger: &mut Ledger<'_>) -> Result<(), StopReason> {
+    Prover::new(ledger, Tuning::default()).prove(&mut |_| {})
 }
 
 /// What a search has found, for tests.
@@ -90,11 +58,10 @@ pub fn inspect(
     steps: &[[Box<[Word]>; 2]],
     work_max: u64,
 ) -> Option<Inspection> {
-    let nodes = system.nodes().ok()?;
-    let decided = decides(system, &*nodes.events(open).ok()?, FairnessOverride::default());
+    let decided = decidable(&Commuting, system, FairnessOverride::default()).ok()?;
     let open = if tuning.lacks(Guard::BoundedDuplicates) { open } else { open.intersection(decided) };
     let (mut limit, mut unknown_steps, mut is_symmetric) = (WorkLimit::new(work_max), Vec::new(), false);
-    let proof = Prover::new(system, open, FairnessOverride::default(), &mut limit, tuning).prove(&mut |model| {
+    let mut look_up = |model: &mut Model<'_>| {
         let graphs = &mut model.network.graphs;
         let is_unknown = |step: &&[Box<[Word]>; 2]| {
             (0..graphs.node_count()).any(|node| {
@@ -106,7 +73,9 @@ pub fn inspect(
         };
         unknown_steps.extend(steps.iter().filter(is_unknown).cloned());
         is_symmetric = !model.images.valid().is_empty();
-    });
+    };
+    let ledger = Ledger::new(system, open, FairnessOverride::default(), &mut limit);
+    let proof = ledger.run(|ledger| Prover::new(ledger, tuning).prove(&mut look_up));
     let (cleared, state_count) = (proof.cleared, proof.statistics.distinct);
     proof.cut.is_none().then_some(Inspection {
         accepted: open,
@@ -118,55 +87,42 @@ pub fn inspect(
     })
 }
 
-struct Prover<'p> {
-    system: &'p dyn Explain,
-    fairness: FairnessOverride,
-    supervisor: &'p mut dyn Supervisor,
+struct Prover<'p, 'a> {
+    ledger: &'p mut Ledger<'a>,
     tuning: Tuning,
-    open: PropertySet,
     /// The liveness properties that need each change of their readings.
     watched: PropertySet,
-    proof: Proof,
     /// The work of the current graphs that was reported.
     reported_work: u64,
 }
 
-impl<'p> Prover<'p> {
-    fn new(
-        system: &'p dyn Explain,
-        open: PropertySet,
-        fairness: FairnessOverride,
-        supervisor: &'p mut dyn Supervisor,
-        tuning: Tuning,
-    ) -> Self {
-        let (watched, proof) = Default::default();
-        Self { system, fairness, supervisor, tuning, open, watched, proof, reported_work: 0 }
+impl<'p, 'a> Prover<'p, 'a> {
+    fn new(ledger: &'p mut Ledger<'a>, tuning: Tuning) -> Self {
+        Self { ledger, tuning, watched: PropertySet::EMPTY, reported_work: 0 }
     }
 
     /// Calls `inspect` after each round that counts.
-    fn prove(mut self, inspect: &mut dyn FnMut(&mut Model<'_>)) -> Proof {
-        while !self.open.is_empty() && self.proof.cut.is_none() {
-            let nodes = self.system.nodes().expect("the whole system has nodes");
-            let nodes = nodes.events(self.open).expect("the whole system has events");
-            let ended = crate::cancel::within(None, || self.run(&*nodes, inspect));
-            self.proof.cut = ended.map_or_else(|cancelled| Some(cancelled.into()), Result::err);
-            self.proof.has_skipped_facts |= nodes.has_skipped_facts();
+    fn prove(mut self, inspect: &mut dyn FnMut(&mut Model<'_>)) -> Result<(), StopReason> {
+        let nodes = self.ledger.system().nodes().expect("the search applies");
+        while !self.ledger.open().is_empty() {
+            self.run(&*nodes.events(self.ledger.open()), inspect)?;
         }
-        self.proof
+        Ok(())
     }
 
     /// Runs rounds until all is decided, or until fewer properties read the history.
     fn run(&mut self, nodes: &dyn EventSystem, inspect: &mut dyn FnMut(&mut Model<'_>)) -> Result<(), StopReason> {
-        let mut graphs = Graphs::new(nodes, (self.open, self.system.properties().len()), self.tuning);
-        let (conditions, start) = (Conditions::new(self.system, &graphs), nodes.start().0);
-        let readers = self.open.intersection(conditions.of_history());
+        let mut graphs = Graphs::new(nodes, (self.ledger.open(), self.ledger.system().properties().len()), self.tuning);
+        let (conditions, start) = (Conditions::new(self.ledger.system(), &graphs), nodes.start().0);
+        let readers = self.ledger.open().intersection(conditions.of_history());
         let starts: Vec<_> = (0..graphs.node_count()).map(|node| graphs.slot_id(node, start[node])).collect();
         let images = Images::new(&mut graphs, if readers.is_empty() { nodes.exchanges() } else { Vec::new() }, &starts);
         let (mut model, mut due) =
             (Model { network: Network::new(graphs), conditions, images }, FIRST_CONFIRMED_STATES);
         self.reported_work = 0;
         self.learn(&mut model)?;
-        while !self.open.is_empty() && readers.without(self.open).is_empty() {
+        while !self.ledger.open().is_empty() && readers.without(self.ledger.open()).is_empty() {
+            self.ledger.enter(Stage::Verifying);
             model.images.confirm(&mut model.network.graphs, &mut model.conditions, &mut |graphs| self.poll(graphs))?;
             if self.search(Round::new(&mut model, self.scope()), &mut due)? {
                 inspect(&mut model);
@@ -176,7 +132,7 @@ impl<'p> Prover<'p> {
     }
 
     fn that_show_in(&self, what: ShowsIn) -> PropertySet {
-        self.open.filter(|ix| self.system.properties()[ix].kind.shows_in() == what)
+        self.ledger.open().filter(|ix| self.ledger.system().properties()[ix].kind.shows_in() == what)
     }
 
     fn safety(&self, muted: PropertySet) -> Open {
@@ -185,22 +141,27 @@ impl<'p> Prover<'p> {
     }
 
     fn scope(&self) -> Scope {
-        let goals = self.open.filter(|ix| self.system.properties()[ix].kind.assumes_fairness()).without(self.watched);
-        let watched = self.watched.intersection(self.open).union(self.that_show_in(ShowsIn::Step));
+        let goals = self
+            .ledger
+            .open()
+            .filter(|ix| self.ledger.system().properties()[ix].kind.assumes_fairness())
+            .without(self.watched);
+        let watched = self.watched.intersection(self.ledger.open()).union(self.that_show_in(ShowsIn::Step));
         let in_states = self.that_show_in(ShowsIn::State).union(self.that_show_in(ShowsIn::Graph));
         Scope { in_states, watched, goals }
     }
 
     fn learn(&mut self, model: &mut Model<'_>) -> Result<(), StopReason> {
+        self.ledger.enter(Stage::Learning);
         let (mut number, mut muted) = (0, PropertySet::EMPTY);
         for _ in 0..BATCHES_MAX {
             let (known_count, mut steps) = (model.network.graphs.known().len(), 0);
-            while steps < self.tuning.batch_steps && !self.open.is_empty() {
+            while steps < self.tuning.batch_steps && !self.ledger.open().is_empty() {
                 let (found, labels) = walk(model, number, self.safety(muted));
                 for property_ix in found.iter() {
-                    let mut run = Run::new(self.system, &mut model.network);
+                    let mut run = Run::new(self.ledger.system(), &mut model.network);
                     let taken = labels.iter().try_for_each(|label| run.take(&mut model.network, *label));
-                    self.offer(property_ix, taken.and_then(|()| run.until_finding(property_ix)));
+                    self.ledger.offer(property_ix, taken.and_then(|()| run.finish().until_finding(property_ix)));
                 }
                 (number, steps, muted) = (number + 1, steps + labels.len() + 1, muted.union(found));
                 self.note(&model.network, model.bytes());
@@ -216,7 +177,8 @@ impl<'p> Prover<'p> {
 
     /// Runs a round. Returns whether it counts.
     fn search(&mut self, mut round: Round<'_, '_>, due: &mut usize) -> Result<bool, StopReason> {
-        let (wanted, mut tries) = (self.open, vec![0; self.system.properties().len()]);
+        self.ledger.enter(Stage::Searching);
+        let (wanted, mut tries) = (self.ledger.open(), vec![0; self.ledger.system().properties().len()]);
         let (mut sighted, mut muted, initial) =
             (PropertySet::EMPTY, PropertySet::EMPTY, round.stored.state(0).to_vec());
         let mut candidates =
@@ -224,25 +186,25 @@ impl<'p> Prover<'p> {
         let mut open = self.safety(muted);
         loop {
             for Unconfirmed { properties, edge } in candidates.drain(..) {
-                for property_ix in properties.intersection(self.open).without(muted).iter() {
+                for property_ix in properties.intersection(self.ledger.open()).without(muted).iter() {
                     (sighted, tries[property_ix]) = (sighted.with(property_ix), tries[property_ix] + 1);
                     let mut stem =
                         edge.map(|edge| round.stored.path_to(round.stored.edge(edge).from)).unwrap_or_default();
                     stem.extend(edge);
-                    let run = Run::of_edges(self.system, &mut round, &stem, &[]);
-                    self.offer(property_ix, run.and_then(|run| run.until_finding(property_ix)));
+                    let run = Run::of_edges(self.ledger.system(), &mut round, &stem, &[]);
+                    self.ledger.offer(property_ix, run.and_then(|run| run.finish().until_finding(property_ix)));
                     // Wrong answers can cause any number of findings.
                     muted = if tries[property_ix] < REPLAYS_MAX { muted } else { muted.with(property_ix) };
                     open = self.safety(muted);
                 }
             }
-            self.proof.statistics.distinct = round.stored.len() as u64;
+            self.ledger.statistics().distinct = round.stored.len() as u64;
             if self.is_due(&round.model.network.graphs) {
                 self.note(&round.model.network, round.bytes());
                 self.report(&round.model.network.graphs, round.queued_count() as u64)?;
             }
             // With fewer properties, more steps may commute.
-            if self.open != wanted {
+            if self.ledger.open() != wanted {
                 return Ok(false);
             } else if round.stored.len() >= *due {
                 *due *= CONFIRMED_FACTOR;
@@ -262,6 +224,7 @@ impl<'p> Prover<'p> {
         if !round.confirm(&mut |graphs| self.poll(graphs))? {
             return Ok(false);
         }
+        self.ledger.enter(Stage::Liveness);
         let (watched, in_ends) =
             (self.watched, self.that_show_in(ShowsIn::Deadlock).union(self.that_show_in(ShowsIn::Graph)));
         let mut poll = |graphs: &Graphs<'_>| self.poll(graphs);
@@ -277,10 +240,10 @@ impl<'p> Prover<'p> {
         let mut again = PropertySet::EMPTY;
         let declined = self.with_unfair_timers(&mut round.model.network.graphs, in_ends)?;
         for (ix, ending) in endings {
-            let kind = self.system.properties()[ix].kind;
+            let kind = self.ledger.system().properties()[ix].kind;
             let may_watch = kind != PropertyKind::NoDeadlock && !watched.contains(ix);
             let is_vacuous =
-                || matches!(self.system.vacuity(ix), Some(Vacuity::NothingPending | Vacuity::NeverTriggered));
+                || matches!(self.ledger.system().vacuity(ix), Some(Vacuity::NothingPending | Vacuity::NeverTriggered));
             match ending {
                 Ending::Holds | Ending::Unwatched if declined.contains(ix) => unproved = unproved.with(ix),
                 // A state that was skipped may have work for the property.
@@ -288,54 +251,51 @@ impl<'p> Prover<'p> {
                 Ending::Holds => {}
                 Ending::Unwatched => again = again.with(ix),
                 Ending::Panics { stem } => {
-                    let run = Run::of_edges(self.system, round, &stem, &[]);
-                    self.offer(ix, run.and_then(|run| run.until_panic(ix)));
+                    let run = Run::of_edges(self.ledger.system(), round, &stem, &[]);
+                    self.ledger.offer(ix, run.and_then(|run| run.finish().until_panic(ix)));
                     unproved = unproved.with(ix);
                 }
                 Ending::Suspect { stem, cycle } => {
-                    let (declared, run) =
-                        (self.system.properties()[ix].fairness, Run::of_edges(self.system, round, &stem, &cycle));
-                    let run = run.filter(|_| !kind.assumes_fairness() || self.fairness.over(declared) == declared);
-                    self.offer(ix, run.and_then(|run| settled(self.system, &run.into_path(), ix)));
+                    let (declared, run) = (
+                        self.ledger.system().properties()[ix].fairness,
+                        Run::of_edges(self.ledger.system(), round, &stem, &cycle),
+                    );
+                    let run =
+                        run.filter(|_| !kind.assumes_fairness() || self.ledger.fairness().over(declared) == declared);
+                    self.ledger
+                        .offer(ix, run.and_then(|run| settled(self.ledger.system(), &run.finish().into_path(), ix)));
                     let set = if may_watch && kind.assumes_fairness() { &mut again } else { &mut unproved };
                     *set = set.with(ix);
                 }
             }
         }
-        self.proof.cleared = self.proof.cleared.union(self.open.without(unproved).without(again));
-        self.proof.unreal = self.proof.unreal.union(self.open.intersection(unproved));
-        (self.open, self.watched) = (self.open.intersection(again), watched.union(again));
+        self.ledger.give_up(unproved);
+        self.ledger.note_skipped_facts(round.model.network.graphs.nodes().has_skipped_facts());
+        self.ledger.clear(self.ledger.open().without(again))?;
+        self.watched = watched.union(again);
         Ok(true)
     }
 
     /// Those of the deadlock and liveness properties for which some timer need not fire.
     fn with_unfair_timers(&mut self, graphs: &mut Graphs<'_>, open: PropertySet) -> Result<PropertySet, StopReason> {
-        let cards = self.system.properties();
+        let cards = self.ledger.system().properties();
         let weak = open.filter(|ix| {
-            cards[ix].kind.assumes_fairness() && self.fairness.over(cards[ix].fairness).timers < Level::Strong
+            cards[ix].kind.assumes_fairness() && self.ledger.fairness().over(cards[ix].fairness).timers < Level::Strong
         });
         let (declined, obstacle) = if !open.is_empty() && timers::has_optional(graphs) {
-            (open, "an action or a timer is not fair")
+            (open, Obstacle::UnfairStep)
         } else if !weak.is_empty() && timers::may_starve(graphs, &mut |graphs| self.poll(graphs))? {
-            (weak, "a timer may be set again forever")
+            (weak, Obstacle::RenewedTimer)
         } else {
             return Ok(PropertySet::EMPTY);
         };
-        self.proof.obstacle = Some(obstacle.to_owned());
+        self.ledger.obstruct(obstacle);
         Ok(declined)
     }
 
-    /// Closes a property if the supervisor accepts the path to its finding.
-    fn offer(&mut self, property_ix: usize, path: Option<Path>) {
-        if self.open.contains(property_ix) && path.is_some_and(|path| self.supervisor.found(property_ix, path)) {
-            self.open = self.open.without(PropertySet::EMPTY.with(property_ix));
-        }
-    }
-
     fn note(&mut self, network: &Network<'_>, bytes: usize) {
-        let statistics = &mut self.proof.statistics;
-        statistics.generated = network.step_count();
-        statistics.peak_bytes = statistics.peak_bytes.max((bytes + self.system.table_bytes()) as u64);
+        self.ledger.statistics().generated = network.step_count();
+        self.ledger.note_bytes(bytes);
     }
 
     #[inline]
@@ -350,13 +310,10 @@ impl<'p> Prover<'p> {
 
     fn report(&mut self, graphs: &Graphs<'_>, queued: u64) -> Result<(), StopReason> {
         if let Some(obstacle) = graphs.obstacle() {
-            self.proof.obstacle = Some(obstacle.clone());
-            return Err(StopReason::Reduced);
+            return Err(self.ledger.obstruct(Obstacle::Handler(obstacle.clone())));
         }
-        let statistics = &mut self.proof.statistics;
-        statistics.peak_bytes = statistics.peak_bytes.max(graphs.bytes() as u64);
+        self.ledger.note_bytes(graphs.bytes());
         let work = graphs.work() - std::mem::replace(&mut self.reported_work, graphs.work());
-        self.open = self.open.intersection(self.supervisor.report(work, statistics, queued)?);
-        Ok(())
+        self.ledger.report(work, queued)
     }
 }

@@ -9,8 +9,8 @@ use super::network::{Label, Network, State};
 use super::round::{Model, Round};
 use super::stored::EdgeIx;
 use super::words::Flight;
-use crate::engine::{Ending, Path};
-use crate::system::{Cause, Handling, PropertySet, Successors, TransitionSystem};
+use crate::proof::replay::Replay;
+use crate::system::{Cause, Handling, TransitionSystem};
 
 /// A cycle may rename members or add to the history, so the real state may return only after several turns.
 const TURNS_MAX: usize = 32;
@@ -19,8 +19,7 @@ const DEAD_MAX: usize = 1_000;
 
 /// A run of the real system, and the state of the search that it has reached.
 pub(super) struct Run<'s> {
-    system: &'s dyn TransitionSystem,
-    path: Path,
+    real: Replay<'s>,
     state: State,
     /// From the names of the stored state to those of the run.
     exchanges: Vec<Exchange>,
@@ -28,8 +27,7 @@ pub(super) struct Run<'s> {
 
 impl<'s> Run<'s> {
     pub(super) fn new(system: &'s dyn TransitionSystem, network: &mut Network<'_>) -> Self {
-        let path = Path { states: system.initial(), steps: Vec::new(), ending: Ending::Found };
-        let mut run = Self { system, path, state: network.initial(), exchanges: Vec::new() };
+        let mut run = Self { real: Replay::new(system), state: network.initial(), exchanges: Vec::new() };
         run.deliver_dead(network);
         run
     }
@@ -45,8 +43,8 @@ impl<'s> Run<'s> {
         run.exchanges.extend(round.orbits.exchanges(round.first_renaming).iter().rev());
         stem.iter().try_for_each(|edge| run.take_edge(round, *edge))?;
         let mut turns = Vec::new();
-        while turns.len() < TURNS_MAX && !turns.contains(run.path.states.last()?) {
-            turns.push(run.path.states.last()?.clone());
+        while turns.len() < TURNS_MAX && !turns.iter().any(|turn| turn == run.real.state()) {
+            turns.push(run.real.state().to_vec());
             cycle.iter().try_for_each(|edge| run.take_edge(round, *edge))?;
         }
         Some(run)
@@ -66,7 +64,7 @@ impl<'s> Run<'s> {
     pub(super) fn take(&mut self, network: &mut Network<'_>, label: Label) -> Option<()> {
         (self.state, _) = network.follow(&self.state, label)?;
         let Event { node, cause, .. } = *network.graphs.event(label.0);
-        extend(self.system, network, &mut self.path, &|event| event == (node, cause, label.1));
+        extend(&mut self.real, network, &|event| event == (node, cause, label.1));
         self.deliver_dead(network);
         Some(())
     }
@@ -79,53 +77,18 @@ impl<'s> Run<'s> {
         let is_dead = |(node, cause, handling)| {
             handling == Handling::Take && matches!(cause, Cause::Message(_)) && !is_owed(node, cause)
         };
-        let length = self.path.steps.len();
-        while self.path.steps.len() < length + DEAD_MAX && extend(self.system, network, &mut self.path, &is_dead) {}
-        network.graphs.add_work(100 * (1 + self.path.steps.len() - length) as u64);
+        let length = self.real.step_count();
+        while self.real.step_count() < length + DEAD_MAX && extend(&mut self.real, network, &is_dead) {}
+        network.graphs.add_work(100 * (1 + self.real.step_count() - length) as u64);
     }
 
-    pub(super) fn into_path(self) -> Path {
-        self.path
-    }
-
-    /// The run up to the first state in which the code of a property panics, if it has one.
-    pub(super) fn until_panic(self, property_ix: usize) -> Option<Path> {
-        let Self { system, mut path, .. } = self;
-        let length = path.states.iter().position(|state| system.panics(state, property_ix))?;
-        path.states.truncate(length + 1);
-        path.steps.truncate(length);
-        Some(path)
-    }
-
-    /// The run up to the first finding of a safety property, if it has one.
-    pub(super) fn until_finding(self, property_ix: usize) -> Option<Path> {
-        let (Self { system, mut path, .. }, open) = (self, PropertySet::EMPTY.with(property_ix));
-        let length = (0..path.states.len()).find(|&at| {
-            let (earlier, state) = (path.states[..at].last(), &path.states[at]);
-            !system.findings(state, open).is_empty()
-                || earlier.is_some_and(|it| !system.step_findings(it, state, open).is_empty())
-        })?;
-        path.states.truncate(length + 1);
-        path.steps.truncate(length);
-        Some(path)
+    pub(super) fn finish(self) -> Replay<'s> {
+        self.real
     }
 }
 
 /// Takes the first step of the system that `fits`. Returns whether there is one.
-fn extend(
-    system: &dyn TransitionSystem,
-    network: &Network<'_>,
-    Path { states, steps, .. }: &mut Path,
-    fits: &dyn Fn((usize, Cause, Handling)) -> bool,
-) -> bool {
-    let (mut next, mut successors) = (states[steps.len()].clone(), Successors::default());
-    let Some(index) = network.graphs.nodes().real_events(&next).into_iter().position(|event| event.is_some_and(fits))
-    else {
-        return false;
-    };
-    system.successors(&next, &mut successors);
-    successors.iter().nth(index).expect("each successor has an event").apply(&mut next);
-    states.push(next);
-    steps.push(index);
-    true
+fn extend(real: &mut Replay<'_>, network: &Network<'_>, fits: &dyn Fn((usize, Cause, Handling)) -> bool) -> bool {
+    let events = network.graphs.nodes().real_events(real.state());
+    events.into_iter().position(|event| event.is_some_and(fits)).and_then(|index| real.take(index)).is_some()
 }

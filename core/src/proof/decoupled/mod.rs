@@ -52,6 +52,7 @@ mod orbits;
 mod prover;
 mod replay;
 mod round;
+mod scope;
 mod sets;
 mod space;
 mod stored;
@@ -61,4 +62,4 @@ mod threads;
 
 pub use guards::Guard;
 pub use prover::{Inspection, inspect};
-pub(crate) use prover::{decides, prove};
+pub(super) use scope::Decoupled;

@@ -3,63 +3,43 @@
 use super::ends::{has_endless_wait, unproved};
 use super::guards::Guard;
 use super::round::Round;
+use super::scope::Decoupled;
 use super::space::{Space, State};
-use super::tables::{Ledger, Stop, Tables};
-use crate::engine::{Path, Statistics, StopReason};
-use crate::proof::reduced::{Proof, Supervisor, WorkLimit};
+use super::tables::{Stop, Tables};
+use crate::engine::{Path, StopReason};
+use crate::proof::{Ledger, Obstacle, WorkLimit, decidable};
 use crate::system::{Budgets, Explain, FairnessOverride, FreeTimeouts, PropertySet, StarSystem, Word};
 
 /// The star with at least these hubs that shows no conflict at the start.
-fn star_of<'s>(system: &'s dyn Explain, hubs: &mut Vec<usize>) -> Result<Box<dyn StarSystem + 's>, String> {
+pub(super) fn star_of<'s>(
+    system: &'s dyn Explain,
+    hubs: &mut Vec<usize>,
+) -> Result<Box<dyn StarSystem + 's>, Obstacle> {
     loop {
-        let star = system.star(hubs)?;
+        let star = system.star(hubs).ok_or(Obstacle::NoClients)?;
         let Some(conflict) = star.first_conflict() else { return Ok(star) };
         hubs.extend(star.resolve(conflict));
     }
 }
 
-/// The properties that the search can decide.
-///
-/// # Errors
-/// Says why it does not apply.
-pub(crate) fn decides(system: &dyn Explain) -> Result<PropertySet, String> {
-    let star = star_of(system, &mut Vec::new())?;
-    Ok(PropertySet::of(system.properties().len(), |ix| !star.reads_world(ix)))
-}
-
-/// Searches for findings of the `open` properties, which it must [decide](decides). The system must consume messages
-/// that it ignores.
-pub(crate) fn prove(
-    system: &dyn Explain,
-    open: PropertySet,
-    fairness: FairnessOverride,
-    supervisor: &mut dyn Supervisor,
-) -> Proof {
-    let ledger = Ledger { system, supervisor, without: None, open, statistics: Statistics::default() };
-    run(ledger, fairness, &mut |_, _| {})
-}
-
 /// Calls `inspect` after the round that counts.
-fn run(
-    mut ledger: Ledger<'_>,
-    fairness: FairnessOverride,
+pub(super) fn prove(
+    ledger: &mut Ledger<'_>,
+    without: Option<Guard>,
     inspect: &mut dyn FnMut(&mut Round<'_, '_>, FreeTimeouts),
-) -> Proof {
+) -> Result<(), StopReason> {
+    let fairness = ledger.fairness();
     let (mut hubs, mut free, mut uses_symmetry) = (Vec::new(), FreeTimeouts::Never, true);
     let mut doubted = PropertySet::EMPTY;
-    let giving_up = |obstacle| Proof { cut: Some(StopReason::Reduced), obstacle: Some(obstacle), ..Proof::default() };
     // The initial state.
-    ledger.statistics.distinct = 1;
-    let proof = loop {
-        let mut star = match star_of(ledger.system, &mut hubs) {
-            Ok(star) => star,
-            Err(obstacle) => break giving_up(obstacle),
-        };
+    ledger.statistics().distinct = 1;
+    loop {
+        let mut star = star_of(ledger.system(), &mut hubs).map_err(|obstacle| ledger.obstruct(obstacle))?;
         if doubted.is_empty() {
             star.forget_calls();
         }
-        let search = || {
-            let mut round = Round::new(Space::new(Tables::new(&mut ledger, &mut *star, free)), uses_symmetry)?;
+        let mut search = || {
+            let mut round = Round::new(Space::new(Tables::new(ledger, &mut *star, free, without)), uses_symmetry)?;
             round.search(doubted)?;
             if free == FreeTimeouts::Never && has_endless_wait(&mut round)? {
                 return Err(Stop::EndlessWait);
@@ -76,17 +56,16 @@ fn run(
                 Ok((unproved.union(round.doubted()), round.doubted()))
             }
         };
-        match crate::cancel::within(None, search).unwrap_or_else(|cancelled| Err(Stop::Limit(cancelled.into()))) {
-            Ok((unproved, some)) if !some.is_empty() && ledger.open.without(unproved).is_empty() => doubted = some,
+        match search() {
+            Ok((unproved, some)) if !some.is_empty() && ledger.open().without(unproved).is_empty() => doubted = some,
             // The properties in doubt stay open, so that a limit on their round does not cost these proofs.
             Ok((unproved, some)) => {
-                let (cleared, unreal) =
-                    (ledger.open.without(unproved), ledger.open.intersection(unproved).without(some));
-                break Proof { cleared, unreal, ..Proof::default() };
+                ledger.give_up(unproved.without(some));
+                return ledger.clear(ledger.open().without(unproved));
             }
-            Err(Stop::Done) => break Proof::default(),
-            Err(Stop::Limit(reason)) => break Proof { cut: Some(reason), ..Proof::default() },
-            Err(Stop::LargeLeaf) => break giving_up("one client alone has too many states".to_owned()),
+            Err(Stop::Done) => return Ok(()),
+            Err(Stop::Limit(reason)) => return Err(reason),
+            Err(Stop::LargeLeaf) => return Err(ledger.obstruct(Obstacle::LargeClient)),
             Err(Stop::Conflict(conflict)) => {
                 hubs.extend(star.resolve(conflict));
                 (free, uses_symmetry) = (FreeTimeouts::Never, true);
@@ -95,8 +74,7 @@ fn run(
             Err(Stop::Asymmetry) => uses_symmetry = false,
             Err(Stop::EndlessWait) => free = FreeTimeouts::InDoubt,
         }
-    };
-    Proof { statistics: ledger.statistics, ..proof }
+    }
 }
 
 /// What a search has found, for tests.
@@ -120,14 +98,16 @@ pub struct Inspection {
 
 /// Searches a system that consumes ignored messages. `None` if the search does not apply, or takes more than `work_max`.
 pub fn inspect(system: &dyn Explain, open: PropertySet, without: Option<Guard>, work_max: u64) -> Option<Inspection> {
-    let (mut limit, mut seen, open) =
-        (WorkLimit::new(work_max), Inspection::default(), open.intersection(decides(system).ok()?));
-    let ledger = Ledger { system, supervisor: &mut limit, without, open, statistics: Statistics::default() };
-    let proof = run(ledger, FairnessOverride::default(), &mut |round, free| {
+    let open = open.intersection(decidable(&Decoupled, system, FairnessOverride::default()).ok()?);
+    let mut limit = WorkLimit::new(work_max);
+    let mut seen = Inspection::default();
+    let mut look = |round: &mut Round<'_, '_>, free| {
         seen.lanes = round.space.tables.star().lanes().to_vec();
         (seen.is_symmetric, seen.is_relaxed) = (!round.orbits.exchanges().is_empty(), free == FreeTimeouts::InDoubt);
         seen.unfolded = Some(unfolded(round));
-    });
+    };
+    let ledger = Ledger::new(system, open, FairnessOverride::default(), &mut limit);
+    let proof = ledger.run(|ledger| prove(ledger, without, &mut look));
     let (cleared, state_count) = (proof.cleared, proof.statistics.distinct);
     proof.cut.is_none().then_some(Inspection { cleared, found: limit.into_found(), state_count, ..seen })
 }

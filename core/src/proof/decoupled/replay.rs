@@ -11,7 +11,8 @@ use super::sets::Member;
 use super::space::{Passage, Space};
 use super::stored::{StateIx, Stored};
 use super::tables::{Stop, Tables};
-use crate::engine::{Ending, Path};
+use crate::engine::Path;
+use crate::proof::replay::Replay;
 use crate::system::{Budgets, Centre, Explain, FairInstances, Part, PropertySet, Successors};
 use crate::trace::settled;
 
@@ -72,15 +73,14 @@ pub(super) fn run_to(
         stages.push(Stage::after(centre, &taken, successor.branch.cost()));
         (state, centre, members) = (parent, before.centre, taken.iter().map(|it| it.before).collect());
     }
-    let initial = space.tables.system().initial().swap_remove(0);
-    for (leaf, part) in space.tables.star().divide(&initial).1.into_iter().enumerate() {
+    let mut real = Replay::new(space.tables.system());
+    for (leaf, part) in space.tables.star().divide(real.state()).1.into_iter().enumerate() {
         let entry = Passage::staying(Member { part, cost: Budgets::ZERO });
         if walk_back(space, (centre, leaf), &[entry], &mut members, &mut stages)?.is_none() {
             return Ok(None);
         }
     }
-    let mut path = Path { states: vec![initial], steps: Vec::new(), ending: Ending::Found };
-    Ok(stages.iter().rev().all(|stage| extend(&mut space.tables, &mut path, stage)).then_some(path))
+    Ok(stages.iter().rev().all(|stage| extend(&mut space.tables, &mut real, stage)).then(|| real.into_path()))
 }
 
 /// Finds local moves from one of the entries to the member of a leaf, for at most its cost, and adds their stages.
@@ -114,8 +114,9 @@ fn walk_back(
 }
 
 /// Takes a real step to a stage, unless the run is there. Returns whether it is there afterwards.
-fn extend(tables: &mut Tables<'_, '_>, path: &mut Path, stage: &Stage) -> bool {
-    let (here, mut successors) = (path.states[path.steps.len()].clone(), Successors::default());
+fn extend(tables: &mut Tables<'_, '_>, real: &mut Replay<'_>, stage: &Stage) -> bool {
+    let here = real.state().to_vec();
+    let mut successors = Successors::default();
     let (centre, parts, left) = tables.star().divide(&here);
     if (centre, &parts) == (stage.centre, &stage.parts) {
         return true;
@@ -126,12 +127,9 @@ fn extend(tables: &mut Tables<'_, '_>, path: &mut Path, stage: &Stage) -> bool {
         successor.apply(&mut next);
         let (centre, parts, rest) = tables.star().divide(&next);
         let costs_more = !stage.cost.affords(left.beyond(rest));
-        ((centre, &parts) == (stage.centre, &stage.parts)).then_some((costs_more, index, next))
+        ((centre, &parts) == (stage.centre, &stage.parts)).then_some((costs_more, index))
     });
-    let Some((_, index, next)) = fitting.min() else { return false };
-    path.states.push(next);
-    path.steps.push(index);
-    true
+    fitting.min().and_then(|(_, index)| real.take(index)).is_some()
 }
 
 /// Continues a run fairly, missing the goal where it can, until it is a counterexample.

@@ -9,7 +9,7 @@ use smallvec::SmallVec;
 use super::guards::Guard;
 use super::sets::{Member, SetIx, Sets};
 use super::tables::{Stop, Tables};
-use crate::proof::reduced::grown;
+use crate::store::grown;
 use crate::system::{Budgets, Centre, Echo, FairInstance, Part};
 
 /// A leaf with more members than this seems to have no end.

@@ -6,8 +6,8 @@ use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use super::guards::Guard;
-use crate::engine::{Path, Statistics, StopReason};
-use crate::proof::reduced::Supervisor;
+use crate::engine::{Path, StopReason};
+use crate::proof::Ledger;
 use crate::system::{
     Centre, Echo, Explain, FairInstance, FreeTimeouts, Part, PropertySet, StarMove, StarRow, StarSystem,
 };
@@ -40,19 +40,11 @@ pub(super) enum Stop {
 /// A centre, alone or with a part.
 pub(super) type Place = (Centre, Option<Part>);
 
-/// What outlasts a round.
-pub(super) struct Ledger<'a> {
-    pub(super) system: &'a dyn Explain,
-    pub(super) supervisor: &'a mut dyn Supervisor,
-    pub(super) without: Option<Guard>,
-    pub(super) open: PropertySet,
-    pub(super) statistics: Statistics,
-}
-
 pub(super) struct Tables<'r, 'a> {
     ledger: &'r mut Ledger<'a>,
     star: &'r mut dyn StarSystem,
     free: FreeTimeouts,
+    without: Option<Guard>,
     rows: IndexMap<Place, Rc<StarRow>, FxBuildHasher>,
     echoed: IndexMap<(Echo, Part), Part, FxBuildHasher>,
     renewed: FxHashMap<Place, Rc<[FairInstance]>>,
@@ -67,13 +59,19 @@ pub(super) struct Tables<'r, 'a> {
 }
 
 impl<'r, 'a> Tables<'r, 'a> {
-    pub(super) fn new(ledger: &'r mut Ledger<'a>, star: &'r mut dyn StarSystem, free: FreeTimeouts) -> Self {
+    pub(super) fn new(
+        ledger: &'r mut Ledger<'a>,
+        star: &'r mut dyn StarSystem,
+        free: FreeTimeouts,
+        without: Option<Guard>,
+    ) -> Self {
         let (rows, echoed, renewed, centre_images, part_images) = Default::default();
-        let calls = ledger.system.calls();
+        let calls = ledger.system().calls();
         Self {
             ledger,
             star,
             free,
+            without,
             rows,
             echoed,
             renewed,
@@ -87,7 +85,7 @@ impl<'r, 'a> Tables<'r, 'a> {
     }
 
     pub(super) fn system(&self) -> &'a dyn Explain {
-        self.ledger.system
+        self.ledger.system()
     }
 
     pub(super) fn star(&mut self) -> &mut dyn StarSystem {
@@ -95,19 +93,17 @@ impl<'r, 'a> Tables<'r, 'a> {
     }
 
     pub(super) fn lacks(&self, guard: Guard) -> bool {
-        self.ledger.without == Some(guard)
+        self.without == Some(guard)
     }
 
     /// The properties that are still wanted.
     pub(super) fn open(&self) -> PropertySet {
-        self.ledger.open
+        self.ledger.open()
     }
 
     /// Closes a property if the supervisor accepts the path to its finding.
     pub(super) fn offer(&mut self, property_ix: usize, path: Path) {
-        if self.ledger.supervisor.found(property_ix, path) {
-            self.ledger.open = self.ledger.open.without(PropertySet::EMPTY.with(property_ix));
-        }
+        self.ledger.offer(property_ix, Some(path));
     }
 
     pub(super) fn row(&mut self, centre: Centre, part: Option<Part>) -> Result<Rc<StarRow>, Stop> {
@@ -121,7 +117,7 @@ impl<'r, 'a> Tables<'r, 'a> {
         }
         self.rows.insert((centre, part), Rc::clone(&row));
         self.bytes += ROW_BYTES + MOVE_BYTES * row.moves.len();
-        let calls = self.system().calls() - std::mem::replace(&mut self.calls, self.ledger.system.calls());
+        let calls = self.system().calls() - std::mem::replace(&mut self.calls, self.ledger.system().calls());
         self.spend(MOVE_WORK * (1 + row.moves.len() as u64) + calls * self.star.call_work())?;
         Ok(row)
     }
@@ -182,8 +178,8 @@ impl<'r, 'a> Tables<'r, 'a> {
     }
 
     pub(super) fn count(&mut self, distinct: usize, edge_count: usize, queued: usize) {
-        self.ledger.statistics.distinct = distinct as u64;
-        self.ledger.statistics.generated += edge_count as u64;
+        self.ledger.statistics().distinct = distinct as u64;
+        self.ledger.statistics().generated += edge_count as u64;
         self.queued = queued as u64;
     }
 
@@ -195,11 +191,8 @@ impl<'r, 'a> Tables<'r, 'a> {
 
     pub(super) fn report(&mut self) -> Result<(), Stop> {
         let memos = (self.echoed.len() + self.renewed.len() + self.centre_images.len() + self.part_images.len()) * 32;
-        let bytes = self.bytes + memos + self.star.bytes() + self.system().table_bytes();
-        let Ledger { supervisor, statistics, open, .. } = self.ledger;
-        statistics.peak_bytes = statistics.peak_bytes.max(bytes as u64);
-        let wanted = supervisor.report(std::mem::take(&mut self.work), statistics, self.queued);
-        *open = open.intersection(wanted.map_err(Stop::Limit)?);
-        if open.is_empty() { Err(Stop::Done) } else { Ok(()) }
+        self.ledger.note_bytes(self.bytes + memos + self.star.bytes());
+        self.ledger.report(std::mem::take(&mut self.work), self.queued).map_err(Stop::Limit)?;
+        if self.open().is_empty() { Err(Stop::Done) } else { Ok(()) }
     }
 }

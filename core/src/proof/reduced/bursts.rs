@@ -4,9 +4,10 @@
 //! [`simulate`](crate::simulate).
 
 use super::replay::{Event, replay};
-use super::tables::{Cache, MessageId, NO_STEPS, Tables, grown, is_affordable, is_answer, pay};
+use super::tables::{Cache, MessageId, NO_STEPS, Tables, is_affordable, is_answer, pay};
 use crate::engine::Path;
 use crate::simulate::{Burst, WalkRng};
+use crate::store::grown;
 use crate::system::{Delivery, NodeSystem, PropertySet, Receipt, ShowsIn, TransitionSystem, Word};
 
 /// One walk after the other, on one thread.

@@ -6,7 +6,8 @@
 
 use rustc_hash::FxHashMap;
 
-use super::tables::{MessageId, NO_STEPS, Numbered, Tables, grown};
+use super::tables::{MessageId, NO_STEPS, Tables};
+use crate::store::{Numbered, grown};
 use crate::system::Word;
 
 /// In a filter: the message has no effect any more.

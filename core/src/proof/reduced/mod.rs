@@ -34,9 +34,10 @@ mod growth;
 mod prover;
 mod replay;
 mod round;
+mod scope;
 mod tables;
 mod words;
 
 pub(crate) use bursts::Bursts;
-pub(crate) use prover::{Proof, Supervisor, WorkLimit, prove};
-pub(crate) use tables::{Cache, Numbered, grown};
+pub(crate) use scope::Reduced;
+pub(crate) use tables::Cache;

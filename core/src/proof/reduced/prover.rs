@@ -6,9 +6,10 @@ use super::growth::Growth;
 use super::replay::{events, replay};
 use super::round::{Open, Round, Unconfirmed};
 use super::tables::{Cache, Tables};
-use crate::engine::{Path, Statistics, StopReason};
+use crate::engine::StopReason;
+use crate::proof::{Ledger, Obstacle, Stage};
 use crate::simulate::WalkRng;
-use crate::system::{Delivery, NodeSystem, PropertySet, ShowsIn, TransitionSystem};
+use crate::system::{Delivery, NodeSystem, PropertySet, ShowsIn};
 
 /// Learning ends after so many walks in a row without a new edge, or after [`WALKS_MAX`].
 const PATIENCE_WALKS: u64 = 100;
@@ -22,95 +23,27 @@ const REPLAYS_MAX: u32 = 64;
 /// The work between two reports, in steps of the full search.
 const REPORT_WORK: u64 = 1 << 16;
 
-/// Gives the search its share of time, and takes its findings.
-pub(crate) trait Supervisor {
-    /// Reports more work, and the counts of the current round. Returns the properties that are still wanted.
-    ///
-    /// # Errors
-    /// If the search must end.
-    fn report(&mut self, work: u64, statistics: &Statistics, queued: u64) -> Result<PropertySet, StopReason>;
-
-    /// Takes a path of the real system to a finding. Returns whether it is accepted.
-    fn found(&mut self, property_ix: usize, path: Path) -> bool;
-}
-
-/// The supervisor in tests. It accepts every finding.
-pub(crate) struct WorkLimit {
-    work_left: u64,
-    found: Vec<(usize, Path)>,
-}
-
-impl WorkLimit {
-    pub(crate) fn new(work_max: u64) -> Self {
-        Self { work_left: work_max, found: Vec::new() }
-    }
-
-    pub(crate) fn into_found(self) -> Vec<(usize, Path)> {
-        self.found
-    }
-}
-
-impl Supervisor for WorkLimit {
-    fn report(&mut self, work: u64, _: &Statistics, _: u64) -> Result<PropertySet, StopReason> {
-        self.work_left = self.work_left.checked_sub(work).ok_or(StopReason::States)?;
-        Ok(PropertySet::ALL)
-    }
-
-    fn found(&mut self, property_ix: usize, path: Path) -> bool {
-        self.found.push((property_ix, path));
-        true
-    }
-}
-
-/// The result of a reduced, a commuting or a decoupled search.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Proof {
-    /// The properties that have no finding in any run.
-    pub(crate) cleared: PropertySet,
-    /// The properties with findings that the real system has not confirmed.
-    pub(crate) unreal: PropertySet,
-    /// Why it did not finish, if it did not.
-    pub(crate) cut: Option<StopReason>,
-    /// What in the protocol has ended it, if something has.
-    pub(crate) obstacle: Option<String>,
-    /// Whether it rests on [`reads_fact`](crate::model::Protocol::reads_fact).
-    pub(crate) has_skipped_facts: bool,
-    /// The counts of the last round.
-    pub(crate) statistics: Statistics,
-}
-
-/// Searches for findings of the `open` properties, which `nodes` must [decide](NodeSystem::decides).
-pub(crate) fn prove(
-    system: &dyn TransitionSystem,
-    nodes: &dyn NodeSystem,
-    open: PropertySet,
-    supervisor: &mut dyn Supervisor,
-) -> Proof {
-    let failed_counts = vec![0; system.properties().len()];
-    let mut prover =
-        Prover { system, supervisor, open, failed_counts, proof: Proof::default(), reported_work: 0, work: 0 };
+pub(super) fn prove(ledger: &mut Ledger<'_>) -> Result<(), StopReason> {
+    let nodes = ledger.system().nodes().expect("the search applies");
+    let failed_counts = vec![0; ledger.system().properties().len()];
     // The initial state.
-    prover.proof.statistics.distinct = 1;
-    match crate::cancel::within(None, || prover.run(nodes)).unwrap_or_else(|cancelled| Err(cancelled.into())) {
-        Ok(()) => Proof { cleared: prover.open, has_skipped_facts: nodes.has_skipped_facts(), ..prover.proof },
-        Err(reason) => Proof { cut: Some(reason), ..prover.proof },
-    }
+    ledger.statistics().distinct = 1;
+    Prover { ledger, failed_counts, reported_work: 0, work: 0 }.run(&*nodes)?;
+    ledger.note_skipped_facts(nodes.has_skipped_facts());
+    ledger.clear(ledger.open())
 }
 
-struct Prover<'p> {
-    system: &'p dyn TransitionSystem,
-    supervisor: &'p mut dyn Supervisor,
-    open: PropertySet,
+struct Prover<'p, 'a> {
+    ledger: &'p mut Ledger<'a>,
     /// By property: how many of its findings were no real runs.
     failed_counts: Vec<u32>,
-    proof: Proof,
     /// The work of the walks and the finished rounds, without calls of handlers.
     work: u64,
     reported_work: u64,
 }
 
-impl<'p> Prover<'p> {
-    fn run(&mut self, nodes: &'p dyn NodeSystem) -> Result<(), StopReason> {
+impl Prover<'_, '_> {
+    fn run(&mut self, nodes: &dyn NodeSystem) -> Result<(), StopReason> {
         let mut tables = Tables::new(nodes, Cache::default());
         let mut classes = Classes::new(&nodes.start().0[..nodes.node_count()]);
         self.learn(&mut tables, &mut classes)?;
@@ -118,13 +51,14 @@ impl<'p> Prover<'p> {
         // Without its assumptions a system may be infinite.
         let mut is_judged = nodes.has_assumptions();
         loop {
-            let unexplained = self.search(Round::new(self.system, &mut tables, &mut classes, is_judged), is_judged)?;
-            if self.open.is_empty() {
+            let unexplained =
+                self.search(Round::new(self.ledger.system(), &mut tables, &mut classes, is_judged), is_judged)?;
+            if self.ledger.open().is_empty() {
                 return Ok(());
             }
             let was_exact = self.infer(&mut tables, &mut classes)?;
             if was_exact && is_judged {
-                self.give_up(unexplained);
+                self.ledger.give_up(unexplained);
                 return Ok(());
             }
             is_judged |= was_exact;
@@ -133,6 +67,7 @@ impl<'p> Prover<'p> {
 
     /// Learns most of the graphs from walks.
     fn learn(&mut self, tables: &mut Tables<'_>, classes: &mut Classes) -> Result<(), StopReason> {
+        self.ledger.enter(Stage::Learning);
         let (nodes, mut last_news) = (tables.system(), 0);
         let (mut walker, mut growth) = (Walker::new(nodes, Delivery::Repeated), Growth::default());
         // A node that counts duplicates needs new calls in each step, so short walks look for one first.
@@ -161,12 +96,13 @@ impl<'p> Prover<'p> {
 
     /// Ends the search if the last walk shows that it would have no end.
     fn check_growth(&mut self, growth: &mut Growth, tables: &mut Tables<'_>, walk: &Walker) -> Result<(), StopReason> {
-        self.proof.obstacle = growth.endless_change(tables, walk.last_walk());
-        if self.proof.obstacle.is_some() { Err(StopReason::Reduced) } else { Ok(()) }
+        let change = growth.endless_change(tables, walk.last_walk());
+        change.map_or(Ok(()), |change| Err(self.ledger.obstruct(Obstacle::Handler(change))))
     }
 
     /// Returns whether the last round has used the right classes.
     fn infer(&mut self, tables: &mut Tables<'_>, classes: &mut Classes) -> Result<bool, StopReason> {
+        self.ledger.enter(Stage::Learning);
         let (mut reported, bytes) = (Ok(()), classes.bytes());
         self.work += 8 * classes.edge_count() as u64;
         let was_exact = classes.infer(tables, &mut |tables| {
@@ -178,16 +114,17 @@ impl<'p> Prover<'p> {
 
     /// Runs a round. Returns the open properties that had a finding in it.
     fn search(&mut self, mut round: Round<'_, '_>, is_judged: bool) -> Result<PropertySet, StopReason> {
-        let (cards, mut tries) = (self.system.properties(), vec![0; self.failed_counts.len()]);
+        self.ledger.enter(Stage::Searching);
+        let (cards, mut tries) = (self.ledger.system().properties(), vec![0; self.failed_counts.len()]);
         let in_steps = PropertySet::of(cards.len(), |ix| cards[ix].kind.shows_in() == ShowsIn::Step);
         let (mut sighted, mut muted) =
             (PropertySet::EMPTY, if is_judged { PropertySet::EMPTY } else { PropertySet::ALL });
         let open =
             |open: PropertySet| Open { in_states: open.without(in_steps), in_steps: open.intersection(in_steps) };
-        let mut candidates = vec![round.begin(open(self.open.without(muted)))];
+        let mut candidates = vec![round.begin(open(self.ledger.open().without(muted)))];
         loop {
             for candidate in candidates.drain(..) {
-                for property_ix in candidate.properties.intersection(self.open).without(muted).iter() {
+                for property_ix in candidate.properties.intersection(self.ledger.open()).without(muted).iter() {
                     (sighted, tries[property_ix]) = (sighted.with(property_ix), tries[property_ix] + 1);
                     self.confirm(&mut round, &candidate, property_ix);
                     // Wrong classes can cause any number of findings.
@@ -197,16 +134,17 @@ impl<'p> Prover<'p> {
                 }
             }
             let [distinct, generated, queued] = round.counts();
-            (self.proof.statistics.distinct, self.proof.statistics.generated) = (distinct, generated);
+            self.ledger.statistics().distinct = distinct;
+            self.ledger.statistics().generated = generated;
             let (work, bytes) = (round.work(), round.bytes());
             self.report(work, round.tables(), queued, || bytes)?;
             if round.is_endless() {
-                self.proof.obstacle = Some("answers cause new answers without end".to_owned());
-                return Err(StopReason::Reduced);
+                return Err(self.ledger.obstruct(Obstacle::EndlessAnswers));
             }
-            if self.open.is_empty() || !round.expand(open(self.open.without(muted)), &mut candidates) {
+            if self.ledger.open().is_empty() || !round.expand(open(self.ledger.open().without(muted)), &mut candidates)
+            {
                 self.work += work;
-                return Ok(sighted.intersection(self.open));
+                return Ok(sighted.intersection(self.ledger.open()));
             }
         }
     }
@@ -215,19 +153,14 @@ impl<'p> Prover<'p> {
     fn confirm(&mut self, round: &mut Round<'_, '_>, candidate: &Unconfirmed, property_ix: usize) {
         let Some(events) = round.steps_to(candidate).and_then(|steps| events(round.tables(), &steps)) else { return };
         let property = PropertySet::EMPTY.with(property_ix);
-        let path = replay(self.system, round.tables(), &events, property_ix);
-        if path.is_some_and(|path| self.supervisor.found(property_ix, path)) {
-            self.open = self.open.without(property);
+        let path = replay(self.ledger.system(), round.tables(), &events, property_ix);
+        if self.ledger.offer(property_ix, path) {
             return;
         }
         self.failed_counts[property_ix] += 1;
         if self.failed_counts[property_ix] == REPLAYS_MAX {
-            self.give_up(property);
+            self.ledger.give_up(property);
         }
-    }
-
-    fn give_up(&mut self, properties: PropertySet) {
-        (self.open, self.proof.unreal) = (self.open.without(properties), self.proof.unreal.union(properties));
     }
 
     /// Reports to the supervisor if enough work was done. `work` is that of the current round.
@@ -240,10 +173,9 @@ impl<'p> Prover<'p> {
     ) -> Result<(), StopReason> {
         let work = self.work + work + tables.system().call_work() * tables.computed_count();
         if work >= self.reported_work + REPORT_WORK {
-            let statistics = &mut self.proof.statistics;
-            statistics.peak_bytes = statistics.peak_bytes.max((bytes() + self.system.table_bytes()) as u64);
-            let wanted = self.supervisor.report(work - self.reported_work, statistics, queued)?;
-            (self.open, self.reported_work) = (self.open.intersection(wanted), work);
+            self.ledger.note_bytes(bytes());
+            self.ledger.report(work - self.reported_work, queued)?;
+            self.reported_work = work;
         }
         Ok(())
     }

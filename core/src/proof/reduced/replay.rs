@@ -8,8 +8,9 @@ use rustc_hash::FxBuildHasher;
 
 use super::tables::{MessageId, Tables, is_answer};
 use super::words::ANSWERS_MAX;
-use crate::engine::{Ending, Path};
-use crate::system::{NodeStep, NodeSystem, PropertySet, Successors, TransitionSystem, Word};
+use crate::engine::Path;
+use crate::proof::replay::Replay;
+use crate::system::{NodeStep, NodeSystem, TransitionSystem, Word};
 
 /// A step of the relaxed system.
 #[derive(Clone, Copy, Debug)]
@@ -131,12 +132,14 @@ pub(super) fn replay(
     events: &[Event],
     property_ix: usize,
 ) -> Option<Path> {
-    let (nodes, open, mut successors) = (tables.system(), PropertySet::EMPTY.with(property_ix), Successors::default());
-    let mut path = Path { states: vec![system.initial().pop()?], steps: Vec::new(), ending: Ending::Found };
-    let (mut left, mut unblocked_count) = (events, 0);
-    while system.findings(path.states.last()?, open).is_empty() {
+    let nodes = tables.system();
+    let mut run = Replay::new(system);
+    let mut left = events;
+    let mut unblocked_count = 0;
+    while !run.has_finding(run.step_count(), property_ix) {
         let (&Event { node, step, message_id }, later) = left.split_first()?;
-        let (state, receipt) = (path.states.last()?, message_id.map(|message_id| tables.receipt(message_id)));
+        let state = run.state();
+        let receipt = message_id.map(|message_id| tables.receipt(message_id));
         let is_needed_again = message_id.is_some() && later.iter().any(|event| event.message_id == message_id);
         let taken =
             nodes.real_step(state, node, tables.step(step), receipt.map(|(_, message)| message), is_needed_again);
@@ -147,16 +150,9 @@ pub(super) fn replay(
             Some(_) => unblocked_count += 1,
             None => left = later,
         }
-        let Some(index) = taken.or(unblocking) else { continue };
-        let mut next = state.clone();
-        system.successors(state, &mut successors);
-        successors.iter().nth(index)?.apply(&mut next);
-        let is_found = !system.step_findings(state, &next, open).is_empty();
-        path.states.push(next);
-        path.steps.push(index);
-        if is_found {
-            break;
+        if let Some(index) = taken.or(unblocking) {
+            run.take(index)?;
         }
     }
-    Some(path)
+    Some(run.into_path())
 }

@@ -5,8 +5,9 @@ use smallvec::SmallVec;
 use super::antichain::Antichain;
 use super::classes::Classes;
 use super::replay::Wanted;
-use super::tables::{Numbered, Tables, is_affordable, pay};
+use super::tables::{Tables, is_affordable, pay};
 use super::words::Words;
+use crate::store::Numbered;
 use crate::system::{NodeSystem, PropertySet, TransitionSystem, Word};
 
 /// A node that counts duplicates has no end of steps that wait. Beyond this many, they lead to ordinary states.

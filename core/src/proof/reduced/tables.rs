@@ -2,13 +2,8 @@
 
 use std::ops::Range;
 
-use indexmap::IndexSet;
-use rustc_hash::FxBuildHasher;
-
+use crate::store::{Numbered, grown};
 use crate::system::{NodeStep, NodeSystem, Receipt, Word};
-
-/// Values by the order in which they were first seen.
-pub(crate) type Numbered<T> = IndexSet<T, FxBuildHasher>;
 
 /// The number of a message that was really sent.
 pub(super) type MessageId = u32;
@@ -205,15 +200,6 @@ impl<'a> Tables<'a> {
             + self.cache.steps.len() * 128
             + self.cache.lists.len() * 64
     }
-}
-
-/// The element at an index, after the list has grown to have one.
-#[inline]
-pub(crate) fn grown<T>(list: &mut Vec<T>, index: usize, new: impl FnMut() -> T) -> &mut T {
-    if index >= list.len() {
-        list.resize_with(index + 1, new);
-    }
-    &mut list[index]
 }
 
 /// Whether a step does nothing but send.

@@ -5,7 +5,8 @@ use std::rc::Rc;
 use rustc_hash::FxHashMap;
 
 use super::classes::Classes;
-use super::tables::{MessageId, Numbered, Tables, is_answer};
+use super::tables::{MessageId, Tables, is_answer};
+use crate::store::Numbered;
 use crate::system::Word;
 
 /// How often nodes may answer in a row.

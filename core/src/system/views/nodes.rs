@@ -1,6 +1,6 @@
 //! A system as nodes and the messages between them, for searches that keep the messages themselves.
 
-use super::{PropertySet, Word};
+use crate::system::{PropertySet, Word};
 
 /// A node, and a message by its number among those to the node.
 pub type Receipt = (u32, u32);
@@ -37,7 +37,7 @@ pub struct NodeStep {
 
 /// An untimed system without its network.
 ///
-/// Its states are those of the [`TransitionSystem`](super::TransitionSystem) that have no message in flight: a word for
+/// Its states are those of the [`TransitionSystem`](crate::system::TransitionSystem) that have no message in flight: a word for
 /// each node, then the history, then the budgets. Steps of the network are left out, and so are pauses: a node that is
 /// paused or cut off is one that takes no step.
 pub trait NodeSystem: Sync {
@@ -72,10 +72,7 @@ pub trait NodeSystem: Sync {
     fn describe_change(&self, receipt: Receipt, words: [Word; 2]) -> String;
 
     /// The same system with the events of its nodes. It records only the facts that these properties read.
-    ///
-    /// # Errors
-    /// If the environment has anything that [`EventSystem`] does not describe.
-    fn events(&self, readers: PropertySet) -> Result<Box<dyn EventSystem + '_>, String>;
+    fn events(&self, readers: PropertySet) -> Box<dyn EventSystem + '_>;
 
     /// Whether a property can be evaluated without the messages in flight, in a state or a step.
     fn decides(&self, property_ix: usize) -> bool;

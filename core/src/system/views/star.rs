@@ -1,9 +1,9 @@
 //! A system as a star: a centre, and leaves that exchange messages only with the centre.
 //!
 //! A state is a [`Centre`], one [`Part`] for each leaf, and the [`Budgets`] that are left. The
-//! [decoupled search](crate::decoupled) works on these.
+//! [decoupled search](crate::proof::decoupled) works on these.
 
-use super::{FairInstance, Word};
+use crate::system::{FairInstance, Word};
 
 /// The nodes of the centre, the messages between them, and the history.
 pub type Centre = u32;
@@ -183,7 +183,7 @@ pub trait StarSystem {
 mod tests {
     use proptest::prelude::*;
 
-    use super::*;
+    use crate::system::*;
 
     proptest! {
         #[test]

@@ -1,0 +1,93 @@
+//! The features of a cluster, which decide the reductions that apply to it.
+//!
+//! The patterns here name every field, so a new setting does not compile until it has a feature, or a reason to have none.
+
+use super::steps::Steps;
+use crate::behaviour::Reads;
+use crate::model::{
+    Clocks, Crashes, Environment, FaultOptions, InFlightAtCrash, Losses, NetworkKind, Pauses, Time, Timing,
+};
+use crate::system::Feature;
+
+/// Some reductions keep a set of nodes in one number.
+const NODES_MAX: usize = u64::BITS as usize;
+
+pub(super) fn of(steps: &Steps) -> Vec<Feature> {
+    let rules = steps.rules();
+    let outline = steps.graphs().behaviour().outline();
+    let assumed = &outline.conditions[outline.conditions.len() - outline.assumptions.len()..];
+    let Environment {
+        network,
+        loss,
+        duplicates,
+        corruptions,
+        crashes,
+        lost_saves,
+        torn_saves,
+        pauses,
+        partitions,
+        time,
+        // Each reduction chooses its own rule for ignored messages.
+        no_op: _,
+        // The outline, the rules and the options have these entries decoded.
+        assume: _,
+    } = rules.environment();
+    // The reductions take the targets of faults, restarts and delays from the steps of the nodes.
+    let Crashes { total: crashes, at_once, in_flight, of_roles: _, restart: _ } = crashes;
+    let Pauses { total: pauses, longest, resume, of_roles: _ } = pauses;
+    let clocks = match time {
+        Time::Asynchronous => None,
+        Time::Timed(Timing { clocks, tick_ms: _, delay: _, choices: _ }) => Some(*clocks),
+    };
+    let FaultOptions {
+        failed_saves,
+        power_failures,
+        // The rules know whether any timer is subject to this budget.
+        timeouts: _,
+        // These only select among the partitions.
+        one_way: _,
+        links: _,
+        cut: _,
+        longest_partition: _,
+    } = &rules.environment().fault_options();
+
+    let has = |feature: &Feature| match feature {
+        Feature::Timed => clocks.is_some(),
+        Feature::ImperfectClocks => clocks.is_some_and(|clocks| clocks != Clocks::Perfect),
+        Feature::Fifo => *network == NetworkKind::Fifo,
+        Feature::Duplicating => *network == NetworkKind::Duplicating,
+        Feature::Connections => rules.has_connections(),
+        Feature::ClosingConnections => rules.has_connections() && may_close_connections(rules.environment()),
+        Feature::AwaitedTimeouts => rules.has_timeouts(),
+        Feature::MixedOrder => match network {
+            NetworkKind::Fifo => !rules.is_all_in_order(),
+            NetworkKind::Unordered | NetworkKind::Duplicating => !outline.ordered.is_empty(),
+        },
+        Feature::Loss => loss.total.allows_any(),
+        Feature::Duplicates => duplicates.total.allows_any(),
+        Feature::Corruptions => corruptions.total.allows_any(),
+        Feature::Crashes => crashes.allows_any(),
+        Feature::UnlimitedCrashes => crashes.bound().is_none(),
+        Feature::CrashesAtOnce => at_once.bound().is_some(),
+        Feature::LossAtCrash => *in_flight != InFlightAtCrash::Kept,
+        Feature::CrashesWithinSteps => rules.interrupts_steps(),
+        Feature::DiskFaults => {
+            [lost_saves, torn_saves, failed_saves, power_failures].iter().any(|fault| fault.total.allows_any())
+        }
+        Feature::Pauses => pauses.allows_any(),
+        Feature::LongestPause => pauses.allows_any() && *resume && longest.is_some() && clocks.is_some(),
+        Feature::Partitions => partitions.total.allows_any(),
+        Feature::Assumptions => !assumed.is_empty(),
+        Feature::WorldAssumptions => assumed.iter().any(|condition| condition.reads == Reads::World),
+        Feature::RealNodes => steps.graphs().has_real_nodes(),
+        Feature::ManyNodes => rules.node_count() > NODES_MAX,
+        Feature::NoActors => rules.node_count() == 0,
+    };
+    Feature::ALL.iter().copied().filter(has).collect()
+}
+
+/// Without any fault, a connection is an ordinary channel.
+fn may_close_connections(environment: &Environment) -> bool {
+    let calm = Environment { network: environment.network, no_op: environment.no_op, ..Environment::default() };
+    environment.clone().with_fault_options(|options| options.timeouts = Losses::default()) != calm
+}

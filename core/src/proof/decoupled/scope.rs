@@ -1,0 +1,42 @@
+//! Where the search applies.
+
+use super::prover::{prove, star_of};
+use crate::engine::{Method, StopReason};
+use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard};
+use crate::system::{Explain, FairnessOverride, Feature, PropertySet};
+
+pub(in crate::proof) struct Decoupled;
+
+impl Reduction for Decoupled {
+    fn card(&self) -> ReductionCard {
+        ReductionCard {
+            method: Method::Decoupled,
+            consumes_no_ops: true,
+            takes_symmetry: false,
+            scope: "properties that cannot read the messages in flight",
+        }
+    }
+
+    fn supports(&self, feature: Feature) -> bool {
+        use Feature::*;
+        match feature {
+            Timed | Fifo | Duplicating | Connections | ClosingConnections | AwaitedTimeouts | MixedOrder | Loss
+            | Duplicates | Corruptions | Crashes | UnlimitedCrashes | CrashesAtOnce | LossAtCrash
+            | CrashesWithinSteps | DiskFaults | Pauses | ManyNodes => true,
+            // These relate leaves to each other, and not only to the centre.
+            Partitions | Assumptions | WorldAssumptions => false,
+            // A tick must need and change the centre and each part separately.
+            ImperfectClocks | LongestPause => false,
+            RealNodes | NoActors => false,
+        }
+    }
+
+    fn accepts(&self, system: &dyn Explain, _: FairnessOverride) -> Result<PropertySet, Obstacle> {
+        let star = star_of(system, &mut Vec::new())?;
+        Ok(PropertySet::of(system.properties().len(), |ix| !star.reads_world(ix)))
+    }
+
+    fn prove(&self, ledger: &mut Ledger<'_>) -> Result<(), StopReason> {
+        prove(ledger, None, &mut |_, _| {})
+    }
+}

@@ -1,0 +1,187 @@
+//! The open properties of a reduction, its work and its results.
+
+use super::Obstacle;
+use crate::engine::{Path, Statistics, StopReason};
+use crate::system::{Explain, FairnessOverride, PropertySet};
+
+/// Gives a reduction its share of work, applies the limits, and takes its results.
+pub trait Supervisor {
+    /// Takes more work, in steps of the full search. Returns the properties that are still wanted.
+    ///
+    /// # Errors
+    /// If the search must end.
+    fn report(&mut self, work: u64, proof: &Proof, queued: u64) -> Result<PropertySet, StopReason>;
+
+    /// Takes a path of the real system to a finding. Returns whether it is accepted.
+    fn found(&mut self, property_ix: usize, path: Path) -> bool;
+
+    /// Takes properties that have no finding in any run.
+    ///
+    /// # Errors
+    /// If what the proof rests on was not confirmed.
+    fn cleared(&mut self, properties: PropertySet, proof: &Proof) -> Result<(), StopReason>;
+}
+
+/// What a reduction is doing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Stage {
+    /// Finding the steps of single nodes.
+    Learning,
+    /// Visiting states.
+    #[default]
+    Searching,
+    /// Comparing the model's code with its images under symmetry.
+    Verifying,
+    /// Looking for deadlocks, traps and fair runs in a finished graph.
+    Liveness,
+}
+
+/// What a reduction has achieved.
+#[derive(Clone, Debug, Default)]
+pub struct Proof {
+    /// The properties that have no finding in any run.
+    pub cleared: PropertySet,
+    /// The properties that it has given up, mostly for findings that the real system has not confirmed.
+    pub unreal: PropertySet,
+    /// Why it did not finish, if it did not.
+    pub cut: Option<StopReason>,
+    /// What in the protocol has kept it from a verdict, if something has.
+    pub obstacle: Option<Obstacle>,
+    /// Whether it rests on [`reads_fact`](crate::model::Protocol::reads_fact).
+    pub has_skipped_facts: bool,
+    /// What it has done last.
+    pub stage: Stage,
+    /// The counts of the last round.
+    pub statistics: Statistics,
+}
+
+/// The books of one reduction on one system. A property is open until it is found, cleared, given up or no longer wanted.
+pub struct Ledger<'a> {
+    system: &'a dyn Explain,
+    fairness: FairnessOverride,
+    supervisor: &'a mut dyn Supervisor,
+    open: PropertySet,
+    proof: Proof,
+}
+
+impl<'a> Ledger<'a> {
+    /// The `open` properties must be [decidable](super::decidable) by the reduction that gets the ledger.
+    pub fn new(
+        system: &'a dyn Explain,
+        open: PropertySet,
+        fairness: FairnessOverride,
+        supervisor: &'a mut dyn Supervisor,
+    ) -> Self {
+        Self { system, fairness, supervisor, open, proof: Proof::default() }
+    }
+
+    /// Runs a search until it ends, or until a limit cancels it between two calls of the model.
+    pub fn run(mut self, search: impl FnOnce(&mut Self) -> Result<(), StopReason>) -> Proof {
+        let ended = crate::cancel::within(None, || search(&mut self));
+        Proof { cut: ended.map_or_else(|cancelled| Some(cancelled.into()), Result::err), ..self.proof }
+    }
+
+    pub(super) fn system(&self) -> &'a dyn Explain {
+        self.system
+    }
+
+    pub(super) fn fairness(&self) -> FairnessOverride {
+        self.fairness
+    }
+
+    #[inline]
+    pub(super) fn open(&self) -> PropertySet {
+        self.open
+    }
+
+    /// Closes an open property if the supervisor accepts the path to its finding. Returns whether it does.
+    pub(super) fn offer(&mut self, property_ix: usize, path: Option<Path>) -> bool {
+        let is_found = self.open.contains(property_ix) && path.is_some_and(|it| self.supervisor.found(property_ix, it));
+        if is_found {
+            self.open = self.open.without(PropertySet::EMPTY.with(property_ix));
+        }
+        is_found
+    }
+
+    /// Closes those of the properties that are open, as proved. A later limit does not undo that.
+    pub(super) fn clear(&mut self, properties: PropertySet) -> Result<(), StopReason> {
+        let properties = properties.intersection(self.open);
+        if !properties.is_empty() {
+            self.supervisor.cleared(properties, &self.proof)?;
+        }
+        self.proof.cleared = self.proof.cleared.union(properties);
+        self.open = self.open.without(properties);
+        Ok(())
+    }
+
+    /// Closes those of the properties that are open, without a verdict.
+    pub(super) fn give_up(&mut self, properties: PropertySet) {
+        self.proof.unreal = self.proof.unreal.union(properties.intersection(self.open));
+        self.open = self.open.without(properties);
+    }
+
+    /// Records an obstacle, and returns the reason with which a search ends at it.
+    pub(super) fn obstruct(&mut self, obstacle: Obstacle) -> StopReason {
+        self.proof.obstacle = Some(obstacle);
+        StopReason::Reduced
+    }
+
+    pub(super) fn note_skipped_facts(&mut self, has_skipped: bool) {
+        self.proof.has_skipped_facts |= has_skipped;
+    }
+
+    pub(super) fn enter(&mut self, stage: Stage) {
+        self.proof.stage = stage;
+    }
+
+    #[inline]
+    pub(super) fn statistics(&mut self) -> &mut Statistics {
+        &mut self.proof.statistics
+    }
+
+    /// Records the memory that the search holds beside the tables of the system.
+    pub(super) fn note_bytes(&mut self, bytes: usize) {
+        let peak = &mut self.proof.statistics.peak_bytes;
+        *peak = (*peak).max((bytes + self.system.table_bytes()) as u64);
+    }
+
+    /// Reports the work since the last report. This may wait for the next share, and close unwanted properties.
+    pub(super) fn report(&mut self, work: u64, queued: u64) -> Result<(), StopReason> {
+        self.open = self.open.intersection(self.supervisor.report(work, &self.proof, queued)?);
+        Ok(())
+    }
+}
+
+/// The supervisor in tests. It accepts every result.
+pub struct WorkLimit {
+    work_left: u64,
+    found: Vec<(usize, Path)>,
+}
+
+impl WorkLimit {
+    /// Ends a search after this much work.
+    pub fn new(work_max: u64) -> Self {
+        Self { work_left: work_max, found: Vec::new() }
+    }
+
+    /// The findings, each with the index of its property.
+    pub fn into_found(self) -> Vec<(usize, Path)> {
+        self.found
+    }
+}
+
+impl Supervisor for WorkLimit {
+    fn report(&mut self, work: u64, _: &Proof, _: u64) -> Result<PropertySet, StopReason> {
+        self.work_left = self.work_left.checked_sub(work).ok_or(StopReason::States)?;
+        Ok(PropertySet::ALL)
+    }
+
+    fn found(&mut self, property_ix: usize, path: Path) -> bool {
+        self.found.push((property_ix, path));
+        true
+    }
+
+    fn cleared(&mut self, _: PropertySet, _: &Proof) -> Result<(), StopReason> {
+        Ok(())
+    }
+}

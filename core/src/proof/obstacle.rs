@@ -1,0 +1,32 @@
+//! Why a reduction does not apply, or gives up.
+
+use crate::system::Feature;
+
+/// What keeps a reduction from a verdict. "It" is the reduction.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Obstacle {
+    /// Its argument does not cover a feature of the system.
+    #[error("it does not support {}", .0.words())]
+    Unsupported(Feature),
+    /// The nodes are no star.
+    #[error("it needs two clients that send each other no messages")]
+    NoClients,
+    /// The set of one leaf has passed its limit.
+    #[error("one client alone has too many states")]
+    LargeClient,
+    /// Steps that only send never come to rest.
+    #[error("answers cause new answers without end")]
+    EndlessAnswers,
+    /// A run may leave out a step forever.
+    #[error("an action or a timer is not fair")]
+    UnfairStep,
+    /// A weakly fair run need not fire some timer.
+    #[error("a timer may be set again forever")]
+    RenewedTimer,
+    /// Something that a handler does, in the model's own names.
+    #[error("{0}")]
+    Handler(String),
+    /// A panic outside a handler, with its message.
+    #[error("it or the protocol panics, perhaps in a state that no run reaches: {0}")]
+    Panic(String),
+}
