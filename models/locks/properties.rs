@@ -56,13 +56,17 @@ pub(super) fn at(stances: &[Option<Stance>], wanted: Stance) -> impl Iterator<It
     stances.iter().enumerate().filter(stands).map(|(ix, _)| Id::from(ix))
 }
 
-/// A property of the stances of all members, indexed by node.
+/// A property of the stances of all members, indexed by node. A stance that it does not `read` shows as
+/// [`Away`](Stance::Away), which leaves far fewer combinations to evaluate.
 pub(super) fn by_stances<P: Lock>(
     property: PropertyBuilder<P>,
+    read: &'static [Stance],
     found: fn(&[Option<Stance>]) -> Option<String>,
 ) -> Property<P> {
     property.by_nodes(
-        |_, node| node.state.and_then(P::stance),
+        move |_, node| {
+            node.state.and_then(P::stance).map(|stance| if read.contains(&stance) { stance } else { Stance::Away })
+        },
         move |_, stances: &[Option<Stance>]| found(stances).map(Evidence::new),
     )
 }
@@ -111,10 +115,14 @@ pub(super) fn no_late_write<P: Granting>() -> Property<P> {
 
 /// No client can get stuck.
 pub(super) fn no_waiter<P: Lock>() -> Property<P> {
-    by_stances(Property::always_possible("no-waiter", "Every client that waits can still stop waiting"), |stances| {
-        let waiter = at(stances, Stance::Waits).chain(at(stances, Stance::Pauses)).next()?;
-        Some(format!("{waiter:?} waits"))
-    })
+    by_stances(
+        Property::always_possible("no-waiter", "Every client that waits can still stop waiting"),
+        &[Stance::Waits, Stance::Pauses],
+        |stances| {
+            let waiter = at(stances, Stance::Waits).chain(at(stances, Stance::Pauses)).next()?;
+            Some(format!("{waiter:?} waits"))
+        },
+    )
 }
 
 /// The replies are linearizable. `of` returns the state of that check, if it is enabled.
@@ -176,10 +184,14 @@ pub(super) fn believes<P: Lock>(node: &Node<'_, P::Actor>) -> bool {
 
 /// A client finds the lock taken.
 pub(super) fn contention<P: Lock>() -> Property<P> {
-    by_stances(Property::sometimes("contention", "A client finds the lock taken"), |stances| {
-        let taken = at(stances, Stance::Pauses).chain(at(stances, Stance::GaveUp)).next()?;
-        Some(format!("{taken:?} found the lock taken"))
-    })
+    by_stances(
+        Property::sometimes("contention", "A client finds the lock taken"),
+        &[Stance::Pauses, Stance::GaveUp],
+        |stances| {
+            let taken = at(stances, Stance::Pauses).chain(at(stances, Stance::GaveUp)).next()?;
+            Some(format!("{taken:?} found the lock taken"))
+        },
+    )
 }
 
 /// The lock passes from one client to another.
@@ -196,10 +208,14 @@ pub(crate) fn handover<P: Lock>() -> Property<P> {
 
 /// All clients finish.
 pub(crate) fn all_done<P: Lock>() -> Property<P> {
-    by_stances(Property::sometimes("all-done", "Every client has released the lock in its last round"), |stances| {
-        let clients = stances.iter().flatten().count();
-        (clients > 0 && at(stances, Stance::Done).count() == clients).then(|| "all are done".to_owned())
-    })
+    by_stances(
+        Property::sometimes("all-done", "Every client has released the lock in its last round"),
+        &[Stance::Done],
+        |stances| {
+            let clients = stances.iter().flatten().count();
+            (clients > 0 && at(stances, Stance::Done).count() == clients).then(|| "all are done".to_owned())
+        },
+    )
 }
 
 /// The situations that every lock must reach.
@@ -211,7 +227,7 @@ pub(super) fn witnesses<P: Lock>() -> Vec<Property<P>> {
 pub(super) fn refusal<P: Lock>() -> Property<P> {
     let property =
         Property::sometimes("stale-write-refused", "The resource refuses a write of a client that has lost the lock");
-    by_stances(property, |stances| {
+    by_stances(property, &[Stance::Refused], |stances| {
         let refused = at(stances, Stance::Refused).next()?;
         Some(format!("the write of {refused:?} was refused"))
     })

@@ -94,6 +94,7 @@ quorate::protocol! {
         saved owner: Option<Id>,
         saved expired: BTreeSet<i32>,
     }
+    symmetric client;
     connect client, database => Msg::Closed;
     history BTreeSet<Fact>;
 

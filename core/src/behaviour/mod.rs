@@ -136,7 +136,7 @@ pub(crate) struct WorldView {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum View<'a> {
     History(u32),
-    /// By node, as [`Behaviour::read`] gave them.
+    /// By node, as [`Behaviour::read`] gave them. Then that of the history, if the condition reads both.
     Readings(&'a [u32]),
     World(&'a WorldView),
 }
@@ -219,6 +219,8 @@ pub(crate) trait Behaviour: Send + Sync {
 
     /// A condition's reading of one node. Each condition numbers its readings separately.
     fn read(&self, condition: usize, node: usize, view: NodeView) -> u32;
+    /// The same for the history, for a condition that reads [both](Reads::NodesAndHistory).
+    fn read_history(&self, condition: usize, history: u32) -> u32;
     /// Evaluates a state condition.
     fn judge(&self, condition: usize, view: View<'_>) -> Option<Evidence>;
     /// Evaluates a step condition.

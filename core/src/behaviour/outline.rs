@@ -24,7 +24,21 @@ pub(crate) enum Mark {
 pub(crate) enum Reads {
     History,
     Nodes,
+    /// Only conditions on states read both.
+    NodesAndHistory,
     World,
+}
+
+impl Reads {
+    /// Whether the condition has a reading of each node.
+    pub(crate) fn has_nodes(self) -> bool {
+        matches!(self, Self::Nodes | Self::NodesAndHistory)
+    }
+
+    /// Whether it reads the history, and no messages.
+    pub(crate) fn has_history(self) -> bool {
+        matches!(self, Self::History | Self::NodesAndHistory)
+    }
 }
 
 /// The description of a condition.

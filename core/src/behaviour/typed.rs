@@ -58,6 +58,7 @@ fn untyped(cast: Cast) -> Box<(Outline, Data)> {
 fn info<P: Protocol>(condition: &Condition<P>) -> ConditionInfo {
     let (reads, of_steps) = match condition {
         Condition::History(_) => (Reads::History, false),
+        Condition::Nodes(nodes) if nodes.reads_history() => (Reads::NodesAndHistory, false),
         Condition::Nodes(_) => (Reads::Nodes, false),
         Condition::World(_) => (Reads::World, false),
         Condition::Step(StepCondition::History(_)) => (Reads::History, true),
@@ -509,6 +510,11 @@ impl<P: Protocol> Behaviour for Typed<P> {
             Condition::Step(StepCondition::Nodes(nodes)) => nodes.reading(&self.0, &node),
             Condition::History(_) | Condition::World(_) | Condition::Step(_) => unreachable!("{OTHER_VIEW}"),
         }
+    }
+
+    fn read_history(&self, condition: usize, history: u32) -> u32 {
+        let Condition::Nodes(nodes) = self.condition(condition) else { unreachable!("{OTHER_VIEW}") };
+        nodes.history_reading(&self.0, self.history(history))
     }
 
     fn judge(&self, condition: usize, view: View<'_>) -> Option<Evidence> {

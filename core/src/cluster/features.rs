@@ -5,7 +5,8 @@
 use super::steps::Steps;
 use crate::behaviour::Reads;
 use crate::model::{
-    Clocks, Crashes, Environment, FaultOptions, InFlightAtCrash, Losses, NetworkKind, Pauses, Time, Timing,
+    Clocks, Crashes, Environment, FaultOptions, InFlightAcrossSides, InFlightAtCrash, Losses, NetworkKind, Partitions,
+    Pauses, Time, Timing,
 };
 use crate::system::Feature;
 
@@ -35,6 +36,7 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
     // The reductions take the targets of faults, restarts and delays from the steps of the nodes.
     let Crashes { total: crashes, at_once, in_flight, of_roles: _, restart: _ } = crashes;
     let Pauses { total: pauses, longest, resume, of_roles: _ } = pauses;
+    let Partitions { total: partitions, heal, in_flight: across_sides, sides: _, of_roles: _ } = partitions;
     let clocks = match time {
         Time::Asynchronous => None,
         Time::Timed(Timing { clocks, tick_ms: _, delay: _, choices: _ }) => Some(*clocks),
@@ -76,8 +78,17 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         }
         Feature::Pauses => pauses.allows_any(),
         Feature::LongestPause => pauses.allows_any() && *resume && longest.is_some() && clocks.is_some(),
-        Feature::Partitions => partitions.total.allows_any(),
+        Feature::EndlessPauses => pauses.allows_any() && (!resume || pauses.bound().is_none()),
+        Feature::Partitions => partitions.allows_any(),
+        Feature::EndlessPartitions => partitions.allows_any() && (!heal || partitions.bound().is_none()),
+        Feature::NoticedPartitions => {
+            let is_watched = clocks.is_some() || rules.has_connections() || rules.has_timeouts();
+            partitions.allows_any() && (is_watched || *across_sides != InFlightAcrossSides::Kept)
+        }
         Feature::Assumptions => !assumed.is_empty(),
+        Feature::TimedNodeAssumptions => {
+            clocks.is_some() && assumed.iter().any(|condition| condition.reads.has_nodes())
+        }
         Feature::WorldAssumptions => assumed.iter().any(|condition| condition.reads == Reads::World),
         Feature::RealNodes => steps.graphs().has_real_nodes(),
         Feature::ManyNodes => rules.node_count() > NODES_MAX,

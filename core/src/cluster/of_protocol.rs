@@ -60,6 +60,7 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn expand_batch(&self, batch: &mut Batch) -> bool;
         fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>);
         fn features(&self) -> Vec<Feature>;
+        fn condition_verifier(&self) -> Option<Box<dyn crate::system::ConditionVerifier + '_>>;
         fn nodes(&self) -> Option<Box<dyn NodeSystem + '_>>;
         fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>>;
         fn properties(&self) -> &[PropertyCard];

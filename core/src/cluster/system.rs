@@ -62,6 +62,10 @@ impl TransitionSystem for AnyCluster {
         Some(Box::new(Unlinked::new(&self.steps)))
     }
 
+    fn condition_verifier(&self) -> Option<Box<dyn crate::system::ConditionVerifier + '_>> {
+        Some(Box::new(super::judge::ConditionImages::new(self.steps.judge())))
+    }
+
     fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
         Some(Box::new(Star::new(&self.steps, hubs)?))
     }

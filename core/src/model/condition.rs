@@ -23,6 +23,20 @@ impl<P: Protocol> Condition<P> {
         Self::Nodes(Box::new((read, judge, Readings::new())))
     }
 
+    /// Like [`by_nodes`](Self::by_nodes), and the condition also reads a value from the history.
+    #[inline]
+    pub fn by_nodes_and_history<R, H>(
+        read_node: impl Fn(&P, &Node<'_, P::Actor>) -> R + Send + Sync + 'static,
+        read_history: impl Fn(&P, &P::History) -> H + Send + Sync + 'static,
+        judge: impl Fn(&P, &[R], &H) -> Option<Evidence> + Send + Sync + 'static,
+    ) -> Self
+    where
+        R: Clone + Eq + Hash + Send + Sync + 'static,
+        H: Clone + Eq + Hash + Send + Sync + 'static,
+    {
+        Self::Nodes(Box::new((read_node, read_history, judge, Readings::new(), Readings::new())))
+    }
+
     /// A condition that reads the whole state.
     #[inline]
     pub fn by_world(condition: impl Fn(&P, &World<'_, P>) -> Option<Evidence> + Send + Sync + 'static) -> Self {
@@ -45,6 +59,9 @@ impl<P: Protocol> StepCondition<P> {
 ///
 /// A tuple, so that its code is compiled with the protocol that the closures belong to.
 type NodeReadings<R, F, G> = (F, G, Readings<R>);
+
+/// The same with a function that reads the history, and its readings.
+type MixedReadings<R, H, F, E, G> = (F, E, G, Readings<R>, Readings<H>);
 
 struct Readings<R> {
     values: Box<Values>,
@@ -79,6 +96,33 @@ where
 
     fn judge(&self, protocol: &P, readings: &[u32]) -> Option<Evidence> {
         (self.1)(protocol, &self.2.cloned(readings))
+    }
+}
+
+impl<P, R, H, F, E, G> Nodes<P> for MixedReadings<R, H, F, E, G>
+where
+    P: Protocol,
+    R: Clone + Eq + Hash + Send + Sync + 'static,
+    H: Clone + Eq + Hash + Send + Sync + 'static,
+    F: Fn(&P, &Node<'_, P::Actor>) -> R + Send + Sync + 'static,
+    E: Fn(&P, &P::History) -> H + Send + Sync + 'static,
+    G: Fn(&P, &[R], &H) -> Option<Evidence> + Send + Sync + 'static,
+{
+    fn reading(&self, protocol: &P, node: &Node<'_, P::Actor>) -> u32 {
+        self.3.values.intern(&(self.0)(protocol, node))
+    }
+
+    fn judge(&self, protocol: &P, readings: &[u32]) -> Option<Evidence> {
+        let (history, nodes) = readings.split_last().expect("the last reading is that of the history");
+        (self.2)(protocol, &self.3.cloned(nodes), cast::<H>(self.4.values.get(*history)))
+    }
+
+    fn reads_history(&self) -> bool {
+        true
+    }
+
+    fn history_reading(&self, protocol: &P, history: &P::History) -> u32 {
+        self.4.values.intern(&(self.1)(protocol, history))
     }
 }
 

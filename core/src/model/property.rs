@@ -6,6 +6,7 @@
 //! that change that.
 
 use std::fmt;
+use std::hash::Hash;
 use std::marker::PhantomData;
 
 use stateright::actor::Id;
@@ -130,12 +131,26 @@ impl<P: Protocol> PropertyBuilder<P> {
     /// The condition reads a value from each node, and evaluates the values, indexed by node.
     ///
     /// The less it reads, the less often it is evaluated: read `decided`, not the complete state.
-    pub fn by_nodes<R: Clone + Eq + std::hash::Hash + Send + Sync + 'static>(
+    pub fn by_nodes<R: Clone + Eq + Hash + Send + Sync + 'static>(
         self,
         read: impl Fn(&P, &Node<'_, P::Actor>) -> R + Send + Sync + 'static,
         judge: impl Fn(&P, &[R]) -> Option<Evidence> + Send + Sync + 'static,
     ) -> Property<P> {
         self.by(Condition::by_nodes(read, judge))
+    }
+
+    /// Like [`by_nodes`](Self::by_nodes), and the condition also reads a value from the history.
+    pub fn by_nodes_and_history<R, H>(
+        self,
+        read_node: impl Fn(&P, &Node<'_, P::Actor>) -> R + Send + Sync + 'static,
+        read_history: impl Fn(&P, &P::History) -> H + Send + Sync + 'static,
+        judge: impl Fn(&P, &[R], &H) -> Option<Evidence> + Send + Sync + 'static,
+    ) -> Property<P>
+    where
+        R: Clone + Eq + Hash + Send + Sync + 'static,
+        H: Clone + Eq + Hash + Send + Sync + 'static,
+    {
+        self.by(Condition::by_nodes_and_history(read_node, read_history, judge))
     }
 
     /// The condition reads the complete state. It is evaluated in every state, so it is expensive.
@@ -180,7 +195,7 @@ impl<P: Protocol> StepPropertyBuilder<P> {
     }
 
     /// The condition reads a value from each node, and evaluates the values, indexed by node.
-    pub fn by_nodes<R: Clone + Eq + std::hash::Hash + Send + Sync + 'static>(
+    pub fn by_nodes<R: Clone + Eq + Hash + Send + Sync + 'static>(
         self,
         read: impl Fn(&P, &Node<'_, P::Actor>) -> R + Send + Sync + 'static,
         judge: impl Fn(&P, &[R], &[R]) -> Option<Evidence> + Send + Sync + 'static,

@@ -327,7 +327,7 @@ type OfTwoWorlds<P> = Box<dyn Fn(&P, &World<'_, P>, &World<'_, P>) -> Option<Evi
 pub enum Condition<P: Protocol> {
     /// The history only: asked once for each history.
     History(OfHistory<P>),
-    /// A reading of each node.
+    /// A reading of each node, and perhaps one of the history.
     Nodes(Box<dyn Nodes<P>>),
     /// Everything: asked in every state.
     World(OfWorld<P>),
@@ -350,8 +350,19 @@ pub trait Nodes<P: Protocol>: Send + Sync {
     /// The number of what is read of `node`: equal readings have equal numbers.
     fn reading(&self, protocol: &P, node: &Node<'_, P::Actor>) -> u32;
 
-    /// What is found in the readings with these numbers, by id of their nodes.
+    /// What is found in the readings with these numbers, by id of their nodes. If the condition
+    /// [reads the history](Self::reads_history), that reading comes last.
     fn judge(&self, protocol: &P, readings: &[u32]) -> Option<Evidence>;
+
+    /// Whether the condition also reads the history.
+    fn reads_history(&self) -> bool {
+        false
+    }
+
+    /// The number of what is read of the history: equal readings have equal numbers.
+    fn history_reading(&self, _protocol: &P, _history: &P::History) -> u32 {
+        0
+    }
 }
 
 /// The same over the two ends of a step.

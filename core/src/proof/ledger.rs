@@ -2,7 +2,7 @@
 
 use super::Obstacle;
 use crate::engine::{Path, Statistics, StopReason};
-use crate::system::{Explain, FairnessOverride, PropertySet};
+use crate::system::{ConditionVerifier, Explain, FairnessOverride, PropertySet, Verification};
 
 /// Gives a reduction its share of work, applies the limits, and takes its results.
 pub trait Supervisor {
@@ -124,6 +124,30 @@ impl<'a> Ledger<'a> {
     pub(super) fn obstruct(&mut self, obstacle: Obstacle) -> StopReason {
         self.proof.obstacle = Some(obstacle);
         StopReason::Reduced
+    }
+
+    /// A pair of members that an assumption or an open property tells apart, in a state that the verifier has. The calls
+    /// of the model must be [verified](Self::refuted_exchange) first: a wrong renaming can have images without end.
+    pub(super) fn exchange_seen_by_conditions(
+        &mut self,
+        verifier: &mut dyn ConditionVerifier,
+        pairs: &[[usize; 2]],
+    ) -> Result<Option<[usize; 2]>, StopReason> {
+        let stage = std::mem::replace(&mut self.proof.stage, Stage::Verifying);
+        let refuted = loop {
+            let (verification, work) = verifier.verify(pairs, self.open);
+            if work > 0 {
+                self.note_bytes(verifier.bytes());
+                self.report(work, 0)?;
+            }
+            match verification {
+                Verification::Unfinished => {}
+                Verification::Preserved => break None,
+                Verification::Refuted(pair) => break Some(pair),
+            }
+        };
+        self.enter(stage);
+        Ok(refuted)
     }
 
     pub(super) fn note_skipped_facts(&mut self, has_skipped: bool) {

@@ -5,6 +5,7 @@
 
 pub mod commuting;
 pub mod decoupled;
+mod delays;
 mod ledger;
 mod obstacle;
 pub(crate) mod reduced;

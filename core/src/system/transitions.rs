@@ -170,6 +170,12 @@ pub trait TransitionSystem: Send + Sync {
         None
     }
 
+    /// A verifier without any state yet, if the system has [nodes](Self::nodes).
+    #[doc(hidden)]
+    fn condition_verifier(&self) -> Option<Box<dyn super::ConditionVerifier + '_>> {
+        None
+    }
+
     /// The system as a star with these nodes as its centre, if two leaves remain. It is valid under the same condition.
     #[doc(hidden)]
     fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>> {

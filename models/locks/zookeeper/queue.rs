@@ -100,6 +100,7 @@ quorate::protocol! {
         has_heartbeat: protocol.notices_elections(),
     };
     role resource: Member<Client> = Member::Resource { fencing: !deviations.has(Deviation::NoFencing) };
+    symmetric client;
     history Ledger;
     properties all_properties();
 
@@ -156,7 +157,7 @@ quorate::protocol! {
 }
 
 /// The phase of a client.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, quorate::Rename)]
 pub enum Phase {
     /// Has not requested the lock yet.
     Idle,
@@ -190,7 +191,7 @@ pub enum Phase {
 }
 
 /// The state of a client. A crash loses all of it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, quorate::Rename)]
 pub struct ClientState {
     /// The current phase.
     pub phase: Phase,

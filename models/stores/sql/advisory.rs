@@ -9,11 +9,11 @@ use super::transaction::{Session, Stop};
 use crate::plain::plain;
 
 /// The locks that are held, by key.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub(super) struct AdvisoryLocks(BTreeMap<u8, Hold>);
 
 /// Invariant: the session or its transaction holds the lock.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 struct Hold {
     session: Session,
     /// How often the session has locked and not unlocked.

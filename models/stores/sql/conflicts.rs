@@ -12,10 +12,10 @@ use super::transaction::{Viewer, Xid};
 use crate::plain::plain;
 
 /// The serializable transactions that are open, or concurrent with an open one. Other levels take no part.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub(super) struct Conflicts(BTreeMap<Xid, Tracked>);
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 struct Tracked {
     snapshot: u32,
     /// The tables that it has searched.

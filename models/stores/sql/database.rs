@@ -17,7 +17,7 @@ use crate::plain::plain;
 /// The state of a database. Tables need no declaration.
 ///
 /// It keeps nothing that no statement can observe any more. Without open transactions it is just its rows and locks.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 pub struct Database {
     tables: Tables,
@@ -43,7 +43,7 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 struct Pending {
     session: Session,
     statement: Statement,

@@ -14,7 +14,7 @@ pub(crate) type Functions<'a> = dyn FnMut(Value, &Row) -> Value + 'a;
 pub(crate) const UPDATES_KEY: &str = "the model of SQL lacks an update of `id`; delete the row, and insert another";
 
 /// A statement on the rows of one table.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub struct Access {
     pub(crate) verb: Verb,
     pub(crate) table: &'static str,
@@ -31,7 +31,7 @@ pub struct Access {
     pub(crate) limit: Option<u32>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub(crate) enum Verb {
     Select,
     SelectForUpdate(Waiting),
@@ -50,21 +50,21 @@ impl Verb {
 }
 
 /// What a statement does with a row that another transaction has locked.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub(crate) enum Waiting {
     Wait,
     SkipLocked,
     NoWait,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub(crate) enum Comparison {
     Is,
     AtMost,
     AtLeast,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub(crate) enum Change {
     Set(Value),
     Add(i32),

@@ -13,10 +13,10 @@ use super::value::{Row, Value};
 use crate::plain::plain;
 
 /// By table and primary key: the versions that some snapshot may see, oldest first. Invariant: no list is empty.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub(super) struct Tables(BTreeMap<(&'static str, Value), Vec<Version>>);
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 struct Version {
     row: Row,
     created: Xid,
@@ -55,7 +55,7 @@ fn current(versions: &[Version]) -> Option<&Row> {
 }
 
 /// How far a statement has come.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub(super) struct Cursor {
     /// The row that it waits for.
     at: Option<Value>,

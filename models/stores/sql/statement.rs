@@ -7,7 +7,7 @@ use super::value::Row;
 use crate::plain::plain;
 
 /// The isolation level of a transaction.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[non_exhaustive]
 pub enum Isolation {
     /// Each statement has its own snapshot.
@@ -20,7 +20,7 @@ pub enum Isolation {
 }
 
 /// A statement. `{}` prints a short form for labels, and `{:#}` the SQL that a server accepts.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 #[non_exhaustive]
 pub enum Statement {
@@ -53,7 +53,7 @@ impl<V> From<Query<V>> for Statement {
 }
 
 /// The functions for exclusive advisory locks. A session never waits for a lock that it has.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[non_exhaustive]
 pub enum Advisory {
     /// `pg_advisory_lock`: the session keeps the lock until it has unlocked as often, also over a rollback.
@@ -69,7 +69,7 @@ pub enum Advisory {
 }
 
 /// The reply to a statement.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[serde(remote = "Self")]
 #[non_exhaustive]
 pub enum Reply {
@@ -94,7 +94,7 @@ pub enum Reply {
 }
 
 /// Why a statement fails.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 #[non_exhaustive]
 pub enum Error {
     /// `40001`: try the whole transaction again.

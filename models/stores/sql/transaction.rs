@@ -7,7 +7,7 @@ use super::statement::{Error, Isolation};
 use crate::plain::plain;
 
 /// A session. It exists from its first request until it is [closed](super::Database::close).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub struct Session(Id, u8);
 
 impl Session {
@@ -35,7 +35,7 @@ impl From<Id> for Session {
 
 /// The name of a transaction. Unlike the server's ids, these names do not depend on the past, so equal situations are
 /// equal states.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub(super) enum Xid {
     /// The place in the order of commits. All commits that every snapshot sees have the number 0.
     Committed(u32),
@@ -59,7 +59,7 @@ impl Xid {
 }
 
 /// An open transaction.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub(super) struct Transaction {
     pub(super) isolation: Isolation,
     pub(super) phase: Phase,
@@ -67,7 +67,7 @@ pub(super) struct Transaction {
     pub(super) snapshot: Option<u32>,
 }
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub(super) enum Phase {
     /// A single statement, without `BEGIN`.
     #[default]

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use quorate::Id;
+use quorate::model::{Rename, Renaming};
 use serde::Serialize;
 
 use crate::plain::plain;
@@ -55,6 +56,17 @@ impl From<&'static str> for Value {
     }
 }
 
+impl Rename for Value {
+    fn rename(&self, names: &Renaming<'_>) -> Self {
+        match *self {
+            Self::Node(node) => Self::Node(names.id(node)),
+            #[cfg(feature = "python")]
+            Self::Other(term) => crate::plain::Plain::read(&term.rename(names)).expect("every term is a value"),
+            Self::Null | Self::Number(_) | Self::Text(_) => *self,
+        }
+    }
+}
+
 impl From<Id> for Value {
     fn from(node: Id) -> Self {
         Self::Node(node)
@@ -62,7 +74,7 @@ impl From<Id> for Value {
 }
 
 /// A row: its primary key and its other columns. A column that was never set is `NULL`.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, quorate::Rename)]
 pub struct Row {
     id: Value,
     /// Invariant: no value is `NULL`.

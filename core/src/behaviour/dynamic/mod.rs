@@ -454,6 +454,10 @@ impl Behaviour for Dynamic {
         self.reader(condition).read(&self.data, view)
     }
 
+    fn read_history(&self, _: usize, history: u32) -> u32 {
+        history
+    }
+
     fn judge(&self, condition: usize, view: View<'_>) -> Option<Evidence> {
         self.reader(condition).judge(&self.data, view, None)
     }

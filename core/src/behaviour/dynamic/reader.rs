@@ -75,12 +75,14 @@ impl Reader {
 
     pub(super) fn info(&self) -> ConditionInfo {
         let it = &self.condition;
+        let of_steps = it.kind == Some(PropertyKind::AlwaysStep);
         let reads = match (it.reads.is_some(), it.reads_history || it.linearizable, it.reads_in_flight) {
             (true, false, false) => Reads::Nodes,
+            (true, true, false) if !of_steps => Reads::NodesAndHistory,
             (false, _, false) => Reads::History,
             _ => Reads::World,
         };
-        ConditionInfo { reads, of_steps: it.kind == Some(PropertyKind::AlwaysStep) }
+        ConditionInfo { reads, of_steps }
     }
 
     fn numbers<'a>(&'a self, record: Option<&'a Term>, fields: &'a [&str]) -> impl Iterator<Item = u32> + 'a {
@@ -108,6 +110,8 @@ impl Reader {
             (View::History(history), _) if self.condition.linearizable => {
                 Ok(cast::<Past>(data.get(Kind::History, history)).unexplained(&self.code))
             }
+            // Readings with a whole history hardly recur.
+            _ if self.condition.reads_history => evaluate(),
             (View::Readings(now), None) => self.findings.get((now.into(), Numbers::new()), &|_| evaluate()),
             (View::Readings(now), Some(View::Readings(before))) => {
                 self.findings.get((now.into(), before.into()), &|_| evaluate())
@@ -186,7 +190,7 @@ impl Scene<'_> {
         let history = match self.view {
             View::History(history) => history,
             View::World(world) => world.history,
-            View::Readings(_) => return None,
+            View::Readings(readings) => *readings.get(self.node_count())?,
         };
         self.reader.condition.reads_history.then(|| (history, cast(self.data.get(Kind::History, history))))
     }

@@ -34,6 +34,8 @@ pub(super) struct CachedCondition {
     pub(super) reading_ix: Option<usize>,
     /// For a history condition: its result, indexed by history.
     pub(super) found_in_history: Table<bool>,
+    /// For a condition on nodes and the history: its reading, indexed by history.
+    pub(super) history_readings: Table<u32>,
     /// For a step condition on the history: its result for each pair of histories.
     pub(super) found_in_histories: PairMemo,
     /// For a node condition: its result for recurring readings. See
@@ -50,7 +52,9 @@ pub(super) struct CachedCondition {
 }
 
 /// The bits of a packed cache key, for all nodes together.
-const PACKED_BITS: u32 = 60;
+pub(super) const PACKED_BITS: u32 = 60;
+/// The bits above those, for the reading of the history.
+pub(super) const HISTORY_READING_BITS: u32 = 3;
 /// The bits of one reading. Less than a byte, so that `u8::MAX`, which marks an unknown reading, never fits.
 const MOST_READING_BITS: u32 = 7;
 /// Readings that fill a cache of this size hardly recur.
@@ -123,13 +127,14 @@ impl Conditions {
                 Some(card) => card.kind.shows_in() != ShowsIn::Graph,
                 None => conditions.assumed_ix.contains(&ix),
             };
-            let reading_ix = (info.reads == Reads::Nodes).then(|| conditions.reading_count());
+            let reading_ix = info.reads.has_nodes().then(|| conditions.reading_count());
             conditions.remembered.push(CachedCondition {
                 info: *info,
                 ix,
                 in_search,
                 reading_ix,
                 found_in_history: Table::default(),
+                history_readings: Table::default(),
                 found_in_histories: PairMemo::default(),
                 found_in_readings: PairMemo::default(),
                 symmetric: RwLock::default(),
@@ -138,7 +143,7 @@ impl Conditions {
                 found_at_start: OnceLock::new(),
             });
         }
-        conditions.of_history = conditions.reading(Reads::History);
+        conditions.of_history = conditions.reading(Reads::History).union(conditions.reading(Reads::NodesAndHistory));
         if outline.has_fallible_history {
             conditions.of_history = conditions.of_history.with(conditions.cards.len());
         }
@@ -200,6 +205,16 @@ impl Conditions {
     pub(crate) fn bytes(&self) -> usize {
         let of_readings = self.remembered.iter().map(|remembered| remembered.found_in_readings.bytes());
         of_readings.sum::<usize>() + self.found_in_history.bytes() + self.classes.bytes()
+    }
+
+    /// Whether the condition of a property, or its trigger, reads something of which this is true.
+    pub(crate) fn property_reads(&self, property_ix: usize, has: fn(Reads) -> bool) -> bool {
+        self.of_property(property_ix).into_iter().flatten().any(|ix| has(self.reads(ix)))
+    }
+
+    /// The same for the assumptions.
+    pub(crate) fn assumptions_read(&self, has: fn(Reads) -> bool) -> bool {
+        self.assumed_ix.clone().any(|ix| has(self.reads(ix)))
     }
 
     /// Whether anything is assumed.

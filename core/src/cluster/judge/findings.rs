@@ -65,6 +65,10 @@ impl Judge {
                 Some(packed) => remembered.finds_in_readings(packed, finds),
                 None => finds(),
             },
+            Reads::NodesAndHistory => match self.packed_with_history(remembered, readings) {
+                Some(packed) => remembered.finds_in_readings(packed, finds),
+                None => finds(),
+            },
             Reads::World => finds(),
         }
     }
@@ -93,7 +97,7 @@ impl Judge {
                     [Some((0, from)), Some((0, to))] => remembered.finds_in_readings((from, to), finds),
                     _ => finds(),
                 },
-                Reads::World => finds(),
+                Reads::NodesAndHistory | Reads::World => finds(),
             }
         })
     }
@@ -140,7 +144,7 @@ impl Judge {
                 let find = || judge(View::History(before), View::History(after));
                 (before != after).then(find).flatten()
             }
-            Reads::Nodes => {
+            Reads::Nodes | Reads::NodesAndHistory => {
                 let [before, after] = [before, after].map(|state| self.readings(remembered, state));
                 let find = || judge(View::Readings(&before), View::Readings(&after));
                 (before != after).then(find).flatten()
@@ -207,11 +211,9 @@ impl Judge {
     pub(crate) fn is_ruled_out(&self, state: &[Word], edits: &[(u32, Word)], visible: bool) -> bool {
         let conditions = &self.conditions.remembered[self.conditions.assumed_ix.clone()];
         let history = self.layout().history() as u32;
-        let changes = |reads: Reads| match reads {
-            Reads::History => edits.iter().any(|(position, _)| *position == history),
-            Reads::Nodes => visible,
-            Reads::World => true,
-        };
+        let records = edits.iter().any(|(position, _)| *position == history);
+        let changes =
+            |reads: Reads| reads == Reads::World || visible && reads.has_nodes() || records && reads.has_history();
         if !conditions.iter().any(|remembered| changes(remembered.info.reads)) {
             return false;
         }

@@ -2,6 +2,7 @@
 
 mod conditions;
 mod findings;
+mod images;
 mod panics;
 mod readings;
 mod symmetry;
@@ -11,6 +12,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 
 use self::conditions::Conditions;
 pub use self::conditions::{HANDLERS_BEHAVE, handlers_behave};
+pub(crate) use self::images::ConditionImages;
 pub(crate) use self::vacuity::vacuity;
 use super::nodes::NodeGraphs;
 use super::orbits::{OrbitTables, Orbits};

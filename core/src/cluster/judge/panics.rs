@@ -36,7 +36,12 @@ impl Judge {
         self.found_or_panicked(condition_ix, self.try_evaluate_step(condition_ix, before, after))
     }
 
-    fn try_evaluate_step(&self, ix: usize, before: View<'_>, after: View<'_>) -> Result<Option<Evidence>, Breakdown> {
+    pub(super) fn try_evaluate_step(
+        &self,
+        ix: usize,
+        before: View<'_>,
+        after: View<'_>,
+    ) -> Result<Option<Evidence>, Breakdown> {
         if self.has_not_read(before) || self.has_not_read(after) {
             return Err(not_read());
         }
@@ -59,7 +64,7 @@ impl Judge {
     fn try_evaluate_in(&self, state: &[Word], condition_ix: usize) -> Result<Option<Evidence>, Breakdown> {
         match self.conditions.reads(condition_ix) {
             Reads::History => self.try_evaluate(condition_ix, View::History(self.words.history_of(state))),
-            Reads::Nodes => self.try_evaluate_nodes(condition_ix, state),
+            Reads::Nodes | Reads::NodesAndHistory => self.try_evaluate_nodes(condition_ix, state),
             Reads::World => self.try_evaluate(condition_ix, View::World(&self.words.world(state))),
         }
     }
@@ -69,6 +74,10 @@ impl Judge {
         let readings = self.readings(remembered, state);
         match readings.iter().position(|reading| *reading == NOT_READ) {
             // The panic message is not cached, so read again.
+            Some(place) if place == self.nodes.len() => {
+                let history = self.words.history_of(state);
+                attempt(|| self.graphs().behaviour().read_history(remembered.ix, history)).map(|_| None)
+            }
             Some(node) => {
                 let view = self.words.state(node, state[node]).view();
                 attempt(|| self.graphs().behaviour().read(remembered.ix, node, view)).map(|_| None)
@@ -77,7 +86,7 @@ impl Judge {
         }
     }
 
-    fn try_evaluate(&self, condition_ix: usize, view: View<'_>) -> Result<Option<Evidence>, Breakdown> {
+    pub(super) fn try_evaluate(&self, condition_ix: usize, view: View<'_>) -> Result<Option<Evidence>, Breakdown> {
         if self.has_not_read(view) {
             return Err(not_read());
         }
@@ -94,6 +103,16 @@ impl Judge {
     pub(super) fn read(&self, remembered: &CachedCondition, node: usize, state: u32) -> u32 {
         let view = self.graphs().state(node, state).view();
         attempt(|| self.graphs().behaviour().read(remembered.ix, node, view)).unwrap_or_else(|panic| {
+            self.note_panic(remembered, &panic);
+            NOT_READ
+        })
+    }
+
+    /// What a condition on nodes and the history reads of a history.
+    #[cold]
+    pub(super) fn read_history(&self, remembered: &CachedCondition, history: Word) -> u32 {
+        let history = self.graphs().history(history);
+        attempt(|| self.graphs().behaviour().read_history(remembered.ix, history)).unwrap_or_else(|panic| {
             self.note_panic(remembered, &panic);
             NOT_READ
         })

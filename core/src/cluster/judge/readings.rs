@@ -5,8 +5,9 @@ use std::sync::atomic::Ordering;
 
 use smallvec::SmallVec;
 
-use super::conditions::CachedCondition;
+use super::conditions::{CachedCondition, HISTORY_READING_BITS, PACKED_BITS};
 use super::{Judge, NodeReadings};
+use crate::behaviour::Reads;
 use crate::system::Word;
 
 /// The most nodes whose small readings are looked up once for all conditions.
@@ -85,10 +86,54 @@ impl Judge {
         })
     }
 
+    /// The same for a history.
+    pub(crate) fn history_readings_of(&self, property_ix: usize, history: Word) -> [u32; 2] {
+        let conditions = self.conditions.of_property(property_ix);
+        conditions.map(|ix| ix.map_or(0, |ix| self.history_reading(&self.conditions.remembered[ix], history)))
+    }
+
+    /// A number that is equal for the histories which are the same to a condition.
+    pub(super) fn history_reading(&self, remembered: &CachedCondition, history: Word) -> u32 {
+        match remembered.info.reads {
+            Reads::Nodes => 0,
+            Reads::History | Reads::World => history,
+            Reads::NodesAndHistory => {
+                *remembered.history_readings.get_or_set(history as usize, || self.read_history(remembered, history))
+            }
+        }
+    }
+
+    /// A number that is equal for the states of a node which are the same to all assumptions.
+    pub(crate) fn assumed_reading(&self, node: usize, state: u32) -> u32 {
+        let assumed = self.conditions.remembered[self.conditions.assumed_ix.clone()].iter();
+        let readings: SmallVec<[u32; 4]> =
+            assumed.filter(|it| it.reading_ix.is_some()).map(|it| self.reading(it, node, state)).collect();
+        match readings[..] {
+            [] => 0,
+            [reading] => reading,
+            _ => self.conditions.classes.intern_like(&readings[..]),
+        }
+    }
+
+    /// The readings of the nodes if the condition has them, and then that of the history if it has one.
     pub(super) fn readings(&self, remembered: &CachedCondition, state: &[Word]) -> Vec<u32> {
-        (0..self.nodes.len())
-            .map(|node| self.reading(remembered, node, self.words.state_number(node, state[node])))
-            .collect()
+        let reads = remembered.info.reads;
+        let nodes = 0..if reads.has_nodes() { self.nodes.len() } else { 0 };
+        let of_nodes = nodes.map(|node| self.reading(remembered, node, self.words.state_number(node, state[node])));
+        let of_history = reads.has_history().then(|| self.history_reading(remembered, state[self.layout().history()]));
+        of_nodes.chain(of_history).collect()
+    }
+
+    /// Like [`packed_readings`](Self::packed_readings), with the reading of the history.
+    #[inline(never)]
+    pub(super) fn packed_with_history(
+        &self,
+        remembered: &CachedCondition,
+        readings: &StateReadings<'_>,
+    ) -> Option<(u32, u32)> {
+        let history = self.history_reading(remembered, readings.state[self.layout().history()]);
+        let (high, low) = self.packed_readings(remembered, readings)?;
+        (history < 1 << HISTORY_READING_BITS).then(|| (history << (PACKED_BITS - u32::BITS) | high, low))
     }
 
     /// Packs the readings of all nodes into a cache key, if they are few and small enough to recur.

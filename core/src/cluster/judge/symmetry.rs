@@ -28,7 +28,7 @@ impl Judge {
     pub(super) fn compare_with_images(&self, state: &[Word], found: PropertySet, open: PropertySet) {
         let Some(orbits) = &self.symmetric_so_far() else { return };
         let orbit = orbits.orbit(state);
-        let open = open.without(self.conditions.of_history);
+        let open = open.without(self.conditions.of_state_history);
         for property_ix in open.iter().filter(|property_ix| self.conditions.is_of_protocol(*property_ix)) {
             if !self.is_symmetric(&orbit, property_ix, found.contains(property_ix)) {
                 self.graphs().report_asymmetry(|| self.described_asymmetry(property_ix));
@@ -88,8 +88,7 @@ impl Judge {
         let [before, after] = match remembered.info.reads {
             _ if !remembered.info.of_steps => return false,
             Reads::World => return true,
-            Reads::History => ends.map(|state| vec![state[self.layout().history()]]),
-            Reads::Nodes => ends.map(|state| self.readings(remembered, state)),
+            _ => ends.map(|state| self.readings(remembered, state)),
         };
         let read: Box<[u32]> = [&before[..], &after].concat().into();
         if before == after || remembered.symmetric.read().unwrap_or_else(PoisonError::into_inner).contains(&read) {
@@ -120,10 +119,17 @@ impl Judge {
         }
     }
 
+    /// The conditions on which a verdict under symmetry can rest. The others may name a member.
+    fn preserved_conditions(&self) -> impl Iterator<Item = &CachedCondition> {
+        let properties = (0..self.conditions.cards.len()).filter(|ix| self.preserves(*ix));
+        let conditions = properties.flat_map(|ix| self.conditions.of_property(ix)).flatten();
+        conditions.chain(self.conditions.assumed_ix.clone()).map(|ix| &self.conditions.remembered[ix])
+    }
+
     /// Describes the first condition whose result differs between a history and one of its images, which must all be in
     /// the tables.
     pub(crate) fn asymmetric_history(&self, group: &Group, should_continue: &dyn Fn() -> bool) -> Option<String> {
-        let remembered = self.conditions.remembered.iter();
+        let remembered = self.preserved_conditions();
         let of_history =
             remembered.filter(|remembered| remembered.info.reads == Reads::History && !remembered.info.of_steps);
         let finds = |condition: usize, history: u32| self.evaluate(condition, View::History(history)).is_some();
@@ -144,7 +150,7 @@ impl Judge {
     /// Describes the first case where two node states have equal readings but their images do not. A condition is not
     /// re-evaluated on equal readings, so renaming must preserve their equality.
     pub(crate) fn asymmetric_reading(&self, group: &Group, should_continue: &dyn Fn() -> bool) -> Option<String> {
-        let reading = self.conditions.remembered.iter().filter(|remembered| remembered.reading_ix.is_some());
+        let reading = self.preserved_conditions().filter(|remembered| remembered.reading_ix.is_some());
         let nodes = 0..self.rules().node_count();
         let mut pairs = reading.flat_map(|remembered| nodes.clone().map(move |node| (remembered, node)));
         pairs.find_map(|(remembered, node)| {

@@ -68,7 +68,7 @@ fn is_constant(judge: &Judge, condition: &CachedCondition, start: &[Word]) -> bo
                 .filter(occurs)
                 .all(|state| judge.reading(condition, node, state) == first)
         }),
-        Reads::World => false,
+        Reads::NodesAndHistory | Reads::World => false,
     }
 }
 

@@ -29,14 +29,13 @@ impl NodeGraphs {
         self.effect(node, self.unstarted(node), NodeEvent::Start)
     }
 
-    /// A state in which a node looks as it does after its start, and takes no step.
-    pub(crate) fn inert(&self, node: usize) -> u32 {
-        let started = *self.state(node, self.start(node).state);
+    /// A state in which a node looks as it does in this one, and takes no step.
+    pub(crate) fn inert(&self, node: usize, state: u32) -> u32 {
         self.nodes[node].states.intern(NodeState {
             pace: Pace::Cut,
             timers: Lists::EMPTY,
             choices: Lists::EMPTY,
-            ..started
+            ..*self.state(node, state)
         })
     }
 

@@ -13,7 +13,6 @@ use self::parts::Parts;
 use self::rows::Rows;
 use super::rules::message_of;
 use super::steps::Steps;
-use crate::behaviour::Reads;
 use crate::system::{
     ActionKind, Budgets, Centre, Echo, FairInstance, Forgetting, FreeTimeouts, Part, StarRow, StarSystem, Word,
 };
@@ -31,7 +30,7 @@ impl<'a> Star<'a> {
     /// `None` if fewer than two leaves remain.
     pub(super) fn new(steps: &'a Steps, hubs: &[usize]) -> Option<Self> {
         let has_leaves = steps.rules().node_count() >= hubs.len() + 2;
-        has_leaves.then(|| Self { steps, parts: Parts::new(steps.words(), hubs), rows: Rows::new(steps) })
+        has_leaves.then(|| Self { steps, parts: Parts::new(steps.judge(), hubs), rows: Rows::new(steps) })
     }
 
     /// The nodes with the role of this one.
@@ -152,13 +151,20 @@ impl StarSystem for Star<'_> {
     }
 
     fn reading_of_centre(&self, property_ix: usize, centre: Centre) -> Vec<u32> {
-        let (stage, conditions) = (self.parts.stage(centre), self.steps.judge().conditions());
-        let [own, trigger] = conditions.of_property(property_ix);
-        // The built-in property has no condition, and sees a history that has failed.
-        let reads_history =
-            own.is_none() || own.into_iter().chain(trigger).any(|it| conditions.reads(it) == Reads::History);
+        let stage = self.parts.stage(centre);
+        let judge = self.steps.judge();
+        let history = stage[self.steps.layout().history()];
+        if judge.conditions().of_property(property_ix)[0].is_none() {
+            // The built-in property has no condition. It sees a failure of a hub, of the history or of an assumption.
+            let words = self.steps.words();
+            let of_node = |node| {
+                let has_failed = words.state(node, stage[node]).has_failed();
+                [has_failed.into(), judge.assumed_reading(node, words.state_number(node, stage[node]))]
+            };
+            return (0..self.steps.rules().node_count()).flat_map(of_node).chain([history]).collect();
+        }
         let of_hubs = self.parts.hubs().iter().flat_map(|hub| self.reading_of_node(property_ix, *hub, stage[*hub]));
-        of_hubs.chain(reads_history.then(|| stage[self.steps.layout().history()])).collect()
+        of_hubs.chain(judge.history_readings_of(property_ix, history)).collect()
     }
 
     fn exchanges(&self) -> Vec<usize> {
@@ -177,8 +183,12 @@ impl StarSystem for Star<'_> {
         self.parts.exchanged_part(part, exchange)
     }
 
-    fn exchanged_echo(&mut self, echo: Echo, exchange: usize) -> Option<Echo> {
-        self.rows.exchanged_echo(&self.parts, echo, exchange)
+    fn centre_count(&self) -> Centre {
+        self.parts.centre_count()
+    }
+
+    fn ignore_assumed_readings(&mut self) {
+        self.parts.ignore_assumed_readings();
     }
 
     fn call_work(&self) -> u64 {

@@ -6,6 +6,8 @@ use smallvec::SmallVec;
 
 use super::orphans::{is_at_bound, may_forget, simpler};
 use super::value::{PartValue, canonical};
+use crate::behaviour::Reads;
+use crate::cluster::judge::Judge;
 use crate::cluster::rules::{left_of, message_of, with_message};
 use crate::cluster::words::Words;
 use crate::store::grown;
@@ -21,6 +23,7 @@ pub(super) type State = SmallVec<[Word; 20]>;
 /// A centre is stored as a whole state, in which the leaves are blank and the budgets plentiful. With some parts in
 /// the place of their blanks it is a *projection*, to which the rules of the cluster apply as to any state.
 pub(super) struct Parts<'a> {
+    judge: &'a Judge,
     words: &'a Words,
     hubs: Vec<usize>,
     leaves: Vec<usize>,
@@ -28,6 +31,8 @@ pub(super) struct Parts<'a> {
     leaf_of: Vec<Option<usize>>,
     /// By leaf: a word that takes no step.
     blanks: Vec<Word>,
+    /// (node, what the assumptions read of it) -> a blank with that reading. `None` if they read no nodes.
+    read_blanks: Option<FxHashMap<(usize, u32), Word>>,
     lanes: Vec<usize>,
     centres: IndexSet<State, FxBuildHasher>,
     parts: IndexSet<PartValue, FxBuildHasher>,
@@ -41,14 +46,17 @@ pub(super) struct Parts<'a> {
 }
 
 impl<'a> Parts<'a> {
-    pub(super) fn new(words: &'a Words, hubs: &[usize]) -> Self {
+    pub(super) fn new(judge: &'a Judge, hubs: &[usize]) -> Self {
+        let words = judge.words();
         let (graphs, nodes) = (words.graphs(), 0..words.rules().node_count());
         let leaves: Vec<usize> = nodes.clone().filter(|node| !hubs.contains(node)).collect();
         Self {
+            judge,
             words,
             hubs: hubs.to_vec(),
             leaf_of: nodes.map(|node| leaves.iter().position(|leaf| *leaf == node)).collect(),
-            blanks: leaves.iter().map(|node| words.intern(*node, graphs.inert(*node), Box::default())).collect(),
+            blanks: leaves.iter().map(|node| blank(words, *node, graphs.start(*node).state)).collect(),
+            read_blanks: judge.conditions().assumptions_read(Reads::has_nodes).then(FxHashMap::default),
             leaves,
             lanes: words.rules().layout().falling_budgets(Budgets::COUNT_MAX).take(Budgets::LANES).collect(),
             centres: IndexSet::default(),
@@ -108,9 +116,29 @@ impl<'a> Parts<'a> {
             let hub = self.hubs[at];
             stage[hub] = self.words.word(hub, self.words.state_number(hub, state[hub]), self.select(hub, state, None));
         }
-        self.leaves.iter().zip(&self.blanks).for_each(|(node, blank)| stage[*node] = *blank);
+        self.blank_leaves(&mut stage);
         self.lanes.iter().for_each(|lane| stage[*lane] = PLENTY);
         self.centres.insert_full(stage).0 as Centre
+    }
+
+    /// Replaces each leaf with a blank that looks the same to the assumptions.
+    fn blank_leaves(&mut self, state: &mut [Word]) {
+        for (&node, &first) in self.leaves.iter().zip(&self.blanks) {
+            state[node] = self.read_blanks.as_mut().map_or(first, |blanks| {
+                let own = self.words.state_number(node, state[node]);
+                *blanks
+                    .entry((node, self.judge.assumed_reading(node, own)))
+                    .or_insert_with(|| blank(self.words, node, own))
+            });
+        }
+    }
+
+    pub(super) fn ignore_assumed_readings(&mut self) {
+        self.read_blanks = None;
+    }
+
+    pub(super) fn centre_count(&self) -> Centre {
+        self.centres.len() as Centre
     }
 
     pub(super) fn part_of(&mut self, state: &[Word], leaf: usize) -> Part {
@@ -153,16 +181,22 @@ impl<'a> Parts<'a> {
     }
 
     /// The new id of each node when a leaf and the next one are exchanged.
-    pub(super) fn images(&self, exchange: usize) -> Vec<u8> {
+    fn images(&self, exchange: usize) -> Vec<u8> {
         let mut images: Vec<u8> = (0..self.leaf_of.len()).map(|node| node as u8).collect();
         images.swap(self.leaves[exchange], self.leaves[exchange + 1]);
         images
     }
 
-    /// The history keeps its names, so one that has the name of a leaf fails the test of symmetry.
     pub(super) fn exchanged_centre(&mut self, centre: Centre, exchange: usize) -> Centre {
         let (images, mut stage) = (self.images(exchange), State::from_slice(self.stage(centre)));
         self.hubs.iter().for_each(|hub| stage[*hub] = self.word_under(&images, *hub, stage[*hub]));
+        if self.read_blanks.is_some() {
+            self.leaves.iter().for_each(|node| stage[*node] = self.word_under(&images, *node, stage[*node]));
+            stage.swap(self.leaves[exchange], self.leaves[exchange + 1]);
+            self.blank_leaves(&mut stage);
+        }
+        let history = self.words.rules().layout().history();
+        stage[history] = self.words.graphs().history_under(&images, stage[history]);
         self.centres.insert_full(stage).0 as Centre
     }
 
@@ -195,4 +229,9 @@ impl<'a> Parts<'a> {
             + self.parts.capacity() * (size_of::<PartValue>() + 16)
             + memos
     }
+}
+
+/// A word that looks like a state of a node, and takes no step.
+fn blank(words: &Words, node: usize, state: u32) -> Word {
+    words.intern(node, words.graphs().inert(node, state), Box::default())
 }

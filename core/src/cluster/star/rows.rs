@@ -16,6 +16,8 @@ use crate::system::{
 struct EchoValue {
     hub: usize,
     leaf: usize,
+    /// The blank of the leaf. The assumptions allow the sample with each part that has this one.
+    blank: Word,
     /// If the hub crashes or restarts: the kinds of the step, and of the step that it begins with.
     upheaval: Option<[StepKind; 2]>,
     messages: Box<[u32]>,
@@ -105,6 +107,10 @@ impl<'a> Rows<'a> {
         let is_waiting = is_deadline && !steps.awaits_unreachable(node, place, &here.state);
         row.is_waiting |= is_waiting;
         let Some(mut next) = self.apply(node, step, &here.state) else {
+            if steps.judge().conditions().assume_any() {
+                // Symmetry is verified on the centres, and an image of this step must be blocked too.
+                parts.centre_of(&seen_after(steps, node, step, &here.state));
+            }
             row.owed.extend(self.out.escapes().then_some(Owed { instance, is_deadline }));
             return;
         };
@@ -158,6 +164,7 @@ impl<'a> Rows<'a> {
             let entry = self.echoes.entry(EchoValue {
                 hub,
                 leaf,
+                blank: here.state[node],
                 upheaval: is_upheaval.then_some(sample.name.kinds),
                 messages,
             });
@@ -184,18 +191,6 @@ impl<'a> Rows<'a> {
         self.apply(hub, &step, &state).map_or(part, |next| parts.part_of(&next, leaf))
     }
 
-    pub(super) fn exchanged_echo(&self, parts: &Parts<'_>, echo: Echo, exchange: usize) -> Option<Echo> {
-        let ((value, _), images) = (self.echoes.get_index(echo as usize)?, parts.images(exchange));
-        let node = parts.leaves()[value.leaf];
-        let mut messages: Box<[u32]> =
-            value.messages.iter().map(|it| self.steps.graphs().message_under(&images, node, *it)).collect();
-        if !self.steps.rules().has_channels() {
-            messages.sort_unstable();
-        }
-        let image = EchoValue { leaf: parts.leaf_of(images[node].into())?, messages, ..*value };
-        Some(self.echoes.get_index_of(&image)? as Echo)
-    }
-
     fn name(&self, node: usize, word: Word, step: &Move<'_>) -> Name {
         let (event, message) = (self.steps.event(node, step, word), self.message(node, word, step));
         Name { kinds: [step.kind, step.begun().0], event, message }
@@ -206,6 +201,15 @@ impl<'a> Rows<'a> {
         let place = step.place().or((step.kind == StepKind::Drop).then_some(step.number as usize))?;
         Some(self.steps.words().message_at(node, word, place))
     }
+}
+
+/// A state that looks to the assumptions like the one after a move.
+fn seen_after(steps: &Steps, node: usize, step: &Move<'_>, state: &[Word]) -> State {
+    let history = steps.layout().history();
+    let mut after = State::from_slice(state);
+    after[node] = step.word;
+    after[history] = step.facts.map_or(state[history], |facts| steps.graphs().record(state[history], facts));
+    after
 }
 
 /// The conflict, if a node waits for the answer of another one that is a leaf.

@@ -58,7 +58,8 @@ impl EventSystem for Unlinked<'_> {
             let (cause, step) = (self.cause(node, word, &step)?, self.of_move(node, state, &step));
             (step.costs.len() == usize::from(cause == Cause::Crash)).then_some((cause, step))
         };
-        let steps: Option<_> = read_moves(self.steps.moves(node, word)).map(of_move).collect();
+        let moves = read_moves(self.steps.moves(node, word)).filter(|step| step.kind != StepKind::Pause);
+        let steps: Option<_> = moves.map(of_move).collect();
         steps.ok_or_else(|| format!("{} has a kind of step that it does not know", self.graphs.name(node)))
     }
 
@@ -68,6 +69,9 @@ impl EventSystem for Unlinked<'_> {
     }
 
     fn after_renewals(&self, node: usize, word: Word, messages: &[u32]) -> Vec<Word> {
+        if !self.graphs.renews_timers(node) {
+            return Vec::new();
+        }
         let state = self.words.state(node, word);
         let number = self.words.state_number(node, word);
         let timers = (0..self.graphs.lists().timers(state).len() as u32).map(NodeEvent::Timeout);
@@ -99,17 +103,23 @@ impl EventSystem for Unlinked<'_> {
         let conditions = self.judge.conditions();
         // The built-in property does if the code of the history can fail.
         conditions.read_history(PropertySet::EMPTY.with(property_ix))
-            || conditions
-                .of_property(property_ix)
-                .into_iter()
-                .flatten()
-                .any(|ix| conditions.reads(ix) == Reads::History)
+            || conditions.property_reads(property_ix, Reads::has_history)
+    }
+
+    fn history_readings(&self, property_ix: usize, history: Word) -> [u32; 2] {
+        self.judge.history_readings_of(property_ix, history)
+    }
+
+    fn assumed_reading(&self, node: usize, word: Word) -> u32 {
+        self.judge.assumed_reading(node, self.words.state_number(node, word))
+    }
+
+    fn assumes_of_history(&self) -> bool {
+        self.judge.conditions().assumptions_read(Reads::has_history)
     }
 
     fn reads_world(&self, property_ix: usize) -> bool {
-        let conditions = self.judge.conditions();
-        let is_known = |ix| matches!(conditions.reads(ix), Reads::Nodes | Reads::History);
-        !conditions.of_property(property_ix).into_iter().flatten().all(is_known)
+        self.judge.reads_world(property_ix)
     }
 
     fn without_messages(&self, node: usize, word: Word) -> Word {

@@ -38,6 +38,7 @@ pub(super) struct Reduced {
 
 impl Reduced {
     fn new(network: &Network<'_>, state: &[Word], row: Rc<Row>, moves: Range<usize>) -> Self {
+        debug_assert!(row.moves[moves.clone()].iter().any(|step| !step.is_fault()), "the moves have a key");
         Self { count: allowed_count(network, state, &row.moves[moves.clone()]), row, moves }
     }
 }
@@ -252,7 +253,7 @@ impl Chooser {
 
 #[inline]
 fn allowed_count(network: &Network<'_>, state: &[Word], moves: &[Move]) -> usize {
-    moves.iter().filter(|step| network.allows(state, step)).count()
+    moves.iter().filter(|step| network.affords(state, step)).count()
 }
 
 /// Whether these moves are fewer than the best so far.
@@ -275,10 +276,11 @@ fn leads_on(network: &mut Network<'_>, state: &[Word], moves: &[Move]) -> bool {
     keys.any(|key| !may_loop(key, &network.graphs) || network.apply(state, key)[..] != *state)
 }
 
-/// Whether no property that needs the order of steps can see this one.
+/// Whether no assumption, and no property that needs the order of steps, can see this one.
 fn is_unseen(graphs: &Graphs<'_>, scope: Scope, step: StepId) -> bool {
-    let Step { facts, changes, .. } = graphs.step(step);
+    let Step { facts, changes, is_blockable, .. } = graphs.step(step);
     (facts.is_none() || graphs.lacks(Guard::Facts))
+        && (!is_blockable || graphs.lacks(Guard::AssumedReadings))
         && (changes.intersection(scope.watched).is_empty() || graphs.lacks(Guard::Watched))
 }
 

@@ -1,11 +1,11 @@
-//! The results of properties, by what they read.
+//! The results of properties and assumptions, by what they read.
 
-use indexmap::IndexMap;
-use rustc_hash::FxBuildHasher;
+use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
-use super::graphs::{Graphs, SlotId};
-use crate::system::{PropertyKind, PropertySet, TransitionSystem, Word};
+use super::graphs::Graphs;
+use super::guards::Guard;
+use crate::system::{ConditionVerifier, PropertyKind, PropertySet, TransitionSystem, Word};
 
 /// A slot for each node, then the history. For a step property, two of these in a row.
 pub(super) type Scene = SmallVec<[u32; 16]>;
@@ -27,15 +27,29 @@ pub(super) struct Conditions<'a> {
     /// A state of the system, for its budgets.
     start: Box<[Word]>,
     of_history: PropertySet,
-    /// By the property and its readings: the result, and the first scene with these readings.
-    results: IndexMap<Numbers, (Outcome, Numbers), FxBuildHasher>,
+    assumes_of_history: bool,
+    /// By the property and its readings.
+    results: FxHashMap<Numbers, Outcome>,
+    /// By the readings of the assumptions: whether one is broken.
+    broken: FxHashMap<Numbers, bool>,
+    /// It has a state for each of these results. `None` without exchanges.
+    verifier: Option<Box<dyn ConditionVerifier + 'a>>,
     key: Vec<u32>,
 }
 
 impl<'a> Conditions<'a> {
     pub(super) fn new(system: &'a dyn TransitionSystem, graphs: &Graphs<'_>) -> Self {
         let of_history = PropertySet::of(system.properties().len(), |ix| graphs.nodes().reads_history(ix));
-        Self { system, start: graphs.nodes().start().0, of_history, results: IndexMap::default(), key: Vec::new() }
+        Self {
+            system,
+            start: graphs.nodes().start().0,
+            of_history,
+            assumes_of_history: graphs.nodes().assumes_of_history(),
+            results: FxHashMap::default(),
+            broken: FxHashMap::default(),
+            verifier: system.condition_verifier().filter(|_| !graphs.nodes().exchanges().is_empty()),
+            key: Vec::new(),
+        }
     }
 
     pub(super) fn kind(&self, property_ix: usize) -> PropertyKind {
@@ -62,32 +76,60 @@ impl<'a> Conditions<'a> {
         self.key.push(property_ix as u32);
         for state in scene.chunks(node_count + 1) {
             state[..node_count].iter().for_each(|slot| self.key.extend(graphs.slot(*slot).readings[property_ix]));
-            self.key.extend(self.of_history.contains(property_ix).then_some(state[node_count]));
+            if self.of_history.contains(property_ix) {
+                self.key.extend(graphs.nodes().history_readings(property_ix, state[node_count]));
+            }
         }
-        if let Some((outcome, _)) = self.results.get(&self.key[..]) {
+        if let Some(outcome) = self.results.get(&self.key[..]) {
             return *outcome;
         }
         graphs.add_work(graphs.nodes().call_work());
         let outcome = self.compute(graphs, property_ix, scene);
-        self.results.insert(self.key[..].into(), (outcome, scene.into()));
+        self.results.insert(self.key[..].into(), outcome);
         outcome
     }
 
-    fn compute(&self, graphs: &Graphs<'_>, property_ix: usize, scene: &[u32]) -> Outcome {
-        let (system, open, node_count) = (self.system, PropertySet::EMPTY.with(property_ix), graphs.node_count());
-        let state_of = |scene: &[u32]| {
-            let mut state = Scene::from_slice(&self.start);
-            state.iter_mut().zip(&scene[..node_count]).for_each(|(word, slot)| *word = graphs.slot(*slot).word);
-            state[node_count] = scene[node_count];
-            state
-        };
-        let (first, second) = scene.split_at(node_count + 1);
-        let state = state_of(first);
+    /// Whether a scene breaks an assumption.
+    pub(super) fn is_assumed_away(&mut self, graphs: &mut Graphs<'_>, scene: &[u32]) -> bool {
+        let node_count = graphs.node_count();
+        graphs.add_work(3);
+        self.key.clear();
+        self.key.extend(scene[..node_count].iter().map(|slot| graphs.slot(*slot).assumed));
+        self.key.extend(self.assumes_of_history.then_some(scene[node_count]));
+        if let Some(is_broken) = self.broken.get(&self.key[..]) {
+            return *is_broken;
+        }
+        graphs.add_work(graphs.nodes().call_work());
+        let state = self.state_of(graphs, scene);
+        if let Some(verifier) = self.verifier().filter(|_| !graphs.lacks(Guard::SymmetricAssumptions)) {
+            verifier.add_assumed(&state);
+        }
+        *self.broken.entry(self.key[..].into()).or_insert(graphs.nodes().is_assumed_away(&state))
+    }
+
+    /// A state of the system that looks like a scene.
+    fn state_of(&self, graphs: &Graphs<'_>, scene: &[u32]) -> SmallVec<[Word; 16]> {
+        let node_count = graphs.node_count();
+        let mut state = SmallVec::from_slice(&self.start);
+        state.iter_mut().zip(&scene[..node_count]).for_each(|(word, slot)| *word = graphs.slot(*slot).word);
+        state[node_count] = scene[node_count];
+        state
+    }
+
+    fn compute(&mut self, graphs: &Graphs<'_>, property_ix: usize, scene: &[u32]) -> Outcome {
+        let system = self.system;
+        let open = PropertySet::EMPTY.with(property_ix);
+        let (first, second) = scene.split_at(graphs.node_count() + 1);
+        let state = self.state_of(graphs, first);
         if !second.is_empty() {
-            return Outcome {
-                finds: !system.step_findings(&state, &state_of(second), open).is_empty(),
-                ..Outcome::default()
-            };
+            let after = self.state_of(graphs, second);
+            if let Some(verifier) = self.verifier() {
+                verifier.add_step(open, &state, &after);
+            }
+            return Outcome { finds: !system.step_findings(&state, &after, open).is_empty(), ..Outcome::default() };
+        }
+        if let Some(verifier) = self.verifier() {
+            verifier.add(open, &state);
         }
         let finds = !system.findings(&state, open).is_empty();
         let asks = match self.kind(property_ix) {
@@ -103,14 +145,13 @@ impl<'a> Conditions<'a> {
         self.results.len()
     }
 
-    /// The property, the scene and the outcome of a result.
-    pub(super) fn result(&self, index: usize) -> (usize, Vec<SlotId>, Outcome) {
-        let (key, (outcome, scene)) = self.results.get_index(index).expect("the index is below the count");
-        (key[0] as usize, scene.to_vec(), *outcome)
+    pub(super) fn verifier(&mut self) -> Option<&mut (dyn ConditionVerifier + 'a)> {
+        self.verifier.as_deref_mut()
     }
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
-        self.results.len() * (96 + 12 * self.start.len())
+        let verified = self.verifier.as_ref().map_or(0, |verifier| verifier.bytes());
+        (self.results.len() + self.broken.len()) * (48 + 8 * self.start.len()) + verified
     }
 }

@@ -154,7 +154,7 @@ impl Diamonds {
             } else if let Some(reason) = corner.conflicting.iter().find(|set| set.is_subset(messages)) {
                 path.unite(reason);
                 return Err(path);
-            } else if depth > DEPTH_MAX || !graphs.is_up(graphs.step(step).to) {
+            } else if depth > DEPTH_MAX || !graphs.is_up(graphs.step(step).to) || may_unblock_choice(graphs, step) {
                 return Err(path);
             } else if seen.len() > SLOTS_MAX {
                 return Err(messages.clone());
@@ -268,4 +268,16 @@ fn is_only_release(graphs: &mut Graphs<'_>, skipped: SlotId, kept: [SlotId; 3]) 
     let mut instances = |slot| graphs.own(slot).iter().map(|event| graphs.event(*event).instance).collect::<Bits>();
     let lost = instances(kept[0]).without(&instances(skipped));
     !lost.is_empty() && lost.intersection(&instances(kept[1])).intersects(&instances(kept[2]))
+}
+
+/// Whether a step adds an option to an open choice. If assumptions block all others, that ends a moment at which the
+/// choice is disabled.
+fn may_unblock_choice(graphs: &mut Graphs<'_>, step: StepId) -> bool {
+    if !graphs.nodes().has_assumptions() || graphs.lacks(Guard::SkippedRelease) {
+        return false;
+    }
+    let Step { from, to, .. } = *graphs.step(step);
+    let [before, after] = [from, to].map(|slot| graphs.own(slot));
+    let was_open = |new: &EventId| before.iter().any(|old| graphs.event(*old).instance == graphs.event(*new).instance);
+    after.iter().filter(|event| !before.contains(event)).any(was_open)
 }

@@ -7,7 +7,7 @@ use super::conditions::Outcome;
 use super::futures::Poll;
 use super::graphs::{EventId, Step};
 use super::guards::Guard;
-use super::network::{Network, State};
+use super::network::State;
 use super::round::{Model, Round};
 use super::stored::{EdgeIx, StateIx};
 use crate::engine::StopReason;
@@ -52,6 +52,7 @@ pub(super) struct Ends<'e, 'r, 'a> {
 
 impl<'e, 'r, 'a> Ends<'e, 'r, 'a> {
     pub(super) fn new(round: &'e mut Round<'r, 'a>, poll: Poll<'e>) -> Self {
+        debug_assert_eq!(round.queued_count(), 0, "the round has finished");
         Self { round, poll, courses: FxHashMap::default(), fair: None, closed: None }
     }
 
@@ -164,7 +165,7 @@ impl<'e, 'r, 'a> Ends<'e, 'r, 'a> {
         let mut fair = Vec::new();
         for component in self.round.stored.components(inside, &|_| true) {
             let (first, members) = (component[0], Members::from_iter(component));
-            let enabled = enabled(&mut self.round.model.network, self.round.stored.state(first));
+            let enabled = enabled(self.round.model, self.round.stored.state(first));
             if enabled.iter().all(|instance| self.release(&members, first, instance).is_some()) {
                 fair.push(members);
             }
@@ -218,8 +219,7 @@ impl<'e, 'r, 'a> Ends<'e, 'r, 'a> {
 
     /// A cycle through a fair component that takes or disables each instance which is enabled at its start.
     fn tour(&mut self, members: &Members, start: StateIx) -> Vec<EdgeIx> {
-        let mut pending: Vec<_> =
-            enabled(&mut self.round.model.network, self.round.stored.state(start)).iter().collect();
+        let mut pending: Vec<_> = enabled(self.round.model, self.round.stored.state(start)).iter().collect();
         let (mut tour, mut here) = (Vec::new(), start);
         while let Some(path) = pending.first().and_then(|instance| self.release(members, here, *instance)) {
             for edge in path {
@@ -234,16 +234,16 @@ impl<'e, 'r, 'a> Ends<'e, 'r, 'a> {
     }
 
     fn course(&mut self, edge: EdgeIx) -> &Course {
-        let Round { model: Model { network, conditions, .. }, stored, .. } = &mut *self.round;
+        let Round { model, stored, .. } = &mut *self.round;
         self.courses.entry(edge).or_insert_with(|| {
             let (mut state, history) =
-                (State::from_slice(stored.state(stored.edge(edge).from)), network.graphs.node_count());
-            let mut course = Course { kept: enabled(network, &state), changes: PropertySet::EMPTY, is_idle: true };
+                (State::from_slice(stored.state(stored.edge(edge).from)), model.network.graphs.node_count());
+            let mut course = Course { kept: enabled(model, &state), changes: PropertySet::EMPTY, is_idle: true };
             for &(event, handling) in stored.labels(edge) {
                 let (next, step) =
-                    network.follow(&state, (event, handling)).expect("the answers of a round do not change");
-                course.kept = course.kept.intersection(&enabled(network, &next));
-                let graphs = &network.graphs;
+                    model.network.follow(&state, (event, handling)).expect("the answers of a round do not change");
+                course.kept = course.kept.intersection(&enabled(model, &next));
+                let graphs = &model.network.graphs;
                 if handling != Handling::Duplicate {
                     course.kept.remove(graphs.event(event).instance);
                 }
@@ -253,7 +253,7 @@ impl<'e, 'r, 'a> Ends<'e, 'r, 'a> {
                     course.is_idle &= graphs.nodes().is_idle_between(from.node, from.word, to.word);
                 }
                 if next[history] != state[history] {
-                    (course.changes, course.is_idle) = (course.changes.union(conditions.of_history()), false);
+                    (course.changes, course.is_idle) = (course.changes.union(model.conditions.of_history()), false);
                 }
                 state = next;
             }
@@ -263,13 +263,16 @@ impl<'e, 'r, 'a> Ends<'e, 'r, 'a> {
 }
 
 /// The instances of fairness that a state enables.
-fn enabled(network: &mut Network<'_>, state: &[Word]) -> Bits {
+fn enabled(model: &mut Model<'_>, state: &[Word]) -> Bits {
     let mut instances = Bits::default();
-    network.graphs.add_work(network.graphs.node_count() as u64);
-    for node in 0..network.graphs.node_count() {
-        let row = network.row(state, node);
-        instances
-            .extend(row.moves.iter().filter(|it| !it.is_fault()).map(|it| network.graphs.event(it.event).instance));
+    let node_count = model.network.graphs.node_count();
+    model.network.graphs.add_work(node_count as u64);
+    for node in 0..node_count {
+        for step in model.network.row(state, node).moves.iter().filter(|step| !step.is_fault()) {
+            if model.allows(state, step) || model.network.graphs.lacks(Guard::BlockedInstances) {
+                instances.insert(model.network.graphs.event(step.event).instance);
+            }
+        }
     }
     instances
 }

@@ -43,6 +43,8 @@ pub(super) struct Slot {
     pub(super) life: NodeLife,
     /// By property: what its condition and its trigger read.
     pub(super) readings: Box<[[u32; 2]]>,
+    /// What the assumptions read.
+    pub(super) assumed: u32,
     /// The known steps that are not ignored.
     pub(super) edges: Vec<Edge>,
     /// The events that need no message, ascending. `None` until they are needed.
@@ -67,6 +69,8 @@ pub(super) struct Step {
     pub(super) facts: Option<u32>,
     /// The properties that read something else of the node after it.
     pub(super) changes: PropertySet,
+    /// Whether it changes what an assumption reads. No other step can be blocked.
+    pub(super) is_blockable: bool,
     pub(super) is_known: bool,
 }
 
@@ -97,7 +101,6 @@ pub(super) struct Graphs<'a> {
     steps: Vec<Step>,
     known: Vec<StepId>,
     reached: Vec<SlotId>,
-    opened: Vec<SlotId>,
     /// By node: the messages to it, and those from it.
     to: Vec<Bits>,
     from: Vec<Bits>,
@@ -123,7 +126,6 @@ impl<'a> Graphs<'a> {
             steps: Vec::new(),
             known: Vec::new(),
             reached: Vec::new(),
-            opened: Vec::new(),
             to: vec![Bits::default(); nodes.node_count()],
             from: vec![Bits::default(); nodes.node_count()],
             work: 0,
@@ -179,10 +181,6 @@ impl<'a> Graphs<'a> {
         self.slot(slot).life == NodeLife::Up
     }
 
-    pub(super) fn slot_count(&self) -> usize {
-        self.slots.len()
-    }
-
     pub(super) fn step_count(&self) -> usize {
         self.steps.len()
     }
@@ -211,7 +209,17 @@ impl<'a> Graphs<'a> {
             let (kept, count) = self.properties;
             let read = |ix| if kept.contains(ix) { self.nodes.readings(ix, node, word) } else { [0; 2] };
             let (life, readings) = (self.nodes.life(node, word), (0..count).map(read).collect());
-            self.slots.push(Slot { node, word, life, readings, edges: Vec::new(), own: None, is_reached: false });
+            let assumed = self.nodes.assumed_reading(node, word);
+            self.slots.push(Slot {
+                node,
+                word,
+                life,
+                readings,
+                assumed,
+                edges: Vec::new(),
+                own: None,
+                is_reached: false,
+            });
             self.step_ids.push(FxHashMap::default());
             self.slots.len() as SlotId - 1
         })
@@ -254,17 +262,11 @@ impl<'a> Graphs<'a> {
         }
     }
 
-    /// The slots whose [own](Self::own) events were computed.
-    pub(super) fn opened(&self) -> &[SlotId] {
-        &self.opened
-    }
-
     /// The events of a slot that need no message, with its crash.
     pub(super) fn own(&mut self, slot: SlotId) -> Rc<[EventId]> {
         if let Some(own) = &self.slot(slot).own {
             return Rc::clone(own);
         }
-        self.opened.push(slot);
         let Slot { node, word, .. } = *self.slot(slot);
         let steps = self.nodes.own_steps(node, word).unwrap_or_else(|obstacle| {
             self.obstacle = Some(obstacle);
@@ -317,10 +319,25 @@ impl<'a> Graphs<'a> {
         self.work += self.nodes.call_work();
         let to = step.map_or(from, |step| self.slot_id(self.slot(from).node, step.word));
         let sends = step.map(|step| self.messages(&step.sends)).unwrap_or_default();
+        self.insert_step([from, to], event, sends, step.and_then(|step| step.facts))
+    }
+
+    /// Adds a step whose result is certain.
+    pub(super) fn insert_step(
+        &mut self,
+        [from, to]: [SlotId; 2],
+        event: EventId,
+        sends: Sends,
+        facts: Option<u32>,
+    ) -> StepId {
+        debug_assert!([from, to].iter().all(|slot| self.slot(*slot).node == self.event(event).node));
         let changes = self.properties.0.filter(|ix| self.slot(from).readings[ix] != self.slot(to).readings[ix]);
-        let (facts, number) = (step.and_then(|step| step.facts), self.steps.len() as StepId);
-        self.steps.push(Step { from, event, to, sends, facts, changes, is_known: false });
-        self.step_ids[from as usize].insert(event, number);
+        let is_blockable =
+            self.slot(from).assumed != self.slot(to).assumed || facts.is_some() && self.nodes.assumes_of_history();
+        let number = self.steps.len() as StepId;
+        self.steps.push(Step { from, event, to, sends, facts, changes, is_blockable, is_known: false });
+        let earlier = self.step_ids[from as usize].insert(event, number);
+        debug_assert!(earlier.is_none(), "a step is computed once");
         number
     }
 
@@ -339,7 +356,7 @@ impl<'a> Graphs<'a> {
         is_new
     }
 
-    /// The step for an event that some state enables.
+    /// The step for an event that some state enables, even if an assumption blocks it there.
     pub(super) fn take(&mut self, slot: SlotId, event: EventId) -> Option<StepId> {
         let step = self.compute(slot, event)?;
         if self.learn(step) {

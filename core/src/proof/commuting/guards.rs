@@ -44,11 +44,25 @@ pub enum Guard {
     RenamedInstances,
     /// Liveness is declined if an unordered network duplicates without a bound.
     BoundedDuplicates,
+    /// An exchange of members renames the history too.
+    RenamedHistory,
+    /// An exchange of members changes the result of no assumption.
+    SymmetricAssumptions,
+    /// No step of a reduced state changes what an assumption reads of its node.
+    AssumedReadings,
+    /// Fairness does not ask for a step that an assumption blocks.
+    BlockedInstances,
+    /// A key changes no reading of a property that also reads the history.
+    OtherHistories,
+    /// Steps that set a timer again are ignored only if every run ends.
+    EndingRuns,
+    /// Deadlocks and liveness are declined if a pause or a partition need not end.
+    EndingDelays,
 }
 
 impl Guard {
     /// Every guard.
-    pub const ALL: [Self; 20] = [
+    pub const ALL: [Self; 27] = [
         Self::Confirmation,
         Self::Cycles,
         Self::Harmless,
@@ -69,6 +83,13 @@ impl Guard {
         Self::SymmetricConditions,
         Self::RenamedInstances,
         Self::BoundedDuplicates,
+        Self::RenamedHistory,
+        Self::SymmetricAssumptions,
+        Self::AssumedReadings,
+        Self::BlockedInstances,
+        Self::OtherHistories,
+        Self::EndingRuns,
+        Self::EndingDelays,
     ];
 }
 

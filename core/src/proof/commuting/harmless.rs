@@ -49,6 +49,10 @@ impl Harmless {
     ) -> bool {
         let Step { from, to, changes, .. } = *graphs.step(step);
         let changed = changes.intersection(self.properties);
+        // The graphs do not say which histories can occur.
+        if !changed.intersection(conditions.of_history()).is_empty() && !graphs.lacks(Guard::OtherHistories) {
+            return false;
+        }
         let is_harmless = |property_ix: usize| {
             let readings = [from, to].map(|slot| graphs.slot(slot).readings[property_ix]);
             let change = Change { property_ix, node: graphs.slot(from).node, readings };

@@ -1,45 +1,44 @@
-//! Exchanges of two members of a role, and their verification.
+//! Exchanges of two members of a role, and the images of values and steps.
 //!
-//! Every exchange is a guess. It is dropped at the first step or condition that it does not preserve.
+//! Every exchange is a guess. It is dropped at the first call or condition that it does not preserve.
 
 use rustc_hash::FxHashMap;
 
-use super::conditions::Conditions;
 use super::futures::Poll;
 use super::graphs::{Event, EventId, Graphs, Slot, SlotId, Step, StepId};
 use super::guards::Guard;
 use crate::engine::StopReason;
-use crate::system::NodeLife;
+use crate::system::{NodeLife, Word};
 
 /// An exchange, by its index among all that were guessed.
 pub(super) type Exchange = u16;
 
-/// How much was verified: steps, the events of slots, slots, results of conditions, and known steps.
-#[derive(Clone, Copy, Default)]
-struct Verified {
-    steps: usize,
-    opened: usize,
-    slots: usize,
-    results: usize,
-    known: usize,
-}
+/// The work of a new image of a value, and of one of a step, in steps of the full search.
+const VALUE_WORK: u64 = 20;
+const STEP_WORK: u64 = 5;
 
+#[derive(Default)]
 pub(super) struct Images {
     pairs: Vec<[usize; 2]>,
     /// The exchanges that nothing has refuted.
     valid: Vec<Exchange>,
+    /// Whether the history is renamed. Otherwise nothing is recorded.
+    has_history: bool,
     slots: FxHashMap<(SlotId, Exchange), SlotId>,
     events: FxHashMap<(EventId, Exchange), EventId>,
-    /// (exchange, property, node, readings) -> the readings of the image.
-    readings: FxHashMap<(Exchange, usize, usize, [u32; 2]), [u32; 2]>,
-    verified: Verified,
+    histories: FxHashMap<(Word, Exchange), Word>,
+    /// The number of known steps whose images are known too.
+    learned_count: usize,
 }
 
 impl Images {
-    /// Keeps the exchanges that map the first slots to each other.
-    pub(super) fn new(graphs: &mut Graphs<'_>, pairs: Vec<[usize; 2]>, starts: &[SlotId]) -> Self {
-        let (valid, slots, events, readings, verified) = Default::default();
-        let mut images = Self { pairs, valid, slots, events, readings, verified };
+    /// Keeps the exchanges that map the first slots to each other. The first messages and the first history may differ
+    /// from their images: a round begins with an image of the initial state, as with any other.
+    pub(super) fn new(graphs: &mut Graphs<'_>, has_history: bool) -> Self {
+        let start = graphs.nodes().start().0;
+        let starts: Vec<_> = (0..graphs.node_count()).map(|node| graphs.slot_id(node, start[node])).collect();
+        let has_history = has_history && !graphs.lacks(Guard::RenamedHistory);
+        let mut images = Self { pairs: graphs.nodes().exchanges(), has_history, ..Self::default() };
         for exchange in 0..images.pairs.len() as Exchange {
             let is_kept = |(node, slot)| images.slot(graphs, slot, exchange) == starts[images.node(node, exchange)];
             if starts.iter().copied().enumerate().all(is_kept) {
@@ -47,6 +46,19 @@ impl Images {
             }
         }
         images
+    }
+
+    pub(super) fn has_history(&self) -> bool {
+        self.has_history
+    }
+
+    pub(super) fn valid_pairs(&self) -> Vec<[usize; 2]> {
+        self.valid.iter().map(|exchange| self.pair(*exchange)).collect()
+    }
+
+    pub(super) fn refute(&mut self, pair: [usize; 2]) {
+        debug_assert!(self.valid_pairs().contains(&pair));
+        self.valid.retain(|exchange| self.pairs[usize::from(*exchange)] != pair);
     }
 
     pub(super) fn valid(&self) -> &[Exchange] {
@@ -69,7 +81,7 @@ impl Images {
         if let Some(image) = self.slots.get(&(slot, exchange)) {
             return *image;
         }
-        graphs.add_work(100);
+        graphs.add_work(VALUE_WORK);
         let Slot { node, word, .. } = *graphs.slot(slot);
         let image =
             graphs.slot_id(self.node(node, exchange), graphs.nodes().exchanged_word(node, word, self.pair(exchange)));
@@ -93,111 +105,56 @@ impl Images {
         exchanges.iter().fold(event, |event, exchange| self.event(graphs, event, *exchange))
     }
 
-    /// Verifies all that was computed and all its images, and learns the images of the known steps. Returns whether each
-    /// exchange is still valid.
+    pub(super) fn history(&mut self, graphs: &mut Graphs<'_>, history: Word, exchange: Exchange) -> Word {
+        let pair = self.pair(exchange);
+        *self.histories.entry((history, exchange)).or_insert_with(|| {
+            graphs.add_work(VALUE_WORK);
+            graphs.nodes().exchanged_history(history, pair)
+        })
+    }
+
+    /// Learns all images of the known steps. The calls of the model so far must be verified.
     ///
     /// # Errors
     /// If the search must end.
-    pub(super) fn confirm(
-        &mut self,
-        graphs: &mut Graphs<'_>,
-        conditions: &mut Conditions<'_>,
-        poll: Poll<'_>,
-    ) -> Result<bool, StopReason> {
-        let valid_count = self.valid.len();
-        while !self.valid.is_empty() {
-            let (Verified { steps, opened, slots, results, known }, mut valid) = (self.verified, self.valid.clone());
-            graphs.add_work(5 * valid.len() as u64);
-            if steps < graphs.step_count() {
-                valid.retain(|it| self.keeps_step(graphs, steps as StepId, *it) || graphs.lacks(Guard::SymmetricSteps));
-                self.verified.steps += 1;
-            } else if let Some(&slot) = graphs.opened().get(opened) {
-                valid.retain(|it| self.keeps_own(graphs, slot, *it) || graphs.lacks(Guard::SymmetricSteps));
-                self.verified.opened += 1;
-            } else if slots < graphs.slot_count() {
-                valid.retain(|it| self.keeps_slot(graphs, slots as SlotId, *it));
-                self.verified.slots += 1;
-            } else if results < conditions.count() {
-                valid.retain(|it| {
-                    self.keeps_result(graphs, conditions, results, *it) || graphs.lacks(Guard::SymmetricConditions)
-                });
-                self.verified.results += 1;
-            } else if let Some(&step) = graphs.known().get(known) {
-                for exchange in &valid {
-                    if let Some(image) = self.step(graphs, step, *exchange) {
-                        graphs.learn(image);
-                    }
+    pub(super) fn learn(&mut self, graphs: &mut Graphs<'_>, poll: Poll<'_>) -> Result<(), StopReason> {
+        while let Some(&step) = graphs.known().get(self.learned_count) {
+            for at in 0..self.valid.len() {
+                let image = self.step(graphs, step, self.valid[at]);
+                debug_assert!(image.is_some() || graphs.lacks(Guard::SymmetricSteps), "a verified step has images");
+                if let Some(image) = image {
+                    graphs.learn(image);
                 }
-                self.verified.known += 1;
-            } else {
-                break;
             }
-            self.valid = valid;
+            self.learned_count += 1;
             poll(graphs)?;
         }
-        Ok(self.valid.len() == valid_count)
+        Ok(())
     }
 
+    /// The verifier has made the call of the image, so renaming gives its result.
     fn step(&mut self, graphs: &mut Graphs<'_>, step: StepId, exchange: Exchange) -> Option<StepId> {
-        let Step { from, event, .. } = *graphs.step(step);
-        let (from, event) = (self.slot(graphs, from, exchange), self.event(graphs, event, exchange));
-        graphs.compute(from, event)
-    }
-
-    fn keeps_step(&mut self, graphs: &mut Graphs<'_>, step: StepId, exchange: Exchange) -> bool {
-        let Some(image) = self.step(graphs, step, exchange) else { return false };
-        let Step { from, event, to, ref sends, .. } = *graphs.step(step);
-        let (mut sends, there) = (sends.clone(), graphs.step(image).to);
+        graphs.add_work(STEP_WORK);
+        let Step { from, event, to, facts, .. } = *graphs.step(step);
+        let from = self.slot(graphs, from, exchange);
+        let event = self.event(graphs, event, exchange);
+        // The own steps of a slot are computed together, and the text of a failure may have names.
+        let needs_call = graphs.event(event).sender.is_none() || graphs.slot(to).life == NodeLife::Failed;
+        if needs_call || graphs.computed(from, event).is_some() {
+            return graphs.compute(from, event);
+        }
+        let mut sends = graphs.step(step).sends.clone();
         for message in &mut sends {
             *message = self.event(graphs, *message, exchange);
         }
         graphs.arrange(&mut sends);
-        // The text of a failure may have names.
-        let have_failed = [to, there].iter().all(|slot| graphs.slot(*slot).life == NodeLife::Failed);
-        let is_inverse = |images: &mut Self, graphs: &mut Graphs<'_>| {
-            let (slot, renamed) = (graphs.step(image).from, graphs.step(image).event);
-            images.slot(graphs, slot, exchange) == from && images.event(graphs, renamed, exchange) == event
-        };
-        (have_failed || self.slot(graphs, to, exchange) == there)
-            && sends == graphs.step(image).sends
-            && is_inverse(self, graphs)
-    }
-
-    /// Whether the exchange is its own inverse for a slot, and maps equal readings to equal readings.
-    fn keeps_slot(&mut self, graphs: &mut Graphs<'_>, slot: SlotId, exchange: Exchange) -> bool {
-        let image = self.slot(graphs, slot, exchange);
-        let is_inverse = self.slot(graphs, image, exchange) == slot;
-        let (here, there) = (graphs.slot(slot), graphs.slot(image));
-        let is_mapped = |(ix, (here_read, there_read)): (usize, (&[u32; 2], &[u32; 2]))| {
-            self.readings.entry((exchange, ix, here.node, *here_read)).or_insert(*there_read) == there_read
-        };
-        is_inverse && here.readings.iter().zip(&there.readings).enumerate().all(is_mapped)
-    }
-
-    /// Whether a slot and its image have the same number of events of their own. Their steps are compared one by one.
-    fn keeps_own(&mut self, graphs: &mut Graphs<'_>, slot: SlotId, exchange: Exchange) -> bool {
-        let image = self.slot(graphs, slot, exchange);
-        graphs.own(slot).len() == graphs.own(image).len()
-    }
-
-    fn keeps_result(
-        &mut self,
-        graphs: &mut Graphs<'_>,
-        conditions: &mut Conditions<'_>,
-        index: usize,
-        exchange: Exchange,
-    ) -> bool {
-        let (property_ix, mut scene, outcome) = conditions.result(index);
-        let ([one, other], node_count) = (self.pair(exchange), graphs.node_count());
-        for state in scene.chunks_mut(node_count + 1) {
-            state[..node_count].iter_mut().for_each(|slot| *slot = self.slot(graphs, *slot, exchange));
-            state.swap(one, other);
-        }
-        conditions.evaluate(graphs, property_ix, &scene) == outcome
+        let to = self.slot(graphs, to, exchange);
+        let facts = facts.map(|facts| graphs.nodes().exchanged_facts(facts, self.pair(exchange)));
+        Some(graphs.insert_step([from, to], event, sends, facts))
     }
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
-        (self.slots.capacity() + self.events.capacity()) * 16 + self.readings.capacity() * 48
+        (self.slots.capacity() + self.events.capacity() + self.histories.capacity()) * 16
     }
 }

@@ -38,7 +38,7 @@
 //! in each fully expanded state. So the search follows each finite run to its end, but for the added keys.
 //!
 //! - *Invariants and witnesses* (`harmless`). A key never turns a state with a finding into one without, whatever the
-//!   other nodes show. That the code of a liveness property does not panic is such an invariant.
+//!   other nodes and the history show. That the code of a liveness property does not panic is such an invariant.
 //!   *Step properties* do not see `T`.
 //! - *Deadlocks and traps* (`ends`). The states from which only faults lead to a change, or to the goal, are closed under
 //!   keys. So the search reaches them, and has a component among them that only faults leave.
@@ -49,15 +49,25 @@
 //!   component, the property holds. Otherwise the search starts again and *watches* the property: no step of `T` may
 //!   change its readings, so both runs show the same sequence of them.
 //!
+//! **Assumptions** (`round`, `choice`, `ends`). An assumption blocks each step into a state that breaks it. No step of `T`
+//! changes what an assumption reads. So none is ever blocked, and moving one changes for no other step whether it is: on
+//! both sides of a diamond, the other event changes the same readings and records the same facts. Fairness asks only for
+//! steps that are not blocked, and the permutation keeps each moment at which one is. The graphs learn blocked steps too,
+//! since a diamond must compare an event that only one of its orders blocks.
+//!
+//! **Pauses and partitions** are [left out](super::delays).
+//!
 //! **Learning** (`prover`). The graphs grow during the search, and a round counts only if all its answers are those of
 //! the final graphs. Suppose that some run from a state of that round has a step that the graphs lack, and take a
 //! shortest one. All its other steps are known, so the answers cover them, and the search follows it as above. It cannot
 //! reach the last step, because it learns each step that is enabled. It cannot erase or reorder that step either, because
 //! it learns the answers to dead messages and the skipped side of each diamond. So there is no such run.
 //!
-//! **Symmetry** (`images`, `orbits`). An exchange of two members is used only if it maps each step that was computed, and
-//! each result of a condition, to an equal one. Each answer then holds for the images of its state. A state is replaced
-//! by an image, its edge keeps the exchanges, and fairness follows each instance through them.
+//! **Symmetry** (`images`, `orbits`). An exchange of two members is used only if it maps each call of the model, and each
+//! result of a condition, to an equal one. That includes the calls which record facts, so the history is renamed like a
+//! node. Each answer then holds for the images of its state. A state is replaced by an image, its edge keeps the
+//! exchanges, and fairness follows each instance through them. A property that names a member refutes only the exchanges
+//! of that member.
 //!
 //! # Files
 //!
@@ -65,9 +75,9 @@
 //! |---|---|
 //! | `guards`, `bits` | the conditions of the argument, which tests switch off; sets of events |
 //! | `graphs` | slots, events, and the steps that are known |
-//! | `conditions` | the results of properties, by what they read |
+//! | `conditions` | the results of properties and assumptions, by what they read |
 //! | `futures`, `harmless`, `diamonds` | questions to the graphs, and their confirmation |
-//! | `images` | exchanges of members, and their verification |
+//! | `images` | exchanges of members, and the images of steps |
 //! | `words`, `network` | slots with inboxes; their steps, and dead messages |
 //! | `orbits` | the image that stands for a state |
 //! | `choice` | the steps by which a state is expanded |

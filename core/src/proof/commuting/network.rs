@@ -238,14 +238,16 @@ impl<'a> Network<'a> {
         }
     }
 
+    /// Whether the budgets allow a move. An assumption may still block it.
     #[inline]
-    pub(super) fn allows(&self, state: &[Word], step: &Move) -> bool {
+    pub(super) fn affords(&self, state: &[Word], step: &Move) -> bool {
         self.budget(step).is_none_or(|position| state[position] > 0)
     }
 
-    /// The state after a move that it [allows](Self::allows).
+    /// The state after a move that it [affords](Self::affords).
     pub(super) fn apply(&mut self, state: &[Word], taken: &Move) -> State {
         let (mut next, node) = (State::from_slice(state), self.graphs.event(taken.event).node);
+        debug_assert!(self.affords(state, taken));
         self.step_count += 1;
         self.graphs.add_work(STEP_WORK);
         self.graphs.earn();
@@ -260,6 +262,7 @@ impl<'a> Network<'a> {
             if let Some(facts) = self.graphs.step(step).facts {
                 let history = self.graphs.node_count();
                 next[history] = self.graphs.nodes().record(state[history], facts);
+                self.graphs.add_work(1);
             }
         }
         self.prune(&mut next);
@@ -269,7 +272,7 @@ impl<'a> Network<'a> {
     /// The state after the move with this label, and its step. `None` if there is no such move.
     pub(super) fn follow(&mut self, state: &[Word], label: Label) -> Option<(State, Option<StepId>)> {
         let row = self.row(state, self.graphs.event(label.0).node);
-        let taken = row.moves.iter().find(|step| step.label() == label && self.allows(state, step))?;
+        let taken = row.moves.iter().find(|step| step.label() == label && self.affords(state, step))?;
         Some((self.apply(state, taken), taken.step))
     }
 

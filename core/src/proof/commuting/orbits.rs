@@ -27,13 +27,15 @@ const ORBIT_MAX: usize = 1 << 16;
 enum Value {
     Slot(SlotId),
     Message(EventId),
+    History(Word),
 }
 
 pub(super) struct Orbits {
     renamings: Numbered<Box<[Exchange]>>,
-    /// By slot and member, and by message and member: a number that the pair has in common with all its images.
+    /// By slot, message or history, and by member: a number that the pair has in common with all its images.
     slot_classes: Vec<Option<u32>>,
     message_classes: Vec<Option<u32>>,
+    history_classes: Vec<Option<u32>>,
     /// The pairs that have a class.
     classed_count: usize,
     /// By word: the number of its row in `signatures`.
@@ -50,6 +52,7 @@ impl Orbits {
             renamings: Numbered::from_iter([Box::default()]),
             slot_classes,
             message_classes,
+            history_classes: Vec::new(),
             classed_count: 0,
             rows,
             signatures,
@@ -75,6 +78,16 @@ impl Orbits {
             let signatures = &self.signatures[row as usize * node_count..];
             sums.iter_mut().zip(signatures).for_each(|(sum, more)| *sum = sum.wrapping_add(*more));
         }
+        if images.has_history() {
+            for (member, sum) in sums.iter_mut().enumerate() {
+                *sum = sum.wrapping_add(self.class(
+                    &mut network.graphs,
+                    images,
+                    Value::History(state[node_count]),
+                    member,
+                ));
+            }
+        }
         let mut exchanges = SmallVec::<[Exchange; 32]>::new();
         while let Some(&exchange) =
             images.valid().iter().find(|it| sums[images.pair(**it)[0]] > sums[images.pair(**it)[1]])
@@ -82,6 +95,9 @@ impl Orbits {
             let [one, other] = images.pair(exchange);
             sums.swap(one, other);
             state.swap(one, other);
+            if images.has_history() {
+                state[node_count] = images.history(&mut network.graphs, state[node_count], exchange);
+            }
             exchanges.push(exchange);
         }
         let known = self.renamings.get_index_of(&exchanges[..]);
@@ -89,6 +105,7 @@ impl Orbits {
         for word in state[..node_count].iter_mut().filter(|_| renaming != IDENTITY) {
             *word = *self.words.entry((*word, renaming)).or_insert_with(|| image(network, images, *word, &exchanges));
         }
+        debug_assert!((0..node_count).all(|node| network.graphs.slot(network.slot(state[node])).node == node));
         renaming
     }
 
@@ -126,6 +143,7 @@ impl Orbits {
         let (classes, number) = match value {
             Value::Slot(slot) => (&mut self.slot_classes, slot),
             Value::Message(message) => (&mut self.message_classes, message),
+            Value::History(history) => (&mut self.history_classes, history),
         };
         grown(classes, number as usize * graphs.node_count() + member, || None)
     }
@@ -142,6 +160,7 @@ impl Orbits {
                     let image = match value {
                         Value::Slot(slot) => Value::Slot(images.slot(graphs, slot, exchange)),
                         Value::Message(message) => Value::Message(images.event(graphs, message, exchange)),
+                        Value::History(history) => Value::History(images.history(graphs, history, exchange)),
                     };
                     (image, images.node(member, exchange))
                 }));
@@ -152,8 +171,8 @@ impl Orbits {
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
-        (self.slot_classes.len() + self.message_classes.len() + self.rows.len() + self.signatures.len()) * 8
-            + self.words.capacity() * 16
+        let classes = self.slot_classes.len() + self.message_classes.len() + self.history_classes.len();
+        (classes + self.rows.len() + self.signatures.len()) * 8 + self.words.capacity() * 16
     }
 }
 

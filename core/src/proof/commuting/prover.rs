@@ -59,7 +59,8 @@ pub fn inspect(
     work_max: u64,
 ) -> Option<Inspection> {
     let decided = decidable(&Commuting, system, FairnessOverride::default()).ok()?;
-    let open = if tuning.lacks(Guard::BoundedDuplicates) { open } else { open.intersection(decided) };
+    let accepts_all = tuning.lacks(Guard::BoundedDuplicates) || tuning.lacks(Guard::EndingDelays);
+    let open = if accepts_all { open } else { open.intersection(decided) };
     let (mut limit, mut unknown_steps, mut is_symmetric) = (WorkLimit::new(work_max), Vec::new(), false);
     let mut look_up = |model: &mut Model<'_>| {
         let graphs = &mut model.network.graphs;
@@ -113,22 +114,56 @@ impl<'p, 'a> Prover<'p, 'a> {
     /// Runs rounds until all is decided, or until fewer properties read the history.
     fn run(&mut self, nodes: &dyn EventSystem, inspect: &mut dyn FnMut(&mut Model<'_>)) -> Result<(), StopReason> {
         let mut graphs = Graphs::new(nodes, (self.ledger.open(), self.ledger.system().properties().len()), self.tuning);
-        let (conditions, start) = (Conditions::new(self.ledger.system(), &graphs), nodes.start().0);
+        let conditions = Conditions::new(self.ledger.system(), &graphs);
         let readers = self.ledger.open().intersection(conditions.of_history());
-        let starts: Vec<_> = (0..graphs.node_count()).map(|node| graphs.slot_id(node, start[node])).collect();
-        let images = Images::new(&mut graphs, if readers.is_empty() { nodes.exchanges() } else { Vec::new() }, &starts);
-        let (mut model, mut due) =
-            (Model { network: Network::new(graphs), conditions, images }, FIRST_CONFIRMED_STATES);
+        let images = Images::new(&mut graphs, !readers.is_empty() || nodes.assumes_of_history());
+        let mut model = Model { network: Network::new(graphs), conditions, images };
+        let mut due = FIRST_CONFIRMED_STATES;
         self.reported_work = 0;
         self.learn(&mut model)?;
         while !self.ledger.open().is_empty() && readers.without(self.ledger.open()).is_empty() {
-            self.ledger.enter(Stage::Verifying);
-            model.images.confirm(&mut model.network.graphs, &mut model.conditions, &mut |graphs| self.poll(graphs))?;
+            self.verify_symmetry(&mut model)?;
             if self.search(Round::new(&mut model, self.scope()), &mut due)? {
                 inspect(&mut model);
             }
         }
         Ok(())
+    }
+
+    /// Drops the exchanges that a call or a condition refutes, and learns the images of the known steps under the others.
+    /// Returns whether all are still valid.
+    fn verify_symmetry(&mut self, model: &mut Model<'_>) -> Result<bool, StopReason> {
+        let valid_count = model.images.valid().len();
+        while let Some(pair) = self.refuted_exchange(model)? {
+            model.images.refute(pair);
+        }
+        self.ledger.enter(Stage::Learning);
+        model.images.learn(&mut model.network.graphs, &mut |graphs| self.poll(graphs))?;
+        Ok(model.images.valid().len() == valid_count)
+    }
+
+    fn refuted_exchange(&mut self, model: &mut Model<'_>) -> Result<Option<[usize; 2]>, StopReason> {
+        let pairs = model.images.valid_pairs();
+        let Some(verifier) = model.conditions.verifier().filter(|_| !pairs.is_empty()) else { return Ok(None) };
+        let by_call =
+            if self.tuning.lacks(Guard::SymmetricSteps) { None } else { self.ledger.refuted_exchange(&pairs)? };
+        if by_call.is_some() || self.tuning.lacks(Guard::SymmetricConditions) {
+            return Ok(by_call);
+        }
+        self.ledger.exchange_seen_by_conditions(verifier, &pairs)
+    }
+
+    /// Whether all exchanges of a round are valid, and all its answers are those of the graphs as they are now.
+    fn confirm(&mut self, round: &mut Round<'_, '_>) -> Result<bool, StopReason> {
+        while self.verify_symmetry(round.model)? {
+            if !round.has_news() {
+                self.ledger.enter(Stage::Searching);
+                return Ok(true);
+            } else if !round.confirm(&mut |graphs| self.poll(graphs))? {
+                break;
+            }
+        }
+        Ok(false)
     }
 
     fn that_show_in(&self, what: ShowsIn) -> PropertySet {
@@ -208,7 +243,7 @@ impl<'p, 'a> Prover<'p, 'a> {
                 return Ok(false);
             } else if round.stored.len() >= *due {
                 *due *= CONFIRMED_FACTOR;
-                if !round.confirm(&mut |graphs| self.poll(graphs))? {
+                if !self.confirm(&mut round)? {
                     return Ok(false);
                 }
             }
@@ -221,7 +256,7 @@ impl<'p, 'a> Prover<'p, 'a> {
 
     /// Decides what a finished round can decide. Returns whether it counts.
     fn conclude(&mut self, round: &mut Round<'_, '_>, sighted: PropertySet) -> Result<bool, StopReason> {
-        if !round.confirm(&mut |graphs| self.poll(graphs))? {
+        if !self.confirm(round)? {
             return Ok(false);
         }
         self.ledger.enter(Stage::Liveness);
@@ -232,13 +267,14 @@ impl<'p, 'a> Prover<'p, 'a> {
         let endings = in_ends.iter().map(|ix| Ok((ix, ends.decide(ix, watched.contains(ix))?)));
         let endings: Vec<_> = endings.collect::<Result<_, StopReason>>()?;
         // The exchanges must preserve these results too.
-        if !round.confirm(&mut |graphs| self.poll(graphs))? {
+        if !self.confirm(round)? {
             return Ok(false);
         }
+        self.ledger.enter(Stage::Liveness);
         self.report(&round.model.network.graphs, 0)?;
         let mut unproved = sighted;
         let mut again = PropertySet::EMPTY;
-        let declined = self.with_unfair_timers(&mut round.model.network.graphs, in_ends)?;
+        let declined = self.with_unfair_timers(round, in_ends)?;
         for (ix, ending) in endings {
             let kind = self.ledger.system().properties()[ix].kind;
             let may_watch = kind != PropertyKind::NoDeadlock && !watched.contains(ix);
@@ -277,14 +313,15 @@ impl<'p, 'a> Prover<'p, 'a> {
     }
 
     /// Those of the deadlock and liveness properties for which some timer need not fire.
-    fn with_unfair_timers(&mut self, graphs: &mut Graphs<'_>, open: PropertySet) -> Result<PropertySet, StopReason> {
+    fn with_unfair_timers(&mut self, round: &mut Round<'_, '_>, open: PropertySet) -> Result<PropertySet, StopReason> {
+        let graphs = &mut round.model.network.graphs;
         let cards = self.ledger.system().properties();
         let weak = open.filter(|ix| {
             cards[ix].kind.assumes_fairness() && self.ledger.fairness().over(cards[ix].fairness).timers < Level::Strong
         });
         let (declined, obstacle) = if !open.is_empty() && timers::has_optional(graphs) {
             (open, Obstacle::UnfairStep)
-        } else if !weak.is_empty() && timers::may_starve(graphs, &mut |graphs| self.poll(graphs))? {
+        } else if !weak.is_empty() && timers::may_starve(graphs, &round.stored, &mut |graphs| self.poll(graphs))? {
             (weak, Obstacle::RenewedTimer)
         } else {
             return Ok(PropertySet::EMPTY);

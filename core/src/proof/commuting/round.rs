@@ -5,6 +5,7 @@ use smallvec::SmallVec;
 use super::choice::{Chooser, Reduced, Scope};
 use super::conditions::{Conditions, Outcome};
 use super::futures::Poll;
+use super::graphs::{Step, StepId};
 use super::guards::Guard;
 use super::images::Images;
 use super::network::{GLOBAL_WORDS, Label, Move, Network, Row, State};
@@ -38,6 +39,23 @@ pub(super) struct Unconfirmed {
 }
 
 impl Model<'_> {
+    /// Whether the budgets and the assumptions allow a move.
+    #[inline]
+    pub(super) fn allows(&mut self, state: &[Word], taken: &Move) -> bool {
+        self.network.affords(state, taken) && !taken.step.is_some_and(|step| self.is_blocked(state, step))
+    }
+
+    #[inline]
+    fn is_blocked(&mut self, state: &[Word], step: StepId) -> bool {
+        let Step { to, facts, is_blockable: true, .. } = *self.network.graphs.step(step) else { return false };
+        let mut scene = self.network.scene(state);
+        let graphs = &mut self.network.graphs;
+        let history = graphs.node_count();
+        scene[graphs.slot(to).node] = to;
+        scene[history] = facts.map_or(state[history], |facts| graphs.nodes().record(state[history], facts));
+        self.conditions.is_assumed_away(graphs, &scene)
+    }
+
     pub(super) fn evaluate(&mut self, property_ix: usize, state: &[Word]) -> Outcome {
         let scene = self.network.scene(state);
         self.conditions.evaluate(&mut self.network.graphs, property_ix, &scene)
@@ -114,7 +132,7 @@ impl<'r, 'a> Round<'r, 'a> {
         self.stored.begin(number, reduced.is_some());
         let all = rows.iter().flat_map(|row| &row.moves).filter(|_| reduced.is_none());
         for first in reduced.iter().flat_map(|it| &it.row.moves[it.moves.clone()]).chain(all) {
-            if self.model.network.allows(&state, first) && !self.only_repeats(first, &rows) {
+            if self.model.allows(&state, first) && !self.only_repeats(first, &rows) {
                 self.add_edge((number, &state), first, open, candidates);
             }
         }
@@ -162,24 +180,20 @@ impl<'r, 'a> Round<'r, 'a> {
         candidates.extend((!properties.is_empty()).then_some(Unconfirmed { properties, edge: Some(edge) }));
     }
 
-    /// Whether all answers so far are those of the graphs as they are now, and all exchanges are still valid.
+    /// Whether the graphs have grown since the last [confirmation](Self::confirm) began.
+    pub(super) fn has_news(&self) -> bool {
+        let graphs = &self.model.network.graphs;
+        graphs.known().len() != self.confirmed_count && !graphs.lacks(Guard::Confirmation)
+    }
+
+    /// Whether all answers so far are those of the graphs as they are now. This may compute and learn steps.
     ///
     /// # Errors
     /// If the search must end.
     pub(super) fn confirm(&mut self, poll: Poll<'_>) -> Result<bool, StopReason> {
-        let Model { network: Network { graphs, futures, .. }, conditions, images } = &mut *self.model;
-        // Confirming an answer may compute and learn steps.
-        while images.confirm(graphs, conditions, poll)? {
-            let known_count = graphs.known().len();
-            if std::mem::replace(&mut self.confirmed_count, known_count) == known_count
-                || graphs.lacks(Guard::Confirmation)
-            {
-                return Ok(true);
-            } else if !futures.confirm(graphs, poll)? || !self.chooser.confirm(graphs, conditions, poll)? {
-                break;
-            }
-        }
-        Ok(false)
+        let Model { network: Network { graphs, futures, .. }, conditions, .. } = &mut *self.model;
+        self.confirmed_count = graphs.known().len();
+        Ok(futures.confirm(graphs, poll)? && self.chooser.confirm(graphs, conditions, poll)?)
     }
 
     pub(super) fn queued_count(&self) -> usize {

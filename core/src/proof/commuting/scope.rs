@@ -1,6 +1,7 @@
 //! Where the search applies.
 
 use crate::engine::{Method, StopReason};
+use crate::proof::delays::Delay;
 use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard};
 use crate::system::{Delivery, Explain, FairClass, FairnessOverride, Faults, Feature, Level, PropertySet};
 
@@ -12,19 +13,21 @@ impl Reduction for Commuting {
             method: Method::Commuting,
             consumes_no_ops: true,
             takes_symmetry: false,
-            scope: "properties that cannot read the messages in flight, and liveness only with weak fairness and a bound on duplicates",
+            scope: "properties that cannot read the messages in flight, and liveness only with weak fairness, a bound on duplicates, and pauses and partitions that end",
         }
     }
 
     fn supports(&self, feature: Feature) -> bool {
         use Feature::*;
         match feature {
-            Fifo | Duplicating | Connections | Loss | Duplicates | Crashes | RealNodes => true,
+            Fifo | Duplicating | Connections | Loss | Duplicates | Crashes | RealNodes | Assumptions => true,
+            // These only delay steps, so the search leaves them out.
+            Pauses | EndlessPauses | Partitions | EndlessPartitions => true,
             // These make a step depend on other nodes, so steps of different nodes need not commute.
             Timed | ImperfectClocks | ClosingConnections | AwaitedTimeouts | CrashesAtOnce | LossAtCrash
-            | Partitions | Assumptions | WorldAssumptions => false,
+            | NoticedPartitions | TimedNodeAssumptions | WorldAssumptions => false,
             // The graphs and the network of this search have no such events.
-            MixedOrder | Corruptions | CrashesWithinSteps | DiskFaults | Pauses | LongestPause => false,
+            MixedOrder | Corruptions | CrashesWithinSteps | DiskFaults | LongestPause => false,
             // A fair run need not become complete.
             UnlimitedCrashes => false,
             ManyNodes | NoActors => false,
@@ -41,7 +44,9 @@ impl Reduction for Commuting {
         let Faults { duplicates, duplicating, .. } = nodes.faults();
         let is_bounded = duplicates.is_some() || !duplicating.contains(&true) || nodes.delivery() != Delivery::Once;
         let is_fair = |ix: usize| !cards[ix].kind.assumes_fairness() || is_weak(ix) && is_bounded;
-        Ok(PropertySet::of(cards.len(), |ix| !nodes.reads_world(ix) && is_fair(ix)))
+        let undelayed =
+            Delay::Pause.unaffected(system, fairness).intersection(Delay::Partition.unaffected(system, fairness));
+        Ok(undelayed.filter(|ix| !nodes.reads_world(ix) && is_fair(ix)))
     }
 
     /// The properties to decide next. Those that read the history come last, because facts commute with nothing.

@@ -73,6 +73,8 @@ impl Stored {
 
     /// Adds an edge to the state that was [begun](Self::begin) last.
     pub(super) fn add_edge(&mut self, [from, to]: [StateIx; 2], renaming: Renaming, labels: &[Label]) -> EdgeIx {
+        debug_assert_eq!(self.edges(from).end as usize, self.edges.len(), "the edges of a state are neighbours");
+        debug_assert!(labels[1..].iter().all(|label| label.1 == Handling::Take), "only the first move is a fault");
         self.labels.extend_from_slice(labels);
         self.edges.push(Edge { from, to, renaming, end: self.labels.len() });
         self.expansions[from as usize].0.end += 1;
@@ -180,6 +182,11 @@ impl Stored {
             [state] => targets(state).any(|to| to == state) || self.edges(state).all(|edge| self.is_fault(edge)),
             _ => true,
         })
+    }
+
+    pub(super) fn has_cycle(&self) -> bool {
+        let has_loop = |state| self.edges(state).any(|edge| self.edge(edge).to == state);
+        self.components(&|_| true, &|_| true).iter().any(|members| members.len() > 1 || has_loop(members[0]))
     }
 
     pub(super) fn bytes(&self) -> usize {

@@ -16,7 +16,7 @@ pub(super) fn walk(model: &mut Model<'_>, number: u64, open: Open) -> (PropertyS
     while found.is_empty() && labels.len() < STEPS_MAX {
         let (network, may_fail) = (&mut model.network, rng.below(calm) == 0);
         let rows: Vec<_> = (0..network.graphs.node_count()).map(|node| network.row(&state, node)).collect();
-        let moves = rows.iter().flat_map(|row| &row.moves).filter(|step| network.allows(&state, step));
+        let moves = rows.iter().flat_map(|row| &row.moves).filter(|step| model.allows(&state, step));
         let (mut moves, faults): (Vec<_>, Vec<_>) = moves.partition(|step| !step.is_fault());
         if may_fail {
             moves.extend(faults);
@@ -25,8 +25,8 @@ pub(super) fn walk(model: &mut Model<'_>, number: u64, open: Open) -> (PropertyS
             break;
         }
         let taken = moves[rng.below(moves.len())];
-        network.graphs.add_work(8);
-        let next = network.apply(&state, taken);
+        model.network.graphs.add_work(8);
+        let next = model.network.apply(&state, taken);
         found = model.step_findings([&state, &next], taken, open.in_steps).union(model.findings(&next, open.in_states));
         labels.push(taken.label());
         state = next;

@@ -40,7 +40,6 @@ pub(super) fn unproved(round: &mut Round<'_, '_>, fairness: FairnessOverride) ->
         for (tails, duty) in [(going, duty), (stalled, Duty { has_ticks: false, ..duty })] {
             suspects.extend(suspects_in(round, tails.clone(), duty, (property_ix, is_suspect))?);
         }
-        round.verify(property_ix)?;
         if !suspects.is_empty() {
             unproved = unproved.with(property_ix);
             if !card.kind.assumes_fairness() || duty.fairness == card.fairness {
@@ -72,7 +71,7 @@ pub(super) fn has_endless_wait(round: &mut Round<'_, '_>) -> Result<bool, Stop> 
 }
 
 fn tails(round: &mut Round<'_, '_>, duty: Duty) -> Result<Vec<Tail>, Stop> {
-    let mut tails = Tails::new(&round.stored, &round.orbits, duty);
+    let mut tails = Tails::new(&round.stored, duty);
     let tails = tails.refine(&mut round.space, vec![tails.whole()], &mut |_, state| Ok(Some(state.clone())))?;
     round.has_exchanging_tail |= tails.iter().any(|tail| tail.is_exchanging(&round.stored));
     Ok(tails)
@@ -132,11 +131,11 @@ fn suspects_in(
     duty: Duty,
     (property_ix, test): Suspicion,
 ) -> Result<Vec<Tail>, Stop> {
-    let Round { space, stored, orbits, evaluators, .. } = round;
+    let Round { space, stored, evaluators, .. } = round;
     let evaluator = &mut evaluators[property_ix];
     evaluator.forget();
     if space.tables.system().properties()[property_ix].kind != PropertyKind::EventuallyAlways {
-        return Tails::new(stored, orbits, duty)
+        return Tails::new(stored, duty)
             .refine(space, tails, &mut |space, state| evaluator.narrow(space, state, &test));
     }
     // It suffices to miss the goal again and again.

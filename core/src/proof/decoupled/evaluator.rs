@@ -6,11 +6,9 @@
 use std::ops::ControlFlow::{self, Break, Continue};
 use std::rc::Rc;
 
-use indexmap::{IndexMap, IndexSet};
+use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
-use super::guards::Guard;
-use super::orbits::exchanged_leaf;
 use super::sets::{Member, SetIx};
 use super::space::{Branch, Passage, Space, State};
 use super::tables::{Stop, Tables};
@@ -57,15 +55,8 @@ pub(super) struct Scene {
     pub(super) menus: Vec<Menu>,
 }
 
-/// A combination that was evaluated. The parts are by leaf.
-#[derive(Clone)]
-struct Sample {
-    centres: [Centre; 2],
-    parts: Box<[[Part; 2]]>,
-    evaluation: Evaluation,
-}
-
 /// The evaluator of one property.
+#[derive(Default)]
 pub(super) struct Evaluator {
     property_ix: usize,
     readings: IndexSet<Box<[u32]>, FxBuildHasher>,
@@ -74,33 +65,14 @@ pub(super) struct Evaluator {
     menu_numbers: IndexSet<Box<[Price]>, FxBuildHasher>,
     menus: FxHashMap<(SetIx, Motion), Menu>,
     /// By the readings of the centre and the leaves.
-    samples: IndexMap<Box<[[Reading; 2]]>, Sample, FxBuildHasher>,
+    evaluations: FxHashMap<Box<[[Reading; 2]]>, Evaluation>,
     /// The scenes in which nothing was found.
     searched: FxHashSet<(Budgets, Box<[u32]>)>,
-    /// (leaf or centre, reading, exchange) -> the reading of the image.
-    images: FxHashMap<(Option<usize>, Reading, usize), Reading>,
-    /// The parts and centres that have a reading, and are not yet compared with their images.
-    uncompared: Vec<(Option<usize>, u32)>,
-    compared_count: usize,
 }
 
 impl Evaluator {
     pub(super) fn new(property_ix: usize) -> Self {
-        let (readings, of_parts, of_centres, menu_numbers, menus, samples, searched, images, uncompared) =
-            Default::default();
-        Self {
-            property_ix,
-            readings,
-            of_parts,
-            of_centres,
-            menu_numbers,
-            menus,
-            samples,
-            searched,
-            images,
-            uncompared,
-            compared_count: 0,
-        }
+        Self { property_ix, ..Self::default() }
     }
 
     /// The reading of a part of this leaf, or else of a centre.
@@ -111,7 +83,6 @@ impl Evaluator {
                 Some(_) => tables.star().reading(self.property_ix, value).into(),
                 None => tables.star().reading_of_centre(self.property_ix, value).into(),
             };
-            self.uncompared.push((leaf, value));
             self.readings.insert_full(reading).0 as Reading
         })
     }
@@ -277,56 +248,23 @@ impl Evaluator {
         centres: [Centre; 2],
         parts: impl FnOnce() -> Box<[[Part; 2]]>,
     ) -> Result<Evaluation, Stop> {
-        if let Some(sample) = self.samples.get(readings) {
-            return Ok(sample.evaluation);
+        if let Some(evaluation) = self.evaluations.get(readings) {
+            return Ok(*evaluation);
         }
         let parts = parts();
         let ends = [0, 1].map(|end| {
             tables.star().join(centres[end], &parts.iter().map(|it| it[end]).collect::<Vec<_>>(), Budgets::ZERO)
         });
         let evaluation = evaluate(tables, self.property_ix, &ends, readings.iter().any(|[one, other]| one != other));
-        tables.hold(96 + 16 * parts.len());
-        self.samples.insert(readings.into(), Sample { centres, parts, evaluation });
+        if let Some(verifier) = tables.verifier() {
+            let own = PropertySet::EMPTY.with(self.property_ix);
+            ends.iter().for_each(|state| verifier.add(own, state));
+            verifier.add_step(own, &ends[0], &ends[1]);
+        }
+        tables.hold(64 + 8 * parts.len());
+        self.evaluations.insert(readings.into(), evaluation);
         let work = tables.star().call_work();
         tables.spend(work).map(|()| evaluation)
-    }
-
-    /// Compares the new readings and evaluations with those of their images.
-    pub(super) fn verify(&mut self, tables: &mut Tables<'_, '_>, exchanges: &[usize]) -> Result<(), Stop> {
-        if exchanges.is_empty() || tables.lacks(Guard::SymmetricConditions) {
-            self.uncompared.clear();
-            return Ok(());
-        }
-        // Members with equal readings have images with equal readings, so one sample stands for all of them.
-        while let Some((leaf, value)) = self.uncompared.pop() {
-            for &exchange in exchanges {
-                let image = match leaf {
-                    Some(_) => tables.exchanged_part(value, exchange),
-                    None => tables.exchanged_centre(value, exchange),
-                };
-                let there = self.reading(tables, leaf.map(|leaf| exchanged_leaf(leaf, exchange)), image);
-                let key = (leaf, self.reading(tables, leaf, value), exchange);
-                (*self.images.entry(key).or_insert(there) == there).then_some(()).ok_or(Stop::Asymmetry)?;
-            }
-        }
-        while let Some((readings, sample)) = self.samples.get_index(self.compared_count) {
-            let (readings, sample) = (readings.clone(), sample.clone());
-            for &exchange in exchanges {
-                let image =
-                    |(at, pair): (usize, &[Reading; 2])| pair.map(|it| self.images[&(at.checked_sub(1), it, exchange)]);
-                let mut readings: Vec<_> = readings.iter().enumerate().map(image).collect();
-                readings.swap(exchange + 1, exchange + 2);
-                let centres = sample.centres.map(|centre| tables.exchanged_centre(centre, exchange));
-                let mut parts: Box<[_]> =
-                    sample.parts.iter().map(|it| it.map(|part| tables.exchanged_part(part, exchange))).collect();
-                parts.swap(exchange, exchange + 1);
-                (self.evaluation(tables, &readings, centres, || parts)? == sample.evaluation)
-                    .then_some(())
-                    .ok_or(Stop::Asymmetry)?;
-            }
-            self.compared_count += 1;
-        }
-        Ok(())
     }
 }
 

@@ -26,11 +26,17 @@ pub enum Guard {
     SymmetricSteps,
     /// An exchange of leaves changes the result of no condition.
     SymmetricConditions,
+    /// An exchange of leaves changes the result of no assumption.
+    SymmetricAssumptions,
+    /// The centre has what the assumptions read of each leaf.
+    AssumedReadings,
+    /// Deadlocks and liveness are declined if a partition need not end.
+    EndingDelays,
 }
 
 impl Guard {
     /// Every guard.
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 14] = [
         Self::Conflicts,
         Self::Echoes,
         Self::Costs,
@@ -42,5 +48,8 @@ impl Guard {
         Self::Lapses,
         Self::SymmetricSteps,
         Self::SymmetricConditions,
+        Self::SymmetricAssumptions,
+        Self::AssumedReadings,
+        Self::EndingDelays,
     ];
 }

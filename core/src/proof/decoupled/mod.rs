@@ -21,13 +21,17 @@
 //! 3. Any other step belongs to a *branch*. Its successor has the parts that the branch leads to, and the echoes of all
 //!    members of the other leaves. So it has the combination after the step.
 //! 4. A state is not expanded if another one has all its combinations with at least the same budgets.
-//! 5. Leaves are exchanged only after every step and every condition that the search has used was compared with its image.
+//! 5. Leaves are exchanged only if every call and every condition that the search has used agrees with its images. The
+//!    history is renamed with the centre. A property that names a leaf refutes only the exchanges of that leaf.
 //! 6. One rule is not local: a [timeout](crate::cluster#timeouts) is free if no answer can come. A round first assumes
 //!    that it can, and verifies this at its end. Otherwise the next round frees each timeout whose answer needs another
 //!    leaf, which can only add states.
 //! 7. A model may let a part forget the calls that its leaf has abandoned. That keeps every run, up to the names of
 //!    calls. If a finding then does not replay, or a leaf passes its bound on such calls, the next round
 //!    keeps the calls.
+//! 8. The centre has all that the assumptions read: the history, its own nodes, and their reading of each leaf. So 1 holds
+//!    for blocked steps too, and a step that changes such a reading is a branch. A blocked step is not owed.
+//! 9. Partitions are [left out](super::delays).
 //!
 //! A fair run ends in a *tail*: states that it visits forever. By the claim, these lie in a strongly connected component
 //! of the decoupled graph, and the parts of each leaf in one of a finer graph. A goal is proved if no such component can

@@ -1,19 +1,18 @@
 //! Interchangeable leaves.
 //!
-//! Nothing is assumed about the model. Each row and each echo that the search uses is compared with its image under
-//! every exchange, and so are those images. The images of a run are therefore runs. This saves no call of a handler,
-//! but the orders of the leaves, which are far more.
+//! Nothing is assumed about the model. Each call of its code and each result of a condition is
+//! [compared](Tables::verify) with all its images. The images of a run are therefore runs. This saves no call of a
+//! handler, but the orders of the leaves, which are far more.
 
 use std::hash::BuildHasher;
 
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
-use super::guards::Guard;
 use super::sets::{Member, SetIx};
 use super::space::{Space, State};
 use super::stored::Exchanges;
-use super::tables::{Place, Stop, Tables};
-use crate::system::{ActionKind, Budgets, Centre, Echo, Part, StarRow};
+use super::tables::Tables;
+use crate::system::Part;
 
 /// The leaf that an exchange maps this one to.
 pub(super) fn exchanged_leaf(leaf: usize, exchange: usize) -> usize {
@@ -24,25 +23,10 @@ pub(super) fn exchanged_leaf(leaf: usize, exchange: usize) -> usize {
     }
 }
 
-/// The ends of a move, its echoes, its cost, its kind, and whether it is owed.
-type MoveShape = (Centre, Option<Part>, Vec<Echo>, Budgets, ActionKind, bool);
-
-/// A row without the numbers of its instances, in a fixed order.
-#[derive(PartialEq)]
-struct Shape {
-    moves: Vec<MoveShape>,
-    owed: Vec<(ActionKind, bool)>,
-    ticked: Option<u32>,
-    is_waiting: bool,
-}
-
 #[derive(Default)]
 pub(super) struct Orbits {
     /// The exchanges that leave the initial state as it is.
     exchanges: Vec<usize>,
-    /// How many rows and echoes were compared.
-    row_count: usize,
-    echo_count: usize,
     /// A number that is equal for the images of a part, and one for those of a set.
     classes: FxHashMap<Part, u32>,
     ranks: FxHashMap<SetIx, u64>,
@@ -50,55 +34,24 @@ pub(super) struct Orbits {
 }
 
 impl Orbits {
-    pub(super) fn new(tables: &mut Tables<'_, '_>) -> Self {
+    /// It never exchanges the pairs of nodes that are kept `apart`.
+    pub(super) fn new(tables: &mut Tables<'_, '_>, apart: &[[usize; 2]]) -> Self {
         let initial = tables.system().initial().swap_remove(0);
         let ((centre, parts, _), mut exchanges) = (tables.star().divide(&initial), tables.star().exchanges());
+        exchanges.retain(|exchange| !apart.contains(&tables.pair(*exchange)));
         exchanges.retain(|&exchange| {
             let is_kept =
                 |leaf: usize| tables.exchanged_part(parts[leaf], exchange) == parts[exchanged_leaf(leaf, exchange)];
             (0..parts.len()).all(is_kept) && tables.exchanged_centre(centre, exchange) == centre
         });
+        if !exchanges.is_empty() {
+            tables.use_symmetry();
+        }
         Self { exchanges, ..Self::default() }
     }
 
     pub(super) fn exchanges(&self) -> &[usize] {
         &self.exchanges
-    }
-
-    /// Compares the new rows and echoes with their images.
-    pub(super) fn verify(&mut self, tables: &mut Tables<'_, '_>) -> Result<(), Stop> {
-        if self.exchanges.is_empty() || tables.lacks(Guard::SymmetricSteps) {
-            return Ok(());
-        }
-        while let Some((centre, part)) = tables.nth_row(self.row_count) {
-            let row = tables.row(centre, part)?;
-            for &exchange in &self.exchanges {
-                let image = exchanged(tables, (centre, part), exchange);
-                let there = tables.row(image.0, image.1)?;
-                let is_same = exchanged(tables, image, exchange) == (centre, part)
-                    && shape(tables, &row, part.is_some(), Some(exchange))
-                        == shape(tables, &there, part.is_some(), None);
-                is_same.then_some(()).ok_or(Stop::Asymmetry)?;
-            }
-            tables.spend((self.exchanges.len() * (4 + 3 * row.moves.len())) as u64)?;
-            self.row_count += 1;
-        }
-        while let Some((echo, part)) = tables.nth_echo(self.echo_count) {
-            for &exchange in &self.exchanges {
-                let echo_image = tables.star().exchanged_echo(echo, exchange).ok_or(Stop::Asymmetry)?;
-                let (after, image) = (tables.echoed(echo, part), tables.exchanged_part(part, exchange));
-                let is_same = tables.exchanged_part(after, exchange) == tables.echoed(echo_image, image);
-                is_same.then_some(()).ok_or(Stop::Asymmetry)?;
-            }
-            tables.spend(8 * self.exchanges.len() as u64)?;
-            self.echo_count += 1;
-        }
-        Ok(())
-    }
-
-    /// A centre and a part, and all their images.
-    pub(super) fn orbit(&self, tables: &mut Tables<'_, '_>, first: Place) -> Vec<Place> {
-        self.closure(first, |pair, exchange| exchanged(tables, pair, exchange))
     }
 
     fn closure<T: Copy + Eq + std::hash::Hash>(&self, first: T, mut image: impl FnMut(T, usize) -> T) -> Vec<T> {
@@ -158,32 +111,4 @@ impl Orbits {
         }
         *self.ranks.entry(set).or_insert(u64::from(!(members.len() as u32)) << 32 | u64::from(sum))
     }
-}
-
-fn exchanged(tables: &mut Tables<'_, '_>, (centre, part): Place, exchange: usize) -> Place {
-    (tables.exchanged_centre(centre, exchange), part.map(|part| tables.exchanged_part(part, exchange)))
-}
-
-/// The shape of a row, or of its image. `None` if an echo has no image.
-fn shape(tables: &mut Tables<'_, '_>, row: &StarRow, has_part: bool, exchange: Option<usize>) -> Option<Shape> {
-    let mut moves = Vec::with_capacity(row.moves.len());
-    for step in &row.moves {
-        let (centre, part) =
-            exchange.map_or((step.centre, step.part), |it| exchanged(tables, (step.centre, step.part), it));
-        let image =
-            |(_, echo): &(usize, Echo)| exchange.map_or(Some(*echo), |it| tables.star().exchanged_echo(*echo, it));
-        let mut echoes = step.echoes.iter().map(image).collect::<Option<Vec<_>>>()?;
-        echoes.sort_unstable();
-        let is_owed = row.owed.iter().any(|owed| owed.instance == step.instance);
-        moves.push((centre, part, echoes, step.cost, step.instance.kind, is_owed));
-    }
-    let mut owed: Vec<_> = row.owed.iter().map(|it| (it.instance.kind, it.is_deadline)).collect();
-    moves.sort_unstable();
-    owed.sort_unstable();
-    let ticked = row.ticked.map(|ticked| match exchange {
-        Some(exchange) if has_part => tables.exchanged_part(ticked, exchange),
-        Some(exchange) => tables.exchanged_centre(ticked, exchange),
-        None => ticked,
-    });
-    Some(Shape { moves, owed, ticked, is_waiting: row.is_waiting })
 }

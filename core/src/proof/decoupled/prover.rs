@@ -7,7 +7,7 @@ use super::scope::Decoupled;
 use super::space::{Space, State};
 use super::tables::{Stop, Tables};
 use crate::engine::{Path, StopReason};
-use crate::proof::{Ledger, Obstacle, WorkLimit, decidable};
+use crate::proof::{Ledger, Obstacle, Stage, WorkLimit, decidable};
 use crate::system::{Budgets, Explain, FairnessOverride, FreeTimeouts, PropertySet, StarSystem, Word};
 
 /// The star with at least these hubs that shows no conflict at the start.
@@ -29,7 +29,10 @@ pub(super) fn prove(
     inspect: &mut dyn FnMut(&mut Round<'_, '_>, FreeTimeouts),
 ) -> Result<(), StopReason> {
     let fairness = ledger.fairness();
-    let (mut hubs, mut free, mut uses_symmetry) = (Vec::new(), FreeTimeouts::Never, true);
+    let mut hubs = Vec::new();
+    let mut free = FreeTimeouts::Never;
+    // The pairs of nodes that are not exchanged.
+    let mut apart = Vec::new();
     let mut doubted = PropertySet::EMPTY;
     // The initial state.
     ledger.statistics().distinct = 1;
@@ -38,23 +41,28 @@ pub(super) fn prove(
         if doubted.is_empty() {
             star.forget_calls();
         }
+        if without == Some(Guard::AssumedReadings) {
+            star.ignore_assumed_readings();
+        }
+        ledger.enter(Stage::Searching);
         let mut search = || {
-            let mut round = Round::new(Space::new(Tables::new(ledger, &mut *star, free, without)), uses_symmetry)?;
+            let mut round = Round::new(Space::new(Tables::new(ledger, &mut *star, free, without)), &apart)?;
             round.search(doubted)?;
+            round.space.tables.enter(Stage::Liveness);
             if free == FreeTimeouts::Never && has_endless_wait(&mut round)? {
                 return Err(Stop::EndlessWait);
             }
             let unproved = unproved(&mut round, fairness)?;
-            round.orbits.verify(&mut round.space.tables)?;
+            round.verify()?;
             inspect(&mut round, free);
             round.space.tables.report()?;
-            // Without the exchanges, more may be proved.
-            let has_renewals = !round.orbits.exchanges().is_empty() && round.space.tables.star().has_renewals();
-            if (round.has_exchanging_tail || has_renewals) && !unproved.is_empty() {
-                Err(Stop::Asymmetry)
-            } else {
-                Ok((unproved.union(round.doubted()), round.doubted()))
+            let doubted = round.doubted();
+            if round.has_exchanging_tail && !unproved.is_empty() {
+                let tables = &mut round.space.tables;
+                tables.clear(tables.open().without(unproved).without(doubted))?;
+                return Err(Stop::ExchangingTail);
             }
+            Ok((unproved.union(doubted), doubted))
         };
         match search() {
             Ok((unproved, some)) if !some.is_empty() && ledger.open().without(unproved).is_empty() => doubted = some,
@@ -68,10 +76,11 @@ pub(super) fn prove(
             Err(Stop::LargeLeaf) => return Err(ledger.obstruct(Obstacle::LargeClient)),
             Err(Stop::Conflict(conflict)) => {
                 hubs.extend(star.resolve(conflict));
-                (free, uses_symmetry) = (FreeTimeouts::Never, true);
+                free = FreeTimeouts::Never;
             }
             Err(Stop::Doubt(some)) => doubted = some,
-            Err(Stop::Asymmetry) => uses_symmetry = false,
+            Err(Stop::Asymmetry(pair)) => apart.push(pair),
+            Err(Stop::ExchangingTail) => apart.extend(star.leaves().windows(2).map(|pair| [pair[0], pair[1]])),
             Err(Stop::EndlessWait) => free = FreeTimeouts::InDoubt,
         }
     }
@@ -98,7 +107,8 @@ pub struct Inspection {
 
 /// Searches a system that consumes ignored messages. `None` if the search does not apply, or takes more than `work_max`.
 pub fn inspect(system: &dyn Explain, open: PropertySet, without: Option<Guard>, work_max: u64) -> Option<Inspection> {
-    let open = open.intersection(decidable(&Decoupled, system, FairnessOverride::default()).ok()?);
+    let accepted = decidable(&Decoupled, system, FairnessOverride::default()).ok()?;
+    let open = if without == Some(Guard::EndingDelays) { open } else { open.intersection(accepted) };
     let mut limit = WorkLimit::new(work_max);
     let mut seen = Inspection::default();
     let mut look = |round: &mut Round<'_, '_>, free| {

@@ -34,11 +34,11 @@ pub(super) struct Round<'r, 'a> {
 }
 
 impl<'r, 'a> Round<'r, 'a> {
-    pub(super) fn new(mut space: Space<'r, 'a>, uses_symmetry: bool) -> Result<Self, Stop> {
+    pub(super) fn new(mut space: Space<'r, 'a>, apart: &[[usize; 2]]) -> Result<Self, Stop> {
         let count = space.tables.system().properties().len();
         Ok(Self {
             stored: Stored::new(space.initial()?, &space.sets),
-            orbits: if uses_symmetry { Orbits::new(&mut space.tables) } else { Orbits::default() },
+            orbits: Orbits::new(&mut space.tables, apart),
             evaluators: (0..count).map(Evaluator::new).collect(),
             asked: PropertySet::EMPTY,
             has_exchanging_tail: false,
@@ -73,7 +73,6 @@ impl<'r, 'a> Round<'r, 'a> {
                 let exchanges = self.orbits.sort(&mut self.space, &mut successor.state);
                 self.stored.add_edge(index, successor, exchanges, &self.space.sets);
             }
-            self.orbits.verify(&mut self.space.tables)?;
             let (distinct, edge_count) = (self.stored.expanded().len(), self.stored.edges(index).len());
             self.space.tables.count(distinct, edge_count, self.stored.queued_count());
             for property_ix in self.space.tables.open().iter() {
@@ -82,7 +81,10 @@ impl<'r, 'a> Round<'r, 'a> {
             let open = self.space.tables.open();
             if open.is_empty() {
                 return Err(Stop::Done);
-            } else if !self.doubted().is_empty() || !doubted.is_empty() && doubted.intersection(open).is_empty() {
+            }
+            // A wrong exchange leads to states that no run reaches, and those may have no end.
+            self.verify()?;
+            if !self.doubted().is_empty() || !doubted.is_empty() && doubted.intersection(open).is_empty() {
                 return Err(Stop::Doubt(self.doubted()));
             }
         }
@@ -106,7 +108,6 @@ impl<'r, 'a> Round<'r, 'a> {
                 ShowsIn::Deadlock => None,
             };
             self.asked = if is_asked { self.asked.with(property_ix) } else { self.asked };
-            self.verify(property_ix)?;
             let Some(Unconfirmed { passages, evaluation, end }) = candidate else { return Ok(()) };
             let (system, path) =
                 (self.space.tables.system(), run_to(&mut self.space, &self.stored, index, &passages, end)?);
@@ -125,9 +126,9 @@ impl<'r, 'a> Round<'r, 'a> {
         }
     }
 
-    /// Compares what a property has seen with its images.
-    pub(super) fn verify(&mut self, property_ix: usize) -> Result<(), Stop> {
-        self.evaluators[property_ix].verify(&mut self.space.tables, self.orbits.exchanges())
+    /// Compares all that the round has used with its images.
+    pub(super) fn verify(&mut self) -> Result<(), Stop> {
+        self.space.tables.verify(self.orbits.exchanges())
     }
 
     pub(super) fn find_in_state(

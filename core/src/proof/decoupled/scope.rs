@@ -2,6 +2,7 @@
 
 use super::prover::{prove, star_of};
 use crate::engine::{Method, StopReason};
+use crate::proof::delays::Delay;
 use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard};
 use crate::system::{Explain, FairnessOverride, Feature, PropertySet};
 
@@ -13,7 +14,7 @@ impl Reduction for Decoupled {
             method: Method::Decoupled,
             consumes_no_ops: true,
             takes_symmetry: false,
-            scope: "properties that cannot read the messages in flight",
+            scope: "properties that cannot read the messages in flight, and liveness only with partitions that end",
         }
     }
 
@@ -22,18 +23,20 @@ impl Reduction for Decoupled {
         match feature {
             Timed | Fifo | Duplicating | Connections | ClosingConnections | AwaitedTimeouts | MixedOrder | Loss
             | Duplicates | Corruptions | Crashes | UnlimitedCrashes | CrashesAtOnce | LossAtCrash
-            | CrashesWithinSteps | DiskFaults | Pauses | ManyNodes => true,
+            | CrashesWithinSteps | DiskFaults | Pauses | EndlessPauses | Assumptions | ManyNodes => true,
+            // These only delay steps, so the search leaves them out.
+            Partitions | EndlessPartitions => true,
             // These relate leaves to each other, and not only to the centre.
-            Partitions | Assumptions | WorldAssumptions => false,
+            NoticedPartitions | WorldAssumptions => false,
             // A tick must need and change the centre and each part separately.
-            ImperfectClocks | LongestPause => false,
+            ImperfectClocks | LongestPause | TimedNodeAssumptions => false,
             RealNodes | NoActors => false,
         }
     }
 
-    fn accepts(&self, system: &dyn Explain, _: FairnessOverride) -> Result<PropertySet, Obstacle> {
+    fn accepts(&self, system: &dyn Explain, fairness: FairnessOverride) -> Result<PropertySet, Obstacle> {
         let star = star_of(system, &mut Vec::new())?;
-        Ok(PropertySet::of(system.properties().len(), |ix| !star.reads_world(ix)))
+        Ok(Delay::Partition.unaffected(system, fairness).filter(|ix| !star.reads_world(ix)))
     }
 
     fn prove(&self, ledger: &mut Ledger<'_>) -> Result<(), StopReason> {

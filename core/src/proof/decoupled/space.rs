@@ -131,6 +131,7 @@ impl<'r, 'a> Space<'r, 'a> {
         members.iter().for_each(|member| self.costs[member.part as usize].clear());
         self.tables.spend(2 * members.len() as u64)?;
         let closed = self.sets.number(members);
+        debug_assert!(self.sets.get(closed).iter().all(|member| left.affords(member.cost)));
         self.closed.extend([((centre, set, left), closed), ((centre, closed, left), closed)]);
         Ok(closed)
     }

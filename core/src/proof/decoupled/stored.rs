@@ -96,6 +96,7 @@ impl Stored {
 
     fn insert(&mut self, state: State, sets: &Sets, parent: Option<(StateIx, usize)>) -> StateIx {
         let (centre, left, signature) = (state.centre, state.left, sets.signature(&state.sets));
+        debug_assert!(!state.sets.contains(&Sets::EMPTY), "a state has a combination");
         let budget = left.counts().into_iter().map(u32::from).sum();
         let (index, is_new) = self.states.insert_full(state);
         if is_new {

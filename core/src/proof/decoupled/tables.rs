@@ -2,14 +2,14 @@
 
 use std::rc::Rc;
 
-use indexmap::IndexMap;
-use rustc_hash::{FxBuildHasher, FxHashMap};
+use rustc_hash::FxHashMap;
 
 use super::guards::Guard;
 use crate::engine::{Path, StopReason};
-use crate::proof::Ledger;
+use crate::proof::{Ledger, Stage};
 use crate::system::{
-    Centre, Echo, Explain, FairInstance, FreeTimeouts, Part, PropertySet, StarMove, StarRow, StarSystem,
+    Budgets, Centre, ConditionVerifier, Echo, Explain, FairInstance, FreeTimeouts, Part, PropertySet, StarMove,
+    StarRow, StarSystem,
 };
 
 /// The work between two reports, and that of one move of a new row, in steps of the full search.
@@ -25,8 +25,10 @@ pub(super) enum Stop {
     Limit(StopReason),
     /// See [`StarRow::conflict`].
     Conflict([usize; 2]),
-    /// The leaves are not interchangeable.
-    Asymmetry,
+    /// These two nodes are not interchangeable.
+    Asymmetry([usize; 2]),
+    /// The open properties need a round without exchanges, since fairness is not followed through them.
+    ExchangingTail,
     /// A wait may last forever, so its timeout may be free.
     EndlessWait,
     /// These properties need a round that keeps all calls. That one ends with none, once it has findings for them.
@@ -45,12 +47,16 @@ pub(super) struct Tables<'r, 'a> {
     star: &'r mut dyn StarSystem,
     free: FreeTimeouts,
     without: Option<Guard>,
-    rows: IndexMap<Place, Rc<StarRow>, FxBuildHasher>,
-    echoed: IndexMap<(Echo, Part), Part, FxBuildHasher>,
-    renewed: FxHashMap<Place, Rc<[FairInstance]>>,
+    rows: FxHashMap<Place, Rc<StarRow>>,
+    echoed: FxHashMap<(Echo, Part), Part>,
+    renewed: FxHashMap<Place, Box<[FairInstance]>>,
     /// By value and exchange.
     centre_images: FxHashMap<(Centre, usize), Centre>,
     part_images: FxHashMap<(Part, usize), Part>,
+    /// It has each state and step that was evaluated. `None` without exchanges.
+    verifier: Option<Box<dyn ConditionVerifier + 'a>>,
+    /// The number of centres that it has.
+    verified_count: Centre,
     /// The work and the calls of handlers that are not yet reported begin here.
     work: u64,
     calls: u64,
@@ -77,6 +83,8 @@ impl<'r, 'a> Tables<'r, 'a> {
             renewed,
             centre_images,
             part_images,
+            verifier: None,
+            verified_count: 0,
             work: 0,
             calls,
             bytes: 0,
@@ -106,6 +114,14 @@ impl<'r, 'a> Tables<'r, 'a> {
         self.ledger.offer(property_ix, Some(path));
     }
 
+    pub(super) fn clear(&mut self, properties: PropertySet) -> Result<(), Stop> {
+        self.ledger.clear(properties).map_err(Stop::Limit)
+    }
+
+    pub(super) fn enter(&mut self, stage: Stage) {
+        self.ledger.enter(stage);
+    }
+
     pub(super) fn row(&mut self, centre: Centre, part: Option<Part>) -> Result<Rc<StarRow>, Stop> {
         self.work += 1;
         if let Some(row) = self.rows.get(&(centre, part)) {
@@ -115,6 +131,7 @@ impl<'r, 'a> Tables<'r, 'a> {
         if let Some(conflict) = row.conflict.filter(|_| !self.lacks(Guard::Conflicts)) {
             return Err(Stop::Conflict(conflict));
         }
+        debug_assert!(row.moves.iter().all(|step| step.part.is_some() == part.is_some()));
         self.rows.insert((centre, part), Rc::clone(&row));
         self.bytes += ROW_BYTES + MOVE_BYTES * row.moves.len();
         let calls = self.system().calls() - std::mem::replace(&mut self.calls, self.ledger.system().calls());
@@ -135,26 +152,48 @@ impl<'r, 'a> Tables<'r, 'a> {
         })
     }
 
-    /// The timers that may be set again at some place of an orbit.
-    pub(super) fn renewed(&mut self, here: Place, orbit: impl FnOnce(&mut Self) -> Vec<Place>) -> Rc<[FairInstance]> {
+    /// The timers that may be set again at a place.
+    pub(super) fn renewed(&mut self, here: Place) -> &[FairInstance] {
         self.work += 1;
-        if let Some(timers) = self.renewed.get(&here) {
-            return Rc::clone(timers);
+        self.renewed.entry(here).or_insert_with(|| {
+            self.work += MOVE_WORK;
+            self.star.renewed(here.0, here.1).into()
+        })
+    }
+
+    /// The nodes of a leaf and of the next one.
+    pub(super) fn pair(&self, exchange: usize) -> [usize; 2] {
+        [exchange, exchange + 1].map(|leaf| self.star.leaves()[leaf])
+    }
+
+    /// Keeps what [`verify`](Self::verify) needs, from now on.
+    pub(super) fn use_symmetry(&mut self) {
+        self.verifier = self.system().condition_verifier();
+    }
+
+    pub(super) fn verifier(&mut self) -> Option<&mut (dyn ConditionVerifier + 'a)> {
+        self.verifier.as_deref_mut()
+    }
+
+    /// Compares the new calls of the model and the new results of conditions with their images.
+    pub(super) fn verify(&mut self, exchanges: &[usize]) -> Result<(), Stop> {
+        let pairs: Vec<_> = exchanges.iter().map(|exchange| self.pair(*exchange)).collect();
+        let has = |guard| self.without != Some(guard);
+        let Some(verifier) = self.verifier.as_deref_mut() else { return Ok(()) };
+        let refuse = |pair: Option<_>| pair.map_or(Ok(()), |pair| Err(Stop::Asymmetry(pair)));
+        if has(Guard::SymmetricSteps) {
+            refuse(self.ledger.refuted_exchange(&pairs).map_err(Stop::Limit)?)?;
+            // The ledger has reported these calls.
+            self.calls = self.ledger.system().calls();
         }
-        let orbit = orbit(self);
-        let timers: Rc<[_]> = orbit.iter().flat_map(|(centre, part)| self.star.renewed(*centre, *part)).collect();
-        self.work += MOVE_WORK * orbit.len() as u64;
-        self.renewed.extend(orbit.into_iter().map(|place| (place, Rc::clone(&timers))));
-        timers
-    }
-
-    /// The rows and the echoes, in the order in which they were computed.
-    pub(super) fn nth_row(&self, index: usize) -> Option<Place> {
-        Some(*self.rows.get_index(index)?.0)
-    }
-
-    pub(super) fn nth_echo(&self, index: usize) -> Option<(Echo, Part)> {
-        Some(*self.echoed.get_index(index)?.0)
+        while self.verified_count < self.star.centre_count() && has(Guard::SymmetricAssumptions) {
+            verifier.add_assumed(&self.star.join(self.verified_count, &[], Budgets::ZERO));
+            self.verified_count += 1;
+        }
+        if has(Guard::SymmetricConditions) {
+            refuse(self.ledger.exchange_seen_by_conditions(verifier, &pairs).map_err(Stop::Limit)?)?;
+        }
+        Ok(())
     }
 
     pub(super) fn exchanged_centre(&mut self, centre: Centre, exchange: usize) -> Centre {
@@ -191,7 +230,8 @@ impl<'r, 'a> Tables<'r, 'a> {
 
     pub(super) fn report(&mut self) -> Result<(), Stop> {
         let memos = (self.echoed.len() + self.renewed.len() + self.centre_images.len() + self.part_images.len()) * 32;
-        self.ledger.note_bytes(self.bytes + memos + self.star.bytes());
+        let verified = self.verifier.as_ref().map_or(0, |verifier| verifier.bytes());
+        self.ledger.note_bytes(self.bytes + verified + memos + self.star.bytes());
         self.ledger.report(std::mem::take(&mut self.work), self.queued).map_err(Stop::Limit)?;
         if self.open().is_empty() { Err(Stop::Done) } else { Ok(()) }
     }

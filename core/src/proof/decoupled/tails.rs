@@ -6,7 +6,7 @@
 
 use rustc_hash::FxHashMap;
 
-use super::orbits::{Orbits, exchanged_leaf};
+use super::orbits::exchanged_leaf;
 use super::sets::{SetIx, Sets};
 use super::space::{Mover, Space, State};
 use super::stored::{Edge, StateIx, Stored};
@@ -41,7 +41,6 @@ pub(super) type Narrow<'n> = dyn FnMut(&mut Space<'_, '_>, &State) -> Result<Opt
 
 pub(super) struct Tails<'t> {
     stored: &'t Stored,
-    orbits: &'t Orbits,
     duty: Duty,
     /// The members of a set that can stay while the centre does not change.
     resting: FxHashMap<(Centre, SetIx), SetIx>,
@@ -50,8 +49,8 @@ pub(super) struct Tails<'t> {
 }
 
 impl<'t> Tails<'t> {
-    pub(super) fn new(stored: &'t Stored, orbits: &'t Orbits, duty: Duty) -> Self {
-        Self { stored, orbits, duty, resting: FxHashMap::default(), renewing: FxHashMap::default() }
+    pub(super) fn new(stored: &'t Stored, duty: Duty) -> Self {
+        Self { stored, duty, resting: FxHashMap::default(), renewing: FxHashMap::default() }
     }
 
     /// The whole graph, without the edges that cannot recur.
@@ -81,6 +80,7 @@ impl<'t> Tails<'t> {
         while let Some(whole) = open.pop() {
             for mut tail in components(whole) {
                 let (before, link_count) = (tail.states.clone(), tail.links.len());
+                space.tables.spend((8 * before.len() + link_count) as u64)?;
                 self.prune(space, &mut tail)?;
                 for (_, state) in &mut tail.states {
                     let is_possible = is_affordable(space, state.left, &state.sets);
@@ -115,7 +115,7 @@ impl<'t> Tails<'t> {
             let leaf_count = tail.states[0].1.sets.len();
             let mut is_supported = vec![false; tail.links.len() * leaf_count];
             let mut support = |label: u32| is_supported[label as usize] = true;
-            let sets = self.threads(space, tail)?.lasting(space, self.orbits, self.duty, &mut support)?;
+            let sets = self.threads(space, tail)?.lasting(space, self.duty, &mut support)?;
             tail.states
                 .iter_mut()
                 .zip(sets.chunks(leaf_count))
@@ -130,7 +130,7 @@ impl<'t> Tails<'t> {
         if let Some(known) = self.resting.get(&(centre, set)) {
             return Ok(*known);
         }
-        let resting = Threads::new(space, vec![(centre, set)])?.lasting(space, self.orbits, self.duty, &mut |_| {})?[0];
+        let resting = Threads::new(space, vec![(centre, set)])?.lasting(space, self.duty, &mut |_| {})?[0];
         self.resting.insert((centre, set), resting);
         Ok(resting)
     }
@@ -179,7 +179,7 @@ impl<'t> Tails<'t> {
                     *self.renewing.entry((*centre, *set, timer)).or_insert_with(|| {
                         let members = space.sets.get(*set);
                         let mut parts = members.iter().map(|it| Some(it.part)).chain([None]);
-                        parts.any(|part| renews(&mut space.tables, self.orbits, (*centre, part), timer))
+                        parts.any(|part| renews(&mut space.tables, (*centre, part), timer))
                     })
                 })
             })

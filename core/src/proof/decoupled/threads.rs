@@ -6,7 +6,6 @@
 use rustc_hash::FxHashMap;
 
 use super::guards::Guard;
-use super::orbits::Orbits;
 use super::sets::{Member, SetIx};
 use super::space::Space;
 use super::tables::{Place, Stop, Tables};
@@ -41,20 +40,10 @@ impl Duty {
     }
 }
 
-/// Whether a timer may be set again here. No row shows that, so with symmetry it is asked of every image.
-pub(super) fn renews(tables: &mut Tables<'_, '_>, orbits: &Orbits, here: Place, timer: FairInstance) -> bool {
-    if timer.kind != ActionKind::Timeout || tables.lacks(Guard::Renewals) || !tables.star().has_renewals() {
-        return false;
-    }
-    let renewed = tables.renewed(here, |tables| orbits.orbit(tables, here));
-    let leaves = tables.star().leaves();
-    let is_of_leaf = |it: &FairInstance| leaves.contains(&(it.node as usize));
-    // The timers of an image may have other numbers.
-    let may_be_it = |other: &FairInstance| match orbits.exchanges() {
-        [] => *other == timer,
-        _ => other.node == timer.node || is_of_leaf(other) && is_of_leaf(&timer),
-    };
-    renewed.iter().any(may_be_it)
+/// Whether a timer may be set again here.
+pub(super) fn renews(tables: &mut Tables<'_, '_>, here: Place, timer: FairInstance) -> bool {
+    debug_assert_eq!(timer.kind, ActionKind::Timeout);
+    !tables.lacks(Guard::Renewals) && tables.star().has_renewals() && tables.renewed(here).contains(&timer)
 }
 
 /// A step of a thread.
@@ -120,7 +109,6 @@ impl Threads {
     pub(super) fn lasting(
         &self,
         space: &mut Space<'_, '_>,
-        orbits: &Orbits,
         duty: Duty,
         supports: &mut dyn FnMut(u32),
     ) -> Result<Vec<SetIx>, Stop> {
@@ -132,7 +120,7 @@ impl Threads {
             let inner = nodes.iter().flat_map(|node| &self.arcs[*node as usize]);
             let inner = inner.filter(|arc| component_of[arc.to as usize] == number);
             let is_exchanging = inner.clone().any(|arc| arc.label.is_some_and(|label| label.exchanges));
-            if is_exchanging || self.is_fair(&mut space.tables, orbits, duty, &nodes, &inner)? {
+            if is_exchanging || self.is_fair(&mut space.tables, duty, &nodes, &inner)? {
                 nodes.iter().for_each(|node| lasts[*node as usize] = true);
                 inner.filter_map(|arc| arc.label).for_each(|label| supports(label.number));
             }
@@ -147,7 +135,6 @@ impl Threads {
     fn is_fair<'t>(
         &self,
         tables: &mut Tables<'_, '_>,
-        orbits: &Orbits,
         duty: Duty,
         nodes: &[u32],
         inner: &(impl Iterator<Item = &'t Arc> + Clone),
@@ -156,7 +143,7 @@ impl Threads {
         let mut neglected = owed_by_all(tables, duty, pairs.clone())?;
         neglected.retain(|owed| !inner.clone().any(|arc| arc.instance == Some(*owed)));
         Ok(neglected.iter().all(|owed| owed.kind == ActionKind::Timeout)
-            && neglected.iter().all(|timer| pairs.clone().any(|pair| renews(tables, orbits, pair, *timer))))
+            && neglected.iter().all(|timer| pairs.clone().any(|pair| renews(tables, pair, *timer))))
     }
 }
 

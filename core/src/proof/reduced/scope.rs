@@ -21,9 +21,10 @@ impl Reduction for Reduced {
         match feature {
             Fifo | Duplicating | Connections | Loss | Duplicates | Corruptions | Crashes | UnlimitedCrashes
             | CrashesAtOnce | LossAtCrash | CrashesWithinSteps | DiskFaults | Pauses | Partitions | Assumptions
-            | RealNodes => true,
+            | RealNodes | EndlessPauses | EndlessPartitions | NoticedPartitions => true,
             // A message in flight can forbid a step: a tick, a notice, a free timeout, or what an assumption rules out.
-            Timed | ImperfectClocks | LongestPause | ClosingConnections | AwaitedTimeouts | WorldAssumptions => false,
+            Timed | ImperfectClocks | LongestPause | ClosingConnections | AwaitedTimeouts | WorldAssumptions
+            | TimedNodeAssumptions => false,
             // A replay takes all channels as ordered, or none.
             MixedOrder => false,
             ManyNodes | NoActors => false,

@@ -1,9 +1,11 @@
 //! What the reductions see of a system: its features, the steps of single nodes, and clients around servers.
 
+mod conditions;
 mod feature;
 mod nodes;
 mod star;
 
+pub use conditions::{ConditionVerifier, Verification};
 pub use feature::Feature;
 pub use nodes::{Cause, Delivery, EventSystem, Faults, Handling, NodeLife, NodeStep, NodeSystem, Receipt};
 pub use star::{Budgets, Centre, Echo, Forgetting, FreeTimeouts, Owed, Part, StarMove, StarRow, StarSystem};

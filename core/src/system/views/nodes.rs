@@ -71,7 +71,8 @@ pub trait NodeSystem: Sync {
     /// A sentence that names the handler of a message, and the fields in which two words of its receiver differ.
     fn describe_change(&self, receipt: Receipt, words: [Word; 2]) -> String;
 
-    /// The same system with the events of its nodes. It records only the facts that these properties read.
+    /// The same system with the events of its nodes. It records only the facts that these properties and
+    /// the assumptions read.
     fn events(&self, readers: PropertySet) -> Box<dyn EventSystem + '_>;
 
     /// Whether a property can be evaluated without the messages in flight, in a state or a step.
@@ -218,7 +219,16 @@ pub trait EventSystem: NodeSystem {
     /// Whether a property or its trigger reads the history.
     fn reads_history(&self, property_ix: usize) -> bool;
 
-    /// Whether it reads anything but nodes and the history.
+    /// What the condition of a property and its trigger read of a history.
+    fn history_readings(&self, property_ix: usize, history: Word) -> [u32; 2];
+
+    /// What the assumptions read of a node.
+    fn assumed_reading(&self, node: usize, word: Word) -> u32;
+
+    /// Whether an assumption reads the history.
+    fn assumes_of_history(&self) -> bool;
+
+    /// Whether a property reads anything but nodes and the history.
     fn reads_world(&self, property_ix: usize) -> bool;
 
     /// A word of the real system with an empty inbox.

@@ -5,7 +5,7 @@
 
 use crate::system::{FairInstance, Word};
 
-/// The nodes of the centre, the messages between them, and the history.
+/// The nodes of the centre, the messages between them, the history, and what the assumptions read of each leaf.
 pub type Centre = u32;
 /// One leaf, with the messages that are on their way to it and from it.
 pub type Part = u32;
@@ -169,8 +169,11 @@ pub trait StarSystem {
     /// The same for a part.
     fn exchanged_part(&mut self, part: Part, exchange: usize) -> Part;
 
-    /// `None` if no row has the image.
-    fn exchanged_echo(&mut self, echo: Echo, exchange: usize) -> Option<Echo>;
+    /// The number of centres so far. They include each that a step would lead to if no assumption blocked it.
+    fn centre_count(&self) -> Centre;
+
+    /// For tests: from now on, centres lack what the assumptions read of the leaves.
+    fn ignore_assumed_readings(&mut self);
 
     /// The work of calling the model's code once, in steps of the full search.
     fn call_work(&self) -> u64;

@@ -21,7 +21,10 @@ impl<P: Protocol> Reference<P> {
         let found = match condition {
             Condition::History(condition) => condition(&self.protocol, &world.history),
             Condition::Nodes(condition) => {
-                let readings: Vec<u32> = nodes.iter().map(|node| condition.reading(&self.protocol, node)).collect();
+                let mut readings: Vec<u32> = nodes.iter().map(|node| condition.reading(&self.protocol, node)).collect();
+                readings.extend(
+                    condition.reads_history().then(|| condition.history_reading(&self.protocol, &world.history)),
+                );
                 condition.judge(&self.protocol, &readings)
             }
             Condition::World(condition) => {

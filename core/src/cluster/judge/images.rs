@@ -1,0 +1,243 @@
+//! Verifies that exchanges of members preserve the conditions which a reduction has evaluated.
+//!
+//! A condition is a function of its readings. If values with equal readings have images with equal readings, then an
+//! exchange maps readings to readings, and one list of them stands for all states that have it. So two checks suffice:
+//! this one for every node state and history, and that each list has the result of its images. Both add the images to
+//! what they check, which covers every permutation that the exchanges generate.
+
+use indexmap::IndexMap;
+use rustc_hash::{FxBuildHasher, FxHashMap};
+use smallvec::SmallVec;
+
+use super::Judge;
+use super::conditions::CachedCondition;
+use crate::behaviour::{Reads, View};
+use crate::system::{ConditionVerifier, PropertySet, Verification, Word};
+
+/// The work of one image of a value, and of one of a list of readings, in steps of the full search.
+const VALUE_WORK: u64 = 6;
+const SAMPLE_WORK: u64 = 3;
+/// [`ConditionVerifier::verify`] returns after this much work.
+const PORTION_WORK: u64 = 1 << 14;
+
+/// The [readings](Judge::readings) of a state, or those of both ends of a step.
+type Sample = SmallVec<[u32; 8]>;
+type Pair = [usize; 2];
+
+#[derive(Clone, Copy, PartialEq)]
+enum Outcome {
+    Nothing,
+    Evidence,
+    Panic,
+}
+
+/// What is known about one condition.
+#[derive(Default)]
+struct Samples {
+    /// `None` until the outcome is needed.
+    outcomes: IndexMap<Sample, Option<Outcome>, FxBuildHasher>,
+    compared_count: usize,
+    /// (exchange, position in a state, reading) -> the reading of the image.
+    images: FxHashMap<(Pair, usize, u32), u32>,
+}
+
+pub(crate) struct ConditionImages<'a> {
+    judge: &'a Judge,
+    /// By condition.
+    samples: Vec<Samples>,
+    /// By node, and last for the history: how many of its values were compared with their images.
+    compared_counts: Vec<u32>,
+    /// What the counts are valid for: the exchanges, each with the new id of every member, and the conditions.
+    exchanges: Vec<(Pair, Vec<u8>)>,
+    conditions: Vec<&'a CachedCondition>,
+    work: u64,
+}
+
+impl<'a> ConditionImages<'a> {
+    pub(crate) fn new(judge: &'a Judge) -> Self {
+        Self {
+            judge,
+            samples: judge.conditions.remembered.iter().map(|_| Samples::default()).collect(),
+            compared_counts: vec![0; judge.nodes.len() + 1],
+            exchanges: Vec::new(),
+            conditions: Vec::new(),
+            work: 0,
+        }
+    }
+
+    fn add_sample(&mut self, condition_ix: usize, ends: &[&[Word]]) {
+        let condition = &self.judge.conditions.remembered[condition_ix];
+        debug_assert_ne!(condition.info.reads, Reads::World, "no reduction evaluates messages");
+        if condition.info.of_steps == (ends.len() == 2) {
+            let sample = ends.iter().flat_map(|state| self.judge.readings(condition, state)).collect();
+            self.samples[condition_ix].outcomes.entry(sample).or_default();
+        }
+    }
+
+    /// Selects what is verified. Anything new needs all comparisons again.
+    fn select(&mut self, pairs: &[Pair], open: PropertySet) {
+        let all = &self.judge.conditions;
+        let selected = open.iter().flat_map(|ix| all.of_property(ix)).flatten().chain(all.assumed_ix.clone());
+        let conditions: Vec<_> = selected.map(|ix| &all.remembered[ix]).collect();
+        let is_covered = pairs.iter().all(|pair| self.exchanges.iter().any(|(known, _)| known == pair))
+            && conditions.iter().all(|it| self.conditions.iter().any(|known| known.ix == it.ix));
+        if !is_covered {
+            self.compared_counts.fill(0);
+            self.samples.iter_mut().for_each(|samples| samples.compared_count = 0);
+        }
+        let exchange = |pair: &Pair| {
+            let mut images: Vec<u8> = (0..self.judge.nodes.len()).map(|node| node as u8).collect();
+            images.swap(pair[0], pair[1]);
+            (*pair, images)
+        };
+        self.exchanges = pairs.iter().map(exchange).collect();
+        self.conditions = conditions;
+    }
+
+    /// A position in a state that has readings, and a value that was not compared.
+    fn next_position(&self) -> Option<usize> {
+        let graphs = self.judge.graphs();
+        (0..self.compared_counts.len()).find(|&position| {
+            let is_history = position == self.judge.nodes.len();
+            let count = if is_history { graphs.history_count() } else { graphs.state_count(position) };
+            (self.compared_counts[position] as usize) < count
+                && self.conditions.iter().any(|condition| has_readings(condition, is_history))
+        })
+    }
+
+    /// Compares the next value at a position with its images.
+    fn compare_value(&mut self, position: usize) -> Result<(), Pair> {
+        let judge = self.judge;
+        let value = self.compared_counts[position];
+        let is_history = position == judge.nodes.len();
+        for (pair, images) in &self.exchanges {
+            let image = match is_history {
+                true => judge.graphs().history_under(images, value),
+                false => judge.graphs().state_under(images, position, value),
+            };
+            self.work += VALUE_WORK + self.conditions.len() as u64 / 2;
+            for condition in self.conditions.iter().filter(|condition| has_readings(condition, is_history)) {
+                let [here, there] = match is_history {
+                    true => [value, image].map(|history| judge.history_reading(condition, history)),
+                    false => [(position, value), (images[position].into(), image)]
+                        .map(|(node, state)| judge.reading(condition, node, state)),
+                };
+                if *self.samples[condition.ix].images.entry((*pair, position, here)).or_insert(there) != there {
+                    return Err(*pair);
+                }
+            }
+        }
+        self.compared_counts[position] += 1;
+        Ok(())
+    }
+
+    /// Compares the next sample of a condition with its images. All values must have been compared.
+    fn compare_sample(&mut self, condition: &CachedCondition) -> Result<(), Pair> {
+        let samples = &self.samples[condition.ix];
+        let sample = samples.outcomes.get_index(samples.compared_count).expect("a sample is left").0.clone();
+        let outcome = self.outcome(condition, sample.clone());
+        for at in 0..self.exchanges.len() {
+            let image = self.image(condition, &sample, &self.exchanges[at]);
+            self.work += SAMPLE_WORK;
+            if image != sample && self.outcome(condition, image) != outcome {
+                return Err(self.exchanges[at].0);
+            }
+        }
+        self.samples[condition.ix].compared_count += 1;
+        Ok(())
+    }
+
+    fn image(&self, condition: &CachedCondition, sample: &[u32], (pair, images): &(Pair, Vec<u8>)) -> Sample {
+        if condition.info.reads == Reads::History {
+            return sample.iter().map(|history| self.judge.graphs().history_under(images, *history)).collect();
+        }
+        let mut image = Sample::from_slice(sample);
+        for end in image.chunks_mut(sample.len() >> u8::from(condition.info.of_steps)) {
+            for (position, reading) in end.iter_mut().enumerate() {
+                *reading = self.samples[condition.ix].images[&(*pair, position, *reading)];
+            }
+            end.swap(pair[0], pair[1]);
+        }
+        image
+    }
+
+    fn outcome(&mut self, condition: &CachedCondition, sample: Sample) -> Outcome {
+        let entry = self.samples[condition.ix].outcomes.entry(sample.clone()).or_default();
+        *entry.get_or_insert_with(|| {
+            let graphs = self.judge.graphs();
+            self.work += if graphs.behaviour().is_dynamic() { graphs.call_work() / 4 } else { SAMPLE_WORK };
+            evaluate(self.judge, condition, &sample)
+        })
+    }
+
+    fn verify_portion(&mut self) -> Result<Verification, Pair> {
+        while self.work < PORTION_WORK {
+            let has_samples =
+                |it: &&CachedCondition| self.samples[it.ix].compared_count < self.samples[it.ix].outcomes.len();
+            if let Some(position) = self.next_position() {
+                self.compare_value(position)?;
+            } else if let Some(condition) = self.conditions.iter().copied().find(has_samples) {
+                self.compare_sample(condition)?;
+            } else {
+                return Ok(Verification::Preserved);
+            }
+        }
+        Ok(Verification::Unfinished)
+    }
+}
+
+/// Whether different values at a position can have the same reading.
+fn has_readings(condition: &CachedCondition, is_history: bool) -> bool {
+    if is_history { condition.info.reads == Reads::NodesAndHistory } else { condition.info.reads.has_nodes() }
+}
+
+fn evaluate<'s>(judge: &Judge, condition: &CachedCondition, sample: &'s [u32]) -> Outcome {
+    let view = |readings: &'s [u32]| match condition.info.reads {
+        Reads::History => View::History(judge.graphs().history(readings[0])),
+        _ => View::Readings(readings),
+    };
+    let (before, after) = sample.split_at(sample.len() / 2);
+    let judged = match condition.info.of_steps {
+        true if before == after => Ok(None),
+        true => judge.try_evaluate_step(condition.ix, view(before), view(after)),
+        false => judge.try_evaluate(condition.ix, view(sample)),
+    };
+    judged.map_or(Outcome::Panic, |evidence| evidence.map_or(Outcome::Nothing, |_| Outcome::Evidence))
+}
+
+impl ConditionVerifier for ConditionImages<'_> {
+    fn add(&mut self, properties: PropertySet, state: &[Word]) {
+        let conditions = &self.judge.conditions;
+        // The trigger of a step property is about the initial state only.
+        let of_states =
+            properties.filter(|ix| conditions.is_of_protocol(ix) && !conditions.remembered[ix].info.of_steps);
+        for condition_ix in of_states.iter().flat_map(|ix| conditions.of_property(ix)).flatten() {
+            self.add_sample(condition_ix, &[state]);
+        }
+    }
+
+    fn add_step(&mut self, properties: PropertySet, before: &[Word], after: &[Word]) {
+        let conditions = &self.judge.conditions;
+        for property_ix in properties.iter().filter(|ix| conditions.is_of_protocol(*ix)) {
+            self.add_sample(property_ix, &[before, after]);
+        }
+    }
+
+    fn add_assumed(&mut self, state: &[Word]) {
+        for condition_ix in self.judge.conditions.assumed_ix.clone() {
+            self.add_sample(condition_ix, &[state]);
+        }
+    }
+
+    fn verify(&mut self, pairs: &[Pair], open: PropertySet) -> (Verification, u64) {
+        self.select(pairs, open);
+        let verification = self.verify_portion().unwrap_or_else(Verification::Refuted);
+        // Most calls have little to do, and a report would cost more.
+        (verification, if self.work < PORTION_WORK { 0 } else { std::mem::take(&mut self.work) })
+    }
+
+    fn bytes(&self) -> usize {
+        let sample_bytes = size_of::<Sample>() + 24 + 4 * self.compared_counts.len();
+        self.samples.iter().map(|it| it.outcomes.len() * sample_bytes + it.images.capacity() * 40).sum()
+    }
+}
