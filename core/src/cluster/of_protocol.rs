@@ -10,8 +10,8 @@ use crate::model::{Environment, Protocol, Reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
     Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Feature, Label, Labeller, Linearization,
-    NodeSystem, ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot,
-    StarSystem, Successors, TimerClaims, TransitionSystem, Vacuity, Word,
+    NodeSystem, ObservableCard, Observation, Omissions, Oversight, Preserved, PropertyCard, PropertySet, SecondSearch,
+    Snapshot, StarSystem, Successors, SymmetryVerifier, TimerClaims, TransitionSystem, Vacuity, Word,
 };
 
 /// The transition system of a protocol in an environment. [The module documentation](super) defines the rules.
@@ -61,6 +61,7 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>);
         fn features(&self) -> Vec<Feature>;
         fn nodes(&self) -> Option<Box<dyn NodeSystem + '_>>;
+        fn symmetry_verifier(&self, preserved: Preserved) -> Option<Box<dyn SymmetryVerifier + '_>>;
         fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>>;
         fn properties(&self) -> &[PropertyCard];
         fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet;

@@ -9,12 +9,12 @@ use super::judge::vacuity;
 use super::missed::Missed;
 use super::star::Star;
 use super::unlinked::Unlinked;
-use super::verify::{audit, confirm_reductions};
+use super::verify::{Verifier, audit, confirm_reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
     Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Feature, Label, Labeller, Linearization,
-    NodeSystem, ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot,
-    StarSystem, Successors, TimerClaims, TransitionSystem, Vacuity, Word,
+    NodeSystem, ObservableCard, Observation, Omissions, Oversight, Preserved, PropertyCard, PropertySet, SecondSearch,
+    Snapshot, StarSystem, Successors, SymmetryVerifier, TimerClaims, TransitionSystem, Vacuity, Word,
 };
 
 /// Each timer that waits for an answer looks ahead, in every state.
@@ -64,6 +64,10 @@ impl TransitionSystem for AnyCluster {
 
     fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
         Some(Box::new(Star::new(&self.steps, hubs)?))
+    }
+
+    fn symmetry_verifier(&self, preserved: Preserved) -> Option<Box<dyn SymmetryVerifier + '_>> {
+        Some(Box::new(Verifier::new(self.steps.graphs(), preserved)))
     }
 
     fn properties(&self) -> &[PropertyCard] {

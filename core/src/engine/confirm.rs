@@ -11,7 +11,7 @@ use crate::parallel;
 use crate::system::{PropertySet, ShowsIn, TransitionSystem};
 
 /// Number of polls between measurements of the tables' size.
-const SUMMED_IN: usize = 1 << 10;
+const SUMMED_IN: usize = 1 << 6;
 
 /// A search whose reductions or observations are not confirmed. No property holds in it.
 pub(super) struct Unconfirmed {

@@ -2,7 +2,7 @@
 
 use super::Obstacle;
 use crate::engine::{Path, Statistics, StopReason};
-use crate::system::{Explain, FairnessOverride, PropertySet};
+use crate::system::{Explain, FairnessOverride, Preserved, PropertySet, SymmetryVerifier, Unverified};
 
 /// Gives a reduction its share of work, applies the limits, and takes its results.
 pub trait Supervisor {
@@ -62,6 +62,7 @@ pub struct Ledger<'a> {
     supervisor: &'a mut dyn Supervisor,
     open: PropertySet,
     proof: Proof,
+    verifier: Option<Box<dyn SymmetryVerifier + 'a>>,
 }
 
 impl<'a> Ledger<'a> {
@@ -72,7 +73,7 @@ impl<'a> Ledger<'a> {
         fairness: FairnessOverride,
         supervisor: &'a mut dyn Supervisor,
     ) -> Self {
-        Self { system, fairness, supervisor, open, proof: Proof::default() }
+        Self { system, fairness, supervisor, open, proof: Proof::default(), verifier: None }
     }
 
     /// Runs a search until it ends, or until a limit cancels it between two calls of the model.
@@ -143,6 +144,37 @@ impl<'a> Ledger<'a> {
     pub(super) fn note_bytes(&mut self, bytes: usize) {
         let peak = &mut self.proof.statistics.peak_bytes;
         *peak = (*peak).max((bytes + self.system.table_bytes()) as u64);
+    }
+
+    /// One of these pairs of nodes whose exchange changes a step or its fairness, in the calls so far or their images.
+    pub(super) fn refuted_exchange(&mut self, pairs: &[[usize; 2]]) -> Result<Option<[usize; 2]>, StopReason> {
+        let verifier = self.verifier.take().or_else(|| self.system.symmetry_verifier(Preserved::StepsAndFairness));
+        let Some(mut verifier) = verifier else { return Ok(pairs.first().copied()) };
+        let refuted = self.verify(&mut *verifier, pairs);
+        self.verifier = Some(verifier);
+        refuted
+    }
+
+    /// Runs a verifier as a stage of the search. Returns the pair that it refutes.
+    pub(super) fn verify(
+        &mut self,
+        verifier: &mut dyn SymmetryVerifier,
+        pairs: &[[usize; 2]],
+    ) -> Result<Option<[usize; 2]>, StopReason> {
+        let stage = std::mem::replace(&mut self.proof.stage, Stage::Verifying);
+        let mut reported = Ok(());
+        let verified = verifier.verify(pairs, &mut |work, bytes| {
+            self.note_bytes(bytes);
+            reported = self.report(work, 0);
+            reported.is_ok()
+        });
+        reported?;
+        self.enter(stage);
+        match verified {
+            Ok(()) => Ok(None),
+            Err(Unverified::Refuted { pair, .. }) => Ok(Some(pair)),
+            Err(Unverified::Stopped) => Err(StopReason::Stopped),
+        }
     }
 
     /// Reports the work since the last report. This may wait for the next share, and close unwanted properties.

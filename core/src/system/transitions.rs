@@ -3,8 +3,8 @@
 //! The groups of methods are one trait, because released programs override methods of several groups in one `impl`.
 
 use super::{
-    Batch, Census, FairInstance, FairInstances, Feature, Label, NodeSystem, Observation, Oversight, PropertyCard,
-    PropertySet, StarSystem, Successors, TimerClaims, Vacuity, Word,
+    Batch, Census, FairInstance, FairInstances, Feature, Label, NodeSystem, Observation, Oversight, Preserved,
+    PropertyCard, PropertySet, StarSystem, Successors, SymmetryVerifier, TimerClaims, Vacuity, Word,
 };
 #[cfg(doc)]
 use super::{Feature, PropertyKind, ShowsIn};
@@ -173,6 +173,12 @@ pub trait TransitionSystem: Send + Sync {
     /// The system as a star with these nodes as its centre, if two leaves remain. It is valid under the same condition.
     #[doc(hidden)]
     fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
+        None
+    }
+
+    /// A new verifier for exchanges of the system's nodes.
+    #[doc(hidden)]
+    fn symmetry_verifier(&self, preserved: Preserved) -> Option<Box<dyn SymmetryVerifier + '_>> {
         None
     }
 

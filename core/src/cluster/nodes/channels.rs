@@ -78,13 +78,20 @@ impl Channels {
 
     /// Whether every exchange of two members leaves all channels as they are.
     pub(crate) fn are_symmetric(&self, behaviour: &dyn Behaviour, group: &Group) -> bool {
-        let is_same = |exchange: usize, node: usize, peer: usize| {
-            let [node_there, peer_there] = [node, peer].map(|it| group.image_of_node(it, exchange));
-            let (here, there) = (self.links[node][peer], self.links[node_there][peer_there]);
-            let renamed = here.notice.map(|it| behaviour.rename(Kind::Message, it.value, group.images(exchange)));
-            here.order == there.order && renamed == there.notice.map(|it| it.value)
+        group.exchanges().iter().all(|exchange| self.are_kept_by(behaviour, group.images(*exchange)))
+    }
+
+    /// Whether giving each member a new id leaves all channels as they are.
+    pub(crate) fn are_kept_by(&self, behaviour: &dyn Behaviour, images: &[u8]) -> bool {
+        let is_same = |node: usize, peer: usize| {
+            let here = self.links[node][peer];
+            let there = self.links[usize::from(images[node])][usize::from(images[peer])];
+            let renamed = here.notice.map(|it| behaviour.rename(Kind::Message, it.value, images));
+            here.order == there.order
+                && here.is_from_server == there.is_from_server
+                && renamed == there.notice.map(|it| it.value)
         };
         let nodes = || 0..self.links.len();
-        group.exchanges().iter().all(|it| nodes().all(|node| nodes().all(|peer| is_same(*it, node, peer))))
+        nodes().all(|node| nodes().all(|peer| is_same(node, peer)))
     }
 }

@@ -8,15 +8,32 @@
 use super::NodeGraphs;
 use super::graph::Sent;
 use super::journal::{Logged, Renamed};
+use super::queries::Query;
 use super::state::{Life, NodeState, OpenChoice, SetTimer, Timers, set_timer};
 use crate::behaviour::Kind;
 use crate::cluster::rules::{Group, IDENTITY};
 use crate::system::Word;
 
 impl NodeGraphs {
+    /// The new id of each member after two have changed places.
+    pub(crate) fn exchanged_ids(&self, [one, other]: [usize; 2]) -> Box<[u8]> {
+        let mut images: Box<[u8]> = (0..self.nodes.len()).map(|node| node as u8).collect();
+        images.swap(one, other);
+        images
+    }
+
+    /// A renamed value of the behaviour. The results of exchanges are kept, because verification needs each many times.
+    pub(crate) fn rename(&self, kind: Kind, number: u32, images: &[u8]) -> u32 {
+        let rename = || self.behaviour.rename(kind, number, images);
+        let mut moved = (0..).zip(images).filter(|(node, image)| *node != u32::from(**image)).map(|(node, _)| node);
+        let [Some(one), Some(other), None] = [moved.next(), moved.next(), moved.next()] else { return rename() };
+        let pair = one * images.len() as u32 + other;
+        self.exchanged.get_or_compute(number, pair * Kind::ALL.len() as u32 + kind as u32, rename)
+    }
+
     /// A node state with the members renamed: `images[n]` is the new id of member `n`.
     pub(crate) fn renamed_state(&self, node: &NodeState, images: &[u8]) -> NodeState {
-        self.translated_state(self, node, &|kind, number| self.behaviour.rename(kind, number, images), images)
+        self.translated_state(self, node, &|kind, number| self.rename(kind, number, images), images)
     }
 
     /// A node state of `from` in the lists here, with `translate` applied to each of its values, and `images` to its ids.
@@ -100,7 +117,7 @@ impl NodeGraphs {
     /// A message with the members renamed.
     pub(super) fn renamed_message(&self, sent: &Sent, images: &[u8]) -> Sent {
         let from = images.get(sent.from as usize).map_or(sent.from, |image| u32::from(*image));
-        Sent { message: self.behaviour.rename(Kind::Message, sent.message, images), from }
+        Sent { message: self.rename(Kind::Message, sent.message, images), from }
     }
 
     /// Like [`image_of_state`](Self::image_of_state), without a declared group and without caching.
@@ -113,10 +130,21 @@ impl NodeGraphs {
         self.nodes[usize::from(images[node])].messages.intern(self.renamed_message(self.message(node, message), images))
     }
 
+    /// The same for a history.
+    pub(crate) fn history_under(&self, images: &[u8], history: Word) -> Word {
+        self.histories.intern(self.rename(Kind::History, self.history(history), images))
+    }
+
+    /// The same for the facts of an effect.
+    pub(crate) fn facts_under(&self, images: &[u8], facts: u32) -> u32 {
+        self.facts.intern(self.rename(Kind::Facts, self.facts(facts), images))
+    }
+
     /// What [forgetting](crate::behaviour::Behaviour::forget) leaves of a state of `node`, and of a message to `receiver`.
     pub(crate) fn forget(&self, node: usize, state: u32, receiver: usize, message: u32) -> Option<(u32, Option<u32>)> {
         let (before, sent) = (*self.state(node, state), *self.message(receiver, message));
         let [simpler, rest] = self.behaviour.forget(node, before.actor_state(), sent.message)?;
+        self.queries.add(Query::Forget { node, state, receiver, message });
         let after = NodeState { life: simpler.map_or(before.life, Life::Up), ..before };
         let rest = rest.map(|message| self.nodes[receiver].messages.intern(Sent { message, ..sent }));
         Some((self.nodes[node].states.intern(after), rest))
@@ -150,7 +178,7 @@ impl NodeGraphs {
             return history;
         }
         let images = group.images(permutation);
-        let renamed = self.behaviour.rename(Kind::History, *self.histories.get(history), images);
+        let renamed = self.rename(Kind::History, *self.histories.get(history), images);
         let number = self.histories.intern(renamed);
         self.journal.add(Logged::Renamed { what: Renamed::History, number: history, permutation, image: number });
         number
@@ -195,7 +223,7 @@ impl NodeGraphs {
             let sent = self.message(node, message);
             // Under symmetry it must be declared for each image too, so a state can represent the others.
             let images = self.rules.group().into_iter().flat_map(|it| it.others().map(|other| it.images(other)));
-            let rename = |kind, number, images| self.behaviour.rename(kind, number, images);
+            let rename = |kind, number, images| self.rename(kind, number, images);
             let images = images.map(|it| (rename(Kind::State, sender, it), rename(Kind::Message, sent.message, it)));
             images.chain([(sender, sent.message)]).all(|(sender, message)| self.behaviour.retransmits(sender, message))
         };

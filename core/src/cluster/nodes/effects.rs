@@ -135,6 +135,7 @@ impl NodeGraphs {
 
     /// Those of some facts that one of the named conditions reads. `None` if there are none.
     pub(crate) fn select_facts(&self, facts: u32, readers: &[&str]) -> Option<u32> {
+        self.queries.add_selection(facts, readers);
         Some(self.facts.intern(self.behaviour.select_facts(*self.facts.get(facts), readers)?))
     }
 

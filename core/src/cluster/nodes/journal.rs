@@ -114,6 +114,11 @@ impl Journal {
         self.numbers.lock().unwrap_or_else(PoisonError::into_inner)[..len].to_vec()
     }
 
+    /// What was added since the encoded journal had this length.
+    pub(crate) fn since(&self, len: usize) -> Vec<u32> {
+        self.numbers.lock().unwrap_or_else(PoisonError::into_inner)[len..].to_vec()
+    }
+
     /// Replaces the encoded journal.
     pub(super) fn replace(&self, numbers: Vec<u32>) {
         *self.numbers.lock().unwrap_or_else(PoisonError::into_inner) = numbers;

@@ -14,6 +14,7 @@ mod event;
 mod graph;
 mod interrupted;
 mod journal;
+mod queries;
 mod saved;
 mod state;
 
@@ -31,6 +32,8 @@ use self::graph::NodeGraph;
 pub(crate) use self::graph::{Effect, Sent};
 use self::journal::Journal;
 pub(crate) use self::journal::{Logged, Reader, Renamed, entries};
+use self::queries::Queries;
+pub(crate) use self::queries::Query;
 pub(crate) use self::saved::{CHANGED, restore_lists, restore_pairs, save_lists, save_pairs};
 use self::state::Lists;
 pub(crate) use self::state::{Life, NodeState, OpenChoice, Pace};
@@ -64,7 +67,10 @@ pub(crate) struct NodeGraphs {
     facts: Interner<u32>,
     /// (history, facts) -> history.
     recorded: PairMemo,
+    /// (value, its kind and two nodes) -> the value after these have changed places, by numbers in the behaviour.
+    exchanged: PairMemo,
     journal: Journal,
+    queries: Queries,
     /// Number of calls of handlers.
     calls: AtomicU64,
     /// Whether any handler has failed.
@@ -91,7 +97,9 @@ impl NodeGraphs {
             histories: Interner::default(),
             facts: Interner::default(),
             recorded: PairMemo::default(),
+            exchanged: PairMemo::default(),
             journal: Journal::default(),
+            queries: Queries::default(),
             calls: AtomicU64::new(0),
             failed: AtomicBool::new(false),
             refusal: Mutex::default(),
@@ -122,6 +130,10 @@ impl NodeGraphs {
 
     pub(crate) fn journal(&self) -> &Journal {
         &self.journal
+    }
+
+    pub(crate) fn queries(&self) -> &Queries {
+        &self.queries
     }
 
     pub(crate) fn calls(&self) -> u64 {
@@ -253,7 +265,7 @@ impl NodeGraphs {
     pub(crate) fn bytes(&self) -> usize {
         let nodes: usize = self.nodes.iter().map(NodeGraph::bytes).sum();
         let histories = self.histories.bytes() + self.facts.bytes() + self.recorded.bytes();
-        let values = self.behaviour.data().bytes() + self.lists.bytes() + self.journal.bytes();
+        let values = self.behaviour.data().bytes() + self.lists.bytes() + self.journal.bytes() + self.exchanged.bytes();
         nodes + histories + values + self.real_reactions().allocation_size()
     }
 }

@@ -1,7 +1,6 @@
 //! The checks after a search: of the protocol's code, of its declarations, and of the observations of real nodes.
 
 mod audit;
-mod naming;
 mod reductions;
 mod stale;
 mod symmetry;
@@ -11,6 +10,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 pub(crate) use self::audit::audit;
 pub(crate) use self::reductions::confirm_reductions;
+pub(crate) use self::symmetry::Verifier;
 pub(crate) use self::twins::Twins;
 use crate::parallel;
 

@@ -3,7 +3,9 @@
 mod feature;
 mod nodes;
 mod star;
+mod symmetry;
 
 pub use feature::Feature;
 pub use nodes::{Cause, Delivery, EventSystem, Faults, Handling, NodeLife, NodeStep, NodeSystem, Receipt};
 pub use star::{Budgets, Centre, Echo, Forgetting, FreeTimeouts, Owed, Part, StarMove, StarRow, StarSystem};
+pub use symmetry::{Preserved, SymmetryVerifier, Unverified, VerifierPoll};

@@ -97,6 +97,12 @@ pub trait NodeSystem: Sync {
     /// The index of the real successor that delivers the message ahead of this one on its channel.
     fn unblocking_step(&self, state: &[Word], receipt: Receipt) -> Option<usize>;
 
+    /// A history after two members have changed places.
+    fn exchanged_history(&self, history: Word, pair: [usize; 2]) -> Word;
+
+    /// The same for the facts of a step.
+    fn exchanged_facts(&self, facts: u32, pair: [usize; 2]) -> u32;
+
     /// Permutations of interchangeable nodes, by number, that generate all others. Empty without symmetry.
     fn generators(&self) -> Vec<usize>;
 

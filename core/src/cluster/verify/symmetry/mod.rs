@@ -1,0 +1,192 @@
+//! The verifier of symmetry, for all searches.
+//!
+//! An *exchange* swaps two neighbours among interchangeable nodes, and the exchanges generate all permutations. The *orbit*
+//! of a call into the model's code is what any sequence of exchanges makes of it. Each call of an orbit runs once, and
+//! for each exchange its image must give the renamed result. By induction over steps, the images of a run are then runs,
+//! and the states that a search has omitted differ from visited ones only in names.
+//!
+//! Nothing is sampled, because a model may treat one pair of nodes differently in one state. Results are kept only
+//! while their orbit is compared. Afterwards a call takes one bit.
+
+mod calls;
+mod declared;
+mod names;
+
+use rustc_hash::FxHashMap;
+
+use self::calls::Call;
+pub(super) use self::calls::run;
+pub(super) use self::declared::{described, not_symmetric};
+use self::names::Names;
+use crate::cluster::nodes::{Logged, NodeGraphs, entries};
+use crate::parallel;
+use crate::store::Numbered;
+use crate::system::{Preserved, SymmetryVerifier, Unverified, VerifierPoll, Word};
+
+/// The most calls whose values are renamed together. The first batches are smaller, because most differences show early.
+const BATCH_MAX: usize = 1 << 10;
+/// The work of each thread between two polls.
+const POLL_WORK: u64 = 1 << 16;
+/// The calls that a thread takes at once.
+const CHUNK: usize = 16;
+
+pub(crate) struct Verifier<'a> {
+    graphs: &'a NodeGraphs,
+    preserved: Preserved,
+    names: Names<'a>,
+    /// How much of the journal, and of the queries, has passed.
+    journal_len: usize,
+    query_count: usize,
+    /// (history, facts), for the next verification.
+    records: Vec<(Word, u32)>,
+    /// The calls that have passed, [as bits](Call::as_bit).
+    passed: FxHashMap<Call, u64>,
+}
+
+/// Whole orbits of calls.
+#[derive(Default)]
+struct CallOrbits {
+    calls: Numbered<Call>,
+    /// By call and exchange: the index of the image.
+    images: Vec<u32>,
+}
+
+impl<'a> Verifier<'a> {
+    pub(crate) fn new(graphs: &'a NodeGraphs, preserved: Preserved) -> Self {
+        Self {
+            graphs,
+            preserved,
+            names: Names::new(graphs, &[]),
+            journal_len: 0,
+            query_count: 0,
+            records: Vec::new(),
+            passed: FxHashMap::default(),
+        }
+    }
+
+    fn verify_new_calls(&mut self, poll: VerifierPoll<'_>) -> Result<(), Unverified> {
+        let graphs = self.graphs;
+        let has_records = self.preserved != Preserved::NodeSteps;
+        let numbers = graphs.journal().since(self.journal_len);
+        self.journal_len += numbers.len();
+        let logged = entries(&numbers).filter(|entry| has_records || !matches!(entry, Logged::Recorded { .. }));
+        self.verify_all(logged, Call::of_entry, poll)?;
+
+        let queries = graphs.queries().since(self.query_count);
+        self.query_count += queries.len();
+        self.verify_all(queries.into_iter(), |names, query| Some(Call::of_query(names, query)), poll)?;
+
+        let records = std::mem::take(&mut self.records).into_iter();
+        self.verify_all(records, |names, (history, facts)| Some(Call::of_record(names, history, facts)), poll)?;
+
+        // A search also renames results that were never an argument.
+        self.names.add_tables(has_records);
+        self.names.close(poll)
+    }
+
+    fn verify_all<T>(
+        &mut self,
+        mut items: impl Iterator<Item = T>,
+        call_of: fn(&mut Names<'a>, T) -> Option<Call>,
+        poll: VerifierPoll<'_>,
+    ) -> Result<(), Unverified> {
+        let mut orbits = CallOrbits::default();
+        let mut batch_size = CHUNK;
+        loop {
+            let batch: Vec<Call> =
+                items.by_ref().filter_map(|it| call_of(&mut self.names, it)).take(batch_size).collect();
+            if batch.is_empty() {
+                return Ok(());
+            }
+            self.report(batch.len() as u64, &orbits, poll)?;
+            self.names.close(poll)?;
+            for call in batch {
+                self.add_orbit(call, &mut orbits, poll)?;
+                if orbits.calls.len() >= self.calls_per_poll() {
+                    self.compare(&mut orbits, poll)?;
+                }
+            }
+            self.compare(&mut orbits, poll)?;
+            batch_size = BATCH_MAX.min(2 * batch_size);
+        }
+    }
+
+    /// Adds the orbit of a call, unless it has passed.
+    fn add_orbit(&self, call: Call, orbits: &mut CallOrbits, poll: VerifierPoll<'_>) -> Result<(), Unverified> {
+        let (key, bit) = call.as_bit();
+        if self.passed.get(&key).is_some_and(|bits| bits & bit != 0) {
+            return Ok(());
+        }
+        let mut done = orbits.calls.len();
+        orbits.calls.insert(call);
+        while let Some(&call) = orbits.calls.get_index(done) {
+            for exchange in self.names.exchanges() {
+                let image = call.image(&self.names, exchange).ok_or_else(|| call.refutation(&self.names, exchange))?;
+                orbits.images.push(orbits.calls.insert_full(image).0 as u32);
+            }
+            done += 1;
+            if (done as u64).is_multiple_of(POLL_WORK) {
+                self.report(0, orbits, poll)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Runs the calls, compares each with its images, and empties `orbits`.
+    fn compare(&mut self, orbits: &mut CallOrbits, poll: VerifierPoll<'_>) -> Result<(), Unverified> {
+        let names = &self.names;
+        let exchanges = names.exchanges();
+        debug_assert_eq!(orbits.images.len(), orbits.calls.len() * exchanges.len(), "the orbits are whole");
+        let calls: Vec<Call> = orbits.calls.iter().copied().collect();
+        let mut answers = Vec::with_capacity(calls.len());
+        for calls in calls.chunks(self.calls_per_poll()) {
+            let run = |calls: &[Call]| calls.iter().map(|call| call.run(names, self.preserved)).collect::<Vec<_>>();
+            answers.extend(parallel::map(calls.chunks(CHUNK), run).into_iter().flatten());
+            self.report(calls.len() as u64 * self.graphs.call_work(), orbits, poll)?;
+        }
+        for ((call, answer), images) in calls.iter().zip(&answers).zip(orbits.images.chunks(exchanges.len())) {
+            for (exchange, image) in exchanges.iter().zip(images) {
+                if !answer.is_renamed_to(&answers[*image as usize], self.graphs, exchange.images()) {
+                    return Err(call.refutation(names, exchange));
+                }
+            }
+            let (key, bit) = call.as_bit();
+            *self.passed.entry(key).or_default() |= bit;
+        }
+        orbits.calls.clear();
+        orbits.images.clear();
+        Ok(())
+    }
+
+    fn calls_per_poll(&self) -> usize {
+        (POLL_WORK / self.graphs.call_work()) as usize * parallel::thread_count()
+    }
+
+    fn report(&self, work: u64, orbits: &CallOrbits, poll: VerifierPoll<'_>) -> Result<(), Unverified> {
+        let bytes = self.names.bytes() + self.passed.capacity() * 32 + orbits.calls.len() * 256;
+        poll(work, bytes).then_some(()).ok_or(Unverified::Stopped)
+    }
+}
+
+impl SymmetryVerifier for Verifier<'_> {
+    fn add_record(&mut self, history: Word, facts: u32) {
+        self.records.push((history, facts));
+    }
+
+    fn verify(&mut self, pairs: &[[usize; 2]], poll: VerifierPoll<'_>) -> Result<(), Unverified> {
+        if pairs.is_empty() {
+            self.records.clear();
+            return Ok(());
+        }
+        // Only a verification that has passed is put back, so a failed or cancelled one leaves nothing half done.
+        let mut verifier = std::mem::replace(self, Self::new(self.graphs, self.preserved));
+        if !verifier.names.narrow(pairs) {
+            let names = Names::new(self.graphs, pairs);
+            names.compare_channels()?;
+            verifier = Self { names, records: verifier.records, ..Self::new(self.graphs, self.preserved) };
+        }
+        verifier.verify_new_calls(poll)?;
+        *self = verifier;
+        Ok(())
+    }
+}

@@ -1,0 +1,44 @@
+//! The verification of symmetry, as searches see it.
+
+use crate::system::Word;
+
+/// What an exchange of two nodes must preserve.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Preserved {
+    /// The steps of nodes, and the steps of the history that were [named](SymmetryVerifier::add_record).
+    NodeSteps,
+    /// The steps of nodes and of the history.
+    Steps,
+    /// Also what fairness depends on: which timers are optional, and which are set again.
+    StepsAndFairness,
+}
+
+/// Why a verification has not passed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Unverified {
+    /// Two nodes are not interchangeable.
+    Refuted {
+        /// The nodes.
+        pair: [usize; 2],
+        /// What differs, in the model's own names.
+        sentence: String,
+    },
+    /// The caller has ended it.
+    Stopped,
+}
+
+/// Takes the work since its last call, in steps of the full search, and the bytes in use. Returns whether to continue.
+pub type VerifierPoll<'a> = &'a mut dyn FnMut(u64, usize) -> bool;
+
+/// Compares the calls of a model's code with their images. Conditions are left to the search that evaluates them.
+pub trait SymmetryVerifier {
+    /// Adds a step of the history to the next verification.
+    fn add_record(&mut self, history: Word, facts: u32);
+
+    /// Verifies that exchanging any of these pairs of neighbours preserves every call so far, and every image of one.
+    /// It does not repeat what has passed with at least these pairs, unless a verification has failed since.
+    ///
+    /// # Errors
+    /// At the first difference, or if `poll` returns `false`.
+    fn verify(&mut self, pairs: &[[usize; 2]], poll: VerifierPoll<'_>) -> Result<(), Unverified>;
+}
