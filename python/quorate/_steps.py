@@ -226,7 +226,7 @@ def _state(node: Any, loop: Loop) -> Json:
     """Encodes the node. Whatever had to be awaited, and is not in the result, is lost."""
     seen = Seen()
     state, writer = fields_of(node, seen), Writer(node, seen)
-    tasks = writer.loop(loop)
+    tasks = loop.write(writer)
     for value, place in list(loose.values()):
         if not writer.holds(value):
             value.dropped(place)

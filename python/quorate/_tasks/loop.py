@@ -6,7 +6,7 @@ from .._context import context, emit, refuse
 from .._environment import settings
 from .._frames import Frame, loose, resumable
 from .._mentions import is_expected, mentions
-from .._values import decode, decode_error
+from .._values import decode, decode_error, encode
 from .calls import Asking, Calls, answer
 from .task import Task, key_of
 from .waits import CancelledError, Choose, Future, current_loop, running
@@ -17,6 +17,10 @@ if TYPE_CHECKING:
     from typing import Any
 
     from .task import Key
+    from .writer import Writer
+
+COUNTS = ("restarts", "ticks", "tokens", "clients", "closed_sessions", "choices", "action_counts")
+"""The attributes of a loop that are plain values."""
 
 TASKS_MAX = 64
 CANCELLED_MAX = 1
@@ -50,6 +54,25 @@ class Loop:
         self.choices: dict[str, Any] = {}
         """The options of each open `self.choose`, by its key."""
         self.action_counts: dict[str, int] = {}
+
+    def write(self, writer: Writer) -> dict[str, Any]:
+        """The loop as a part of the state of its node."""
+        state = {name: encode(getattr(self, name)) for name in COUNTS if getattr(self, name)}
+        tasks = []
+        for task in self.ordered():
+            writer.owner = encode(task.key)
+            tasks.append([writer.owner, writer.attributes(task, ("key", "name"))])
+        writer.owner = None
+        by_path = sorted(([writer.path(it), it] for it in writer.of_fields.handles), key=lambda pair: repr(pair[0]))
+        handles = [[path, writer.value(it) if writer.is_live(it) else writer.contents(it)] for path, it in by_path]
+        writer.resolve_weak()
+        awaited = {key for key, asking in self.calls.open.items() if writer.holds(asking)}
+        abandoned = self.calls.open.keys() - awaited - self.calls.excess
+        for name, keys in (("abandoned", abandoned), ("excess", awaited & self.calls.excess)):
+            if keys:
+                state[name] = {"#set": sorted(map(encode, keys), key=repr)}
+        maps = {"tasks": tasks, "handles": handles, "shared": writer.shared}
+        return {**state, **{name: {"#map": entries} for name, entries in maps.items() if entries}}
 
     def ordered(self) -> list[Task]:
         tasks = self.tasks

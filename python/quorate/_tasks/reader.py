@@ -11,10 +11,9 @@ from .._values import (
     decode,
     find,
 )
-from .loop import Loop
+from .loop import COUNTS, Loop
 from .task import Task
 from .waits import Future, running
-from .writer import COUNTS
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -33,7 +33,6 @@ if TYPE_CHECKING:
     from typing import Any
 
     from .._values import Seen
-    from .loop import Loop
 
     Json = dict[str, Any]
 
@@ -43,8 +42,6 @@ _DICT_VIEWS = {type(getattr({}, name)()): name for name in ("keys", "values", "i
 _DICT_ITERATORS = {type(iter(getattr({}, name)())): name for name in ("keys", "values", "items")}
 _REDUCIBLE = ("builtins", "collections", "functools")
 """The modules whose objects say what they hold, as they do for `pickle`."""
-COUNTS = ("restarts", "ticks", "tokens", "clients", "closed_sessions", "choices", "action_counts")
-"""The attributes of a loop that are plain values."""
 
 
 class DictIterator:
@@ -67,7 +64,7 @@ class DictIterator:
 
 
 class Writer:
-    """Encodes a loop. `of_fields` has the mutable parts of the fields."""
+    """Encodes tasks and their values. `of_fields` has the mutable parts of the fields."""
 
     def __init__(self, node: Any, of_fields: Seen, with_keys: bool = True) -> None:
         self.with_keys = with_keys
@@ -84,24 +81,6 @@ class Writer:
 
     def holds(self, value: Any) -> bool:
         return id(value) in self.seen or id(value) in self.of_fields
-
-    def loop(self, loop: Loop) -> Json:
-        state = {name: encode(getattr(loop, name)) for name in COUNTS if getattr(loop, name)}
-        tasks = []
-        for task in loop.ordered():
-            self.owner = encode(task.key)
-            tasks.append([self.owner, self.attributes(task, ("key", "name"))])
-        self.owner = None
-        by_path = sorted(([self.path(it), it] for it in self.of_fields.handles), key=lambda pair: repr(pair[0]))
-        handles = [[path, self.value(it) if self.is_live(it) else self.contents(it)] for path, it in by_path]
-        self.resolve_weak()
-        awaited = {key for key, asking in loop.calls.open.items() if self.holds(asking)}
-        abandoned = loop.calls.open.keys() - awaited - loop.calls.excess
-        for name, keys in (("abandoned", abandoned), ("excess", awaited & loop.calls.excess)):
-            if keys:
-                state[name] = {"#set": sorted(map(encode, keys), key=repr)}
-        maps = {"tasks": tasks, "handles": handles, "shared": self.shared}
-        return {**state, **{name: {"#map": entries} for name, entries in maps.items() if entries}}
 
     def resolve_weak(self) -> None:
         for value, place, name, more in self.weak:
