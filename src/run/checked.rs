@@ -168,6 +168,31 @@ impl CheckResult {
 }
 
 impl CheckOutcome {
+    /// The bare verdicts, without traces, failures or warnings.
+    pub(super) fn new(properties: Vec<PropertyCard>, expected: Vec<Expected>, decisions: Decisions) -> Self {
+        Self {
+            traces: vec![None; properties.len()],
+            properties,
+            expected,
+            decisions,
+            failures: Vec::new(),
+            fingerprint: None,
+            warnings: Vec::new(),
+            census: None,
+            not_explored: Vec::new(),
+            observation: None,
+            setting: None,
+            sampled_steps: None,
+            switched_off: Vec::new(),
+        }
+    }
+
+    /// The properties that have a counterexample.
+    pub(super) fn violated(&self) -> impl Iterator<Item = usize> {
+        let findings = self.decisions.findings();
+        (0..self.properties.len()).filter(|ix| !self.properties[*ix].kind.is_witness() && findings[*ix].is_some())
+    }
+
     fn taken_steps(&self) -> Option<TakenSteps> {
         if self.decisions.has_seen_all() { Some(TakenSteps::of(&self.decisions)) } else { self.sampled_steps.clone() }
     }

@@ -1,0 +1,70 @@
+//! Confirms the caveats of a check, and analyses its failures. Both need further searches, within the check's limits.
+
+use std::time::Instant;
+
+use indexmap::IndexSet;
+
+use super::context::Context;
+use super::replay::ReplayedRun;
+use crate::cancel;
+use crate::engine::Verdict;
+use crate::memory::Meter;
+use crate::run::checked::CheckOutcome;
+use crate::run::confirm::caveats::confirmed;
+use crate::run::warning::Warning;
+use crate::system::{Caveat, CaveatKind};
+use crate::trace::{Bounds, NO_RETURN_STATES_MAX, analysed_within};
+
+pub(super) fn explain(
+    context: &Context<'_>,
+    outcome: &mut CheckOutcome,
+    runs: &[ReplayedRun],
+    mut raised: Vec<Caveat>,
+    declared: Vec<Caveat>,
+) {
+    let Context { check, entry, progress, .. } = *context;
+    let deadline = context.deadline();
+    let memory = Meter::since(context.resident, check.limits.memory_bytes);
+    let should_continue =
+        || deadline.is_none_or(|it| Instant::now() < it) && !memory.is_exhausted() && !progress.interrupted();
+
+    // A counterexample is real whatever else the search has left out.
+    let rests_on_all_runs = |ix: usize| matches!(outcome.verdict(ix), Verdict::Holds | Verdict::Unreachable);
+    if !(0..outcome.properties.len()).any(rests_on_all_runs) {
+        raised.clear();
+    }
+    add_caveats(outcome, confirmed(raised, entry, &check.instance, &should_continue).into_iter().chain(declared));
+
+    if outcome.decisions.first().unsound.is_none() {
+        analyse_failures(context, outcome, runs, &Bounds::new(&should_continue, check.limits.memory_bytes));
+    }
+    // A check expects the depths of its search, but reports give the lengths of the runs that they show.
+    for (finding, run) in outcome.decisions.findings_mut().iter_mut().zip(runs) {
+        if let (Some(finding), Some(path)) = (finding, &run.path) {
+            finding.depth = path.steps.len() as u32;
+        }
+    }
+}
+
+fn add_caveats(outcome: &mut CheckOutcome, caveats: impl Iterator<Item = Caveat>) {
+    for caveat in caveats {
+        match caveat.kind() {
+            CaveatKind::NotExplored => outcome.not_explored.push(caveat.text().to_owned()),
+            _ => outcome.warnings.push(Warning::Declared(caveat)),
+        }
+    }
+    let distinct: IndexSet<String> = outcome.not_explored.drain(..).collect();
+    outcome.not_explored.extend(distinct);
+}
+
+fn analyse_failures(context: &Context<'_>, outcome: &mut CheckOutcome, runs: &[ReplayedRun], bounds: &Bounds<'_>) {
+    for (property_ix, (trace, run)) in outcome.traces.iter_mut().zip(runs).enumerate() {
+        let has_failed = outcome.failures.iter().any(|failure| failure.property_ix() == Some(property_ix));
+        let (Some(trace), Some(path), true) = (trace, &run.path, has_failed) else { continue };
+        let analyse =
+            || analysed_within(trace.clone(), &*run.system, path, Some(context.entry), NO_RETURN_STATES_MAX, bounds);
+        if let Ok(analysed) = cancel::within(context.deadline(), analyse) {
+            *trace = analysed;
+        }
+    }
+}

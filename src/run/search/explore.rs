@@ -1,0 +1,54 @@
+//! Runs the search of a check.
+
+use serde_json::{Value as Json, json};
+
+use super::build::Built;
+use super::context::Context;
+use crate::auto::Decided;
+use crate::cluster::{Entry, original_name};
+use crate::engine::{Checkpoints, Method, Resources, Settings, StopWhen, Workers, decide_with};
+use crate::run::checked::CheckConclusion;
+use crate::run::worker;
+use crate::spec::CheckRequest;
+use crate::system::PropertyCard;
+
+pub(super) fn explore(context: &Context<'_>, built: &Built<'_>) -> Result<Decided, CheckConclusion> {
+    let Context { check, entry, options, hardware, progress, .. } = *context;
+    let system = &*built.system;
+    let properties = system.properties();
+    let settings = Settings {
+        threads: options.threads,
+        limits: check.limits,
+        stop_when: options.stop_when.unwrap_or_else(|| match check.programs {
+            // Each further state may start processes, also after a refusal.
+            Some(_) => StopWhen::Violated,
+            None => CheckRequest::stop_when(properties, &built.expected),
+        }),
+        paths: options.paths,
+        fairness: check.fairness,
+        remember_all: options.audit,
+    };
+    if built.method != Method::Full {
+        return built.searches.decide(system, &settings, progress).map_err(CheckConclusion::Rejected);
+    }
+    let checkpoints = context.checkpoints.clone();
+    let checkpoints = checkpoints.map(|it| Checkpoints { identity: identity(check, entry, properties), ..it });
+    let job = worker::describe(check, entry, properties);
+    let resources = Resources { disk: hardware.disk, workers: hardware.link.map(|link| Workers { link, job: &job }) };
+    let decisions = decide_with(system, &settings, progress, checkpoints.as_ref(), resources);
+    decisions.map(Decided::from).map_err(CheckConclusion::Rejected)
+}
+
+/// The settings that must match for a checkpoint to be resumed.
+fn identity(check: &CheckRequest, entry: &dyn Entry, properties: &[PropertyCard]) -> Json {
+    let properties: Vec<String> = properties.iter().map(|card| format!("{} ({:?})", card.name, card.kind)).collect();
+    let mut identity = json!({ "instance": check.instance, "properties": properties });
+    identity["instance"]["protocol"] = original_name(entry).into();
+    if let Some(revision) = entry.revision(&check.instance) {
+        identity["revision"] = revision.into();
+    }
+    if !check.reductions.is_none() {
+        identity["reductions"] = check.reductions.words().into();
+    }
+    identity
+}

@@ -1,0 +1,108 @@
+//! Runs a check by a search. Each step of [`search_with`] has a file.
+
+mod build;
+mod context;
+mod explain;
+mod explore;
+mod judge;
+mod replay;
+mod survey;
+
+use std::time::Instant;
+
+use self::build::build;
+use self::context::Context;
+pub use self::context::RunOptions;
+pub(crate) use self::context::{Hardware, Policy};
+use self::explain::explain;
+use self::explore::explore;
+use self::judge::judge;
+use self::replay::replay;
+use self::survey::survey;
+use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
+use super::judge::{Failure, failures_of};
+use crate::cluster::{Entry, handlers_behave};
+use crate::engine::{Checkpoints, Decisions, Ended, Method, Progress, SearchRun, Statistics, StopReason};
+use crate::memory::Resident;
+use crate::spec::{CheckRequest, Expected};
+use crate::system::{PropertyCard, PropertySet};
+
+/// Runs a check of the protocol of `entry`. The identity of the checkpoints is derived from the check.
+pub(crate) fn search_with(
+    check: CheckRequest,
+    entry: &dyn Entry,
+    options: RunOptions,
+    policy: Policy,
+    checkpoints: Option<Checkpoints>,
+    hardware: Hardware<'_>,
+    progress: &dyn Progress,
+) -> CheckResult {
+    if progress.interrupted() {
+        return CheckResult { check, conclusion: CheckConclusion::Skipped };
+    }
+    let context = Context {
+        check: &check,
+        entry,
+        options,
+        policy,
+        checkpoints,
+        hardware,
+        progress,
+        started: Instant::now(),
+        resident: Resident::now(),
+    };
+    let conclusion = match take_steps(&context) {
+        Ok(outcome) => CheckConclusion::Searched(Box::new(outcome)),
+        Err(without_verdicts) => without_verdicts,
+    };
+    CheckResult { check, conclusion }
+}
+
+fn take_steps(context: &Context<'_>) -> Result<CheckOutcome, CheckConclusion> {
+    let built = build(context)?;
+    let build_time = context.started.elapsed();
+
+    let decided = explore(context, &built)?;
+    let searched_at = Instant::now();
+    let (mut outcome, remarks) = survey(context, &built, decided);
+
+    let runs = replay(context, built.system, &mut outcome)?;
+    // Only now, because a refusal that `replay` finds comes with its run.
+    let declared = remarks.declared.map_err(CheckConclusion::of_breakdown)?;
+
+    outcome.failures = judge(context.check, &outcome, &runs, &remarks.audit_problems);
+
+    explain(context, &mut outcome, &runs, remarks.raised, declared);
+
+    // A search measures its own time, which includes that before a checkpoint.
+    outcome.decisions.first_mut().statistics.elapsed_us += (build_time + searched_at.elapsed()).as_micros() as u64;
+    Ok(outcome)
+}
+
+/// The result of an abandoned search: its statistics so far and, if known, why it did not finish.
+pub(crate) fn abandoned(
+    check: CheckRequest,
+    entry: &dyn Entry,
+    statistics: Statistics,
+    cut: StopReason,
+    sentence: Option<String>,
+) -> CheckResult {
+    let properties = entry.properties().into_iter().chain([handlers_behave()]).collect();
+    let mut outcome = unfinished(&check, properties, statistics, cut);
+    outcome.failures.splice(..0, sentence.map(|sentence| Failure::NoReturn { cut, sentence }));
+    CheckResult { check, conclusion: CheckConclusion::Searched(Box::new(outcome)) }
+}
+
+/// The outcome of a search that has decided nothing.
+pub(super) fn unfinished(
+    check: &CheckRequest,
+    properties: Vec<PropertyCard>,
+    statistics: Statistics,
+    cut: StopReason,
+) -> CheckOutcome {
+    let expected: Vec<Expected> = properties.iter().map(|property| check.expected(property)).collect();
+    let search = SearchRun::new(Method::Full, Ended::Cut(cut), PropertySet::ALL, statistics);
+    let decisions = Decisions::new(search, vec![None; properties.len()]);
+    let failures = failures_of(&properties, &expected, None, &decisions);
+    CheckOutcome { failures, ..CheckOutcome::new(properties, expected, decisions) }
+}
