@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use super::interrupt::Interrupt;
 use crate::cluster::Entry;
-use crate::engine::{Checkpoints, Frontier, Phase, Progress, Statistics};
+use crate::engine::{Activity, Checkpoints, Frontier, Phase, Progress, Statistics};
 use crate::project::CheckPlan;
 use crate::running::{self, Call};
 use crate::spec::CheckRequest;
@@ -61,6 +61,9 @@ impl<'c> Job<'c> {
 const DEEP: u32 = 1_000;
 const DEEP_EVERY: Duration = Duration::from_millis(300);
 
+/// A search that has been silent for this long, while another one has reported, is waiting or has ended.
+const ACTIVE_FOR: Duration = Duration::from_secs(2);
+
 /// A handler takes microseconds. One that has not returned for this long may never do so.
 const STUCK_AFTER: Duration = Duration::from_secs(4);
 /// How long such a handler may delay the end of a search after its limit on time, or after a signal.
@@ -89,11 +92,25 @@ pub(crate) struct Live {
     pub(crate) frontier: Frontier,
     pub(crate) phase: Phase,
     pub(crate) statistics: Statistics,
+    /// The last progress of each other search, and when it came.
+    others: Vec<(Activity, Instant)>,
+    /// When the full search last reported progress.
+    ticked: Option<Instant>,
     /// When it last reported progress.
     heard: Instant,
     /// When its time limit expires, or when it was interrupted.
     deadline: Option<Instant>,
     is_noted: bool,
+}
+
+impl Live {
+    /// The search to show, unless that is the full one. Searches that run side by side take turns.
+    pub(crate) fn activity(&self, turn: u64) -> Option<&Activity> {
+        let others = self.others.iter().map(|(activity, heard)| (Some(activity), *heard));
+        let all = self.ticked.map(|heard| (None, heard)).into_iter().chain(others);
+        let active: Vec<_> = all.filter(|(_, heard)| self.heard - *heard < ACTIVE_FOR).collect();
+        active[(turn as usize).checked_rem(active.len())?].0.filter(|_| self.phase != Phase::Explaining)
+    }
 }
 
 /// A search that waits for a handler which does not return.
@@ -195,6 +212,8 @@ impl<'s> Board<'s> {
             frontier: Frontier::default(),
             phase: Phase::default(),
             statistics: Statistics::default(),
+            others: Vec::new(),
+            ticked: None,
             heard,
             deadline: time.and_then(|time| heard.checked_add(time)),
             is_noted: false,
@@ -231,7 +250,21 @@ impl Progress for Watcher<'_> {
             // Copying the widths at every level would be quadratic in the depth.
             if statistics.depth <= DEEP || live.heard.elapsed() >= DEEP_EVERY {
                 (live.queued, live.heard) = (queued, Instant::now());
+                live.ticked = Some(live.heard);
                 live.statistics.clone_from(statistics);
+            }
+        });
+    }
+
+    fn activity(&self, activity: Activity) {
+        self.with_live(|live| {
+            live.heard = Instant::now();
+            if live.ticked.is_none() {
+                live.statistics.clone_from(&activity.statistics);
+            }
+            match live.others.iter_mut().find(|(other, _)| other.method == activity.method) {
+                Some(other) => *other = (activity, live.heard),
+                None => live.others.push((activity, live.heard)),
             }
         });
     }

@@ -10,7 +10,8 @@ use rustc_hash::FxBuildHasher;
 use crate::cancel;
 use crate::cluster::{Entry, Instance};
 use crate::engine::{
-    Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason, StopWhen,
+    Activity, Decisions, Ended, Finding, Method, Path, Phase, Progress, SearchRun, Settings, Statistics, StopReason,
+    StopWhen,
 };
 use crate::model::{Environment, NoOpDelivery, Reductions};
 use crate::proof::{Obstacle, Proof, Reduction, decidable};
@@ -109,6 +110,16 @@ impl<'a> Task<'a> {
 
     pub(super) fn all(&self) -> PropertySet {
         PropertySet::of(self.cards().len(), |_| true)
+    }
+
+    pub(super) fn names(&self, properties: PropertySet) -> Vec<String> {
+        properties.iter().map(|ix| self.cards()[ix].name.clone()).collect()
+    }
+
+    /// Reports progress, with the time of the check.
+    pub(super) fn show(&self, mut activity: Activity) {
+        activity.statistics.elapsed_us = self.elapsed_us();
+        self.progress.activity(activity);
     }
 
     /// See [`decidable`].

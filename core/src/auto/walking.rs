@@ -6,7 +6,7 @@
 use std::sync::Mutex;
 
 use super::task::{Found, Part, Task};
-use crate::engine::{Decisions, Ended, Method, Phase, Silent, Statistics, StopReason};
+use crate::engine::{Activity, Attempt, Decisions, Ended, Method, Phase, Silent, Stage, Statistics, StopReason};
 use crate::parallel;
 use crate::proof::reduced::{Bursts, Cache, Reduced};
 use crate::running;
@@ -45,6 +45,8 @@ pub(super) struct Walking<'a> {
     found: Found,
     statistics: Statistics,
     is_stopped: bool,
+    /// The message of the panic that has stopped them.
+    panic: Option<String>,
     /// By how much the first batch of each series is smaller.
     first_divisor: u64,
 }
@@ -78,6 +80,7 @@ impl<'a> Walking<'a> {
             found: Found::default(),
             statistics: Statistics::default(),
             is_stopped: false,
+            panic: None,
             first_divisor: 1,
         }
     }
@@ -91,14 +94,17 @@ impl<'a> Walking<'a> {
         let task = self.task;
         // The caller notices the limit that has cancelled them.
         if let Ok(Err(panic)) = task.in_time(|| running::caught(|| self.walk(work, wanted))) {
-            self.task.progress().note(format!("the walks give up: the protocol panics: {panic}"));
+            self.panic = Some(panic);
             self.stop();
         }
     }
 
     /// Ends the walks, and frees their memory. Their findings stay.
     pub(super) fn stop(&mut self) {
-        (self.bursts, self.mixed, self.is_stopped) = (Series::default(), Series::default(), true);
+        for series in [&mut self.bursts, &mut self.mixed] {
+            *series = Series { walk_count: series.walk_count, ..Series::default() };
+        }
+        self.is_stopped = true;
     }
 
     fn walk(&mut self, work: u64, wanted: PropertySet) {
@@ -202,8 +208,20 @@ impl<'a> Walking<'a> {
     /// A walk counts as one more step, so that walks without steps end too.
     fn count(&mut self, walks: u64, steps: u64) {
         self.statistics.generated += walks + steps;
-        self.statistics.elapsed_us = self.task.elapsed_us();
-        self.task.progress().tick(&self.statistics, 0);
+        let statistics = self.statistics.clone();
+        self.task.show(Activity { method: Method::Walks, stage: Stage::Searching, statistics, queued: 0 });
+    }
+
+    /// What they have done for the properties without a finding.
+    pub(super) fn attempt(&self) -> Option<Attempt> {
+        let general_walks = self.mixed.walk_count;
+        let walks = self.bursts.walk_count + general_walks;
+        match &self.panic {
+            Some(panic) => {
+                Some(Attempt::GaveUp { search: Method::Walks, reason: format!("the protocol panics: {panic}") })
+            }
+            None => (walks > 0).then_some(Attempt::Walked { walks, general_walks }),
+        }
     }
 
     /// Their result for these properties.
@@ -250,5 +268,8 @@ pub(super) fn explore(task: &Task<'_>) -> Decisions {
         }
         Ended::Stopped
     });
-    walking.result(ended, task.all())
+    let attempt = walking.attempt().filter(|_| ended != Ended::Stopped);
+    let mut decisions = walking.result(ended, task.all());
+    decisions.add_attempts(Vec::from_iter(attempt));
+    decisions
 }

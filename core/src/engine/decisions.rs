@@ -3,6 +3,8 @@
 use std::fmt;
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use super::exploration::{Effort, Ended, Finding, Statistics, StopReason, Subtotals, Verdict};
 use super::method::Method;
 use crate::system::{Explain, PropertyKind, PropertySet, ShowsIn};
@@ -47,6 +49,25 @@ impl fmt::Debug for SearchRun {
     }
 }
 
+/// Why a search other than the full one has left properties undecided.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "result")]
+#[doc(hidden)]
+pub enum Attempt {
+    /// It does not apply to the system.
+    Declined { search: Method, reason: String },
+    /// It takes only the properties that `scope` describes, and these are not among them.
+    OutOfScope { search: Method, scope: String, properties: Vec<String> },
+    /// Something in the model has kept it from a verdict.
+    GaveUp { search: Method, reason: String },
+    /// It has findings for these properties that the real system does not confirm.
+    Unconfirmed { search: Method, properties: Vec<String> },
+    /// A limit has ended it. `states` are those of its last round.
+    Unfinished { search: Method, states: u64, lacks_memory: bool },
+    /// Walks have found nothing. Only `general_walks` of them evaluate deadlocks, liveness and the messages in flight.
+    Walked { walks: u64, general_walks: u64 },
+}
+
 /// The searches of a check, and what they have found. Each property is decided by the first search that answers for it.
 #[derive(Clone, Debug)]
 pub struct Decisions {
@@ -54,12 +75,23 @@ pub struct Decisions {
     searches: Vec<SearchRun>,
     /// Indexed by property.
     findings: Vec<Option<Finding>>,
+    attempts: Vec<Attempt>,
 }
 
 impl Decisions {
     /// The result of one search. `findings` is indexed by property.
     pub fn new(search: SearchRun, findings: Vec<Option<Finding>>) -> Self {
-        Self { searches: vec![search], findings }
+        Self { searches: vec![search], findings, attempts: Vec::new() }
+    }
+
+    /// What the other searches have done for the undecided properties.
+    pub fn attempts(&self) -> &[Attempt] {
+        &self.attempts
+    }
+
+    /// Adds to the [`attempts`](Self::attempts).
+    pub fn add_attempts(&mut self, attempts: Vec<Attempt>) {
+        self.attempts.extend(attempts);
     }
 
     /// Leaves the properties that a further search answers for to that search.

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::exploration::{Statistics, StopReason};
+use super::method::Method;
 
 /// How far a search is in its current level, summed over all its processes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -75,6 +76,31 @@ impl Phase {
     }
 }
 
+/// What a reduction is doing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Stage {
+    /// Finding the steps of single nodes.
+    Learning,
+    /// Visiting states.
+    #[default]
+    Searching,
+    /// Comparing the model's code with its images under symmetry.
+    Verifying,
+    /// Looking for deadlocks, traps and fair runs in a finished graph.
+    Liveness,
+}
+
+/// The progress of a reduction, or of walks.
+#[derive(Clone, Debug)]
+#[doc(hidden)]
+pub struct Activity {
+    pub method: Method,
+    pub stage: Stage,
+    /// The counts of its current round. Walks count only steps.
+    pub statistics: Statistics,
+    pub queued: u64,
+}
+
 /// Observes a running search, and can interrupt it.
 pub trait Progress: Sync {
     /// Called many times a second. `queued` states are still to be expanded at depth `depth`.
@@ -88,6 +114,19 @@ pub trait Progress: Sync {
     /// Called when a phase begins. A check begins with [`Phase::Search`], without a call.
     fn phase(&self, phase: Phase) {
         let _ = phase;
+    }
+
+    /// Like [`tick`](Self::tick), for the searches other than the full one. Several may run at once.
+    #[doc(hidden)]
+    fn activity(&self, activity: Activity) {
+        self.phase(match activity.method {
+            Method::Auto | Method::Full => Phase::Search,
+            Method::Reduced => Phase::Reduced,
+            Method::Commuting => Phase::Commuting,
+            Method::Decoupled => Phase::Decoupled,
+            Method::Walks => Phase::Walks,
+        });
+        self.tick(&activity.statistics, activity.queued);
     }
 
     /// Reports a message for the user.

@@ -1,7 +1,7 @@
 //! The open properties of a reduction, its work and its results.
 
 use super::Obstacle;
-use crate::engine::{Path, Statistics, StopReason};
+use crate::engine::{Path, Stage, Statistics, StopReason};
 use crate::system::{Explain, FairnessOverride, PropertySet};
 
 /// Gives a reduction its share of work, applies the limits, and takes its results.
@@ -20,20 +20,6 @@ pub trait Supervisor {
     /// # Errors
     /// If what the proof rests on was not confirmed.
     fn cleared(&mut self, properties: PropertySet, proof: &Proof) -> Result<(), StopReason>;
-}
-
-/// What a reduction is doing.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Stage {
-    /// Finding the steps of single nodes.
-    Learning,
-    /// Visiting states.
-    #[default]
-    Searching,
-    /// Comparing the model's code with its images under symmetry.
-    Verifying,
-    /// Looking for deadlocks, traps and fair runs in a finished graph.
-    Liveness,
 }
 
 /// What a reduction has achieved.

@@ -10,8 +10,9 @@ mod obstacle;
 pub(crate) mod reduced;
 mod replay;
 
-pub use self::ledger::{Ledger, Proof, Stage, Supervisor, WorkLimit};
+pub use self::ledger::{Ledger, Proof, Supervisor, WorkLimit};
 pub use self::obstacle::Obstacle;
+pub use crate::engine::Stage;
 use crate::engine::{Method, StopReason};
 use crate::system::{Explain, FairnessOverride, Feature, PropertySet};
 

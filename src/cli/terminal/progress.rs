@@ -5,13 +5,15 @@ use std::time::{Duration, Instant};
 
 use super::forecast::{Forecast, forecast};
 use crate::cli::{Session, Streams};
-use crate::engine::{Phase, Statistics};
+use crate::engine::{Activity, Method, Phase, Stage, Statistics};
 use crate::report::numbers::{bytes, count};
 use crate::report::{cut, width as width_of};
 use crate::run::{Board, EventListener, Live, RunEvent};
 
 /// The interval between lines without a terminal.
 const LINE_EVERY: Duration = Duration::from_secs(10);
+/// How long a terminal shows one of several searches.
+const TURN_SECONDS: u64 = 2;
 /// A run that is shorter than this needs no line.
 const SILENCE: Duration = Duration::from_millis(300);
 
@@ -55,8 +57,8 @@ pub(crate) fn shown<'w, T>(
     result
 }
 
-/// One line, in at most `width` columns; `None` if nothing runs.
-fn line(board: &Board<'_>, width: usize) -> Option<String> {
+/// One line, in at most `width` columns; `None` if nothing runs. `turn` selects among searches that run side by side.
+fn line(board: &Board<'_>, width: usize, seconds: u64, turn: u64) -> Option<String> {
     let (done, total) = board.counts();
     board.with_live(|live| {
         let first = live.first()?;
@@ -67,20 +69,14 @@ fn line(board: &Board<'_>, width: usize) -> Option<String> {
         };
         let (distinct, phase) = (count(sum(|live| live.statistics.distinct)), first.phase.words());
         let memory = bytes(sum(|live| live.frontier.memory_bytes));
-        let numbers = match first.phase {
-            Phase::Search => {
-                format!("{distinct} distinct, {}/s, {}, {memory}{disk}", count(sum(rate)), position(first))
+        let numbers = match (first.activity(turn), first.phase) {
+            (Some(activity), _) => format!("{}, {seconds} s", described(activity)),
+            (None, Phase::Search) => {
+                format!("full search: {distinct} distinct, {}/s, {}, {memory}{disk}", count(sum(rate)), position(first))
             }
-            Phase::MissedMessages => format!("{phase}: {distinct} distinct, {}, {memory}", position(first)),
-            // They may run at once, and only walks have no states.
-            Phase::Reduced | Phase::Commuting | Phase::Decoupled | Phase::Walks => match first.statistics.distinct {
-                0 => format!("{}: {} steps", Phase::Walks.words(), count(first.statistics.generated)),
-                states => {
-                    let search = if first.phase == Phase::Walks { "beside the walks" } else { phase };
-                    format!("{search}: {} states, {} queued", count(states), count(first.queued))
-                }
-            },
-            _ => format!("{distinct} distinct, {phase}, {memory}{disk}"),
+            (None, Phase::MissedMessages) => format!("{phase}: {distinct} distinct, {}, {memory}", position(first)),
+            // These phases have no count that grows, so the time shows that the check is alive.
+            (None, _) => format!("{distinct} distinct, {phase}, {memory}{disk}, {seconds} s"),
         };
         let others = if live.len() > 1 { format!(" and {} more", live.len() - 1) } else { String::new() };
         let counter = if total > 1 { format!("[{done}/{total}] ") } else { String::new() };
@@ -91,6 +87,18 @@ fn line(board: &Board<'_>, width: usize) -> Option<String> {
         };
         Some(format!("{counter}{name}{numbers}").chars().take(width.saturating_sub(1)).collect())
     })
+}
+
+fn described(Activity { method, stage, statistics, queued }: &Activity) -> String {
+    let search = method.word();
+    let states = count(statistics.distinct);
+    match stage {
+        _ if *method == Method::Walks => format!("walking: {} steps", count(statistics.generated)),
+        Stage::Learning => format!("{search} search: learning the steps of nodes"),
+        Stage::Searching => format!("{search} search: {states} states, {} queued", count(*queued)),
+        Stage::Verifying => format!("{search} search: {states} states, verifying symmetry"),
+        Stage::Liveness => format!("{search} search: {states} states, checking liveness"),
+    }
 }
 
 /// The depth, how much of that level is done, and what is left.
@@ -131,9 +139,10 @@ impl Line {
     /// Writes the line again if it is due. A failure to write it does not end the run.
     fn show(&mut self, board: &Board<'_>, err: &mut dyn Write) {
         let since = self.last.unwrap_or(self.started).elapsed();
+        let seconds = self.started.elapsed().as_secs();
         match self.live_width {
             Some(width) if self.started.elapsed() > SILENCE => {
-                if let Some(line) = line(board, width) {
+                if let Some(line) = line(board, width, seconds, seconds / TURN_SECONDS) {
                     // Pad with spaces, because escape codes are stripped when colours are off.
                     let columns = width_of(&line);
                     let rest = " ".repeat(self.on_screen.saturating_sub(columns));
@@ -142,7 +151,7 @@ impl Line {
                 }
             }
             None if since > LINE_EVERY => {
-                if let Some(line) = line(board, 160) {
+                if let Some(line) = line(board, 160, seconds, seconds / LINE_EVERY.as_secs()) {
                     let _ = writeln!(err, "{line}").and_then(|()| err.flush());
                     self.last = Some(Instant::now());
                 }
@@ -176,7 +185,7 @@ mod tests {
     }
 
     fn reported(board: &Board<'_>, width: usize) -> String {
-        line(board, width).unwrap_or_default()
+        line(board, width, 7, 0).unwrap_or_default()
     }
 
     #[test]
@@ -196,19 +205,40 @@ mod tests {
         (frontier.expanded, frontier.memory_bytes) = (10, 1 << 20);
         first.frontier(frontier);
         first.tick(&statistics, 200);
-        let numbers = "1,500 distinct, 3,000/s, depth 9 (20% of 50), about 1 s left, 1.0 MiB";
+        let numbers = "full search: 1,500 distinct, 3,000/s, depth 9 (20% of 50), about 1 s left, 1.0 MiB";
         assert_eq!(reported(&board, 120), format!("[0/2] paxos: three acceptors: {numbers}"));
-        assert_eq!(reported(&board, 93), format!("[0/2] paxos: three …: {numbers}"));
-        assert_eq!(reported(&board, 80), format!("[0/2] {numbers}"));
+        assert_eq!(reported(&board, 106), format!("[0/2] paxos: three …: {numbers}"));
+        assert_eq!(reported(&board, 93), format!("[0/2] {numbers}"));
         assert_eq!(reported(&board, 20).chars().count(), 19);
         first.phase(Phase::Liveness);
-        assert_eq!(reported(&board, 120), "[0/2] paxos: three acceptors: 1,500 distinct, checking liveness, 1.0 MiB");
+        assert_eq!(
+            reported(&board, 120),
+            "[0/2] paxos: three acceptors: 1,500 distinct, checking liveness, 1.0 MiB, 7 s"
+        );
         first.phase(Phase::Search);
         let second = board.watch(1, None);
         second.tick(&statistics, 1);
-        assert!(reported(&board, 130).starts_with("[0/2] paxos: three acceptors and 1 more: 3,000 distinct, 6,000/s"));
+        assert!(
+            reported(&board, 143)
+                .starts_with("[0/2] paxos: three acceptors and 1 more: full search: 3,000 distinct, 6,000/s")
+        );
         drop(first);
-        assert!(reported(&board, 130).starts_with("[0/2] raft: two servers: 1,500 distinct"));
+        assert!(reported(&board, 143).starts_with("[0/2] raft: two servers: full search: 1,500 distinct"));
+    }
+
+    #[test]
+    fn searches_that_run_side_by_side_take_turns_with_their_stages() {
+        let jobs = [job("raft", "five")];
+        let board = Board::new(&jobs, Default::default());
+        let check = board.watch(0, None);
+        let statistics = Statistics { distinct: 20, generated: 90, ..Statistics::default() };
+        for (method, stage) in
+            [(Method::Reduced, Stage::Learning), (Method::Walks, Stage::Searching), (Method::Reduced, Stage::Verifying)]
+        {
+            check.activity(Activity { method, stage, statistics: statistics.clone(), queued: 0 });
+        }
+        assert_eq!(line(&board, 99, 70, 0).unwrap(), "raft: five: reduced search: 20 states, verifying symmetry, 70 s");
+        assert_eq!(line(&board, 99, 80, 1).unwrap(), "raft: five: walking: 90 steps, 80 s");
     }
 
     #[test]

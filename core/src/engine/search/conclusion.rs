@@ -20,6 +20,8 @@ struct Analysis {
     /// The properties that found nothing and that this search does not prove. `second` decides them, unless a limit ends
     /// the analysis first.
     pending: PropertySet,
+    /// The properties that it has left out, because another search has proved them.
+    skipped: PropertySet,
     /// Where time stands still, if it does.
     standstill: Option<String>,
     second: Option<SearchRun>,
@@ -76,7 +78,7 @@ impl<'a> Search<'a> {
             }
             Ended::Stopped | Ended::Cut(_) => None,
         };
-        let Analysis { mut pending, standstill, second } = analysis;
+        let Analysis { mut pending, skipped, standstill, second } = analysis;
         if second.is_none() {
             // A limit may have ended the analysis just after a finding.
             pending = pending.filter(|ix| findings[ix].is_none());
@@ -87,7 +89,11 @@ impl<'a> Search<'a> {
             keep_confirmed(self.system, &mut findings);
         }
         self.statistics.elapsed_us = self.elapsed_us();
-        let first = SearchRun { graph_cut, unsound: refused, ..self.into_run(ended, preserved.without(pending)) };
+        let first = SearchRun {
+            graph_cut,
+            unsound: refused,
+            ..self.into_run(ended, preserved.without(pending).without(skipped))
+        };
         let mut decisions = Decisions::new(first, findings);
         second.into_iter().for_each(|second| decisions.add(second));
         decisions
@@ -174,7 +180,9 @@ impl<'a> Search<'a> {
         let (system, count) = (self.system, findings.len());
         let unfound = |findings: &[Option<Finding>]| PropertySet::of(count, |ix| findings[ix].is_none());
         let deadlocks = self.that_show_in(ShowsIn::Deadlock).intersection(unfound(findings));
-        let (deadlocks, live) = (deadlocks.filter(|ix| system.preserves(ix)), self.asked_of_graph());
+        analysis.skipped = deadlocks.union(self.asked_of_graph()).intersection(self.elsewhere.cleared);
+        let deadlocks = deadlocks.filter(|ix| system.preserves(ix)).without(analysis.skipped);
+        let live = self.asked_of_graph().without(analysis.skipped);
         analysis.pending = if system.can_stall() { unfound(findings) } else { deadlocks.union(live) };
         self.progress.phase(Phase::Deadlocks);
         let second = (!deadlocks.union(live).is_empty()).then(|| system.second_search()).flatten();

@@ -45,7 +45,7 @@ impl Search<'_> {
     /// The deadlock and liveness properties without a finding.
     fn unfound(&self) -> PropertySet {
         let deadlocks = self.that_show_in(ShowsIn::Deadlock).filter(|ix| self.system.preserves(ix));
-        deadlocks.union(self.asked_of_graph()).intersection(self.without_finding())
+        deadlocks.union(self.asked_of_graph()).intersection(self.without_finding()).without(self.elsewhere.cleared)
     }
 
     /// Looks for violations of the properties in `open` among the first levels.

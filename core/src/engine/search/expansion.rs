@@ -40,6 +40,7 @@ impl Search<'_> {
                 return Err(StopReason::Depth.into());
             }
             self.check_limits(all.counts.states, is_last)?;
+            self.poll_turn()?;
             if !has_more {
                 break;
             }
@@ -48,6 +49,7 @@ impl Search<'_> {
         if let Some(leader) = &mut self.leader {
             leader.gather(&self.space, &mut next)?;
         }
+        self.await_turn()?;
         if !is_last {
             self.check_states(block::state_count(&next) as u64)?;
         }

@@ -99,9 +99,10 @@ impl<'a> Search<'a> {
         };
         let sample = (self.statistics.distinct >= SAMPLED_STATES).then(|| second.sample()).flatten();
         let sampled = sample.map(|sample| search(&*sample)).filter(|(has_found_all, _)| *has_found_all);
-        let (_, decisions) = sampled.unwrap_or_else(|| search(&*searched));
+        let (has_found_all, decisions) = sampled.unwrap_or_else(|| search(&*searched));
         let run = decisions.first().clone();
-        let ended = if run.ended == Ended::Stopped { Ended::Complete } else { run.ended };
+        // It also stops when other searches have decided its properties, and has then proved nothing.
+        let ended = if run.ended == Ended::Stopped && has_found_all { Ended::Complete } else { run.ended };
         // This search says nothing about the properties that it did not look for.
         SearchRun { ended, answers: run.answers.intersection(suspected), system: Some(shown), ..run }
     }
@@ -117,6 +118,7 @@ impl<'a> Search<'a> {
         search.begin();
         // All searches share the time limit.
         search.started = self.started;
+        search.others = self.others;
         (search.wanted, search.looks) = (wanted, Some(Looks::of_second_search()));
         search.open = search.open.intersection(wanted);
         search.conclude()

@@ -1,0 +1,111 @@
+//! Other searches that work beside the full one, level by level.
+//!
+//! They get a turn before each level. With several threads the level is expanded during that turn, and is discarded if
+//! the turn ends the check. So the verdicts and the counts are those of one thread.
+
+use std::sync::mpsc::{Receiver, channel};
+use std::sync::{Mutex, PoisonError};
+
+use super::super::block::Block;
+use super::super::exploration::{Statistics, StopReason};
+use super::super::halt::Halt;
+use super::super::progress::Phase;
+use super::Search;
+use crate::system::{Explain, PropertySet};
+
+/// The properties that other searches have decided.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Elsewhere {
+    pub(crate) found: PropertySet,
+    /// Those without a finding in any run.
+    pub(crate) cleared: PropertySet,
+    /// Whether the check may stop with their findings.
+    pub(crate) is_enough: bool,
+}
+
+/// Where a full search stands before a level. A second search begins again at depth 0.
+#[derive(Clone, Copy)]
+pub(crate) struct Outlook<'a> {
+    pub(crate) system: &'a dyn Explain,
+    pub(crate) statistics: &'a Statistics,
+    /// The properties that it searches for, and that have no finding.
+    pub(crate) open: PropertySet,
+}
+
+/// What the other searches do beside one level.
+pub(crate) enum Turn<'a> {
+    Idle(Elsewhere),
+    /// Work that reads nothing of the full search.
+    Busy(Box<dyn FnOnce() -> Elsewhere + Send + 'a>),
+}
+
+/// The other searches.
+pub(crate) trait Beside: Sync {
+    fn turn(&self, outlook: Outlook<'_>) -> Turn<'_>;
+}
+
+impl<F: Fn(&Statistics, PropertySet) -> Elsewhere + Sync> Beside for F {
+    fn turn(&self, outlook: Outlook<'_>) -> Turn<'_> {
+        Turn::Idle(self(outlook.statistics, outlook.open))
+    }
+}
+
+/// The result of a turn that runs on another thread.
+pub(super) struct PendingTurn(Mutex<Receiver<Elsewhere>>);
+
+impl Search<'_> {
+    /// Gives the others their turn, and computes the next level unless enough is decided.
+    pub(super) fn expand_beside(&mut self, depth: usize) -> Result<Vec<Block>, Halt> {
+        let open = self.without_finding().intersection(self.wanted);
+        let outlook = Outlook { system: self.system, statistics: &self.statistics, open };
+        let turn = self.others.map(|others| others.turn(outlook));
+        let is_busy = matches!(turn, Some(Turn::Busy(_)));
+        std::thread::scope(|scope| {
+            match turn {
+                None => {}
+                Some(Turn::Idle(elsewhere)) => self.elsewhere = elsewhere,
+                Some(Turn::Busy(work)) if self.settings.threads == 1 => self.elsewhere = work(),
+                Some(Turn::Busy(work)) => {
+                    let (sender, receiver) = channel();
+                    scope.spawn(move || sender.send(work()));
+                    self.turn = Some(PendingTurn(Mutex::new(receiver)));
+                }
+            }
+            if self.found_enough() {
+                return Err(StopReason::Stopped.into());
+            }
+            if is_busy {
+                self.progress.phase(if self.wanted == PropertySet::ALL {
+                    Phase::Search
+                } else {
+                    Phase::MissedMessages
+                });
+            }
+            self.keep_if_due();
+            let next = self.prepare().and_then(|()| self.expand(depth));
+            // A limit may have ended the level before it has waited for them.
+            self.await_turn()?;
+            next
+        })
+    }
+
+    /// Ends the level if the turn is over, and has decided enough.
+    pub(super) fn poll_turn(&mut self) -> Result<(), StopReason> {
+        self.end_turn(|receiver| receiver.try_recv().ok())
+    }
+
+    /// Like [`poll_turn`](Self::poll_turn), once the turn is over. If it has panicked, its scope will too.
+    pub(super) fn await_turn(&mut self) -> Result<(), StopReason> {
+        self.end_turn(|receiver| receiver.recv().ok())
+    }
+
+    fn end_turn(&mut self, receive: fn(&Receiver<Elsewhere>) -> Option<Elsewhere>) -> Result<(), StopReason> {
+        let Some(PendingTurn(receiver)) = &mut self.turn else { return Ok(()) };
+        let Some(elsewhere) = receive(receiver.get_mut().unwrap_or_else(PoisonError::into_inner)) else {
+            return Ok(());
+        };
+        self.turn = None;
+        self.elsewhere = elsewhere;
+        if self.found_enough() { Err(StopReason::Stopped) } else { Ok(()) }
+    }
+}
