@@ -48,7 +48,7 @@ pub(crate) struct ConditionImages<'a> {
     /// By node, and last for the history: how many of its values were compared with their images.
     compared_counts: Vec<u32>,
     /// What the counts are valid for: the exchanges, each with the new id of every member, and the conditions.
-    exchanges: Vec<(Pair, Vec<u8>)>,
+    exchanges: Vec<(Pair, Box<[u8]>)>,
     conditions: Vec<&'a CachedCondition>,
     work: u64,
 }
@@ -85,12 +85,7 @@ impl<'a> ConditionImages<'a> {
             self.compared_counts.fill(0);
             self.samples.iter_mut().for_each(|samples| samples.compared_count = 0);
         }
-        let exchange = |pair: &Pair| {
-            let mut images: Vec<u8> = (0..self.judge.nodes.len()).map(|node| node as u8).collect();
-            images.swap(pair[0], pair[1]);
-            (*pair, images)
-        };
-        self.exchanges = pairs.iter().map(exchange).collect();
+        self.exchanges = pairs.iter().map(|pair| (*pair, self.judge.graphs().exchanged_ids(*pair))).collect();
         self.conditions = conditions;
     }
 
@@ -147,7 +142,7 @@ impl<'a> ConditionImages<'a> {
         Ok(())
     }
 
-    fn image(&self, condition: &CachedCondition, sample: &[u32], (pair, images): &(Pair, Vec<u8>)) -> Sample {
+    fn image(&self, condition: &CachedCondition, sample: &[u32], (pair, images): &(Pair, Box<[u8]>)) -> Sample {
         if condition.info.reads == Reads::History {
             return sample.iter().map(|history| self.judge.graphs().history_under(images, *history)).collect();
         }

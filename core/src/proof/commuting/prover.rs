@@ -150,7 +150,7 @@ impl<'p, 'a> Prover<'p, 'a> {
         if by_call.is_some() || self.tuning.lacks(Guard::SymmetricConditions) {
             return Ok(by_call);
         }
-        self.ledger.exchange_seen_by_conditions(verifier, &pairs)
+        self.ledger.exchange_seen_by_conditions(verifier, PropertySet::ALL, &pairs)
     }
 
     /// Whether all exchanges of a round are valid, and all its answers are those of the graphs as they are now.

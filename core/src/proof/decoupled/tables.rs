@@ -191,7 +191,7 @@ impl<'r, 'a> Tables<'r, 'a> {
             self.verified_count += 1;
         }
         if has(Guard::SymmetricConditions) {
-            refuse(self.ledger.exchange_seen_by_conditions(verifier, &pairs).map_err(Stop::Limit)?)?;
+            refuse(self.ledger.exchange_seen_by_conditions(verifier, PropertySet::ALL, &pairs).map_err(Stop::Limit)?)?;
         }
         Ok(())
     }
