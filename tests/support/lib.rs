@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `damage` | damaged files for parsers |
 //! | `driver` | a browser, by WebDriver |
+//! | `effort` | how many cases the tests take |
 //! | `kept` | a folder for checkpoints that is removed after the test |
 //! | `server` | an explorer that serves for one test, and plain HTTP to talk to it |
 
@@ -11,6 +12,7 @@
 
 pub mod damage;
 pub mod driver;
+pub mod effort;
 pub mod kept;
 pub mod server;
 
@@ -19,6 +21,8 @@ use std::path::{Path, PathBuf};
 use quorate::cluster::Entry;
 use quorate::engine::{Limits, Paths, Settings};
 use quorate::spec::{self, Manifest, Source};
+
+pub use self::effort::sample;
 
 /// The root of the repository.
 pub fn root() -> PathBuf {
@@ -31,12 +35,6 @@ pub fn manifest(entry: &dyn Entry, catalogue: &[&dyn Entry]) -> Manifest {
     let file = if root().join(&gallery).exists() { gallery } else { library };
     let text = std::fs::read_to_string(root().join(&file)).unwrap_or_else(|error| panic!("{file}: {error}"));
     spec::read(Source::file(file, text), catalogue).unwrap_or_else(|mistakes| panic!("{mistakes:?}"))
-}
-
-/// Every `step`th item, or all of them with `QUORATE_TEST_ALL_CHECKS=1`, as in `.ci/long library`.
-pub fn sample<T>(items: impl IntoIterator<Item = T>, step: usize) -> Vec<T> {
-    let takes_all = std::env::var_os("QUORATE_TEST_ALL_CHECKS").is_some();
-    items.into_iter().step_by(if takes_all { 1 } else { step }).collect()
 }
 
 /// Whether to rewrite generated pages: `QUORATE_BLESS=1`.

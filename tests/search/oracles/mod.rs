@@ -62,7 +62,6 @@ mod log_laws;
 mod missed;
 mod naive;
 mod real_nodes;
-mod reduced;
 mod reference;
 mod rules;
 mod scenarios;

@@ -7,8 +7,8 @@ use std::time::Duration;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use quorate::model::{
-    Cause, Disk, Facts, History, Node, Property, Protocol, Reductions, Rename, Renaming, Roster, SaveCompletion,
-    SaveOutcome, Step, StoragePart, Symmetry,
+    Cause, Deviations, Disk, Facts, History, NoDeviation, Node, Property, Protocol, ProtocolInfo, Reductions, Rename,
+    Renaming, Roster, SaveCompletion, SaveOutcome, Step, StoragePart, Symmetry,
 };
 use quorate::system::Evidence;
 use quorate::{Actor, Envelope, Id, Out};
@@ -417,11 +417,22 @@ impl History for Tally {
 
 const ROLES: [&str; 2] = ["a", "b"];
 
+quorate::params! {
+    /// Nothing to set.
+    pub struct NoParams {}
+}
+
 impl Protocol for Drawn {
-    crate::plain_protocol!("drawn");
+    const CARD: ProtocolInfo = ProtocolInfo::new("drawn", "drawn");
+    type Params = NoParams;
+    type Deviation = NoDeviation;
     type Actor = Member;
     type History = Tally;
     const REDUCTIONS: Reductions = Reductions { symmetry: true, stale_messages: true };
+
+    fn new(_: NoParams, _: Deviations<NoDeviation>) -> Result<Self, String> {
+        Err("a strategy draws this protocol".to_owned())
+    }
 
     fn symmetry(&self) -> Option<Symmetry<Self>> {
         Some(Symmetry::of_roles(&self.roster(), &["b"]))

@@ -7,15 +7,16 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use quorate::model::{
-    Awaited, Budget, Cause, Choosing, Condition, Delay, Deviations, Environment, Facts, InFlightAtCrash, NetworkKind,
-    NoDeviation, NoOpDelivery, Node, Property, PropertyBuilder, Protocol, ProtocolInfo, Reductions, Rename, Renaming,
-    Roster, Step, Symmetry, Time, Timing, WithinSteps,
+    Assumption, Awaited, Budget, Cause, Choosing, Condition, Delay, Deviations, Environment, Facts, InFlightAtCrash,
+    NetworkKind, NoDeviation, NoOpDelivery, Node, Property, PropertyBuilder, Protocol, ProtocolInfo, Reductions,
+    Rename, Renaming, Roster, Step, Symmetry, Time, Timing, WithinSteps,
 };
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 
-use super::beginning::{Beginning, NoParams, found};
 use super::dice::Dice;
+use super::history::{Beginning, Fact, found};
+use super::twists::{self, Draw, Twistable, Twists};
 
 /// The ends of runs are divided into this many classes, with properties for each.
 const END_COUNT: u64 = 4;
@@ -27,7 +28,7 @@ const SLEEP: u8 = 1;
 const WHIM: u8 = 2;
 
 #[derive(Clone)]
-pub struct Random {
+pub struct Clients {
     seed: u64,
     /// The servers come first.
     server_count: usize,
@@ -44,6 +45,7 @@ pub struct Random {
     /// Whether the handlers, or the properties, tell the clients apart.
     is_skewed: bool,
     is_biased: bool,
+    twists: Twists,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -67,8 +69,8 @@ enum Event {
     Choice(u8),
 }
 
-impl Random {
-    pub fn new(seed: u64) -> Self {
+impl Clients {
+    fn plain(seed: u64) -> Self {
         let mut dice = Dice::of(&[seed]);
         Self {
             seed,
@@ -82,11 +84,8 @@ impl Random {
             has_history: dice.percent(20),
             is_skewed: dice.percent(15),
             is_biased: dice.percent(20),
+            twists: Twists::default(),
         }
-    }
-
-    pub fn has_connections(&self) -> bool {
-        self.has_connections
     }
 
     pub fn surroundings(&self) -> Environment {
@@ -113,7 +112,14 @@ impl Random {
             let delay = Delay { at_least: delay.0, at_most: delay.1 };
             environment.time = Time::Timed(Timing { tick_ms: 1, delay, choices, ..Timing::default() });
         }
-        let timeouts = dice.pick(&[never, once, once, twice]);
+        let mut timeouts = dice.pick(&[never, once, once, twice]);
+        // These protocols are for all reductions.
+        if self.twists.is_on() && !self.has_connections && dice.percent(75) {
+            environment.time = Time::default();
+            environment.crashes.in_flight = InFlightAtCrash::Kept;
+            timeouts = Budget::Unlimited;
+            environment.crashes.at_once = Budget::Unlimited;
+        }
         environment.with_fault_options(|options| options.timeouts.total = timeouts)
     }
 
@@ -152,6 +158,7 @@ impl Random {
         let skewed = sender.filter(|_| self.is_server(id)).unwrap_or(id);
         let member = if self.is_skewed && state.phase == 1 { usize::from(skewed) as u64 } else { 0 };
         let role = usize::from(id).min(self.server_count) as u64;
+        let member = if self.twists.skews(id, sender, state.phase, code.into()) { u64::MAX } else { member };
         let mut dice = self.dice(&[2, role, state.phase.into(), code.into(), member]);
         match self.is_server(id) {
             true => self.serve(id, state, event, &mut dice, out),
@@ -267,7 +274,24 @@ fn ticks(dice: &mut Dice) -> std::ops::Range<Duration> {
     Duration::from_millis(from)..Duration::from_millis(to)
 }
 
-impl Actor for Random {
+impl Twistable for Clients {
+    fn drawn(draw: &Draw) -> Self {
+        let plain = Self::plain(draw.seed as u64);
+        let twists = Twists::new(draw, plain.server_count + plain.client_count);
+        // A gross asymmetry would hide the small one of a twist.
+        if draw.twisted { Self { twists, is_skewed: false, is_biased: false, ..plain } } else { plain }
+    }
+
+    fn twists(&self) -> Twists {
+        self.twists
+    }
+
+    fn phase(&self, node: &Node<'_, Self>) -> (usize, Option<u8>) {
+        (usize::from(node.id).min(self.server_count), node.state.map(|state| state.phase))
+    }
+}
+
+impl Actor for Clients {
     type Msg = u8;
     type Timer = u8;
     type State = State;
@@ -293,17 +317,18 @@ impl Actor for Random {
     }
 }
 
-impl Protocol for Random {
-    const CARD: ProtocolInfo = ProtocolInfo { name: "random", title: "random", source: "", modelled: "", left_out: "" };
+impl Protocol for Clients {
+    const CARD: ProtocolInfo = ProtocolInfo::new("clients", "clients");
     const REDUCTIONS: Reductions = Reductions::SYMMETRY;
     const AWAITED: Option<Awaited<Self>> = Some(Self::awaited);
-    type Params = NoParams;
+    const GUARDS: &'static [&'static str] = twists::GUARDS;
+    type Params = Draw;
     type Deviation = NoDeviation;
     type Actor = Self;
     type History = Beginning;
 
-    fn new(_: NoParams, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        Ok(Self::new(0))
+    fn new(draw: Draw, _: Deviations<NoDeviation>) -> Result<Self, String> {
+        Ok(Self::drawn(&draw))
     }
 
     fn roster(&self) -> Roster<Self> {
@@ -312,7 +337,7 @@ impl Protocol for Random {
     }
 
     fn symmetry(&self) -> Option<Symmetry<Self>> {
-        self.dice(&[6]).percent(65).then(|| Symmetry::of_roles(&self.roster(), &["client"]))
+        (self.twists.is_on() || self.dice(&[6]).percent(65)).then(|| Symmetry::of_roles(&self.roster(), &["client"]))
     }
 
     fn closed(&self, one: Id, _: Id) -> Option<u8> {
@@ -332,15 +357,24 @@ impl Protocol for Random {
     }
 
     fn history(&self) -> Beginning {
-        Beginning::default()
+        self.twists.history()
     }
 
-    fn observe(&self, step: &Step<'_, Self>, facts: &mut Facts<u8>) {
+    fn observe(&self, step: &Step<'_, Self>, facts: &mut Facts<Fact>) {
+        self.twists.observe(step.node, [step.before, step.after].map(|state| Some(state?.phase)), facts);
         if let (Some(before), Some(after), false) = (step.before, step.after, matches!(step.cause, Cause::Start)) {
             let mut dice = self.dice(&[7, before.phase.into(), after.phase.into()]);
             let is_fact = self.has_history && before.phase < after.phase && dice.percent(50);
-            facts.extend(is_fact.then(|| dice.pick(&[0, 1])));
+            facts.extend(is_fact.then(|| Fact::Value(dice.pick(&[0, 1]))));
         }
+    }
+
+    fn reads_fact(name: &str, fact: &Fact) -> bool {
+        fact.is_read_by(name)
+    }
+
+    fn assumptions() -> Vec<Assumption<Self>> {
+        twists::assumptions()
     }
 
     fn properties() -> Vec<Property<Self>> {
@@ -362,8 +396,8 @@ impl Protocol for Random {
             goal(Property::leads_to("follows", ""), 7).when(is_asked(0)),
             goal(Property::eventually_always("settles", ""), 8),
             goal(Property::always_possible("possible", ""), 9),
-            Property::always("order", "").by_history(|_: &Self, facts| found(facts.0 == [1, 0])),
-            Property::eventually("facts", "").by_history(|_: &Self, facts| found(facts.0.is_empty())),
+            Property::always("order", "").by_history(|_: &Self, facts| found(facts.values == [1, 0])),
+            Property::eventually("facts", "").by_history(|_: &Self, facts| found(facts.values.is_empty())),
         ];
         for end in 0..END_COUNT {
             let is_there = move |it: &Self, read: &[(usize, u8)]| found(it.digest(10, read) % END_COUNT == end);
@@ -374,6 +408,7 @@ impl Protocol for Random {
         properties.push(Property::eventually("fragile", "").by_nodes(Self::exact, |it, read| {
             (it.digest(11, read) % 100 < 2).then(|| std::panic::resume_unwind(Box::new("the goal fails")))
         }));
+        properties.extend(twists::properties());
         properties
     }
 }

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use quorate::commuting::Guard;
-use quorate::model::NetworkKind;
+use quorate::model::{Environment, NetworkKind};
 use quorate::{Actor, Id, Out};
 
 pub struct Written {
-    pub guard: Guard,
-    pub network: NetworkKind,
+    pub name: &'static str,
+    /// Changes an unordered network without faults.
+    pub adjust: fn(&mut Environment),
     /// By node.
     pub roles: &'static [usize],
     /// By role: rows `PHASE EVENT > PHASE ACTS`, separated by `;`.
@@ -18,25 +18,25 @@ pub struct Written {
     rows: &'static [&'static str],
 }
 
-pub const WRITTEN: [Written; 5] = [
+pub const WRITTEN: &[Written] = &[
     // The answer to a request that is dead by the time it is sent could have come before the timer.
     Written {
-        guard: Guard::LearnedAnswers,
-        network: NetworkKind::Unordered,
+        name: "late-answer",
+        adjust: |_| {},
         roles: &[0, 1, 2],
         rows: &["0 start > 0 t0; 0 t0 > 1; 0 m0 > 2", "0 m0 > 0 a:0", "0 start > 0 t0; 0 t0 > 1 b:0"],
     },
     // Two sends before the first delivery count as one.
     Written {
-        guard: Guard::Resends,
-        network: NetworkKind::Duplicating,
+        name: "two-sends",
+        adjust: |it| it.network = NetworkKind::Duplicating,
         roles: &[0, 1],
         rows: &["0 m0 > 2; 2 m0 > 3", "0 start > 0 a:0 choose; 0 c0 > 1 a:0; 0 c1 > 1 a:0"],
     },
     // Only one order of two timers passes through phase 2.
     Written {
-        guard: Guard::SkippedChange,
-        network: NetworkKind::Unordered,
+        name: "passing-phase",
+        adjust: |_| {},
         roles: &[0],
         rows: &[
             "0 start > 3 choose; 3 c0 > 0 t0 t1; 3 c1 > 0 t0 t1; 0 t0 > 1; 0 t1 > 2; 1 t1 > 3 choose; 2 t0 > 3 choose",
@@ -44,8 +44,8 @@ pub const WRITTEN: [Written; 5] = [
     },
     // Only one order of two timers cancels a third, so only there can that one be put off forever.
     Written {
-        guard: Guard::SkippedRelease,
-        network: NetworkKind::Duplicating,
+        name: "cancelled-timer",
+        adjust: |it| it.network = NetworkKind::Duplicating,
         roles: &[0, 1],
         rows: &[
             "0 start > 3 choose t2; 3 c0 > 0 t0 t1; 3 c1 > 0 t0 t1; 0 t0 > 1; 0 t1 > 4 -t2; 1 t1 > 3 choose t2;
@@ -55,8 +55,8 @@ pub const WRITTEN: [Written; 5] = [
     },
     // Two members pass a token forever. The timer of each fires, but always in the same place of the stored state.
     Written {
-        guard: Guard::RenamedInstances,
-        network: NetworkKind::Unordered,
+        name: "token",
+        adjust: |_| {},
         roles: &[0, 1, 1],
         rows: &["0 m0 > 1 reply:1", "0 start > 2 a:0 t0; 2 m1 > 1; 1 t0 > 2 t0 b:1; 2 t0 > 3"],
     },

@@ -7,16 +7,17 @@ use std::borrow::Cow;
 use std::time::Duration;
 
 use quorate::model::{
-    Budget, Cause, Condition, Deviations, Environment, Facts, NetworkKind, NoDeviation, NoOpDelivery, Node, Property,
-    PropertyBuilder, Protocol, ProtocolInfo, Reductions, Rename, Renaming, Roster, Step, Symmetry,
+    Assumption, Budget, Cause, Condition, Deviations, Environment, Facts, NetworkKind, NoDeviation, NoOpDelivery, Node,
+    Property, PropertyBuilder, Protocol, ProtocolInfo, Reductions, Rename, Renaming, Roster, Step, Symmetry,
 };
 use quorate::{Actor, Id, Out};
 use serde::Serialize;
 use stateright::actor::Command;
 
-use super::beginning::{Beginning, NoParams, found};
 use super::dice::Dice;
-use super::written::Written;
+use super::history::{Beginning, Fact, found};
+use super::twists::{self, Draw, Twistable, Twists};
+use super::written::{WRITTEN, Written};
 
 const ROLES: [&str; 3] = ["a", "b", "c"];
 /// The ends of runs are divided into this many classes, with a property for each.
@@ -38,7 +39,7 @@ enum Style {
 }
 
 #[derive(Clone)]
-pub struct Random {
+pub struct Peers {
     seed: u64,
     /// By node.
     roles: Vec<usize>,
@@ -47,6 +48,7 @@ pub struct Random {
     /// Whether the handlers, or the properties, tell the members of a role apart.
     is_skewed: bool,
     is_biased: bool,
+    twists: Twists,
     /// The rows that replace the random ones.
     written: Option<&'static Written>,
 }
@@ -74,8 +76,13 @@ enum Event {
     Choice(u8),
 }
 
-impl Random {
-    pub fn new(seed: u64) -> Self {
+/// Whether the nodes set running timers again. The commuting search then often leaves liveness undecided.
+pub fn renews_timers(seed: u64) -> bool {
+    seed % 4 == 3
+}
+
+impl Peers {
+    fn plain(seed: u64) -> Self {
         let mut dice = Dice::of(&[seed]);
         let shapes: [&[usize]; 8] =
             [&[0, 1, 1], &[0, 1, 1], &[0, 1, 2], &[0, 1, 2, 2], &[0, 1, 1, 1], &[0, 0, 0], &[0, 1], &[0, 1]];
@@ -87,25 +94,20 @@ impl Random {
             top: dice.pick(&[2, 3, 4]),
             is_skewed: dice.percent(20),
             is_biased: dice.percent(30),
+            twists: Twists::default(),
             written: None,
         }
     }
 
-    pub fn written(written: &'static Written) -> Self {
-        Self { roles: written.roles.to_vec(), is_biased: false, written: Some(written), ..Self::new(0) }
-    }
-
-    pub fn seed(&self) -> u64 {
-        self.seed
-    }
-
-    pub fn environment(&self) -> Environment {
+    pub fn surroundings(&self) -> Environment {
         use NetworkKind::{Duplicating, Fifo, Unordered};
         let mut dice = self.dice(&[1]);
         let network = dice.pick(&[Unordered, Unordered, Fifo, Duplicating]);
         let mut environment = Environment { network, no_op: NoOpDelivery::Consume, ..Environment::default() };
         if let Some(written) = self.written {
-            return Environment { network: written.network, ..environment };
+            environment.network = NetworkKind::Unordered;
+            (written.adjust)(&mut environment);
+            return environment;
         }
         let [never, once, twice] = [0, 1, 2].map(Budget::AtMost);
         environment.crashes.total = dice.pick(&[never, never, never, never, once, once, twice]);
@@ -145,13 +147,8 @@ impl Random {
         })
     }
 
-    /// Whether nodes set running timers again. The search then often leaves liveness undecided.
-    pub fn renews_timers(&self) -> bool {
-        self.seed % 4 == 3
-    }
-
     fn handle(&self, id: Id, state: &mut State, event: Event, out: &mut Out<Self>) {
-        if self.renews_timers() {
+        if renews_timers(self.seed) {
             return self.react(id, state, event, out);
         }
         if let Event::Timer(timer) = event {
@@ -200,6 +197,7 @@ impl Random {
         };
         let is_blind = matches!(style, Style::Flips | Style::Clock) || style == Style::Bits && sender.is_some();
         let member = if self.is_skewed && before == 2 { usize::from(id) as u64 } else { 0 };
+        let member = if self.twists.skews(id, sender, state.phase, code) { u64::MAX } else { member };
         let mut dice = self.dice(&[2, role as u64, if is_blind { 0 } else { before.into() }, code, member]);
         let Some((phase, send_count)) = self.advance(style, before, event, &mut dice) else { return };
         state.phase = phase;
@@ -229,7 +227,7 @@ impl Random {
             }
         }
         // On a duplicating network a timer can repeat a message forever.
-        let repeats = matches!(event, Event::Timer(_)) && self.environment().keeps_delivered() && dice.percent(40);
+        let repeats = matches!(event, Event::Timer(_)) && self.surroundings().keeps_delivered() && dice.percent(40);
         for _ in 0..send_count.max(repeats.into()) {
             let (how, target, value) = (dice.below(100), dice.pick(&self.roles), dice.pick(&[0, 1, 2]));
             let members = (0..self.roles.len()).filter(|node| self.roles[*node] == target).map(Id::from);
@@ -280,7 +278,28 @@ impl Random {
     }
 }
 
-impl Actor for Random {
+impl Twistable for Peers {
+    fn drawn(draw: &Draw) -> Self {
+        if draw.written {
+            let written = &WRITTEN[draw.seed];
+            return Self { roles: written.roles.to_vec(), is_biased: false, written: Some(written), ..Self::plain(0) };
+        }
+        let plain = Self::plain(draw.seed as u64);
+        let twists = Twists::new(draw, plain.roles.len());
+        // A gross asymmetry would hide the small one of a twist.
+        if draw.twisted { Self { twists, is_skewed: false, is_biased: false, ..plain } } else { plain }
+    }
+
+    fn twists(&self) -> Twists {
+        self.twists
+    }
+
+    fn phase(&self, node: &Node<'_, Self>) -> (usize, Option<u8>) {
+        (self.roles[usize::from(node.id)], node.state.map(|state| state.phase))
+    }
+}
+
+impl Actor for Peers {
     type Msg = u8;
     type Timer = u8;
     type State = State;
@@ -306,16 +325,17 @@ impl Actor for Random {
     }
 }
 
-impl Protocol for Random {
-    const CARD: ProtocolInfo = ProtocolInfo { name: "random", title: "random", source: "", modelled: "", left_out: "" };
+impl Protocol for Peers {
+    const CARD: ProtocolInfo = ProtocolInfo::new("peers", "peers");
     const REDUCTIONS: Reductions = Reductions::SYMMETRY;
-    type Params = NoParams;
+    const GUARDS: &'static [&'static str] = twists::GUARDS;
+    type Params = Draw;
     type Deviation = NoDeviation;
     type Actor = Self;
     type History = Beginning;
 
-    fn new(_: NoParams, _: Deviations<NoDeviation>) -> Result<Self, String> {
-        Ok(Self::new(0))
+    fn new(draw: Draw, _: Deviations<NoDeviation>) -> Result<Self, String> {
+        Ok(Self::drawn(&draw))
     }
 
     fn roster(&self) -> Roster<Self> {
@@ -324,19 +344,28 @@ impl Protocol for Random {
     }
 
     fn symmetry(&self) -> Option<Symmetry<Self>> {
-        (self.written.is_some() || self.dice(&[6]).percent(60))
+        (self.written.is_some() || self.twists.is_on() || self.dice(&[6]).percent(60))
             .then(|| Symmetry::of_roles(&self.roster(), &ROLES[..=self.roles[self.roles.len() - 1]]))
     }
 
     fn history(&self) -> Beginning {
-        Beginning::default()
+        self.twists.history()
     }
 
-    fn observe(&self, step: &Step<'_, Self>, facts: &mut Facts<u8>) {
+    fn observe(&self, step: &Step<'_, Self>, facts: &mut Facts<Fact>) {
+        self.twists.observe(step.node, [step.before, step.after].map(|state| Some(state?.phase)), facts);
         if let (Some(before), Some(after), false) = (step.before, step.after, matches!(step.cause, Cause::Start)) {
             let mut dice = self.dice(&[7, before.phase.into(), after.phase.into()]);
-            facts.extend((before.phase < after.phase && dice.percent(35)).then(|| dice.pick(&[0, 1])));
+            facts.extend((before.phase < after.phase && dice.percent(35)).then(|| Fact::Value(dice.pick(&[0, 1]))));
         }
+    }
+
+    fn reads_fact(name: &str, fact: &Fact) -> bool {
+        fact.is_read_by(name)
+    }
+
+    fn assumptions() -> Vec<Assumption<Self>> {
+        twists::assumptions()
     }
 
     fn properties() -> Vec<Property<Self>> {
@@ -361,9 +390,9 @@ impl Protocol for Random {
             goal(Property::leads_to("follows", ""), 7).when(is_asked),
             goal(Property::eventually_always("settles", ""), 8),
             goal(Property::always_possible("possible", ""), 9),
-            Property::always("order", "").by_history(|_: &Self, facts| found(facts.0 == [1, 0])),
+            Property::always("order", "").by_history(|_: &Self, facts| found(facts.values == [1, 0])),
             Property::eventually("facts", "")
-                .by_history(|_: &Self, facts| found(facts.0.is_empty() || facts.0 == [0, 1])),
+                .by_history(|_: &Self, facts| found(facts.values.is_empty() || facts.values == [0, 1])),
         ];
         for end in 0..END_COUNT {
             let is_there = move |it: &Self, read: &[(usize, u8)]| found(it.digest(10, read) % END_COUNT == end);
@@ -374,6 +403,7 @@ impl Protocol for Random {
         properties.push(Property::eventually("fragile", "").by_nodes(Self::coarse, |it, read| {
             it.holds(11, read, 15).then(|| std::panic::resume_unwind(Box::new("the goal fails")))
         }));
+        properties.extend(twists::properties());
         properties
     }
 }

@@ -1,0 +1,93 @@
+//! The commuting search against the full search, on random protocols.
+//!
+//! Equal verdicts alone are weak evidence, because most lost runs change none. So the search must also know each step that
+//! a node takes in any run, and there is a property for each class of final states, and of states on fair cycles.
+
+use quorate::engine::Method;
+use quorate::proof::commuting::{Guard, Tuning, inspect};
+
+use super::case::{Case, Mistake, Tally};
+use super::generators::{Dice, Family, renews_timers};
+use super::inspected::{Inspected, tests_of};
+
+const WORK_MAX: u64 = 20_000_000;
+
+struct Commuting;
+
+tests_of!(Commuting);
+
+impl Inspected for Commuting {
+    type Guard = Guard;
+    const METHOD: Method = Method::Commuting;
+    const GUARDS: &[Guard] = &Guard::ALL;
+    const WITNESSES: &[(Guard, Family, u64)] = &[
+        (Guard::Confirmation, Family::Peers, 37),
+        (Guard::Cycles, Family::Peers, 34),
+        (Guard::Harmless, Family::Peers, 158),
+        (Guard::Watched, Family::Peers, 58),
+        (Guard::Facts, Family::Peers, 740),
+        (Guard::SettledReadings, Family::Peers, 140),
+        (Guard::Revival, Family::Peers, 789),
+        (Guard::LiveAnswers, Family::Peers, 1),
+        (Guard::IgnoredThreats, Family::Peers, 613),
+        (Guard::Crashes, Family::Peers, 31),
+        (Guard::SameSends, Family::Peers, 309),
+        (Guard::LearnedSides, Family::Peers, 52),
+        (Guard::SymmetricSteps, Family::Peers, 52),
+        (Guard::SymmetricConditions, Family::Peers, 158),
+        (Guard::BoundedDuplicates, Family::Peers, 104_797),
+        (Guard::LearnedAnswers, Family::Written("late-answer"), 0),
+        (Guard::Resends, Family::Written("two-sends"), 0),
+        (Guard::SkippedChange, Family::Written("passing-phase"), 0),
+        (Guard::SkippedRelease, Family::Written("cancelled-timer"), 0),
+        (Guard::RenamedInstances, Family::Written("token"), 0),
+    ];
+
+    fn case_count(family: Family) -> u32 {
+        match family {
+            // A quarter of them renew timers.
+            Family::Peers => 400,
+            Family::TwistedPeers => 200,
+            _ => 40,
+        }
+    }
+
+    fn compare(case: &Case, without: Option<Guard>, tally: &mut Tally) -> Result<(), Mistake> {
+        let batch_steps = match case.family {
+            // These need the rounds to do the learning.
+            Family::Written(_) => 0,
+            _ => Dice::of(&[case.seed]).pick(&[0, 0, 10, 200]),
+        };
+        let steps = &case.graph.as_ref().unwrap().steps;
+        let [asked, left] = match renews_timers(case.seed) {
+            true => ["asked with renewals", "left with renewals"],
+            false => ["asked", "left"],
+        };
+        for open in case.selections() {
+            let Some(result) = inspect(&*case.system, open, Tuning { without, batch_steps }, steps, WORK_MAX) else {
+                tally.add(asked, open.iter().count());
+                tally.add(left, open.iter().count());
+                continue;
+            };
+            case.judge(result.accepted, result.cleared, &result.found, tally)?;
+            if let Some(step) = result.unknown_steps.first() {
+                let states = step.each_ref().map(|state| case.system.snapshot(state));
+                return Err(Mistake(format!("a step is unknown: {states:#?}")));
+            }
+            tally
+                .add("smaller", !result.cleared.is_empty() && 2 * result.state_count < case.full.statistics().distinct);
+            tally.add("symmetric", result.is_symmetric);
+            tally.add(asked, result.accepted.iter().count());
+            tally.add(left, result.accepted.without(result.cleared).iter().count() - result.found.len());
+        }
+        Ok(())
+    }
+
+    fn assert_floors(family: Family, tally: &Tally) {
+        if matches!(family, Family::Peers | Family::TwistedPeers) {
+            assert!(["smaller", "symmetric", "cleared", "found"].iter().all(|what| tally.of(what) > tally.of("cases")));
+            assert!(tally.of("left") * 51 < tally.of("asked"), "too much is undecided");
+            assert!(tally.of("left with renewals") * 4 < tally.of("asked with renewals"), "too much is undecided");
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! The decoupled search against the full search, on random protocols.
+//!
+//! The states that it stands for must be those of the full search, apart from states that have less budget left than
+//! another one with the same nodes. Its verdicts must agree too.
+
+use std::collections::BTreeMap;
+
+use quorate::engine::Method;
+use quorate::proof::decoupled::{Guard, Inspection, inspect};
+use quorate::system::{Feature, Word};
+use quorate_test_support::effort::is_thorough;
+
+use super::case::{Case, Mistake, Tally};
+use super::generators::Family;
+use super::inspected::{Inspected, tests_of};
+
+const WORK_MAX: u64 = 3_000_000;
+
+struct Decoupled;
+
+tests_of!(Decoupled);
+
+impl Inspected for Decoupled {
+    type Guard = Guard;
+    const METHOD: Method = Method::Decoupled;
+    const GUARDS: &[Guard] = &Guard::ALL;
+    const WITNESSES: &[(Guard, Family, u64)] = &[
+        (Guard::Conflicts, Family::Clients, 35),
+        (Guard::Echoes, Family::Clients, 277),
+        (Guard::Costs, Family::Clients, 438),
+        (Guard::CoveredCosts, Family::Clients, 142),
+        (Guard::Overdue, Family::Clients, 17),
+        (Guard::EndlessWaits, Family::Clients, 97),
+        (Guard::Renewals, Family::Clients, 3),
+        (Guard::Stalls, Family::Clients, 35),
+        (Guard::Lapses, Family::Clients, 27),
+        (Guard::SymmetricSteps, Family::Clients, 42),
+        (Guard::SymmetricConditions, Family::Clients, 97),
+    ];
+
+    fn case_count(family: Family) -> u32 {
+        match family {
+            Family::Clients | Family::TwistedClients => 180,
+            _ => 60,
+        }
+    }
+
+    fn compare(case: &Case, without: Option<Guard>, tally: &mut Tally) -> Result<(), Mistake> {
+        let result = inspect(&*case.system, case.all(), without, WORK_MAX);
+        tally.add("declined", result.is_none());
+        let Some(result) = result else { return Ok(()) };
+        case.judge(case.all(), result.cleared, &result.found, tally)?;
+        tally.add("larger", !compare_states(case, &result)?);
+        tally.add("timed", case.system.features().contains(&Feature::Timed));
+        tally.add("connected", case.system.features().contains(&Feature::Connections));
+        tally.add("symmetric", result.is_symmetric);
+        Ok(())
+    }
+
+    fn assert_floors(family: Family, tally: &Tally) {
+        let searched = tally.of("cases") - tally.of("declined");
+        assert!(tally.of("cleared").min(tally.of("found")) > searched);
+        if matches!(family, Family::Clients | Family::TwistedClients) {
+            assert!(["timed", "connected", "symmetric"].iter().all(|what| tally.of(what) * 10 > searched));
+            assert!(["larger", "declined"].iter().all(|what| tally.of(what) * 10 < searched));
+            // A few systems have most of the undecided properties, so a small sample may have more.
+            let odds = if is_thorough() { 10 } else { 6 };
+            assert!(tally.of("undecided") * odds < tally.of("cleared") + tally.of("found"), "too much is undecided");
+        } else if family == Family::HarshClients {
+            assert!(tally.of("declined") * 5 < searched);
+        }
+    }
+}
+
+/// The first of some states that is none of the others, not even with more budget left.
+fn first_lacking<'s>(states: &[&'s [Word]], others: &[&[Word]], lanes: &[usize]) -> Option<&'s [Word]> {
+    let rest = |state: &[Word]| Vec::from_iter((0..state.len()).filter(|at| !lanes.contains(at)).map(|at| state[at]));
+    let mut by_rest = BTreeMap::<_, Vec<_>>::new();
+    others.iter().for_each(|other| by_rest.entry(rest(other)).or_default().push(*other));
+    let is_covered = |state: &[Word]| {
+        by_rest.get(&rest(state)).into_iter().flatten().any(|other| lanes.iter().all(|at| other[*at] >= state[*at]))
+    };
+    states.iter().copied().find(|state| !is_covered(state))
+}
+
+/// Whether the states are equal.
+fn compare_states(case: &Case, result: &Inspection) -> Result<bool, Mistake> {
+    let unfolded: Vec<&[Word]> = result.unfolded.iter().flatten().map(|state| &state[..]).collect();
+    let states: Vec<&[Word]> = case.graph.as_ref().unwrap().states.iter().map(|state| &state[..]).collect();
+    match [first_lacking(&states, &unfolded, &result.lanes), first_lacking(&unfolded, &states, &result.lanes)] {
+        [Some(state), _] => Err(Mistake(format!("a state is missing: {:#?}", case.system.snapshot(state)))),
+        [_, Some(state)] if !result.is_relaxed => {
+            Err(Mistake(format!("a state is unreal: {:#?}", case.system.snapshot(state))))
+        }
+        [None, unreal] => Ok(unreal.is_none()),
+    }
+}
+
+#[test]
+fn a_deadline_is_no_way_out_of_a_trap() {
+    let case = Decoupled::case(Family::Clients, 7_885).unwrap();
+    assert_eq!(Decoupled::compare(&case, None, &mut Tally::default()), Ok(()));
+}

@@ -1,0 +1,27 @@
+//! Every reduction against the full search, on the protocols of every generator.
+//!
+//! | file | contains |
+//! |---|---|
+//! | `generators` | families of random protocols, and a few written ones |
+//! | `case` | one protocol, with all that the full search knows of it |
+//! | `verdicts` | each search as a check runs it: its verdicts must agree, and its findings must replay |
+//! | `inspected` | the closer comparison of one reduction, which must fail without any one of its guards |
+//! | `reduced`, `commuting`, `decoupled` | what that comparison is for each |
+//! | `manual` | the table of features against searches |
+//! | `asserted` | the same tests as a module of `quorate-core`, whose unit tests have debug assertions |
+//!
+//! `PROPTEST_CASES=5000` compares so many protocols of each family, and `PROPTEST_RNG_SEED` is the seed of the first.
+
+#![allow(unreachable_pub, missing_docs, clippy::unwrap_used, reason = "this is a test")]
+
+mod case;
+mod commuting;
+mod decoupled;
+mod generators;
+mod inspected;
+mod manual;
+mod reduced;
+mod verdicts;
+
+/// This build takes one in so many of the random cases.
+const THINNING: u32 = 1;

@@ -1,0 +1,123 @@
+//! The reduced search against the full search, for each group of safety properties.
+
+use std::borrow::Cow;
+use std::convert::Infallible as Guard;
+use std::time::Duration;
+
+use quorate::cluster::Cluster;
+use quorate::engine::{Method, Path};
+use quorate::model::{Deviations, Environment, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster};
+use quorate::proof::{Ledger, WorkLimit, decidable};
+use quorate::system::{Explain, FairnessOverride, PropertySet};
+use quorate::{Actor, Id, Out};
+
+use super::case::{Case, Mistake, Tally};
+use super::generators::{Family, NoParams, found};
+use super::inspected::{Inspected, tests_of};
+
+const WORK_MAX: u64 = 3_000_000;
+
+struct Reduced;
+
+tests_of!(Reduced);
+
+impl Inspected for Reduced {
+    type Guard = Guard;
+    const METHOD: Method = Method::Reduced;
+    const GUARDS: &[Guard] = &[];
+    const WITNESSES: &[(Guard, Family, u64)] = &[];
+
+    fn case_count(family: Family) -> u32 {
+        if matches!(family, Family::TwistedPeers | Family::TwistedTables) { 100 } else { 40 }
+    }
+
+    fn compare(case: &Case, _without: Option<Guard>, tally: &mut Tally) -> Result<(), Mistake> {
+        let accepted = decidable(Self::reduction(), &*case.system, FairnessOverride::default()).unwrap();
+        for open in case.selections().into_iter().map(|open| open.intersection(accepted)).filter(|it| !it.is_empty()) {
+            let result = search(&*case.system, open).unwrap_or_default();
+            case.judge(open, result.cleared, &result.found, tally)?;
+        }
+        Ok(())
+    }
+
+    fn assert_floors(_: Family, tally: &Tally) {
+        assert!(tally.of("cleared") > tally.of("cases") && tally.of("found") > 0);
+        assert!(tally.of("undecided") * 3 < tally.of("cleared") + tally.of("found"), "too much is undecided");
+    }
+}
+
+#[derive(Default)]
+struct Searched {
+    cleared: PropertySet,
+    found: Vec<(usize, Path)>,
+}
+
+fn search(system: &dyn Explain, open: PropertySet) -> Option<Searched> {
+    let mut limit = WorkLimit::new(WORK_MAX);
+    let ledger = Ledger::new(system, open, FairnessOverride::default(), &mut limit);
+    let proof = ledger.run(|ledger| Reduced::reduction().prove(ledger));
+    proof.cut.is_none().then(|| Searched { cleared: proof.cleared, found: limit.into_found() })
+}
+
+/// Counts by its timer, and at each hundred needs another of the messages that it has sent itself at the start.
+#[derive(Clone, Debug)]
+struct Stairs;
+
+const FLOORS: u16 = 8;
+
+impl Actor for Stairs {
+    type Msg = u16;
+    type Timer = ();
+    type State = u16;
+    type Storage = ();
+    type Random = ();
+
+    fn on_start(&self, id: Id, _: &Option<()>, out: &mut Out<Self>) -> u16 {
+        (0..FLOORS).for_each(|floor| out.send(id, floor));
+        0
+    }
+
+    fn on_msg(&self, id: Id, height: &mut Cow<'_, u16>, _: Id, floor: u16, out: &mut Out<Self>) {
+        if **height == floor * 100 {
+            self.on_timeout(id, height, &(), out);
+        }
+    }
+
+    fn on_timeout(&self, _: Id, height: &mut Cow<'_, u16>, (): &(), out: &mut Out<Self>) {
+        *height.to_mut() += 1;
+        if !height.is_multiple_of(100) {
+            out.set_timer((), Duration::ZERO..Duration::ZERO);
+        }
+    }
+}
+
+impl Protocol for Stairs {
+    const CARD: ProtocolInfo = ProtocolInfo::new("stairs", "stairs");
+    type Params = NoParams;
+    type Deviation = NoDeviation;
+    type Actor = Self;
+    type History = ();
+
+    fn new(_: NoParams, _: Deviations<NoDeviation>) -> Result<Self, String> {
+        Ok(Self)
+    }
+
+    fn roster(&self) -> Roster<Self> {
+        Roster::new().role("climber", [Self])
+    }
+
+    fn history(&self) {}
+
+    fn properties() -> Vec<Property<Self>> {
+        let is_on_top = |_: &Self, node: &Node<'_, Self>| node.state == Some(&(FLOORS * 100));
+        vec![Property::always("never-on-top", "").by_nodes(is_on_top, |_, read| found(read[0]))]
+    }
+}
+
+/// Walks learn the whole graph of a random protocol. Here each round takes one more message for dead than it is.
+#[test]
+fn rounds_repeat_until_their_classes_were_right() {
+    let system = Cluster::new(Stairs, &Environment::default()).unwrap();
+    let result = search(&system, PropertySet::EMPTY.with(0)).unwrap();
+    assert_eq!(Vec::from_iter(result.found.iter().map(|(_, path)| path.steps.len())), [usize::from(FLOORS) * 100]);
+}
