@@ -113,9 +113,8 @@ impl Clients {
             environment.time = Time::Timed(Timing { tick_ms: 1, delay, choices, ..Timing::default() });
         }
         let mut timeouts = dice.pick(&[never, once, once, twice]);
-        // These protocols are for all reductions.
+        // Unless they are timed, these protocols suit all reductions.
         if self.twists.is_on() && !self.has_connections && dice.percent(75) {
-            environment.time = Time::default();
             environment.crashes.in_flight = InFlightAtCrash::Kept;
             timeouts = Budget::Unlimited;
             environment.crashes.at_once = Budget::Unlimited;
