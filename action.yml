@@ -13,6 +13,12 @@ inputs:
   profile:
     description: A profile of quorate.toml.
     default: ""
+  deny:
+    description: Warnings that fail the job, separated by commas, or `warnings` for all.
+    default: ""
+  allow:
+    description: Warnings to accept, separated by commas.
+    default: ""
   against:
     description: >-
       The base to compare with: a git revision, `library`, or "" for none. The default is the base of the pull request.
@@ -62,6 +68,8 @@ runs:
         INPUT_TIME_IN_ALL: ${{ inputs.total-time || inputs.time-in-all }}
         INPUT_PARTITION: ${{ inputs.share || inputs.partition }}
         INPUT_TIMINGS: ${{ inputs.balance-by || inputs.timings }}
+        INPUT_DENY: ${{ inputs.deny }}
+        INPUT_ALLOW: ${{ inputs.allow }}
         INPUT_MERGE: ${{ inputs.merge }}
         INPUT_AGAINST: ${{ inputs.against }}
         INPUT_BASE_COMMAND: ${{ inputs.base-command }}
@@ -97,6 +105,8 @@ runs:
             [ ! -f "$INPUT_TIMINGS" ] || args+=(--timings "$INPUT_TIMINGS")
           fi
         fi
+        [ -z "${INPUT_DENY:-}" ] || args+=("--deny=$INPUT_DENY")
+        [ -z "${INPUT_ALLOW:-}" ] || args+=("--allow=$INPUT_ALLOW")
         code=0
         "$INPUT_COMMAND" "${args[@]}" \
           --output "junit=$INPUT_OUTPUT/quorate.xml" \

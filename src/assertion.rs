@@ -2,6 +2,7 @@
 
 use std::io::Write as _;
 
+use crate::account::{Account, RunResult, denials, deny};
 use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::project::{Error, Selection, Workspace};
@@ -9,7 +10,7 @@ use crate::report;
 use crate::run::{CheckResult, Job, Runner};
 
 /// Checks a spec within `cargo test`: panics with the reasons if a verdict is not as expected, if something is undecided,
-/// or if the spec has mistakes. Warnings do not fail the test, and are written to standard error.
+/// or if the spec has mistakes. Warnings are written to standard error, and fail the test only if they are denied.
 ///
 /// The path is relative to the crate's `Cargo.toml`. With the feature `cli`, options of `quorate check` may follow the
 /// catalogue.
@@ -37,8 +38,11 @@ pub fn assert_spec(folder: &str, file: &str, catalogue: &[&dyn Entry]) {
     let layout = report::Layout::new(report::Detail::Full, None, catalogue, None);
     let (exit, text) = match selection.plan(Workspace::new(catalogue, folder.as_ref()), &mut print) {
         Ok(selected) => {
-            let checked = Runner::for_plan(&selected).check_all(&Job::of_plan(&selected), &mut |_, _| {});
-            report::plain(&report::notes(&checked)).lines().for_each(print);
+            let mut checked = Runner::for_plan(&selected).check_all(&Job::of_plan(&selected), &mut |_, _| {});
+            let denials = denials(&RunResult::of_checks(&checked), false);
+            deny(&mut checked, denials);
+            let account = Account::of(RunResult::of_checks(&checked));
+            report::plain(&report::shared_caveats(account.notable(), layout)).lines().for_each(print);
             (
                 checked.iter().map(CheckResult::exit).fold(Exit::Expected, Exit::and),
                 checked.iter().map(|checked| report::failure_report(checked, layout)).collect(),

@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use include_dir::{Dir, include_dir};
-use quorate::project::Origin;
+use quorate::project::{Origin, project_settings};
 use quorate::report::command_line;
 
 /// `two_phase_commit.py` and `specs/two-phase-commit.toml` for each protocol. A fork has the same layout.
@@ -40,7 +40,12 @@ pub(super) fn write(protocol: &str, folder: Option<&Path>, origin: Option<&str>,
     let (model, spec) = (format!("{}.py", name.replace('-', "_")), format!("specs/{name}.toml"));
     let shipped =
         [&model, &spec].into_iter().filter_map(|path| Some((path.as_str(), FILES.get_file(path)?.contents())));
-    let others = [(".gitignore", "/quorate-out\n/.quorate\n"), (".github/workflows/check.yml", &workflow)];
+    let settings = project_settings();
+    let others = [
+        (".gitignore", "/quorate-out\n/.quorate\n"),
+        (".github/workflows/check.yml", &workflow),
+        ("quorate.toml", &settings),
+    ];
     for (path, contents) in shipped.chain(others.map(|(path, text)| (path, text.as_bytes()))) {
         let file = root.join(path);
         let written = fs::create_dir_all(file.parent().unwrap_or(&root)).and_then(|()| fs::write(&file, contents));
@@ -48,7 +53,7 @@ pub(super) fn write(protocol: &str, folder: Option<&Path>, origin: Option<&str>,
     }
     let enter = command_line(["cd", &shown].into_iter());
     Ok(format!(
-        "{shown} written, 4 files\n  {enter}\n  quorate check {model} --watch\n  quorate check\n\
+        "{shown} written, 5 files\n  {enter}\n  quorate check {model} --watch\n  quorate check\n\
          The protocol is in {model}. `quorate check` runs {spec}, with its faults and deviations.\n\
          After a change, `quorate check --against library` says what it has changed.\n{note}"
     ))

@@ -2,122 +2,147 @@
 
 use serde::Serialize;
 
+use crate::caveats::{Kind, Level, Levels};
 use crate::engine::{StopReason, Verdict};
 use crate::run::{CheckOutcome, CheckResult, Warning};
 use crate::spec::CheckRequest;
-use crate::system::{FairClass, Level, Lines};
+use crate::system::{self, FairClass, Lines};
 use crate::text::numbers::counted;
 use crate::trace;
 
 pub(crate) const SYMMETRY: &str = "symmetric states count as one";
 pub(crate) const STALE_MESSAGES: &str = "stale messages are discarded";
 
-/// Where a caveat comes from. A terminal has a place for each.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Origin {
-    /// How the states of real nodes are compared.
-    Observation,
-    /// The time, the reductions and the assumptions of the check.
-    Setting,
-    /// A bound that the model sets, and that the spec does not show.
-    Inherited,
-    /// A property holds with more than the default fairness.
-    Fairness,
-    NotExplored,
-    /// The search, or the model during it.
-    Search(Warning),
-    /// A fault that was allowed and never happened.
-    UnusedFault,
-    /// A fault that was allowed, and may never have happened.
-    UnseenFault,
-    /// Properties that are undecided in a check that allows that. A terminal has them among the verdicts.
-    Undecided,
-    /// Properties that the check passes without, because its search cannot decide them.
-    Undecidable,
-}
-
 /// A limit of the verdicts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Caveat {
-    /// Its kind, for machines.
-    pub(crate) word: &'static str,
-    /// `warning`, or `note` if it needs no action.
-    pub(crate) level: &'static str,
+    #[serde(rename = "word")]
+    pub(crate) kind: Kind,
+    pub(crate) level: Level,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) property: Option<String>,
     pub(crate) sentence: String,
     /// The code that it is about.
     #[serde(flatten)]
     pub(crate) lines: Option<Lines>,
+    /// The code to show below the sentence.
+    #[serde(skip)]
+    pub(super) quotes: Vec<Lines>,
     /// A run that shows it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(crate) run: Vec<String>,
-    /// Whether the spec of the check says so itself. Summaries then leave it out.
+    run: Vec<String>,
+    /// A command that shows what it leaves out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    command: Option<String>,
+    /// The next step, unless it is a note.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) help: Option<String>,
     #[serde(skip)]
-    pub(crate) is_known: bool,
-    #[serde(skip)]
-    pub(crate) origin: Origin,
+    warning: Option<Warning>,
 }
 
 impl Caveat {
-    fn note(origin: Origin, word: &'static str, sentence: String) -> Self {
-        Self { word, level: "note", property: None, sentence, lines: None, run: Vec::new(), is_known: false, origin }
-    }
-
-    fn of_warning(warning: &Warning) -> Self {
+    pub(super) fn new(kind: Kind, sentence: String) -> Self {
         Self {
-            word: warning.word(),
-            level: warning.level(),
-            property: warning.property().map(str::to_owned),
-            sentence: warning.to_string(),
-            lines: warning.lines().cloned(),
-            run: if let Warning::Declared(caveat) = warning { caveat.run().to_vec() } else { Vec::new() },
-            is_known: warning.is_known(),
-            origin: Origin::Search(warning.clone()),
+            kind,
+            level: kind.level(),
+            property: None,
+            sentence,
+            lines: None,
+            quotes: Vec::new(),
+            run: Vec::new(),
+            command: None,
+            help: None,
+            warning: None,
         }
     }
 
-    pub(crate) fn warning(&self) -> Option<&Warning> {
-        if let Origin::Search(warning) = &self.origin { Some(warning) } else { None }
+    pub(super) fn of_warning(warning: &Warning) -> Self {
+        let mut caveat = Self {
+            property: warning.property().map(str::to_owned),
+            lines: warning.lines().cloned(),
+            warning: Some(warning.clone()),
+            ..Self::new(warning.kind(), warning.to_string())
+        };
+        match warning {
+            Warning::Declared(declared) => caveat.run = declared.run().to_vec(),
+            Warning::Idealised { command, .. } => caveat.command = Some(command.clone()),
+            Warning::CannotFail { lines, .. } => {
+                caveat.lines = Some(lines.clone());
+                caveat.quotes.push(lines.clone());
+            }
+            Warning::NotTested { reason: system::Vacuity::GoalAtStart, .. } => {
+                caveat.help = Some("make the goal false at the start, or use `eventually_always` or `leads_to`".into());
+            }
+            _ => {}
+        }
+        caveat
     }
 
-    pub(crate) fn is_about_undecided(&self) -> bool {
-        matches!(self.origin, Origin::Undecided | Origin::Undecidable)
+    /// Gives it the level that it has in a check.
+    pub(super) fn under(mut self, levels: &Levels) -> Self {
+        let is_known = self.warning().is_some_and(Warning::is_known);
+        self.level = if is_known { Level::Detail } else { levels.of(self.kind) };
+        self.sentence.extend(levels.reason(self.kind).map(|reason| format!("; as the spec says, {reason}")));
+        let help = self.help.take().unwrap_or_else(|| self.kind.next_step().to_owned());
+        Self { help: (!self.is_note()).then_some(help), ..self }
+    }
+
+    /// What the search has reported, if it comes from there.
+    pub(crate) fn warning(&self) -> Option<&Warning> {
+        self.warning.as_ref()
     }
 
     pub(crate) fn is_note(&self) -> bool {
-        !self.is_about_undecided() && self.warning().is_none_or(Warning::is_note)
+        self.level < Level::Warning
     }
 
-    /// The sentence, and the run below it.
+    /// What follows the sentence of a warning: its name for `--deny` and `--allow`.
+    pub(crate) fn tag(&self) -> String {
+        if self.is_note() { String::new() } else { format!(" [{}]", self.kind.name()) }
+    }
+
+    /// Its code, its run and its command. These lines must not be wrapped.
+    pub(crate) fn exhibits(&self) -> Vec<String> {
+        let quotes = self.quotes.iter().map(|lines| format!("--> {}:{}  {}", lines.file, lines.line, lines.text));
+        let command = self.command.iter().map(|command| format!("fails without that: {command}"));
+        quotes.chain(self.run.iter().cloned()).chain(command).collect()
+    }
+
+    pub(crate) fn advice(&self) -> Option<String> {
+        self.help.as_ref().map(|help| format!("help: {help}"))
+    }
+
+    /// All its lines, with `sentence` in the place of its own.
+    pub(crate) fn lines_after(&self, sentence: &str) -> Vec<String> {
+        [format!("{sentence}{}", self.tag())].into_iter().chain(self.exhibits()).chain(self.advice()).collect()
+    }
+
     pub(crate) fn text(&self) -> String {
-        self.run.iter().fold(self.sentence.clone(), |text, line| text + "\n" + line)
+        self.lines_after(&self.sentence).join("\n")
     }
 }
 
 /// All caveats of a check, each once.
 pub(crate) fn caveats(checked: &CheckResult) -> Vec<Caveat> {
     let Some(outcome) = checked.outcome() else { return Vec::new() };
-    let observation =
-        outcome.observation.map(|it| Caveat::note(Origin::Observation, "observed", it.clause().to_owned()));
+    let observation = outcome.observation.map(|it| Caveat::new(Kind::Observed, it.clause().to_owned()));
     let own_bounds = outcome.setting.clone().map(|it| (it, checked.check.inherited.has_own_bounds()));
     // A counterexample is real whatever the bounds are.
     let does_any_hold = (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Holds);
-    let setting = |(sentence, is_inherited): (String, bool)| match is_inherited && does_any_hold {
-        true => Caveat::note(Origin::Inherited, "setting", format!("the model sets: {sentence}")),
-        false => {
-            Caveat { is_known: checked.check.place.is_some(), ..Caveat::note(Origin::Setting, "setting", sentence) }
-        }
+    let setting = |(sentence, is_inherited): (String, bool)| {
+        let start = if is_inherited && does_any_hold { "the model sets: " } else { "" };
+        Caveat::new(Kind::Setting, format!("{start}{sentence}"))
     };
     let settings = own_bounds.into_iter().chain(settings(&checked.check)).map(setting);
     let settings = settings.chain(strong_fairness(checked, outcome));
     let omitted = outcome.not_explored.iter().map(|phrase| format!("not explored: {phrase}"));
-    let omitted = omitted.map(|sentence| Caveat::note(Origin::NotExplored, "not-explored", sentence));
+    let omitted = omitted.map(|sentence| Caveat::new(Kind::NotExplored, sentence));
     let unused = checked.unused_steps().into_iter().map(|kind| format!("allowed, but never happened: {}", kind.word()));
-    let unused = unused.map(|sentence| Caveat::note(Origin::UnusedFault, "unused-fault", sentence));
+    let unused = unused.map(|sentence| Caveat::new(Kind::UnusedFault, sentence));
     let unseen = checked.unseen_steps().into_iter().map(|kind| {
         let sentence = format!("allowed, but not seen to happen: {}; --search full shows whether it does", kind.word());
-        Caveat::note(Origin::UnseenFault, "unseen-fault", sentence)
+        Caveat::new(Kind::UnseenFault, sentence)
     });
     let warnings = outcome.warnings.iter().map(Caveat::of_warning);
     let warnings = warnings.chain(undecided(checked)).chain(undecidable(checked, outcome));
@@ -127,7 +152,7 @@ pub(crate) fn caveats(checked: &CheckResult) -> Vec<Caveat> {
             distinct.push(caveat);
         }
     }
-    distinct
+    distinct.into_iter().map(|caveat| caveat.under(&checked.check.levels)).collect()
 }
 
 /// The witnesses that a check has missed, as warnings. Reports list them as failures, which the explorer does not have.
@@ -137,7 +162,7 @@ pub(crate) fn missed_witnesses(outcome: &CheckOutcome) -> impl Iterator<Item = C
         let crate::run::Failure::WitnessMissing { property_ix } = failure else { return None };
         let name = &outcome.properties[*property_ix].name;
         let sentence = format!("{name} is unreachable: other properties may hold vacuously");
-        Some(Caveat { level: "warning", ..Caveat::note(Origin::NotExplored, "witness-missing", sentence) })
+        Some(Caveat::new(Kind::WitnessMissing, sentence))
     })
 }
 
@@ -150,9 +175,9 @@ pub(crate) fn onward_caveats(system: &dyn crate::system::Explain, check: &CheckR
     declared.extend(system.declarations().into_iter().flat_map(|it| it.caveats(false)));
     let declared = declared.into_iter().map(|it| Caveat::of_warning(&Warning::Declared(it)));
     let settings = settings(check).map(|(sentence, _)| sentence).chain(omissions.notes);
-    let settings = settings.map(|it| Caveat::note(Origin::Setting, "setting", it));
+    let settings = settings.map(|it| Caveat::new(Kind::Setting, it));
     let omitted = omissions.not_explored.iter().map(|phrase| format!("not explored: {phrase}"));
-    declared.chain(settings).chain(omitted.map(|it| Caveat::note(Origin::NotExplored, "not-explored", it))).collect()
+    declared.chain(settings).chain(omitted.map(|it| Caveat::new(Kind::NotExplored, it))).collect()
 }
 
 /// A check that allows undecided properties passes with them, so no failure names them.
@@ -163,7 +188,7 @@ fn undecided(checked: &CheckResult) -> Option<Caveat> {
         _ => None,
     })?;
     let sentence = format!("some properties are undecided: {cut}");
-    Some(Caveat { level: "warning", ..Caveat::note(Origin::Undecided, "undecided-allowed", sentence) })
+    Some(Caveat::new(Kind::UndecidedAllowed, sentence))
 }
 
 /// No failure names a property of which the check expects nothing.
@@ -173,7 +198,7 @@ fn undecidable(checked: &CheckResult, outcome: &CheckOutcome) -> Option<Caveat> 
         return None;
     }
     let sentence = format!("this search leaves undecided: {}; use --search full without reductions", names.join(", "));
-    Some(Caveat { level: "warning", ..Caveat::note(Origin::Undecidable, "undecidable", sentence) })
+    Some(Caveat::new(Kind::Undecidable, sentence))
 }
 
 /// A note for each property that holds with strong fairness. Less fairness than the default only claims more.
@@ -181,11 +206,11 @@ fn strong_fairness(checked: &CheckResult, outcome: &CheckOutcome) -> impl Iterat
     let is_tested = |ix: &usize| outcome.verdict(*ix) == Verdict::Holds && checked.not_tested(*ix).is_none();
     (0..outcome.properties.len()).filter(is_tested).filter_map(|ix| {
         let fairness = checked.fairness(ix)?;
-        let strong = FairClass::ALL.into_iter().filter(|class| fairness.of(*class) == Level::Strong);
+        let strong = FairClass::ALL.into_iter().filter(|class| fairness.of(*class) == system::Level::Strong);
         let classes = Some(Vec::from_iter(strong.map(FairClass::word))).filter(|classes| !classes.is_empty())?;
         let name = &outcome.properties[ix].name;
         let sentence = format!("{name} holds assuming strong fairness of {}", classes.join(", "));
-        Some(Caveat { property: Some(name.clone()), ..Caveat::note(Origin::Fairness, "fairness", sentence) })
+        Some(Caveat { property: Some(name.clone()), ..Caveat::new(Kind::Fairness, sentence) })
     })
 }
 

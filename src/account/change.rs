@@ -3,6 +3,7 @@
 use super::cause::{effect, faults, only_ignored_messages_wait, quote};
 use super::finding::Finding;
 use super::run::RunResult;
+use crate::caveats::{Kind, Level};
 use crate::exit::Exit;
 use crate::program;
 use crate::run::against::{Answer, Basis, Change, Divergence, Flip, Place, Regression, Runs, Shown, Side, Survey};
@@ -25,13 +26,6 @@ pub(crate) enum Topic<'a> {
     Survey(&'a Survey),
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Level {
-    Note,
-    Warning,
-    Error,
-}
-
 /// A change in words.
 pub(crate) struct ChangeAccount<'a> {
     pub(crate) topic: Topic<'a>,
@@ -40,6 +34,8 @@ pub(crate) struct ChangeAccount<'a> {
     /// What has happened, in a few words.
     pub(crate) title: String,
     pub(crate) level: Level,
+    /// The warning that it is, unless its checks fail by their verdicts.
+    pub(crate) kind: Option<Kind>,
     pub(crate) place: Option<&'a Place>,
     /// The checks that it belongs to. At least one, and the first shows it best.
     pub(crate) check_ixs: Vec<usize>,
@@ -82,13 +78,16 @@ impl<'a> ChangeAccount<'a> {
             (None, None) if flips().next().is_some() => "a verdict has changed".to_owned(),
             (None, None) => "only counts have changed".to_owned(),
         };
+        let exit = checks().map(CheckResult::exit_of_verdicts).fold(Exit::Expected, Exit::and);
         Self {
             topic: Topic::Change(change),
             word: "CHANGED",
             title: format!("{}: {what}", visible(&checked.check.instance.protocol)),
-            level: match checks().map(CheckResult::exit).fold(Exit::Expected, Exit::and) {
+            kind: (exit == Exit::Expected && removed.is_some()).then_some(Kind::PropertyRemoved),
+            level: match exit {
                 Exit::Expected if removed.is_none() => Level::Note,
-                Exit::Expected | Exit::Undecided | Exit::Interrupted => Level::Warning,
+                Exit::Expected => checked.check.levels.of(Kind::PropertyRemoved),
+                Exit::Undecided | Exit::Interrupted => Level::Warning,
                 _ => Level::Error,
             },
             place: change.place.as_ref(),

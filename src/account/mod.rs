@@ -9,30 +9,42 @@
 //! | `unstarted` | a run whose model does not load, or whose spec is wrong |
 //! | `reasons` | why a check did not pass |
 //! | `finding`, `cause` | a counterexample with its steps, its place and its values; its cause |
-//! | `caveat`, `shared` | what limits the verdicts of a check; the caveats of several checks, each once |
+//! | `caveat`, `shared`, `unreached` | what limits the verdicts of a check; the caveats of several checks, each once |
+//! | `denial` | the caveats that fail their checks |
+//! | `setting`, `headline` | the first and the last line about a check: its instance; its answer and colour |
+//! | `walks` | the account of random walks |
 //! | `change`, `survey` | what has changed since a base, and why; what an edit does beside the checks |
 
 mod cause;
 mod caveat;
 mod change;
+mod denial;
 mod finding;
+mod headline;
 mod reasons;
 mod run;
+mod setting;
 mod shared;
 mod survey;
+mod unreached;
 mod unstarted;
+mod walks;
 mod whole;
 
 pub(crate) use cause::{Cause, deviations};
-pub(crate) use caveat::{Caveat, Origin, STALE_MESSAGES, SYMMETRY, caveats};
+pub(crate) use caveat::{Caveat, STALE_MESSAGES, SYMMETRY, caveats};
 #[cfg(feature = "explorer")]
 pub(crate) use caveat::{missed_witnesses, onward_caveats};
-pub(crate) use change::{ChangeAccount, Level, Topic, diff};
+pub(crate) use change::{ChangeAccount, Topic, diff};
+pub(crate) use denial::{denials, denied_so_far, deny};
 pub(crate) use finding::{Finding, open_command};
+pub(crate) use headline::{Headline, Tone, with_warnings};
 pub(crate) use reasons::{
-    OUT_OF_TIME, UnsupportedRow, error_text, failing_traces, failure_text, failures_first, trace_of,
+    OUT_OF_TIME, UnsupportedRow, error_text, failing_traces, failure_text, failures_first, trace_of, undecided,
 };
 pub(crate) use run::RunResult;
-pub(crate) use shared::{Shared, shared};
+pub(crate) use setting::setting;
+pub(crate) use shared::Shared;
 pub(crate) use unstarted::unstarted;
+pub(crate) use walks::WalkAccount;
 pub(crate) use whole::{Account, CheckAccount};

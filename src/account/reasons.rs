@@ -2,8 +2,9 @@
 
 use serde::Serialize;
 
+use crate::engine::{Method, StopReason};
 use crate::exit::Exit;
-use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, Unsupported};
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Denial, Failure, Unsupported};
 use crate::sort::Arrange;
 use crate::text::visible::visible;
 use crate::trace::Trace;
@@ -63,7 +64,11 @@ pub(crate) fn reasons(checked: &CheckResult) -> Vec<Reason> {
     };
     let reason = |failure: &Failure| Reason { word: failure.word(), text: failure_text(checked, outcome, failure) };
     let (wrong, others): (Vec<_>, Vec<_>) = outcome.failures.iter().partition(|one| one.exit() == Exit::Differs);
-    wrong.into_iter().chain(others).map(reason).collect()
+    let denied = outcome.denials.iter().map(|Denial { kind, sentence }| Reason {
+        word: kind.name(),
+        text: format!("{} is denied: {sentence}", kind.name()),
+    });
+    wrong.into_iter().chain(others).map(reason).chain(denied).collect()
 }
 
 /// A failure, after the name of its property. One that comes from a property which is not tested says why that is.
@@ -75,6 +80,19 @@ pub(crate) fn failure_text(checked: &CheckResult, outcome: &CheckOutcome, failur
         _ => None,
     };
     untested.map_or_else(|| format!("{name}{failure}"), |reason| format!("{name}not tested: {reason}"))
+}
+
+/// Why a property is undecided.
+pub(crate) fn undecided(outcome: &CheckOutcome, reason: StopReason) -> String {
+    match (reason, outcome.decisions.first().method) {
+        (StopReason::Reduced, method @ (Method::Reduced | Method::Commuting | Method::Decoupled)) => {
+            format!("the {} search cannot decide it", method.word())
+        }
+        (StopReason::States | StopReason::Time, Method::Walks) => {
+            "no walk found anything, which proves nothing".to_owned()
+        }
+        _ => reason.to_string(),
+    }
 }
 
 /// Why a check has no verdicts, for a terminal. A refusal quotes the model's code.

@@ -22,3 +22,19 @@ pub(crate) struct RunResult<'a> {
     /// The changes against a base, and further counterexamples.
     pub(crate) followup: &'a Followup,
 }
+
+impl<'a> RunResult<'a> {
+    /// A run of which only the checks are known.
+    pub(crate) fn of_checks(checks: &'a [CheckResult]) -> Self {
+        let exit = checks.iter().map(CheckResult::exit).fold(Exit::Expected, Exit::and);
+        Self {
+            checks,
+            larger_count: 0,
+            exit,
+            command: "",
+            elapsed_us: 0,
+            catalogue: &[],
+            followup: const { &Followup::NONE },
+        }
+    }
+}

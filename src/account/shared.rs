@@ -1,9 +1,14 @@
-//! The caveats of several checks. Checks of one protocol with the same caveat share it.
+//! The caveats of several checks. Checks of one protocol with the same caveat share it, and one check can refute the
+//! caveat of another.
 
 use super::caveat::{Caveat, caveats};
+use super::unreached;
+use crate::caveats::Kind;
+use crate::engine::Verdict;
 use crate::run::{CheckResult, Warning, is_proved};
+use crate::sort::Arrange;
 use crate::spec::CheckRequest;
-use crate::system::Oversight;
+use crate::system::{Lines, Oversight};
 use crate::text::visible::visible;
 
 /// Checks that are named in a line; the others are counted.
@@ -16,62 +21,87 @@ pub(crate) struct Shared<'a> {
     pub(crate) checks: Vec<&'a CheckRequest>,
 }
 
-/// The distinct warnings of some checks, and then their notes.
-pub(crate) fn shared(checks: &[CheckResult]) -> Vec<Shared<'_>> {
+/// For each check, the caveats that no other check refutes.
+pub(super) fn standing(checks: &[CheckResult]) -> Vec<Vec<Caveat>> {
+    let of_check = |checked: &CheckResult| {
+        let protocol = &checked.check.instance.protocol;
+        let others = || checks.iter().filter(|other| other.check.instance.protocol == *protocol);
+        let mut own = caveats(checked);
+        own.retain(|caveat| caveat.warning().is_none_or(|it| !others().any(|other| refutes(other, it, checked))));
+        own
+    };
+    let mut all: Vec<_> = checks.iter().map(of_check).collect();
+    unreached::merge(checks, &mut all);
+    all
+}
+
+/// Whether only the whole run shows if a caveat of this kind stands.
+pub(super) fn is_refutable(kind: Kind) -> bool {
+    matches!(kind, Kind::NeverRan | Kind::CannotFail | Kind::Oversight)
+}
+
+/// A small instance need not use all of a model: code for crashes needs only one check with crashes.
+fn refutes(other: &CheckResult, warning: &Warning, checked: &CheckResult) -> bool {
+    let Some(outcome) = other.outcome() else { return false };
+    let is_correct = |checked: &CheckResult| checked.check.instance.deviations.is_empty();
+    match warning {
+        Warning::Oversight(Oversight::IgnoredMessage { .. } | Oversight::IdleTimer { .. }) => {
+            is_correct(other) && outcome.decisions.has_seen_all() && !outcome.warnings.contains(warning)
+        }
+        Warning::Oversight(Oversight::NeverRan(lines)) | Warning::NotSeenToRun(lines) => {
+            (is_correct(other) || !is_correct(checked))
+                && is_proved(&outcome.properties, &outcome.decisions)
+                && !other.has_skipped(lines)
+        }
+        Warning::CannotFail { property, lines, is_whole, .. } => {
+            let ix = outcome.properties.iter().position(|card| card.name == *property);
+            let is_violated = ix.is_some_and(|ix| outcome.verdict(ix) == Verdict::Violated);
+            is_violated || can_fail(other, property, (!is_whole).then_some(lines))
+        }
+        _ => false,
+    }
+}
+
+/// Whether a made-up state of this check violates the property, at this assertion if one is given.
+fn can_fail(checked: &CheckResult, property: &str, assertion: Option<&Lines>) -> bool {
+    let own = || checked.warnings().iter().map(Warning::bare).filter(|it| it.property() == Some(property));
+    own().any(|it| matches!(it, Warning::RulesOut { .. }))
+        && !own().any(|it| matches!(it, Warning::CannotFail { lines, .. } if Some(lines) == assertion))
+}
+
+/// The most severe come first.
+pub(super) fn distinct<'a>(checks: &'a [CheckResult], standing: &[Vec<Caveat>]) -> Vec<Shared<'a>> {
     let mut all: Vec<Shared<'_>> = Vec::new();
-    for checked in checks {
-        for caveat in caveats(checked) {
-            match all.iter_mut().find(|other| other.is(&caveat, &checked.check)) {
-                Some(same) => same.checks.push(&checked.check),
-                None => all.push(Shared { caveat, checks: vec![&checked.check] }),
+    for (CheckResult { check, .. }, caveats) in checks.iter().zip(standing) {
+        for caveat in caveats {
+            match all.iter_mut().find(|other| other.is(caveat, check)) {
+                Some(same) => same.checks.push(check),
+                None => all.push(Shared { caveat: caveat.clone(), checks: vec![check] }),
             }
         }
     }
-    all.retain(|one| is_general(one, checks) && is_unreached_in_all(one, checks));
-    let (notes, warnings): (Vec<_>, Vec<_>) = all.into_iter().partition(|one| one.caveat.is_note());
-    warnings.into_iter().chain(notes).collect()
-}
-
-/// Whether a note on what never happened holds for each complete check of the correct protocol. A small instance
-/// need not use every message and timer.
-fn is_general(shared: &Shared<'_>, checks: &[CheckResult]) -> bool {
-    use Oversight::{IdleTimer, IgnoredMessage};
-    let can_refute = |checked: &&CheckResult| {
-        let instance = &checked.check.instance;
-        instance.protocol == shared.checks[0].instance.protocol
-            && instance.deviations.is_empty()
-            && checked.outcome().is_some_and(|outcome| outcome.decisions.has_seen_all())
-    };
-    !matches!(shared.caveat.warning(), Some(Warning::Oversight(IgnoredMessage { .. } | IdleTimer { .. })))
-        || checks.iter().filter(can_refute).count() == shared.checks.len()
-}
-
-/// Whether code that never ran in one check did not run in the others either. Code for crashes needs only one check
-/// with crashes. A check with deviations is compared with all, and one without them with the others without.
-fn is_unreached_in_all(shared: &Shared<'_>, checks: &[CheckResult]) -> bool {
-    let Some(lines) = &shared.caveat.lines else { return true };
-    let is_correct = shared.checks.iter().any(|check| check.instance.deviations.is_empty());
-    let can_refute = |checked: &&CheckResult| {
-        let instance = &checked.check.instance;
-        instance.protocol == shared.checks[0].instance.protocol
-            && (instance.deviations.is_empty() || !is_correct)
-            && checked.outcome().is_some_and(|outcome| is_proved(&outcome.properties, &outcome.decisions))
-    };
-    checks.iter().filter(can_refute).all(|checked| checked.has_skipped(lines))
+    all.arrange_by_key(|one| std::cmp::Reverse(one.caveat.level));
+    all
 }
 
 impl Shared<'_> {
     /// Whether it stands for this caveat of a check. Their runs may differ.
-    pub(super) fn is(&self, caveat: &Caveat, check: &CheckRequest) -> bool {
-        self.checks[0].instance.protocol == check.instance.protocol && self.caveat.sentence == caveat.sentence
+    fn is(&self, caveat: &Caveat, check: &CheckRequest) -> bool {
+        self.checks[0].instance.protocol == check.instance.protocol
+            && self.caveat.sentence == caveat.sentence
+            && self.caveat.level == caveat.level
     }
 
-    /// The caveat, with the protocol and the checks.
+    /// The caveat, with the protocol and the checks. A note of several checks only counts them.
     pub(crate) fn sentence(&self) -> String {
         let named = self.checks.iter().take(CHECKS_MAX).filter(|check| !check.name.is_empty());
         let mut names: Vec<String> = named.map(|check| visible(&check.name).into_owned()).collect();
         names.extend((self.checks.len() > CHECKS_MAX).then(|| format!("and {} more", self.checks.len() - CHECKS_MAX)));
-        let names = if names.is_empty() { String::new() } else { format!(": {}", names.join("; ")) };
+        let names = match self.checks.len() {
+            count @ 2.. if self.caveat.is_note() => format!(": {count} checks"),
+            _ if names.is_empty() => String::new(),
+            _ => format!(": {}", names.join("; ")),
+        };
         format!("{} ({}{names})", visible(&self.caveat.sentence), self.checks[0].instance.protocol)
     }
 }

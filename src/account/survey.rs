@@ -1,7 +1,8 @@
 //! What every format says about an edit that has made no check fail.
 
-use super::change::{ChangeAccount, Level, Topic, flipped, shown};
+use super::change::{ChangeAccount, Topic, flipped, shown};
 use super::run::RunResult;
+use crate::caveats::{Kind, Level};
 use crate::run::against::{Regression, Survey};
 use crate::text::numbers::counted;
 use crate::text::visible::visible;
@@ -14,15 +15,16 @@ impl<'a> ChangeAccount<'a> {
         let first = protocol(&survey.check_ixs[0]);
         let is_alone = survey.check_ixs.iter().all(|ix| protocol(ix) == first);
         let subject = if is_alone { format!("{}: ", visible(first)) } else { String::new() };
-        let (word, level, what) = match survey.is_noticed {
-            true => ("EXAMINED", Level::Note, "no check fails by a new verdict"),
-            false => ("UNNOTICED", Level::Warning, UNNOTICED),
+        let (word, kind, what) = match survey.is_noticed {
+            true => ("EXAMINED", None, "no check fails by a new verdict"),
+            false => ("UNNOTICED", Some(Kind::Unnoticed), UNNOTICED),
         };
         let plain = Self {
             topic: Topic::Survey(survey),
             word,
             title: format!("{subject}{what}"),
-            level,
+            level: kind.map_or(Level::Note, |kind| run.checks[survey.check_ixs[0]].check.levels.of(kind)),
+            kind,
             place: survey.place.as_ref().filter(|_| !survey.is_noticed),
             check_ixs: vec![survey.check_ixs[0]],
             verdicts: Vec::new(),
@@ -43,7 +45,8 @@ impl<'a> ChangeAccount<'a> {
         Self {
             word: "MISSED",
             title: format!("{}: {unnoticed}{}", visible(protocol(&changed.check_ix)), broken(regression)),
-            level: Level::Warning,
+            level: run.checks[changed.check_ix].check.levels.of(Kind::Missed),
+            kind: Some(Kind::Missed),
             place: survey.place.as_ref(),
             check_ixs: vec![changed.check_ix],
             verdicts: changed.flips.iter().map(|flip| flipped(flip) + &within).collect(),

@@ -2,12 +2,14 @@
 
 use std::cell::OnceCell;
 
-use super::caveat::{Caveat, caveats};
-use super::change::{ChangeAccount, Level};
+use super::caveat::Caveat;
+use super::change::ChangeAccount;
 use super::finding::Finding;
+use super::headline::{Headline, Tone};
 use super::reasons::{Reason, failing_traces, reasons, severity};
 use super::run::RunResult;
-use super::shared::{Shared, shared};
+use super::shared::{Shared, distinct, standing};
+use crate::caveats::Level;
 use crate::cluster::Entry;
 use crate::run::CheckResult;
 use crate::sort::Arrange;
@@ -20,7 +22,7 @@ pub(crate) struct Account<'a> {
     pub(crate) checks: Vec<CheckAccount<'a>>,
     /// Against a base.
     pub(crate) changes: Vec<ChangeAccount<'a>>,
-    /// The distinct caveats that no spec states itself, warnings first.
+    /// The distinct caveats of all checks, the most severe first.
     pub(crate) caveats: Vec<Shared<'a>>,
 }
 
@@ -31,6 +33,9 @@ pub(crate) struct CheckAccount<'a> {
     pub(crate) reasons: Vec<Reason>,
     /// Without those that other checks of the run refute.
     pub(crate) caveats: Vec<Caveat>,
+    /// `None` without a search.
+    pub(crate) headline: Option<Headline>,
+    pub(crate) tone: Tone,
     /// Whether a change accounts for all its failures.
     pub(crate) is_explained: bool,
     index: usize,
@@ -39,27 +44,37 @@ pub(crate) struct CheckAccount<'a> {
     findings: OnceCell<Vec<Finding<'a>>>,
 }
 
+pub(super) fn changes<'a>(run: &RunResult<'a>) -> Vec<ChangeAccount<'a>> {
+    let changes = run.followup.changes().iter().map(|change| ChangeAccount::of(change, run));
+    changes.chain(run.followup.surveys().iter().map(|survey| ChangeAccount::of_survey(survey, run))).collect()
+}
+
+fn count_warnings(levels: impl Iterator<Item = Level>) -> usize {
+    levels.filter(|level| *level == Level::Warning).count()
+}
+
 impl<'a> Account<'a> {
     pub(crate) fn of(run: RunResult<'a>) -> Self {
-        let mut shared = shared(run.checks);
-        let check = |(index, result): (usize, &'a CheckResult)| {
-            let stands = |caveat: &Caveat| shared.iter().any(|one| one.is(caveat, &result.check));
+        let standing = standing(run.checks);
+        let caveats = distinct(run.checks, &standing);
+        let changes = changes(&run);
+        let check = |(index, (result, caveats)): (usize, (&'a CheckResult, Vec<Caveat>))| {
+            let of_changes = changes.iter().filter(|change| change.check_ixs.contains(&index)).map(|it| it.level);
+            let warning_count = count_warnings(caveats.iter().map(|caveat| caveat.level).chain(of_changes));
             CheckAccount {
                 result,
                 reasons: reasons(result),
-                caveats: caveats(result).into_iter().filter(stands).collect(),
+                headline: Headline::of_search(result, &caveats, warning_count),
+                tone: Tone::of(result.exit(), warning_count),
+                caveats,
                 is_explained: run.followup.explains(index),
                 index,
                 catalogue: run.catalogue,
                 findings: OnceCell::new(),
             }
         };
-        let checks = run.checks.iter().enumerate().map(check).collect();
-        let changes = run.followup.changes().iter().map(|change| ChangeAccount::of(change, &run));
-        let surveys = run.followup.surveys().iter().map(|survey| ChangeAccount::of_survey(survey, &run));
-        let changes = changes.chain(surveys).collect();
-        shared.retain(|one| !one.caveat.is_known);
-        Self { run, checks, changes, caveats: shared }
+        let checks = run.checks.iter().zip(standing).enumerate().map(check).collect();
+        Self { run, checks, changes, caveats }
     }
 
     /// The checks by severity. Each group keeps its order.
@@ -69,9 +84,14 @@ impl<'a> Account<'a> {
         sorted
     }
 
-    /// How many changes against the base are warnings.
-    pub(crate) fn warned_change_count(&self) -> usize {
-        self.changes.iter().filter(|change| change.level == Level::Warning).count()
+    /// The distinct warnings, with those about changes.
+    pub(crate) fn warning_count(&self) -> usize {
+        count_warnings(self.caveats.iter().map(|one| one.caveat.level).chain(self.changes.iter().map(|it| it.level)))
+    }
+
+    /// The distinct caveats without the details.
+    pub(crate) fn notable(&self) -> Vec<&Shared<'a>> {
+        self.caveats.iter().filter(|one| one.caveat.level > Level::Detail).collect()
     }
 
     /// The changes that show in a check.
@@ -82,6 +102,11 @@ impl<'a> Account<'a> {
 }
 
 impl<'a> CheckAccount<'a> {
+    /// Its caveats without the details.
+    pub(crate) fn notable(&self) -> impl Iterator<Item = &Caveat> {
+        self.caveats.iter().filter(|caveat| caveat.level > Level::Detail)
+    }
+
     /// The runs that show why it failed.
     pub(crate) fn findings(&self) -> &[Finding<'a>] {
         let finding = |trace| Finding::of(trace, self.catalogue);

@@ -9,7 +9,8 @@ use crate::exit::Exit;
 /// Checks a spec within `cargo test`: panics with the table and the stories if a verdict is not as expected, if
 /// something is undecided, or if the spec has mistakes.
 ///
-/// Warnings, such as of a property that is not tested, do not fail the test. They are written to standard error.
+/// Warnings, such as of a property that is not tested, are written to standard error. They fail the test only if they
+/// are denied.
 ///
 /// ```no_run
 /// # const CATALOGUE: &[&dyn quorate::cluster::Entry] = &[];
@@ -39,14 +40,16 @@ macro_rules! assert_spec {
 /// If the run does not end with [`Exit::Expected`].
 #[track_caller]
 pub fn assert_spec(folder: &str, file: &str, catalogue: &[&dyn Entry], args: &[&str]) {
-    let session = Session { folder: folder.into(), ..Session::new(catalogue) };
+    // Each warning must be one line.
+    let variables = [("COLUMNS".to_owned(), usize::MAX.to_string())].into();
+    let session = Session { folder: folder.into(), variables, ..Session::new(catalogue) };
     let (mut out, mut err) = (Vec::new(), Vec::new());
     // Be verbose, because the panic message is the test's only output.
     let args = ["check", file, "--verbose"].into_iter().chain(args.iter().copied());
     let exit = session.run(args, &mut out, &mut err);
     let (out, err) = (String::from_utf8_lossy(&out), String::from_utf8_lossy(&err));
     assert!(exit == Exit::Expected, "{file} is not as expected (exit code {})\n\n{out}{err}", exit.code());
-    for line in out.lines().filter(|line| line.starts_with("warning: ") || line.starts_with("note: ")) {
+    for line in out.lines().filter(|line| line.starts_with("warning: ")) {
         // The harness would hide the output of `eprintln!` in a test that passes.
         let _ = writeln!(std::io::stderr(), "{file}: {line}");
     }

@@ -15,6 +15,7 @@ use crate::system::{FairnessOverride, PropertyCard};
 pub(super) const ALIAS: &str = "alias:";
 pub(super) const SEARCH: &str = "search:";
 const NOT_TESTED: &str = "not-tested:";
+const LEVELS: &str = "levels:";
 pub(super) const WARNING: &str = "warning:";
 pub(super) const CENSUS: &str = "census:";
 
@@ -111,7 +112,7 @@ impl Check {
 }
 
 pub(super) fn is_plain(tag: &str) -> bool {
-    ![ALIAS, SEARCH, NOT_TESTED, WARNING, CENSUS].iter().any(|prefix| tag.starts_with(prefix))
+    ![ALIAS, SEARCH, NOT_TESTED, LEVELS, WARNING, CENSUS].iter().any(|prefix| tag.starts_with(prefix))
 }
 
 pub(super) fn requests(checks: &[Check]) -> Vec<CheckRequest> {
@@ -126,6 +127,7 @@ impl From<&Check> for CheckRequest {
     fn from(check: &Check) -> Self {
         let (aliases, method) = (check.aliases().map(str::to_owned).collect(), check.method());
         let not_tested = check.decoded::<(String, String)>(NOT_TESTED).into_iter().collect();
+        let levels = check.decoded(LEVELS).pop().unwrap_or_default();
         let Check {
             name,
             place,
@@ -161,6 +163,7 @@ impl From<&Check> for CheckRequest {
             aliases,
             method,
             not_tested,
+            levels,
             named_in_expect: Vec::new(),
             inherited: Default::default(),
             programs: None,
@@ -188,12 +191,14 @@ impl From<CheckRequest> for Check {
             aliases,
             method,
             not_tested,
+            levels,
             named_in_expect: _,
             inherited: _,
             programs: _,
         } = request;
         tags.extend(method.map(|method| SEARCH.to_owned() + method.word()));
         tags.extend(aliases.iter().map(|alias| ALIAS.to_owned() + alias));
+        tags.extend((!levels.is_empty()).then(|| format!("{LEVELS}{}", serde_json::json!(levels))));
         tags.extend(not_tested.iter().map(|pair| format!("{NOT_TESTED}{}", serde_json::json!(pair))));
         Self {
             name,

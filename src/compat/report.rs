@@ -4,11 +4,12 @@ pub(crate) mod root {
     use super::super::check::Check;
     use super::super::results::{Checked, Outcome, results};
     use crate::account::{Account, RunResult};
+    use crate::caveats::Kind;
     use crate::cluster::Entry;
     use crate::exit::Exit;
     use crate::report::{
-        Detail, Layout, ReportFormat, Table, failure_report, find_format, single_report, starter_from, status_word,
-        sweeps_within, total_line, unused_fault_notes, warning_lines,
+        Detail, Layout, ReportFormat, Table, failure_report, find_format, shared_caveats, single_report, starter_from,
+        status_word, sweeps_within, total_line,
     };
     use crate::spec::CheckRequest;
     use crate::system::PropertyCard;
@@ -114,9 +115,16 @@ pub(crate) mod root {
         failure_report(&checked.into(), Layout::of(detail))
     }
 
-    /// A note for each kind of fault that checks allowed but that never happened.
+    fn caveats(checks: &[Checked], is_wanted: fn(Kind) -> bool) -> String {
+        let checks = results(checks);
+        let account = Account::of(RunResult::of_checks(&checks));
+        let unwrapped = Layout::new(Detail::Brief, Some(usize::MAX), &[], None);
+        shared_caveats(account.caveats.iter().filter(|one| is_wanted(one.caveat.kind)), unwrapped)
+    }
+
+    /// A warning for each kind of fault that checks allowed but that never happened.
     pub fn unused_faults(checks: &[Checked]) -> String {
-        unused_fault_notes(&results(checks))
+        caveats(checks, |kind| kind == Kind::UnusedFault)
     }
 
     /// The report of a check that was given on the command line.
@@ -126,7 +134,7 @@ pub(crate) mod root {
 
     /// Like [`single`], at the given level of detail.
     pub fn single_in(checked: &Checked, detail: Detail) -> String {
-        single_report(&checked.into(), Layout::of(detail))
+        single_report(&Account::of(RunResult::of_checks(&[checked.into()])).checks[0], Layout::of(detail))
     }
 
     /// One word for how a check ended.
@@ -136,7 +144,7 @@ pub(crate) mod root {
 
     /// The line below the table. `elapsed_us` is what the whole run took.
     pub fn total(checks: &[Checked], elapsed_us: u64) -> String {
-        total_line(&results(checks), elapsed_us)
+        total_line(&Account::of(RunResult { elapsed_us, ..RunResult::of_checks(&results(checks)) }))
     }
 
     /// All sweeps as text tables.
@@ -146,7 +154,7 @@ pub(crate) mod root {
 
     /// A line for each distinct warning and note of these checks.
     pub fn warnings(checks: &[Checked]) -> String {
-        warning_lines(&results(checks))
+        caveats(checks, |kind| kind != Kind::UnusedFault)
     }
 
     /// The spec of the instance with these keys, which expects what a search of it found.

@@ -175,6 +175,7 @@ impl From<&Outcome> for CheckOutcome {
             setting: None,
             sampled_steps: None,
             switched_off: Vec::new(),
+            denials: Vec::new(),
         }
     }
 }

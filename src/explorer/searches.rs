@@ -12,9 +12,11 @@ use super::library::default_instance;
 use super::onward::{Future, Onward};
 use super::response::HttpError;
 use super::runs::Runs;
-use crate::account::{Caveat, caveats, missed_witnesses, onward_caveats};
+use crate::account::{Caveat, Tone, caveats, missed_witnesses, onward_caveats};
+use crate::caveats::Kind;
 use crate::cluster::{Entry, Instance};
 use crate::engine::{Decisions, Ended, Limits, Path, Paths, Progress, Settings, Statistics, StopWhen, Verdict};
+use crate::exit::Exit;
 use crate::model::Reductions;
 use crate::project::SelectedProperties;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Job, Runner};
@@ -76,6 +78,7 @@ impl SearchRequest {
             fairness: known.map_or_else(FairnessOverride::default, |check| check.fairness),
             reductions: known.map_or(Reductions::NONE, |check| check.reductions),
             undecided_allowed: true,
+            levels: known.map(|check| check.levels.clone()).unwrap_or_default(),
             expect: known.map(|check| check.expect.clone()).unwrap_or_default(),
             ..CheckRequest::of_instance(name.to_owned(), instance.clone())
         }
@@ -95,6 +98,8 @@ pub(super) struct Status {
     ended: Option<String>,
     verdicts: Vec<PropertyResult>,
     caveats: Vec<Caveat>,
+    /// The colour of what it has proved.
+    tone: Tone,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -122,14 +127,18 @@ impl Status {
         Self { done: true, ended: Some(reason.to_owned()), ..Self::default() }
     }
 
-    fn finished(decisions: &Decisions, verdicts: Vec<PropertyResult>) -> Self {
+    fn finished(decisions: &Decisions, verdicts: Vec<PropertyResult>, caveats: Vec<Caveat>) -> Self {
         let ended = decisions.first().unsound.clone().unwrap_or_else(|| match decisions.first().ended {
             Ended::Complete if !decisions.has_seen_all() => "the reduced search is complete".to_owned(),
+            Ended::Complete if caveats.iter().any(|caveat| caveat.kind == Kind::BoundReached) => {
+                "every state up to the bound was seen".to_owned()
+            }
             Ended::Complete => "every reachable state was seen".to_owned(),
             Ended::Stopped => "stopped at the first violation".to_owned(),
             Ended::Cut(reason) => format!("incomplete: {reason}"),
         });
-        Self { done: true, ended: Some(ended), verdicts, ..Self::running(decisions.statistics(), 0) }
+        let tone = Tone::of(Exit::Expected, caveats.iter().filter(|caveat| !caveat.is_note()).count());
+        Self { done: true, ended: Some(ended), verdicts, caveats, tone, ..Self::running(decisions.statistics(), 0) }
     }
 }
 
@@ -241,7 +250,7 @@ impl Search {
                 CheckConclusion::Searched(outcome) => {
                     let verdicts = (0..outcome.properties.len()).map(|ix| result(runs, &checked, outcome, ix));
                     let caveats = missed_witnesses(outcome).chain(caveats(&checked)).collect();
-                    Status { caveats, ..Status::finished(&outcome.decisions, verdicts.collect()) }
+                    Status::finished(&outcome.decisions, verdicts.collect(), caveats)
                 }
                 other => Status::failed(&other.error().map_or_else(|| NOT_BEGUN.to_owned(), |(_, reason)| reason)),
             }
@@ -273,7 +282,7 @@ impl Search {
             }
             let claims = (0..cards.len()).filter(|ix| !cards[*ix].kind.is_witness());
             let verdicts = claims.map(|ix| onward_result(system, &check.instance, ix, onward.future(&decisions, ix)));
-            Status { caveats: onward_caveats(system, check), ..Status::finished(&decisions, verdicts.collect()) }
+            Status::finished(&decisions, verdicts.collect(), onward_caveats(system, check))
         });
     }
 

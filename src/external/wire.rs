@@ -19,7 +19,7 @@ use crate::dynamic::{
     Setting, StoreSteps, Term,
 };
 use crate::model::{NetworkKind, ParamValue};
-use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, ShownNode, Value};
+use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, Rejections, ShownNode, Value};
 use crate::text::visible::visible;
 
 /// A table has a cell for each probe in a model's code.
@@ -136,6 +136,7 @@ impl Program {
             forgets: offers("forgets"),
             shows: offers("shows"),
             explains: offers("explains"),
+            falsifies: offers("falsifies"),
         }))
     }
 }
@@ -159,6 +160,7 @@ struct Instance {
     forgets: bool,
     shows: bool,
     explains: bool,
+    falsifies: bool,
 }
 
 fn number(node: usize) -> Term {
@@ -395,6 +397,13 @@ impl Handlers for Instance {
         let mut fields = vec![("op", "explain".into()), ("condition", condition.into()), ("scene", scene.clone())];
         fields.extend(before.map(|before| ("before", before.clone())));
         parsed(&self.explains.then(|| self.repeat(&Term::record(fields)))??["finding"])
+    }
+
+    /// Made-up states may break the model's code, and that must not cost the verdict.
+    fn rejections(&self, condition: &str, values: &dyn Fn() -> Term) -> Option<Rejections> {
+        let request =
+            || Term::record([("op", "falsify".into()), ("condition", condition.into()), ("values", values())]);
+        parsed(&self.falsifies.then(|| self.pool.call(&request()))?.ok()?)
     }
 
     /// Unlike a label, a caveat must not get lost: the verdict would claim too much.

@@ -9,7 +9,7 @@ use super::trust::is_same_file;
 use super::workspace::Workspace;
 use crate::program;
 use crate::sort::Arrange;
-use crate::spec::{self, CheckRequest, ParsedSpec, Project, Source, named, nearest};
+use crate::spec::{self, CheckRequest, ParsedSpec, ProjectFile, Source, named, nearest};
 
 const SPECS: &str = "specs";
 const INCIDENTS: &str = "incidents";
@@ -21,7 +21,7 @@ pub(crate) struct Root {
     /// Its folder, relative to the workspace's.
     pub(crate) folder: PathBuf,
     /// Its parsed `quorate.toml`.
-    pub(crate) project: Project,
+    pub(crate) project: ProjectFile,
 }
 
 /// A project that is not used, because another user controls it.
@@ -64,10 +64,10 @@ pub(crate) fn root(workspace: Workspace<'_>) -> Result<Option<Root>, Error> {
     let folder: PathBuf = std::iter::repeat_n(Component::ParentDir, ups).collect();
     let file = folder.join(PROJECT);
     if !workspace.path(&file).is_file() {
-        return Ok(Some(Root { folder, project: Project::default() }));
+        return Ok(Some(Root { folder, project: ProjectFile::default() }));
     }
     let source = Source::file(file.display().to_string(), workspace.read(&file)?.text);
-    let project = spec::read_project(source)?;
+    let project = spec::parse_project(source)?;
     Ok(Some(Root { folder, project }))
 }
 

@@ -8,7 +8,7 @@ use toml_edit::{Array, Value};
 use super::error::Error;
 use super::find::Root;
 use super::trust::SAFE_ROOTS;
-use crate::spec::{self, PROFILE_KEYS, Profile, Project, Source, nearest, suggestion};
+use crate::spec::{self, LEVEL_KEYS, PROFILE_KEYS, Profile, ProjectFile, Settings, Source, nearest, suggestion};
 
 /// The prefix of environment variables. The rest of the name is a profile key.
 const PREFIX: &str = "QUORATE_";
@@ -20,7 +20,7 @@ pub(crate) const PYTHON: &str = "QUORATE_PYTHON";
 /// How long a model in a child process may take for one answer.
 pub(crate) const MODEL_TIMEOUT: &str = "QUORATE_MODEL_TIMEOUT";
 /// Keys whose values are lists: in the environment with commas.
-const LISTS: [&str; 4] = ["size", "tag", "skip_tag", "output"];
+const LISTS: [&str; 6] = ["size", "tag", "skip_tag", "output", "deny", "allow"];
 /// Keys whose values are numbers.
 const NUMBERS: [&str; 2] = ["threads", "max_states"];
 
@@ -32,16 +32,16 @@ pub(crate) fn variable<'v>(variables: &'v Variables, name: &str) -> Option<&'v s
     variables.get(name).map(|value| value.trim()).filter(|value| !value.is_empty())
 }
 
-/// The settings that apply where no flag is given. `chosen` names a profile.
-pub(super) fn defaults(chosen: Option<&str>, variables: &Variables, root: Option<&Root>) -> Result<Profile, Error> {
+/// The settings in `quorate.toml`. `chosen` names a profile.
+pub(super) fn of_project(chosen: Option<&str>, variables: &Variables, root: Option<&Root>) -> Result<Settings, Error> {
     let project = root.map(|root| &root.project);
-    let environment = environment(variables)?;
     let named = chosen.or_else(|| variable(variables, PROFILE)).map(|name| named(project, name)).transpose()?;
     let default = project.and_then(|project| project.profiles.get("default"));
-    Ok(named.iter().chain(default).fold(environment, |stronger, profile| stronger.or(&at_root(profile, root))))
+    let Settings { profile, levels } = named.iter().chain(default).fold(Settings::default(), Settings::or);
+    Ok(Settings { profile: at_root(&profile, root), levels })
 }
 
-fn named(project: Option<&Project>, name: &str) -> Result<Profile, Error> {
+fn named(project: Option<&ProjectFile>, name: &str) -> Result<Settings, Error> {
     let profiles = project.map(|project| &project.profiles);
     if let Some(profile) = profiles.and_then(|profiles| profiles.get(name)) {
         return Ok(profile.clone());
@@ -68,9 +68,10 @@ fn at_root(profile: &Profile, root: Option<&Root>) -> Profile {
 }
 
 /// Parses the environment variables as a profile.
-fn environment(variables: &Variables) -> Result<Profile, Error> {
-    let (mut profile, mut wrong) = (Profile::default(), Vec::new());
-    for key in PROFILE_KEYS {
+pub(super) fn environment(variables: &Variables) -> Result<Settings, Error> {
+    let mut profile = Settings::default();
+    let mut wrong = Vec::new();
+    for key in PROFILE_KEYS.iter().chain(LEVEL_KEYS) {
         let name = format!("{PREFIX}{}", key.to_uppercase());
         let Some(value) = variable(variables, &name) else { continue };
         let value = match *key {
@@ -82,7 +83,7 @@ fn environment(variables: &Variables) -> Result<Profile, Error> {
             _ => Value::from(value),
         };
         let source = Source { name, text: format!("{key} = {value}"), from_options: true };
-        match spec::read_profile(source) {
+        match spec::parse_profile(source) {
             Ok(read) => profile = profile.or(&read),
             Err(mistakes) => wrong.push(mistakes),
         }
@@ -92,7 +93,8 @@ fn environment(variables: &Variables) -> Result<Profile, Error> {
 
 /// Notes unknown `QUORATE_` variables, which are probably typos.
 pub(super) fn note_unknown(variables: &Variables, note: &mut dyn FnMut(&str)) {
-    let known: Vec<String> = PROFILE_KEYS.iter().map(|key| format!("{PREFIX}{}", key.to_uppercase())).collect();
+    let known: Vec<String> =
+        PROFILE_KEYS.iter().chain(LEVEL_KEYS).map(|key| format!("{PREFIX}{}", key.to_uppercase())).collect();
     let known = || known.iter().map(String::as_str).chain([PROFILE, SECRET, PYTHON, MODEL_TIMEOUT, SAFE_ROOTS]);
     for name in variables.keys().filter(|name| name.starts_with(PREFIX) && !known().any(|known| known == *name)) {
         let near = nearest(name, known()).map(|near| format!(", did you mean {near}?")).unwrap_or_default();

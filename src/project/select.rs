@@ -10,9 +10,10 @@ use super::profile::{self, Variables};
 use super::properties::{Protocols, unknown_target};
 use super::recipes;
 use super::workspace::Workspace;
+use crate::caveats::Levels;
 use crate::cluster::Entry;
 use crate::engine::Method;
-use crate::spec::{CheckRequest, ParsedSpec, Profile, Size, nearest};
+use crate::spec::{CheckRequest, ParsedSpec, Profile, Settings, Size, nearest};
 
 /// Which checks to run, and with which settings. The default is all small checks of the project.
 #[derive(Clone, Debug, Default)]
@@ -23,6 +24,7 @@ pub struct Selection {
     properties: Vec<String>,
     model: ModelOptions,
     overrides: Profile,
+    levels: Levels,
     profile: Option<String>,
     variables: Variables,
     max_depth: Option<u32>,
@@ -113,13 +115,25 @@ impl Selection {
         Self { method, ..self }
     }
 
+    pub(crate) fn levels(self, levels: Levels) -> Self {
+        Self { levels, ..self }
+    }
+
     pub(crate) fn purpose(self, purpose: Purpose) -> Self {
         Self { purpose, ..self }
     }
 
     /// The settings that apply in a project.
     pub(crate) fn settings(&self, root: Option<&Root>) -> Result<Profile, Error> {
-        Ok(self.overrides.clone().or(&profile::defaults(self.profile.as_deref(), &self.variables, root)?))
+        let (of_project, of_command) = self.sources(root)?;
+        Ok(of_command.profile.or(&of_project.profile))
+    }
+
+    /// The settings in `quorate.toml`, and those of the flags and the variables.
+    fn sources(&self, root: Option<&Root>) -> Result<(Settings, Settings), Error> {
+        let flags = Settings { profile: self.overrides.clone(), levels: self.levels.clone() };
+        let of_command = flags.or(&profile::environment(&self.variables)?);
+        Ok((profile::of_project(self.profile.as_deref(), &self.variables, root)?, of_command))
     }
 
     /// Finds and reads the checks. `note` receives remarks for the user.
@@ -129,7 +143,8 @@ impl Selection {
         note: &mut dyn FnMut(&str),
     ) -> Result<CheckPlan<'a>, Error> {
         let root = find::root(workspace)?;
-        let mut profile = self.settings(root.as_ref())?;
+        let (of_project, of_command) = self.sources(root.as_ref())?;
+        let mut profile = of_command.profile.or(&of_project.profile);
         profile::note_unknown(&self.variables, note);
         let mut inputs = find::project_file(workspace, root.as_ref());
         let (mut model, mut properties, mut incident) = (None, self.properties.clone(), None);
@@ -168,6 +183,7 @@ impl Selection {
         };
         for check in &mut checks {
             apply(&profile, self.max_depth, check);
+            check.levels = of_project.levels.clone().then(&check.levels).then(&of_command.levels);
             check.lock.take_if(|_| self.purpose == Purpose::Locks);
             match self.method {
                 Some(method @ (Method::Reduced | Method::Commuting | Method::Decoupled | Method::Walks)) => {

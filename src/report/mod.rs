@@ -51,7 +51,7 @@ pub use formats::json;
 pub use formats::markdown::page;
 pub(crate) use grid::sweeps_within;
 pub use mistakes::mistakes;
-pub(crate) use terminal::caveats::{notes, unused_fault_notes, warning_lines};
+pub(crate) use terminal::caveats::shared_caveats;
 #[cfg(feature = "commands")]
 pub(crate) use terminal::closing::closing_line;
 pub(crate) use terminal::detail::Layout;
@@ -67,7 +67,6 @@ pub(crate) use {
     formats::format::REPORT_FORMATS,
     formats::html::trace_page,
     formats::markdown::{Artifact, labelled_page, report_with_artifacts},
-    terminal::caveats::known_lines,
     terminal::start::{families, invitation},
     terminal::summary::{larger_note, summary},
 };

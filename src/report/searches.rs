@@ -23,19 +23,6 @@ pub(super) fn origin(outcome: &CheckOutcome, property_ix: usize) -> &'static str
     }
 }
 
-/// Why a property is undecided.
-pub(super) fn undecided(outcome: &CheckOutcome, reason: StopReason) -> String {
-    match (reason, outcome.decisions.first().method) {
-        (StopReason::Reduced, method @ (Method::Reduced | Method::Commuting | Method::Decoupled)) => {
-            format!("the {} search cannot decide it", method.word())
-        }
-        (StopReason::States | StopReason::Time, Method::Walks) => {
-            "no walk found anything, which proves nothing".to_owned()
-        }
-        _ => reason.to_string(),
-    }
-}
-
 fn is_any_violated(outcome: &CheckOutcome) -> bool {
     (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Violated)
 }
@@ -49,6 +36,7 @@ pub(super) fn extent(outcome: &CheckOutcome) -> String {
         (Ended::Cut(StopReason::Reduced), Method::Reduced | Method::Commuting | Method::Decoupled) => {
             "the search gave up".to_owned()
         }
+        (Ended::Complete, _) if outcome.has_reached_bound() => "every state up to the bound was seen".to_owned(),
         (Ended::Complete, _) => "every reachable state was seen".to_owned(),
         (Ended::Stopped, _) if !is_any_violated(outcome) => "stopped when every property was decided".to_owned(),
         (Ended::Stopped, _) => StopReason::Stopped.to_string(),

@@ -9,10 +9,12 @@ use serde::Serialize;
 
 use super::numbers::{count, counted};
 use super::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
+use super::terminal::caveats::own_caveats;
+use super::terminal::closing::closing_line;
 use super::terminal::detail::Layout;
 use super::text::document::text;
 use super::verdicts::kind_width;
-use crate::account::UnsupportedRow;
+use crate::account::{Caveat, Headline, UnsupportedRow, WalkAccount};
 use crate::cluster::{HANDLERS_BEHAVE, Instance};
 pub use crate::compat::report::simulation_reports::*;
 use crate::exit::Exit;
@@ -39,8 +41,11 @@ pub(crate) fn walks_report(simulated: &WalkResult, settings: &WalkSettings, layo
         Err(reason) => format!("{title}\n{}: {reason}\n", paint(BAD, "error")),
         Ok(walked) => {
             let stories: String = walked.told.iter().map(|found| finding(found, walked, layout)).collect();
+            let account = WalkAccount::of(simulated);
+            let caveats = own_caveats(&account.caveats, layout);
+            let result = account.headline.as_ref().map(closing_line).unwrap_or_default();
             format!(
-                "{}\n\n{}{}\n{}{stories}",
+                "{}\n\n{}{}\n{}{caveats}{stories}{result}",
                 title.trim_end(),
                 properties(walked, settings, layout),
                 estimates(walked, settings),
@@ -231,6 +236,10 @@ struct Row<'a> {
     file: Option<&'a str>,
     instance: &'a Instance,
     exit: Exit,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    result: Option<Headline>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    caveats: Vec<Caveat>,
     #[serde(flatten)]
     walked: Option<WalkedRow<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -298,11 +307,14 @@ pub(crate) fn as_json(simulated: &[WalkResult], settings: &WalkSettings, exit: E
 }
 
 fn row(simulated: &WalkResult) -> Row<'_> {
+    let WalkAccount { caveats, headline, exit } = WalkAccount::of(simulated);
     Row {
         name: &simulated.check.name,
         file: simulated.check.place.as_ref().map(|(file, _)| file.as_str()),
         instance: &simulated.check.instance,
-        exit: simulated.exit(),
+        exit,
+        result: headline,
+        caveats,
         walked: simulated.walked.as_ref().ok().map(walked_row),
         refused: simulated.walked.as_ref().err().map(ToString::to_string),
         cannot_be_checked: match &simulated.walked {

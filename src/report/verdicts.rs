@@ -16,6 +16,7 @@ struct Words {
     reachable: usize,
     unreachable: usize,
     undecided: usize,
+    is_bounded: bool,
 }
 
 /// The verdicts: `agreement violated in 12 (+1)`, `4 hold, 2 reachable`.
@@ -23,7 +24,8 @@ struct Words {
 /// Properties without an expectation, and `handlers-behave`, appear only if they are violated or undecidable.
 pub(super) fn found(checked: &CheckResult) -> String {
     let Some(outcome) = checked.outcome() else { return String::new() };
-    let mut words = Words { undecided: checked.undecidable().len(), ..Words::default() };
+    let mut words =
+        Words { undecided: checked.undecidable().len(), is_bounded: outcome.has_reached_bound(), ..Words::default() };
     for (ix, card) in outcome.properties.iter().enumerate() {
         let (verdict, expected) = (outcome.verdict(ix), outcome.expected[ix]);
         let judged = !matches!(expected, Expected::Anything | Expected::NotSeen) && card.name != HANDLERS_BEHAVE;
@@ -88,10 +90,11 @@ impl Words {
             let more = if self.violated.len() > 1 { format!(" (+{})", self.violated.len() - 1) } else { String::new() };
             parts.push(format!("{name} violated{steps}{more}"));
         }
-        let holding = if self.holding == 1 { "holds" } else { "hold" };
+        let scope = if self.is_bounded { " up to a bound" } else { "" };
+        let holding = format!("{}{scope}", if self.holding == 1 { "holds" } else { "hold" });
         let counts = [
             (self.undecided, "undecided"),
-            (self.holding, holding),
+            (self.holding, holding.as_str()),
             (self.not_tested, "not tested"),
             (self.reachable, "reachable"),
             (self.unreachable, "unreachable"),

@@ -6,6 +6,7 @@ use super::confirm::faults::TakenSteps;
 use super::judge::Failure;
 use super::unsupported::Unsupported;
 use super::warning::Warning;
+use crate::caveats::Kind;
 use crate::engine::{Decisions, Verdict};
 use crate::exit::Exit;
 use crate::spec::{CheckRequest, Expected};
@@ -88,6 +89,15 @@ pub(crate) struct CheckOutcome {
     pub(crate) sampled_steps: Option<TakenSteps>,
     /// The code that its parameters and deviations switch off, if another check of the run warns of that.
     pub(crate) switched_off: Vec<Lines>,
+    /// The account adds them when the whole run has ended.
+    pub(crate) denials: Vec<Denial>,
+}
+
+/// A caveat that fails its check.
+#[derive(Clone, Debug)]
+pub(crate) struct Denial {
+    pub(crate) kind: Kind,
+    pub(crate) sentence: String,
 }
 
 impl CheckResult {
@@ -120,9 +130,18 @@ impl CheckResult {
         self.outcome()?.census.as_ref()
     }
 
-    /// The exit code for this check. An ad hoc check has no required witnesses, so a missing one only makes it
-    /// undecided.
+    pub(crate) fn denials(&self) -> &[Denial] {
+        self.outcome().map_or(&[], |outcome| &outcome.denials)
+    }
+
+    /// The exit code for this check.
     pub(crate) fn exit(&self) -> Exit {
+        self.denials().iter().map(|denial| denial.kind.exit()).fold(self.exit_of_verdicts(), Exit::and)
+    }
+
+    /// The exit code without denied warnings. An ad hoc check has no required witnesses, so a missing one only makes it
+    /// undecided.
+    pub(crate) fn exit_of_verdicts(&self) -> Exit {
         let ad_hoc = self.check.place.is_none();
         match &self.conclusion {
             CheckConclusion::Panicked(_) => Exit::Internal,
@@ -185,6 +204,11 @@ impl CheckOutcome {
     /// The verdict of a property.
     pub(crate) fn verdict(&self, property_ix: usize) -> Verdict {
         self.decisions.verdict(property_ix, self.properties[property_ix].kind)
+    }
+
+    /// Whether a bound of the model has cut some runs.
+    pub(crate) fn has_reached_bound(&self) -> bool {
+        self.warnings.iter().any(|warning| warning.kind() == Kind::BoundReached)
     }
 
     /// Whether every property has a verdict.

@@ -2,7 +2,7 @@
 
 use super::checked::{CheckConclusion, CheckResult};
 use super::judge::Failure;
-use super::warning::Warning;
+use super::warning::{Warning, is_proved};
 use crate::cluster::Entry;
 use crate::engine::Verdict;
 use crate::model::Caution;
@@ -24,8 +24,8 @@ fn command(entry: &dyn Entry, options: &str) -> String {
 }
 
 impl CheckResult {
-    /// Notes the properties that are off, and why the defaults are violated. A witness that is off is missed only if
-    /// a spec expects it, or if it is among the `named` properties.
+    /// Notes the properties that are off, what a proof assumes, and why the defaults are violated. A witness that is off
+    /// is missed only if a spec expects it, or if it is among the `named` properties.
     pub(crate) fn apply_hints(&mut self, entry: &dyn Entry, named: &[String]) {
         let Self { check, conclusion: CheckConclusion::Searched(outcome) } = self else { return };
         let hints = entry.hints(&check.instance);
@@ -44,6 +44,14 @@ impl CheckResult {
                 _ => continue,
             }
             outcome.warnings.push(Warning::Off { property, options: options.to_owned(), is_named });
+        }
+        if is_proved(&outcome.properties, &outcome.decisions) {
+            outcome.warnings.extend(
+                hints.idealisations().iter().map(|it| Warning::Idealised {
+                    premise: it.premise.to_owned(),
+                    command: command(entry, it.options),
+                }),
+            );
         }
         let is_violated = (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Violated);
         // The reason is about the first violation, which need not be that of a named property.

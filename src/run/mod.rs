@@ -52,7 +52,7 @@ pub(crate) mod worker;
 pub(crate) use against::Followup;
 pub(crate) use board::Live;
 pub use board::{Board, Job};
-pub(crate) use checked::{CheckConclusion, CheckOutcome, CheckResult};
+pub(crate) use checked::{CheckConclusion, CheckOutcome, CheckResult, Denial};
 pub(crate) use hints::note_on_size;
 pub(crate) use interrupt::Hurry;
 pub use judge::Failure;

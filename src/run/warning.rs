@@ -6,17 +6,19 @@ use serde::{Deserialize, Serialize};
 
 use super::confirm::coverage::{Unused, after_proof};
 use crate::auto::Decided;
+use crate::caveats::{Kind, Level};
 use crate::cluster::Entry;
 use crate::engine::{Decisions, Limits, Method, Paths, Progress, Settings, Statistics, StopWhen, Verdict, decide};
 use crate::spec::CheckRequest;
 use crate::system::{
-    ActionKind, Caveat, Explain, Lines, Oversight, PropertyCard, PropertyKind, PropertySet, ShowsIn, Vacuity,
+    ActionKind, Caveat, CaveatKind, Explain, Lines, Oversight, PropertyCard, PropertyKind, PropertySet, ShowsIn,
+    Vacuity,
 };
 
 /// If the search with a deviation needs more states than this, the property counts as tested.
 const DEVIANT_STATES_MAX: u64 = 1 << 20;
 
-/// Something that a complete search has not tested. It does not fail a check of a spec.
+/// Something that a complete search has not tested. It fails a check of a spec only if it is denied.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Warning {
@@ -93,48 +95,56 @@ pub enum Warning {
     /// The check tests something that its `not_tested` names.
     #[doc(hidden)]
     Tested { name: String },
+    /// A parameter assumes a known failure away, which `command` shows.
+    #[doc(hidden)]
+    Idealised { premise: String, command: String },
+    /// No made-up state fails the whole invariant, or the assertion in `lines`. The fields in `constant` never change.
+    #[doc(hidden)]
+    CannotFail { property: String, lines: Lines, is_whole: bool, constant: Vec<String> },
+    /// A made-up state that an invariant rejects.
+    #[doc(hidden)]
+    RulesOut { property: String, example: String },
 }
 
 impl Warning {
+    pub(crate) fn kind(&self) -> Kind {
+        match self {
+            Self::NotTested { .. } | Self::Off { .. } | Self::NoDelivery | Self::NoStep => Kind::NotTested,
+            Self::NoProperty => Kind::NoProperty,
+            Self::Intended { .. } => Kind::Intended,
+            Self::OfCode { .. } => Kind::Code,
+            Self::NeverActed { .. } => Kind::NeverActed,
+            Self::UnusedAssumption { .. } => Kind::UnusedAssumption,
+            Self::Retransmission { .. } => Kind::Retransmission,
+            Self::CutRuns { .. } => Kind::CutRuns,
+            Self::NamedFacts => Kind::NamedFacts,
+            Self::MayNotAct { .. } => Kind::MayNotAct,
+            Self::Oversight(Oversight::NeverRan(_)) | Self::NotSeenToRun(_) => Kind::NeverRan,
+            Self::Oversight(Oversight::IgnoredDuration { .. }) => Kind::IgnoredDuration,
+            Self::Oversight(_) => Kind::Oversight,
+            Self::Declared(caveat) => match caveat.kind() {
+                CaveatKind::BoundReached => Kind::BoundReached,
+                CaveatKind::KinderStore => Kind::KinderStore,
+                CaveatKind::Warning => Kind::Suspicious,
+                CaveatKind::Assumes => Kind::Assumes,
+                CaveatKind::NotExplored => Kind::NotExplored,
+            },
+            Self::Known { warning, .. } => warning.kind(),
+            Self::Tested { .. } => Kind::Tested,
+            Self::Idealised { .. } => Kind::Idealised,
+            Self::CannotFail { .. } => Kind::CannotFail,
+            Self::RulesOut { .. } => Kind::RulesOut,
+        }
+    }
+
     /// The keyword used in reports.
     pub fn word(&self) -> &'static str {
-        match self {
-            Self::NotTested { .. } | Self::Off { .. } | Self::NoDelivery | Self::NoStep => "not-tested",
-            Self::NoProperty => "no-property",
-            Self::Intended { .. } => "intended",
-            Self::OfCode { .. } => "code",
-            Self::NeverActed { .. } => "never-acted",
-            Self::UnusedAssumption { .. } => "unused-assumption",
-            Self::Retransmission { .. } => "retransmission",
-            Self::CutRuns { .. } => "cut-runs",
-            Self::NamedFacts => "named-facts",
-            Self::MayNotAct { .. } => "may-not-act",
-            Self::Oversight(Oversight::NeverRan(_)) | Self::NotSeenToRun(_) => "never-ran",
-            Self::Oversight(Oversight::IgnoredDuration { .. }) => "ignored-duration",
-            Self::Oversight(_) => "oversight",
-            Self::Declared(caveat) => caveat.kind().word(),
-            Self::Known { warning, .. } => warning.word(),
-            Self::Tested { .. } => "tested",
-        }
+        self.kind().name()
     }
 
     /// Whether it is only a note, which needs no action.
     pub fn is_note(&self) -> bool {
-        if let Self::Declared(caveat) = self {
-            return caveat.kind().is_note();
-        }
-        matches!(
-            self,
-            Self::OfCode { .. }
-                | Self::Off { is_named: false, .. }
-                | Self::Intended { .. }
-                | Self::UnusedAssumption { .. }
-                | Self::Retransmission { .. }
-                | Self::CutRuns { .. }
-                | Self::NamedFacts
-                | Self::Oversight(_)
-                | Self::Known { .. }
-        ) && self.lines().is_none()
+        self.is_known() || self.kind().level() < Level::Warning
     }
 
     /// Whether the spec or the protocol expects it.
@@ -152,6 +162,7 @@ impl Warning {
         match self {
             Self::NotTested { property: name, .. }
             | Self::Off { property: name, .. }
+            | Self::CannotFail { property: name, .. }
             | Self::UnusedAssumption { assumption: name } => std::slice::from_ref(name),
             Self::NeverActed { deviations } | Self::MayNotAct { deviations } => deviations,
             _ => &[],
@@ -175,9 +186,11 @@ impl Warning {
     /// The affected property, if it is one alone.
     pub fn property(&self) -> Option<&str> {
         match self {
-            Self::NotTested { property, .. } | Self::Off { property, .. } | Self::Retransmission { property, .. } => {
-                Some(property)
-            }
+            Self::NotTested { property, .. }
+            | Self::Off { property, .. }
+            | Self::Retransmission { property, .. }
+            | Self::CannotFail { property, .. }
+            | Self::RulesOut { property, .. } => Some(property),
             Self::Known { warning, .. } => warning.property(),
             _ => None,
         }
@@ -222,6 +235,17 @@ impl fmt::Display for Warning {
                 )
             }
             Self::Declared(caveat) => caveat.fmt(f),
+            Self::Idealised { premise, .. } => write!(f, "assumes: {premise}"),
+            Self::RulesOut { property, example } => write!(f, "{property} rules out {example}"),
+            Self::CannotFail { property, lines, is_whole, constant } => {
+                let part = if *is_whole { String::new() } else { format!("line {} of ", lines.line) };
+                write!(f, "found no state that {part}{property} would reject")?;
+                match &constant[..] {
+                    [] => Ok(()),
+                    [field] => write!(f, "; `{field}` never changes"),
+                    fields => write!(f, "; `{}` never change", fields.join("`, `")),
+                }
+            }
             Self::Known { warning, reason } => write!(f, "{warning}; as the spec says, {reason}"),
             Self::Tested { name } => write!(f, "{name} is tested, although `not_tested` names it: remove it there"),
             Self::MayNotAct { deviations } => {
@@ -254,7 +278,8 @@ pub(super) fn warnings_of(
     let cards = system.properties().iter().enumerate();
     for (ix, card) in cards.filter(|(ix, card)| decisions.verdict(*ix, card.kind) == Verdict::Holds) {
         let is_certain = |reason: &Vacuity| {
-            !may_be_the_claim(*reason, card.kind) || no_deviation_breaks(check, &card.name, entry, progress)
+            !may_be_the_claim(*reason, card.kind)
+                || no_deviation_breaks(check, &card.name, entry, DEVIANT_STATES_MAX, progress)
         };
         let vacuity =
             if decisions.deciding(ix).method == Method::Full { system.vacuity(ix) } else { searched.vacuity(ix) };
@@ -313,7 +338,13 @@ pub(crate) fn is_proved(cards: &[PropertyCard], decisions: &Decisions) -> bool {
 }
 
 /// Whether a property holds in this instance with each of the deviations that are meant to break it.
-fn no_deviation_breaks(check: &CheckRequest, property: &str, entry: &dyn Entry, progress: &dyn Progress) -> bool {
+pub(super) fn no_deviation_breaks(
+    check: &CheckRequest,
+    property: &str,
+    entry: &dyn Entry,
+    states_max: u64,
+    progress: &dyn Progress,
+) -> bool {
     let aimed = entry.deviations().iter().filter(|card| card.breaks == Some(property));
     aimed.filter(|card| check.instance.deviations.iter().all(|name| name != card.name)).all(|card| {
         let mut instance = check.instance.clone();
@@ -324,7 +355,7 @@ fn no_deviation_breaks(check: &CheckRequest, property: &str, entry: &dyn Entry, 
         let Some(ix) = cards.iter().position(|card| card.name == property) else { return false };
         let settings = Settings {
             threads: 1,
-            limits: Limits { states: Some(DEVIANT_STATES_MAX), depth: None, ..check.limits },
+            limits: Limits { states: Some(states_max), depth: None, ..check.limits },
             stop_when: StopWhen::AllFound(PropertySet::EMPTY.with(ix)),
             paths: Paths::None,
             fairness: check.fairness,

@@ -6,6 +6,7 @@ use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
 use super::{Cell, Incident, Inherited, Programs, is_like};
+use crate::caveats::Levels;
 use crate::cluster::Instance;
 use crate::engine::{Limits, Method, StopWhen};
 use crate::model::Reductions;
@@ -83,6 +84,8 @@ pub(crate) struct CheckRequest {
     pub(crate) shapes: IndexMap<String, Vec<String>>,
     /// Why it knowingly does not test a property, a deviation or an assumption, by name.
     pub(crate) not_tested: IndexMap<String, String>,
+    /// The warnings that it denies or allows.
+    pub(crate) levels: Levels,
     /// The properties that its `expect` has by name, and not by default or through `*`.
     pub(crate) named_in_expect: Vec<String>,
     /// The bounds that its spec leaves to the model.
@@ -116,6 +119,7 @@ impl CheckRequest {
             expect: IndexMap::new(),
             shapes: IndexMap::new(),
             not_tested: IndexMap::new(),
+            levels: Levels::default(),
             named_in_expect: Vec::new(),
             inherited: Inherited::default(),
             lock: None,

@@ -10,12 +10,14 @@ use super::programs::{self, Programs};
 use super::reader::{Node, Reader, Section, Words};
 use super::sweep::{self, Cell};
 use super::untested::{self, Rule};
-use super::{CheckRequest, Lock, Mistakes, ParsedSpec, Size, Source, environment, expect, fairness, instance, named};
+use super::{
+    CheckRequest, Lock, Mistakes, ParsedSpec, Size, Source, environment, expect, fairness, instance, levels, named,
+};
 use crate::cluster::{Entry, Instance, accepted_names, find_entry};
 use crate::engine::{Limits, Method};
 use crate::model::{ParamValue, Reductions};
 
-const MANIFEST_KEYS: &[&str] = &["protocol", "incident", "not_tested", "check"];
+const MANIFEST_KEYS: &[&str] = &["protocol", "incident", "not_tested", "deny", "allow", "check"];
 const CHECK_KEYS: &[&str] = &[
     "name",
     "aliases",
@@ -36,6 +38,8 @@ const CHECK_KEYS: &[&str] = &[
     "undecided",
     "expect",
     "not_tested",
+    "deny",
+    "allow",
     "lock",
     "source",
     "sweep",
@@ -91,6 +95,10 @@ fn manifest(
     for node in nodes {
         let place = place_known.then(|| (file.to_owned(), reader.line_of(&node.span)));
         checks.extend(context.checks(reader, node, &mut seen, place));
+    }
+    let levels = levels::of_spec(reader, &section);
+    for check in &mut checks {
+        check.levels = levels.clone().then(&check.levels);
     }
     if !rules.is_empty() {
         let is_used = |entry: &&&dyn Entry| checks.iter().any(|check| check.instance.protocol == entry.card().name);
@@ -259,7 +267,9 @@ fn common(reader: &mut Reader, section: &Section<'_>) -> impl FnOnce(String, Ins
     let tags = section.get("tags").map(|node| tags(reader, node)).unwrap_or_default();
     let limits = section.get("limits").map(|node| limits(reader, node)).unwrap_or_default();
     let undecided = section.get("undecided").and_then(|node| reader.word(node, "value of `undecided`:", UNDECIDED));
+    let levels = levels::of_spec(reader, section);
     move |name, instance| CheckRequest {
+        levels,
         size: size.unwrap_or_default(),
         tags,
         limits,

@@ -11,7 +11,7 @@
 //! | `programs` | checks of unmodified programs |
 //! | `incident` | the bug report that a spec reproduces |
 //! | `project` | `quorate.toml`: spec locations and profiles |
-//! | `instance`, `environment`, `fairness`, `expect`, `untested` | the parts of a check |
+//! | `instance`, `environment`, `fairness`, `expect`, `untested`, `levels` | the parts of a check |
 //! | `mapping` | the parser of log mappings |
 //! | `names` | the names that a protocol declares |
 //! | `reader` | TOML values with positions |
@@ -27,6 +27,7 @@ mod expect;
 mod fairness;
 mod incident;
 mod instance;
+mod levels;
 mod lock;
 mod manifest;
 mod mapping;
@@ -54,6 +55,7 @@ pub use mistake::{Mistake, Mistakes, Place, Source};
 pub use pattern::is_like;
 pub(crate) use pattern::suggestion;
 pub(crate) use programs::Programs;
+pub(crate) use project::{LEVEL_KEYS, ProjectFile, Settings, parse_profile, parse_project};
 pub use project::{PROFILE_KEYS, Profile, Project, read_profile, read_project};
 pub use quantity::{duration, size};
 pub use quorate_core::nearest::{named, nearest};

@@ -5,6 +5,7 @@
 //!
 //! [profile.default]                            # always
 //! max_time = "60s"
+//! deny     = ["not-tested"]
 //!
 //! [profile.ci]                                 # with `--profile ci` or QUORATE_PROFILE=ci
 //! size        = ["small", "standard"]
@@ -22,7 +23,8 @@ use indexmap::IndexMap;
 
 use super::manifest::UNDECIDED;
 use super::reader::{Form, Node, Reader};
-use super::{Mistakes, Size, Source};
+use super::{Mistakes, Size, Source, levels};
+use crate::caveats::Levels;
 
 const PROJECT_KEYS: &[&str] = &["specs", "profile"];
 
@@ -43,6 +45,9 @@ pub const PROFILE_KEYS: &[&str] = &[
     "time",
     "time_in_all",
 ];
+
+/// Further keys of a profile, which [`Profile`] has no room for.
+pub(crate) const LEVEL_KEYS: &[&str] = &["deny", "allow"];
 
 /// Keys, each with its former name. Errors suggest only the first.
 const RENAMED: [(&str, &str); 2] = [("max_time", "time"), ("total_time", "time_in_all")];
@@ -104,11 +109,36 @@ impl Profile {
     }
 }
 
+/// All keys of a profile.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Settings {
+    pub(crate) profile: Profile,
+    pub(crate) levels: Levels,
+}
+
+impl Settings {
+    pub(crate) fn or(self, weaker: &Self) -> Self {
+        Self { profile: self.profile.or(&weaker.profile), levels: weaker.levels.clone().then(&self.levels) }
+    }
+}
+
+/// A [`Project`] with all keys of its profiles.
+#[derive(Debug, Default)]
+pub(crate) struct ProjectFile {
+    pub(crate) specs: Option<Vec<String>>,
+    pub(crate) profiles: IndexMap<String, Settings>,
+}
+
 /// Reads a `quorate.toml`.
 ///
 /// # Errors
 /// Returns all errors in the file.
 pub fn read_project(source: Source) -> Result<Project, Mistakes> {
+    let ProjectFile { specs, profiles } = parse_project(source)?;
+    Ok(Project { specs, profiles: profiles.into_iter().map(|(name, settings)| (name, settings.profile)).collect() })
+}
+
+pub(crate) fn parse_project(source: Source) -> Result<ProjectFile, Mistakes> {
     let (mut reader, root) = Reader::new(source)?;
     let project = project(&mut reader, &root);
     reader.finish(project)
@@ -119,12 +149,16 @@ pub fn read_project(source: Source) -> Result<Project, Mistakes> {
 /// # Errors
 /// Returns all errors in the source.
 pub fn read_profile(source: Source) -> Result<Profile, Mistakes> {
+    Ok(parse_profile(source)?.profile)
+}
+
+pub(crate) fn parse_profile(source: Source) -> Result<Settings, Mistakes> {
     let (mut reader, root) = Reader::new(source)?;
     let profile = profile(&mut reader, &root);
     reader.finish(profile)
 }
 
-fn project(reader: &mut Reader, root: &Node) -> Option<Project> {
+fn project(reader: &mut Reader, root: &Node) -> Option<ProjectFile> {
     let section = reader.section(root, PROJECT_KEYS)?;
     let specs = section.get("specs").map(|node| texts(reader, node));
     let mut profiles = IndexMap::new();
@@ -135,13 +169,14 @@ fn project(reader: &mut Reader, root: &Node) -> Option<Project> {
             }
         }
     }
-    Some(Project { specs, profiles })
+    Some(ProjectFile { specs, profiles })
 }
 
-fn profile(reader: &mut Reader, node: &Node) -> Option<Profile> {
+fn profile(reader: &mut Reader, node: &Node) -> Option<Settings> {
     let section = reader.open_section(node)?;
-    for entry in section.entries.iter().filter(|entry| !PROFILE_KEYS.contains(&entry.key.as_str())) {
-        let current = PROFILE_KEYS.iter().copied().filter(|key| RENAMED.iter().all(|(_, former)| former != key));
+    let keys = [PROFILE_KEYS, LEVEL_KEYS].concat();
+    for entry in section.entries.iter().filter(|entry| !keys.contains(&entry.key.as_str())) {
+        let current = keys.iter().copied().filter(|key| RENAMED.iter().all(|(_, former)| former != key));
         reader.unknown(&entry.key_span, "key", &entry.key, current);
     }
     let [time, time_in_all] = RENAMED.map(|(key, former)| {
@@ -150,7 +185,7 @@ fn profile(reader: &mut Reader, node: &Node) -> Option<Profile> {
         }
         section.get(key).or(section.get(former)).and_then(|node| reader.duration(node))
     });
-    Some(Profile {
+    let profile = Profile {
         sizes: section.get("size").map(|node| sizes(reader, node)),
         tags: section.get("tag").map(|node| texts(reader, node)),
         skip_tags: section.get("skip_tag").map(|node| texts(reader, node)),
@@ -164,7 +199,8 @@ fn profile(reader: &mut Reader, node: &Node) -> Option<Profile> {
             .and_then(|node| reader.word(node, "value of `undecided`:", UNDECIDED)),
         outputs: section.get("output").map(|node| texts(reader, node)),
         artifacts: section.get("artifacts").and_then(|node| reader.text(node)).map(str::to_owned),
-    })
+    };
+    Some(Settings { profile, levels: levels::of_profile(reader, &section) })
 }
 
 /// Reads a string or a list of strings.

@@ -25,6 +25,18 @@ pub(crate) fn wrapped_within(columns: usize, label: &str, label_width: usize, in
     if wrapped.is_empty() { format!("{label}\n") } else { wrapped }
 }
 
+/// A paragraph at column `indent`, whose further lines are indented more. What is in backticks stays on one line.
+pub(crate) fn hanging(columns: usize, indent: usize, text: &str) -> String {
+    const MORE: usize = 4;
+    let mut is_quoted = false;
+    let words = text.split(|letter| {
+        is_quoted ^= letter == '`';
+        letter == ' ' && !is_quoted
+    });
+    let lines = wrap(words, [indent, indent + MORE].map(|taken| columns.saturating_sub(taken)));
+    format!("{:indent$}{}\n", "", lines.join(&format!("\n{}", " ".repeat(indent + MORE))))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -30,7 +30,8 @@ pub(crate) use self::outline::{ConditionInfo, Mark, MemberInfo, Outline, Reads};
 pub(crate) use self::typed::Erase;
 use crate::refusal::Breakdown;
 use crate::system::{
-    Caption, Caveat, Evidence, Grounds, Handler, Lane, Linearization, Omissions, Oversight, ShownNode, Value,
+    Caption, Caveat, Evidence, Grounds, Handler, Lane, Linearization, Omissions, Oversight, Rejections, ShownNode,
+    Value, ValuesOf,
 };
 
 /// An event for a node that is up.
@@ -283,6 +284,8 @@ pub(crate) trait Declaring {
     /// A state or a storage of a node, as readers see it.
     fn shown(&self, node: usize, kind: Kind, number: u32) -> Option<ShownNode>;
     fn grounds(&self, condition: usize, before: Option<&WorldView>, now: &WorldView) -> Option<Grounds>;
+    /// `states` has the numbers of the states of each node.
+    fn rejections(&self, condition: usize, states: &[Vec<u32>], source: ValuesOf) -> Option<Rejections>;
     /// The caveats that a handler raises.
     fn raised(&self, node: usize, reason: Reason, before: NodeView) -> Vec<Caveat>;
     /// The caveats that the model knows after a search.

@@ -6,7 +6,7 @@ use super::stepping::Stepper;
 use super::steps::{Step, Steps};
 use crate::behaviour::{Declaring, Kind, Reason};
 use crate::refusal::Breakdown;
-use crate::system::{Caveat, Declarations, Grounds, Handler, Lane, Reach, ShownNode, Word};
+use crate::system::{Caveat, Declarations, Grounds, Handler, Lane, Reach, Rejections, ShownNode, ValuesOf, Word};
 
 impl Declarations for Steps {
     fn lanes(&self) -> Vec<Lane> {
@@ -68,6 +68,16 @@ impl Declarations for Steps {
         }
         let world = |state| self.words().world(state);
         declaring.grounds(property_ix, before.map(world).as_ref(), &world(state))
+    }
+
+    fn rejections(&self, property_ix: usize, source: ValuesOf) -> Option<Rejections> {
+        let graphs = self.graphs();
+        let declaring = declaring(self).filter(|_| property_ix < graphs.behaviour().outline().properties.len())?;
+        let of_node = |node: usize| {
+            let all = (0..graphs.state_count(node) as u32).filter_map(|state| graphs.state(node, state).actor_state());
+            Vec::from_iter(std::collections::BTreeSet::from_iter(all))
+        };
+        declaring.rejections(property_ix, &Vec::from_iter((0..self.rules().node_count()).map(of_node)), source)
     }
 
     fn caveats(&self, is_complete: bool) -> Vec<Caveat> {

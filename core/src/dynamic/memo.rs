@@ -147,6 +147,15 @@ impl Memoised {
         })
     }
 
+    /// The states that handlers have returned so far, each with its node, and the histories.
+    pub(crate) fn results(&self) -> (Vec<(usize, Term)>, Vec<Term>) {
+        let steps = self.steps.0.read().unwrap_or_else(PoisonError::into_inner);
+        let histories = self.histories.0.read().unwrap_or_else(PoisonError::into_inner);
+        let states =
+            steps.iter().filter_map(|(call, outcome)| Some((call.key.0, outcome.as_ref().ok()?.state.clone())));
+        (states.collect(), histories.values().flatten().cloned().collect())
+    }
+
     /// The results of a condition so far.
     pub(crate) fn read_tree(&self, condition: &str) -> Arc<ReadTree> {
         let mut trees = self.trees.lock().unwrap_or_else(PoisonError::into_inner);

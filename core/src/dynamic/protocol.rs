@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::{Description, Term};
 use crate::model::{NetworkKind, ParamValue};
-use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, ShownNode};
+use crate::system::{Caption, Caveat, Excerpt, Grounds, Lines, Rejections, ShownNode};
 
 /// A protocol whose parameters, deviations, roles and properties are known only at run time.
 pub trait DynamicProtocol: Send + Sync {
@@ -130,6 +130,12 @@ pub trait Handlers: Send + Sync {
     /// The facts behind the evidence, or the error, of [`judge`](Self::judge).
     #[doc(hidden)]
     fn grounds(&self, condition: &str, scene: &Term, before: Option<&Term>) -> Option<Grounds> {
+        None
+    }
+
+    /// What an invariant does in states that are made up from the `values` of its fields.
+    #[doc(hidden)]
+    fn rejections(&self, condition: &str, values: &dyn Fn() -> Term) -> Option<Rejections> {
         None
     }
 

@@ -18,6 +18,16 @@ pub struct Hints {
     /// Properties, with the options that test them.
     off: Vec<(&'static [&'static str], &'static str)>,
     caution: Option<Caution>,
+    idealisations: Vec<Idealisation>,
+}
+
+/// See [`Hints::assumes_if`].
+#[derive(Clone, Copy, Debug)]
+#[doc(hidden)]
+#[non_exhaustive]
+pub struct Idealisation {
+    pub premise: &'static str,
+    pub options: &'static str,
 }
 
 /// Why a check without options does not pass.
@@ -35,6 +45,14 @@ impl Hints {
         self
     }
 
+    /// Declares that a parameter assumes a known failure away, and whether it does in this instance. A check that holds
+    /// then says so. `premise` follows "holds if", as in "no live node is suspected". `options` are those of a check that
+    /// shows the failure.
+    pub fn assumes_if(mut self, is_assumed: bool, premise: &'static str, options: &'static str) -> Self {
+        self.idealisations.extend(is_assumed.then_some(Idealisation { premise, options }));
+        self
+    }
+
     /// Declares why a check without options is violated, and the options under which it holds, if there are any.
     pub fn violated_by_default(self, reason: &'static str, remedy: Option<&'static str>) -> Self {
         Self { caution: Some(Caution::Violated { reason, remedy }), ..self }
@@ -48,6 +66,11 @@ impl Hints {
     /// The options that test a property, if it is off.
     pub fn options_for(&self, property: &str) -> Option<&'static str> {
         self.off.iter().find(|(properties, _)| properties.contains(&property)).map(|(_, options)| *options)
+    }
+
+    #[doc(hidden)]
+    pub fn idealisations(&self) -> &[Idealisation] {
+        &self.idealisations
     }
 
     #[doc(hidden)]

@@ -86,9 +86,18 @@ pub struct Lines {
     pub last_line: u32,
     /// How they begin.
     pub text: String,
+    /// The key of the fault that they probably handle.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fault: Option<String>,
 }
 
 impl Lines {
+    /// `7`, or `7-9`.
+    pub fn span(&self) -> String {
+        let Self { line, last_line, .. } = self;
+        if last_line > line { format!("{line}-{last_line}") } else { line.to_string() }
+    }
+
     /// Whether all of `other` is among these lines.
     pub fn contains(&self, other: &Self) -> bool {
         self.file == other.file && self.line <= other.line && other.last_line <= self.last_line
@@ -103,10 +112,7 @@ impl fmt::Display for Oversight {
             }
             Self::IgnoredMessage { message } => write!(f, "the message `{message}` is sent, and never had an effect"),
             Self::IdleTimer { timer } => write!(f, "the timer `{timer}` is set, and never fired with an effect"),
-            Self::NeverRan(Lines { file, line, last_line, text }) => {
-                let end = if last_line > line { format!("-{last_line}") } else { String::new() };
-                write!(f, "{file}:{line}{end} never ran: `{text}`")
-            }
+            Self::NeverRan(lines) => write!(f, "{}:{} never ran: `{}`", lines.file, lines.span(), lines.text),
             Self::IgnoredDuration { role, timer, min_ms, max_ms } => {
                 let start = if min_ms < max_ms { format!("{min_ms} to ") } else { String::new() };
                 write!(

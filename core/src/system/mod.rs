@@ -40,8 +40,8 @@ pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked};
 pub use declared::Omissions;
 #[doc(hidden)]
 pub use declared::{
-    Caption, Caveat, CaveatKind, Declarations, Grounds, Lane, LaneKind, Meaning, Reach, ShownNode, ShownTable,
-    ShownTask,
+    Caption, Caveat, CaveatKind, Declarations, Grounds, Lane, LaneKind, Meaning, Reach, Rejections, ShownNode,
+    ShownTable, ShownTask, ValuesOf,
 };
 #[doc(hidden)]
 pub use declared::{Compiled, Excerpt, Handler};

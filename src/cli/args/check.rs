@@ -6,6 +6,7 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 
 use super::followup::FollowupArgs;
+use super::levels::LevelArgs;
 use super::model::InstanceArgs;
 use super::share::CheckShareArgs;
 use super::values::{FormatArg, expected};
@@ -30,6 +31,8 @@ pub(crate) struct CheckArgs {
     pub(crate) hardware: HardwareArgs,
     #[command(flatten)]
     pub(crate) report: ReportArgs,
+    #[command(flatten)]
+    pub(crate) levels: LevelArgs,
     #[command(flatten)]
     pub(crate) followup: FollowupArgs,
     #[command(flatten)]
@@ -75,6 +78,7 @@ impl CheckArgs {
             .properties(self.properties.clone())
             .max_depth(max_depth)
             .method(method.map(Method::from))
+            .levels(self.levels.levels())
             .purpose(purpose)
     }
 }

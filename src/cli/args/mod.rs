@@ -6,6 +6,7 @@ pub(crate) mod extras;
 mod followup;
 mod groups;
 mod help;
+mod levels;
 pub(crate) mod logs;
 mod model;
 mod share;

@@ -62,4 +62,6 @@ pub(crate) struct MergeArgs {
     /// Write the trace of each violation to this folder, and an HTML page for each failure of `check`
     #[arg(long, value_name = "FOLDER")]
     pub(crate) artifacts: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) levels: super::levels::LevelArgs,
 }

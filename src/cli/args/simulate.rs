@@ -6,6 +6,7 @@ use std::time::Duration;
 use clap::{Args, ValueEnum};
 
 use super::check::{SelectionArgs, UndecidedArg};
+use super::levels::LevelArgs;
 use super::model::InstanceArgs;
 use super::share::WalkShareArgs;
 use super::values::expected;
@@ -38,6 +39,8 @@ pub(crate) struct SimulateArgs {
     /// Write a trace for each counterexample to this folder
     #[arg(long, value_name = "FOLDER", help_heading = "Report")]
     pub(crate) trace_dir: Option<PathBuf>,
+    #[command(flatten)]
+    pub(crate) levels: LevelArgs,
 }
 
 impl SimulateArgs {
@@ -49,6 +52,7 @@ impl SimulateArgs {
         self.selection
             .with(&self.targets, &self.instance, overrides)
             .properties(self.properties.clone())
+            .levels(self.levels.levels())
             .purpose(Purpose::Walks)
     }
 

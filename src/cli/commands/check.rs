@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use crate::account::unstarted;
+use crate::account::{denied_so_far, unstarted};
 use crate::cli::args::CheckArgs;
 use crate::cli::base::Bases;
 use crate::cli::hardware::Acquired;
@@ -63,6 +63,7 @@ pub(super) fn check(session: &Session<'_>, args: &CheckArgs, streams: &mut Strea
     let defers = bases.is_some() && table.is_none() && !is_ad_hoc;
     let checked = shown(session, streams, run, |update, board, streams| match update {
         RunEvent::Finished(checked) => {
+            let checked = &denied_so_far(checked);
             if let Some(table) = &mut table {
                 outputs.text(streams, &table.row_of(checked));
             } else if !is_ad_hoc && !defers {

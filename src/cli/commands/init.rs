@@ -72,7 +72,8 @@ fn is_calm(outcome: &CheckOutcome) -> bool {
 fn search(session: &Session<'_>, entry: &dyn Entry, args: &ModelOptions) -> Result<CheckResult, Error> {
     let job = Job::of(CheckRequest { limits: LIMITS, ..args.check(session.workspace(), entry.card().name)? }, entry);
     let runner = session.runner().paths(Paths::None).stop_when(StopWhen::Never);
-    let checked = runner.check_one(&job, &runner.interrupt());
+    let mut checked = runner.check_one(&job, &runner.interrupt());
+    checked.apply_hints(entry, &[]);
     match &checked.conclusion {
         CheckConclusion::Panicked(_) | CheckConclusion::Unsupported(_) => {
             let (_, reason) = checked.conclusion.error().unwrap_or_default();

@@ -2,14 +2,15 @@
 
 use std::time::Instant;
 
+use crate::account::{WalkAccount, denied_so_far};
 use crate::cli::args::{CheckArgs, MergeArgs};
 use crate::cli::output::finish::{Report, print_failure};
 use crate::cli::output::{Documents, Outputs, artifacts};
 use crate::cli::{Error, Session, Streams};
 use crate::exit::Exit;
 use crate::report::{Detail, simulation};
+use crate::run::Followup;
 use crate::run::share::{self, MergedShares};
-use crate::run::{Followup, WalkResult};
 use crate::simulate::WalkSettings;
 
 pub(super) fn merge(
@@ -18,19 +19,23 @@ pub(super) fn merge(
     command: String,
     streams: &mut Streams<'_>,
 ) -> Result<Exit, Error> {
-    let (simulated, steps_max, is_complete) = match share::merge_shares(session.workspace(), &args.files)? {
+    let (mut simulated, steps_max, is_complete) = match share::merge_shares(session.workspace(), &args.files)? {
         MergedShares::Walks { simulated, steps_max, is_complete } => (simulated, steps_max, is_complete),
-        MergedShares::Searches(checked, earlier_us) => {
+        MergedShares::Searches(mut checked, earlier_us) => {
             let mut outputs = Outputs::open(session, &args.output, &[], &args.files)?;
-            for checked in &checked {
+            for checked in &mut checked {
+                checked.check.levels = checked.check.levels.clone().then(&args.levels.levels());
                 print_failure(session, checked, &mut outputs, streams);
-                outputs.row(streams, checked);
+                outputs.row(streams, &denied_so_far(checked));
             }
             let (artifacts, args) = (args.artifacts.as_deref(), &CheckArgs { command, ..CheckArgs::default() });
             let report = Report { session, args, artifacts, local: None, started: Instant::now(), earlier_us };
             return Ok(report.finish(checked, Followup::NONE, &mut outputs, streams));
         }
     };
+    for (walks, _) in &mut simulated {
+        walks.check.levels = walks.check.levels.clone().then(&args.levels.levels());
+    }
     let mut outputs = Documents::open(session, &args.output, &args.files)?;
     let texts: Vec<String> = simulated
         .iter()
@@ -42,8 +47,10 @@ pub(super) fn merge(
     }
     let (all, mut settings): (Vec<_>, Vec<_>) = simulated.into_iter().unzip();
     let settings = settings.pop().map(|last| WalkSettings { steps_max, ..last }).unwrap_or_default();
-    let exit =
-        all.iter().map(WalkResult::exit).fold(if is_complete { Exit::Expected } else { Exit::Interrupted }, Exit::and);
+    let exit = all
+        .iter()
+        .map(|it| WalkAccount::of(it).exit)
+        .fold(if is_complete { Exit::Expected } else { Exit::Interrupted }, Exit::and);
     for destination in &mut outputs.json {
         destination.write(streams, &simulation::as_json(&all, &settings, exit))?;
     }

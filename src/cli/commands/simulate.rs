@@ -1,5 +1,6 @@
 //! `quorate simulate`: random walks that look for violations or estimate quantities.
 
+use crate::account::WalkAccount;
 use crate::cli::args::SimulateArgs;
 use crate::cli::output::{Documents, artifacts};
 use crate::cli::{Error, Session, Streams, walkers};
@@ -51,7 +52,7 @@ pub(super) fn simulate(session: &Session<'_>, args: &SimulateArgs, streams: &mut
         all.push(simulated);
     }
     let start = if progress.is_set() { Exit::Interrupted } else { Exit::Expected };
-    let exit = all.iter().fold(start, |exit, simulated| exit.and(simulated.exit()));
+    let exit = all.iter().fold(start, |exit, simulated| exit.and(WalkAccount::of(simulated).exit));
     let results = Results::Walks(Walks { results, steps_max: settings.steps_max, reporting });
     let share = header.map(|header| Share { header, results });
     for destination in &mut outputs.json {

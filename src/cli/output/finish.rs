@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Instant;
 
 use super::{Outputs, artifacts, github, repository, switched_off};
-use crate::account::{Account, RunResult};
+use crate::account::{Account, RunResult, denials, deny};
 use crate::cli::args::CheckArgs;
 use crate::cli::hardware::Acquired;
 use crate::cli::{Session, Streams, start};
@@ -68,8 +68,10 @@ impl Report<'_> {
         };
         let is_cut = session.is_interrupted() && (followup.comparison.is_some() || !followup.causes.is_empty());
         let of_workers = of_workers.and(if is_cut { Exit::Interrupted } else { Exit::Expected });
-        let exit = checked.iter().fold(of_workers, |exit, checked| exit.and(checked.exit()));
         switched_off::add(session, &mut checked);
+        let denials = denials(&self.run(&checked, &followup, of_workers), outputs.assignment.is_some());
+        deny(&mut checked, denials);
+        let exit = checked.iter().fold(of_workers, |exit, checked| exit.and(checked.exit()));
         let account = self.account(&checked, &followup, exit);
         outputs.text(streams, &self.text(&account, outputs));
         outputs.end(streams, &account, |format| !names_files_from_root(format));
@@ -114,10 +116,14 @@ impl Report<'_> {
     }
 
     fn account<'r>(&'r self, checks: &'r [CheckResult], followup: &'r Followup, exit: Exit) -> Account<'r> {
+        Account::of(self.run(checks, followup, exit))
+    }
+
+    fn run<'r>(&'r self, checks: &'r [CheckResult], followup: &'r Followup, exit: Exit) -> RunResult<'r> {
         let (command, catalogue) = (self.args.command.as_str(), self.session.catalogue);
         let elapsed_us = self.earlier_us + self.started.elapsed().as_micros() as u64;
         let larger_count = self.local.map_or(0, |(selected, _)| selected.larger_count);
-        Account::of(RunResult { checks, larger_count, exit, command, elapsed_us, catalogue, followup })
+        RunResult { checks, larger_count, exit, command, elapsed_us, catalogue, followup }
     }
 
     /// Writes the formats that name files from the root of the repository.
@@ -143,34 +149,31 @@ impl Report<'_> {
         let selected = self.local.map(|(selected, _)| selected);
         let incident = selected.and_then(|selected| Summary::of(selected.incident.as_ref()?));
         let larger = report::larger_note(run);
-        let text = match run.checks {
-            [one] if selected.is_some_and(|selected| selected.model.is_some()) => {
-                report::single_report(one, layout) + &report::unused_fault_notes(run.checks)
-            }
-            checks if self.args.verbose => {
-                let mut text = report::total_line(checks, run.elapsed_us);
+        let single = account.checks.first().filter(|_| selected.is_some_and(|selected| selected.model.is_some()));
+        let checks = run.checks;
+        let text = match single {
+            Some(one) => report::single_report(one, layout),
+            None if self.args.verbose => {
+                let mut text = report::total_line(account);
                 text.extend(checks.iter().map(|checked| report::failure_report(checked, layout)));
                 text += &report::sweeps_within(checks, self.width(), &|_| true);
-                text + &report::notes(checks) + &report::known_lines(checks) + &larger
+                text + &report::shared_caveats(&account.caveats, layout) + &larger
             }
-            checks if incident.is_some() => {
-                report::total_line(checks, run.elapsed_us) + &report::notes(checks) + &larger
+            None if incident.is_some() => {
+                report::total_line(account) + &report::shared_caveats(&account.caveats, layout) + &larger
             }
-            checks => {
+            None => {
                 let is_tour =
                     selected.is_some() && (self.args.targets.is_empty() || !self.args.selection.tag.is_empty());
                 let invitation = is_tour.then(|| start::after_tour(self.session, checks, run.exit)).flatten();
-                report::summary(run, self.width()) + &larger + &invitation.unwrap_or_default()
+                report::summary(account, self.width(), layout) + &larger + &invitation.unwrap_or_default()
             }
         };
         let statistics = if outputs.statistics_text { statistics::as_text(run.checks) } else { String::new() };
         let story = incident.map(|incident| story(&incident, run, layout)).unwrap_or_default();
-        let has_stories = self.args.verbose || selected.is_some_and(|selected| selected.model.is_some());
+        let has_stories = self.args.verbose || single.is_some();
         let text = report::followup::terminal::around(&text, account, layout, has_stories);
-        let closing = match run.checks {
-            [one] if selected.is_some_and(|selected| selected.model.is_some()) => report::closing_line(one, account),
-            _ => String::new(),
-        };
+        let closing = single.and_then(|one| one.headline.as_ref()).map(report::closing_line).unwrap_or_default();
         format!("{story}{text}{statistics}{closing}")
     }
 }

@@ -14,7 +14,7 @@ export const verdictOf = (search, name) => search?.status?.verdicts.find(({ prop
 export const isProved = (verdict) => verdict?.verdict === "holds" && !verdict.not_tested;
 
 /** Whether what a search has proved may be green. @type {(search: Search | null) => boolean} */
-export const isPlain = (search) => warningsOf(search?.status).length === 0;
+export const isPlain = (search) => search?.status?.tone === "good";
 
 /**
  * In words, the claims of the run's protocol if a search has proved them all. Empty otherwise.

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks";
 import { html, plural, prose } from "quorate/words";
 import { useFetched } from "quorate/hooks";
 import { offline, source } from "quorate/source";
-import { Caveats, warningsOf } from "quorate/panels/caveats";
+import { Caveats } from "quorate/panels/caveats";
 import { Famous, Incidents } from "quorate/stories";
 import { CopyField } from "quorate/dialogs/dialogs";
 
@@ -89,7 +89,7 @@ export function Library({ fail }) {
   </main>`;
 }
 
-const isWarned = (check) => check.warned || warningsOf(check).length > 0;
+const isWarned = (check) => check.warned;
 
 function ReportRow({ check }) {
   const [first, ...others] = (check.runs ?? []).map((index) => offline.runs[index]);

@@ -48,7 +48,7 @@ interface Run {
 }
 
 interface Verdict { property: string; verdict: string; steps: number | null; code: string | null; not_tested: string | null }
-interface Status { done: boolean; distinct: number; ended: string | null; verdicts: Verdict[]; caveats: Caveat[] }
+interface Status { done: boolean; distinct: number; ended: string | null; verdicts: Verdict[]; caveats: Caveat[]; tone: string }
 interface Search { limits: { from?: number; afterEdit?: boolean }; status?: Status; error?: string }
 interface Revision { id: string; error: string | null; follows: boolean; outdated: string | null }
 interface Machine { states: Value[][]; edges: [number, number, string][]; expanded: number; is_complete: boolean }

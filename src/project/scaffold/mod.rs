@@ -19,12 +19,19 @@ use std::path::{Path, PathBuf};
 pub use origin::Origin;
 
 use super::Error;
+use crate::caveats::Kind;
 
 /// Cargo refuses these as the name of a package, or they would hide a crate that the code uses.
 const RESERVED: &str = "abstract alloc as async await become box break build const continue core crate deps do dyn else \
     enum examples extern false final fn for gen if impl in incremental let loop macro match mod move mut override priv \
     proc-macro pub quorate quorate-core quorate-macros quorate-stores ref return self serde stateright static std struct \
     super test trait true try type typeof unsafe unsized use virtual where while yield";
+
+/// The `quorate.toml` of a new project.
+#[doc(hidden)]
+pub fn project_settings() -> String {
+    format!("[profile.default]\n{}", Kind::denied_in_new_projects())
+}
 
 /// The files of a crate, before they are written.
 ///
@@ -63,6 +70,7 @@ impl NewCrate {
             Self { folder: folder.to_owned(), name, origin, dependencies, files: BTreeMap::new(), engine_level: "2" };
         Ok(new
             .file(".cargo/config.toml", include_str!("templates/config.toml"))
+            .file("quorate.toml", project_settings())
             .file(".gitignore", "/target\n/quorate-out\n/.quorate\n")
             .file(".github/workflows/check.yml", workflow))
     }

@@ -2,10 +2,11 @@
 
 use std::fmt::Write;
 
+use crate::caveats::Kind;
 use crate::cluster::Entry;
 use crate::engine::Ended;
 use crate::model::DeviationCard;
-use crate::run::CheckOutcome;
+use crate::run::{CheckOutcome, Warning};
 use crate::spec::Expected;
 use crate::system::PropertyCard;
 
@@ -25,7 +26,17 @@ pub(crate) fn starter_from(entry: &dyn Entry, keys: &str, outcome: &CheckOutcome
         let found = outcome.properties.iter().position(|other| other.name == card.name);
         found.map_or(Expected::of_kind(card.kind).word(), |ix| outcome.verdict(ix).word())
     };
-    manifest(entry, keys, states, &expected, revealing)
+    manifest(entry, &(keys.to_owned() + &switched_off(outcome)), states, &expected, revealing)
+}
+
+/// The keys for the claims that the protocol turns on only with other options.
+fn switched_off(outcome: &CheckOutcome) -> String {
+    let key = |warning: &Warning| {
+        let Warning::Off { property, options, .. } = warning else { return None };
+        outcome.properties.iter().find(|card| card.name == *property && !card.kind.is_witness())?;
+        Some(format!("not_tested.{property} = {}\n", toml_edit::Value::from(format!("it needs {options}"))))
+    };
+    outcome.warnings.iter().filter_map(key).collect()
 }
 
 /// The state limit for an instance that is too large for a small check.
@@ -42,6 +53,7 @@ fn manifest(
     let card = entry.card();
     let mut text =
         format!("# {}.\n# `quorate schema spec` describes every key.\nprotocol = \"{}\"\n", card.title, card.name);
+    text += &Kind::denied_in_new_projects();
     text += "\n# The protocol without faults.\n[[check]]\nname = \"no faults\"\n";
     text += keys;
     if let Some(states) = states {

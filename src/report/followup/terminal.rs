@@ -3,7 +3,8 @@
 use indexmap::IndexMap;
 
 use crate::account::RunResult;
-use crate::account::{Account, ChangeAccount, Finding, Level, Topic, diff};
+use crate::account::{Account, ChangeAccount, Finding, diff};
+use crate::caveats::Level;
 use crate::exit::Exit;
 use crate::report::Layout;
 use crate::report::numbers::counted;
@@ -89,7 +90,7 @@ fn totals(account: &Account<'_>) -> String {
     let run = &account.run;
     let Some(comparison) = &run.followup.comparison else { return String::new() };
     let changed: usize = comparison.changes.iter().map(|change| change.checks.len()).sum();
-    let failing = comparison.same.iter().filter(|ix| run.checks[**ix].exit() == Exit::Differs).count();
+    let failing = comparison.same.iter().filter(|ix| run.checks[**ix].exit_of_verdicts() == Exit::Differs).count();
     let counts = [
         (changed, "changed"),
         (comparison.same.len() - failing, "unchanged"),
@@ -101,9 +102,9 @@ fn totals(account: &Account<'_>) -> String {
     let checks = counted(run.checks.len() as u64, "check");
     let mut text = format!("{checks} against {}: {}\n", visible(&comparison.base), counts.join(", "));
     // The last lines must not look as if all were well.
-    for one in account.changes.iter().filter(|one| matches!(one.topic, Topic::Survey(_)) && one.level == Level::Warning)
-    {
-        text += &format!("{}: {}\n", paint(DOUBTFUL, "warning"), one.title);
+    for one in account.changes.iter().filter(|one| one.level >= Level::Warning) {
+        let level = paint(if one.level == Level::Error { BAD } else { DOUBTFUL }, one.level.word());
+        text.extend(one.kind.map(|kind| format!("{level}: {} [{}]\n", one.title, kind.name())));
     }
     let mut reasons: IndexMap<&str, Vec<usize>> = IndexMap::new();
     comparison.skipped.iter().for_each(|(ix, reason)| reasons.entry(reason).or_default().push(*ix));

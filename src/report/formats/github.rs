@@ -3,7 +3,8 @@
 //!
 //! The syntax follows GitHub's "Workflow commands". A message escapes `%` and line ends, a property also `:` and `,`.
 
-use crate::account::{Account, ChangeAccount, CheckAccount, Finding, Level, Topic};
+use crate::account::{Account, ChangeAccount, CheckAccount, Finding, Topic};
+use crate::caveats::Level;
 use crate::exit::Exit;
 use crate::report::numbers::counted;
 use crate::report::plain;
@@ -22,7 +23,7 @@ const TRUNCATED: &str = "… (the log has the rest)";
 
 pub(in crate::report) fn annotations(account: &Account<'_>) -> String {
     let mut changes: Vec<&ChangeAccount<'_>> = account.changes.iter().collect();
-    changes.arrange_by_key(|change| change.level == Level::Note);
+    changes.arrange_by_key(|change| change.level < Level::Warning);
     changes.truncate(ANNOTATIONS_MAX / 2);
     let mut checks = account.failures_first();
     checks.retain(|check| {
@@ -43,14 +44,13 @@ pub(in crate::report) fn annotations(account: &Account<'_>) -> String {
             std::iter::once(count).chain(omitted.iter().map(|check| title(check.result))).collect();
         text += &format!("::{} title=quorate::{}\n", level(worst.result), message(&truncated(&lines)));
     }
-    let warnings = &account.caveats;
+    let warnings = account.notable();
     let room = room.saturating_sub(checks.len());
     for (ix, one) in warnings.iter().enumerate().take(room) {
         // The last annotation has all that are left.
         let group = &warnings[ix..if ix + 1 == room { warnings.len() } else { ix + 1 }];
-        let lines: Vec<String> =
-            group.iter().flat_map(|one| [one.sentence()].into_iter().chain(one.caveat.run.clone())).collect();
-        let level = if one.caveat.is_note() { "notice" } else { "warning" };
+        let lines: Vec<String> = group.iter().flat_map(|one| one.caveat.lines_after(&one.sentence())).collect();
+        let level = command(one.caveat.level);
         text += &format!("::{level} {}title=quorate::{}\n", place(one.checks[0]), message(&truncated(&lines)));
     }
     text
@@ -73,15 +73,15 @@ fn annotation(check: &CheckAccount<'_>) -> String {
 }
 
 fn of_change(account: &Account<'_>, change: &ChangeAccount<'_>) -> String {
-    let level = match change.level {
-        Level::Note => "notice",
-        Level::Warning => "warning",
-        Level::Error => "error",
-    };
+    let level = command(change.level);
     let line = change.place.map(|place| format!("file={},line={},", property(&place.file), place.line));
     let place = line.unwrap_or_else(|| place(&account.run.checks[change.check_ixs[0]].check));
     let title = property(&change.title);
     format!("::{level} {place}title={title}::{}\n", message(&truncated(&change.lines())))
+}
+
+fn command(level: Level) -> &'static str {
+    if level < Level::Warning { "notice" } else { level.word() }
 }
 
 fn title(checked: &CheckResult) -> String {
@@ -89,7 +89,8 @@ fn title(checked: &CheckResult) -> String {
 }
 
 fn level(checked: &CheckResult) -> &'static str {
-    if matches!(checked.exit(), Exit::Undecided | Exit::Interrupted) { "warning" } else { "error" }
+    let is_open = matches!(checked.exit(), Exit::Undecided | Exit::Interrupted);
+    if is_open && checked.denials().is_empty() { "warning" } else { "error" }
 }
 
 /// The whole lines that fit into a message. Half of a command would be useless.

@@ -4,7 +4,7 @@
 
 use std::time::Instant;
 
-use crate::account::{Account, ChangeAccount, CheckAccount, Level, RunResult, failing_traces, open_command};
+use crate::account::{Account, ChangeAccount, CheckAccount, RunResult, Tone, failing_traces, open_command};
 use crate::exit::Exit;
 use crate::report::numbers::counted;
 use crate::report::traces::{Retold, page_run};
@@ -93,8 +93,8 @@ fn row(account: &Account<'_>, check: &CheckAccount<'_>) -> PageCheck {
         words: if reasons.is_empty() { passed(checked) } else { reasons.join("; ") },
         runs: Vec::new(),
         commands: Vec::new(),
-        caveats: check.caveats.clone(),
-        warned: account.changes_of(check).any(|change| change.level == Level::Warning),
+        caveats: check.notable().cloned().collect(),
+        warned: checked.exit() == Exit::Expected && check.tone != Tone::Good,
         changes: account.changes_of(check).map(ChangeAccount::summary).collect(),
     }
 }

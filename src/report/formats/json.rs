@@ -34,13 +34,13 @@ use indexmap::IndexMap;
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
-use crate::account::{Account, Caveat, Finding, UnsupportedRow, caveats};
+use crate::account::{Account, Caveat, Finding, Headline, UnsupportedRow, caveats, undecided};
+use crate::caveats::Kind;
 use crate::cluster::Instance;
 use crate::engine::{Ended, Method, Statistics, Verdict};
 use crate::exit::Exit;
 use crate::report::assurance::Assurance;
 use crate::report::followup::json::{against, counterexamples};
-use crate::report::searches::undecided;
 use crate::report::simulation;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure};
 use crate::spec::{Cell, Lock, Size};
@@ -89,6 +89,8 @@ pub(in crate::report) struct Row<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     source: Option<&'a str>,
     exit: Exit,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    result: Option<Headline>,
     ended: String,
     failures: Vec<FailureRow<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -194,6 +196,7 @@ impl Ending {
 pub(in crate::report) fn report(account: &Account<'_>) -> String {
     let run = &account.run;
     let checks = account.checks.iter().enumerate().map(|(ix, check)| Row {
+        result: check.headline.clone(),
         caveats: check.caveats.clone(),
         findings: check.findings().iter().map(finding).collect(),
         counterexamples: counterexamples(run, ix),
@@ -251,10 +254,12 @@ pub(in crate::report) fn row(checked: &CheckResult) -> Row<'_> {
         instance: &check.instance,
         source: check.source.as_deref(),
         exit: checked.exit(),
+        result: None,
         ended,
         failures,
         cannot_be_checked: checked.unsupported().map(UnsupportedRow::of),
-        warnings: caveats.iter().filter(|caveat| caveat.warning().is_some()).cloned().collect(),
+        // An example limits no verdict, and released scripts test this list for being empty.
+        warnings: caveats.iter().filter(|it| it.warning().is_some() && it.kind != Kind::RulesOut).cloned().collect(),
         caveats,
         findings: Vec::new(),
         properties: outcome.map(|outcome| properties(checked, outcome)).unwrap_or_default(),
@@ -281,7 +286,9 @@ fn failures(outcome: &CheckOutcome) -> Vec<FailureRow<'_>> {
         property: failure.property_ix().map(|ix| outcome.properties[ix].name.as_str()),
         sentence: failure.to_string(),
     };
-    outcome.failures.iter().map(row).collect()
+    let denied = outcome.denials.iter();
+    let denied = denied.map(|it| FailureRow { word: it.kind.name(), property: None, sentence: it.sentence.clone() });
+    outcome.failures.iter().map(row).chain(denied).collect()
 }
 
 fn properties<'a>(checked: &CheckResult, outcome: &'a CheckOutcome) -> Vec<PropertyRow<'a>> {

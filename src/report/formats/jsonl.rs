@@ -8,6 +8,7 @@
 //! A reader that finds no line of type `run` knows that the run did not finish.
 
 use serde::Serialize;
+use serde_json::json;
 
 use super::json::{Ending, Row, row as whole};
 use crate::account::Account;
@@ -32,6 +33,9 @@ enum Line<'a> {
         exit: Ending,
         elapsed_us: u64,
         checks: usize,
+        /// Some denials are known only after the line of their check.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        denied: Vec<serde_json::Value>,
         #[serde(skip_serializing_if = "Option::is_none")]
         against: Option<serde_json::Value>,
     },
@@ -43,6 +47,9 @@ pub(in crate::report) fn row(checked: &CheckResult) -> String {
 
 pub(in crate::report) fn end(account: &Account<'_>) -> String {
     let run = &account.run;
+    let denied = run.checks.iter().enumerate().flat_map(|(ix, checked)| {
+        checked.denials().iter().map(move |it| json!({ "check": ix, "word": it.kind, "sentence": it.sentence }))
+    });
     text(&Line::Run {
         format: FORMAT,
         version: VERSION,
@@ -50,6 +57,7 @@ pub(in crate::report) fn end(account: &Account<'_>) -> String {
         exit: Ending::of(run.exit),
         elapsed_us: run.elapsed_us,
         checks: run.checks.len(),
+        denied: denied.collect(),
         against: against(account),
     })
 }

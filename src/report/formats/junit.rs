@@ -1,9 +1,11 @@
 //! JUnit XML: a suite for each protocol, a test case for each check.
 //!
-//! A wrong verdict or count is a `failure`. A check that is undecided, refused or not run is an `error`. A case has at
-//! most one such element, because Jenkins reads only the first. Its text is complete, because GitLab shows no
-//! attributes. The document follows the schema of Jenkins' xUnit plugin. The caveats and changes of a case that passes are
-//! its output.
+//! A wrong verdict, a wrong count or a denied warning is a `failure`. A check that is undecided, refused or not run is
+//! an `error`.
+//!
+//! A case has at most one such element, because Jenkins reads only the first. Its text is complete, because GitLab
+//! shows no attributes. The document follows the schema of Jenkins' xUnit plugin. The caveats and changes of a case that
+//! passes are its output.
 
 use std::fmt::Write;
 
@@ -55,13 +57,13 @@ fn suite(account: &Account<'_>, protocol: &str, checks: &[&CheckAccount<'_>], te
 }
 
 fn case(account: &Account<'_>, of_check: &CheckAccount<'_>, text: &mut String) {
-    let CheckAccount { result: checked, reasons, caveats, .. } = of_check;
+    let CheckAccount { result: checked, reasons, .. } = of_check;
     let check = &checked.check;
     let class = quoted(&format!("quorate.{}", check.instance.protocol));
     let time = seconds(elapsed_us(checked));
     let _ = write!(text, "    <testcase classname={class} name={} time=\"{time}\"", quoted(&check.name));
     let mut remarks: Vec<String> = account.changes_of(of_check).flat_map(ChangeAccount::summary).collect();
-    remarks.extend(caveats.iter().map(|caveat| format!("{}: {}", caveat.level, caveat.text())));
+    remarks.extend(of_check.notable().map(|caveat| format!("{}: {}", caveat.level.word(), caveat.text())));
     let Some(first) = reasons.first() else {
         return text.push_str(&match remarks.is_empty() {
             true => "/>\n".to_owned(),
@@ -74,19 +76,21 @@ fn case(account: &Account<'_>, of_check: &CheckAccount<'_>, text: &mut String) {
     lines.extend(
         of_check.findings().iter().map(|Finding { trace, labels, .. }| format!("\n{}", story_labelled(trace, labels))),
     );
-    let element = if checked.exit() == Exit::Differs { "failure" } else { "error" };
+    let element = if is_failure(checked) { "failure" } else { "error" };
     let (word, message, body) = (quoted(first.word), quoted(&first.text), escaped(&plain(&lines.join("\n"))));
     let _ = writeln!(text, ">\n      <{element} type={word} message={message}>{body}</{element}>\n    </testcase>");
+}
+
+fn is_failure(checked: &CheckResult) -> bool {
+    checked.exit() == Exit::Differs || !checked.denials().is_empty()
 }
 
 /// The numbers of failures and of errors.
 fn counts<'a>(checks: impl Iterator<Item = &'a CheckResult>) -> (usize, usize) {
     checks.fold((0, 0), |(failures, errors), checked| match checked.exit() {
         Exit::Expected => (failures, errors),
-        Exit::Differs => (failures + 1, errors),
-        Exit::Usage | Exit::Undecided | Exit::NothingSelected | Exit::Internal | Exit::Interrupted => {
-            (failures, errors + 1)
-        }
+        _ if is_failure(checked) => (failures + 1, errors),
+        _ => (failures, errors + 1),
     })
 }
 

@@ -2,15 +2,14 @@
 
 use std::fmt::Write;
 
-use crate::account::{Account, Cause, ChangeAccount, CheckAccount, Finding, Shared, diff, failures_first};
+use crate::account::{Account, Cause, ChangeAccount, CheckAccount, Finding, Shared, diff, with_warnings};
 use crate::cluster::Entry;
 use crate::exit::Exit;
 use crate::report::grid::{Grid, grids, words};
-use crate::report::numbers::{count, counted, elapsed};
-use crate::report::terminal::table::totals;
+use crate::report::numbers::{count, elapsed};
+use crate::report::terminal::table::{row_status, total_line};
 use crate::report::traces::mermaid;
 use crate::report::{plain, status_word, verdicts};
-use crate::run::CheckResult;
 use crate::text::visible::visible;
 use crate::trace::{Trace, story_labelled};
 
@@ -36,22 +35,19 @@ pub(crate) fn report_with_artifacts(account: &Account<'_>, artifacts: &[Artifact
         let command = finding.open_command(str::to_owned).map(|command| format!("```sh\n{command}\n```\n\n"));
         page.into_iter().chain(command).collect()
     };
-    let warning_count =
-        account.caveats.iter().filter(|one| !one.caveat.is_note()).count() + account.warned_change_count();
-    let is_warned = run.exit == Exit::Expected && warning_count > 0;
-    let warnings = is_warned.then(|| format!(", with {}", counted(warning_count as u64, "warning")));
-    let mut text = format!("# quorate: {}{}\n", ending(run.exit), warnings.unwrap_or_default());
-    text += &plain(&totals(run.checks, run.elapsed_us));
+    let warnings = with_warnings(if run.exit == Exit::Expected { account.warning_count() } else { 0 });
+    let mut text = format!("# quorate: {}{warnings}\n", ending(run.exit));
+    text += &plain(&total_line(account));
     text.extend(account.changes.iter().map(change));
     for check in account.failures_first().into_iter().filter(|check| check.result.exit() != Exit::Expected) {
         text += &failure(check, &links);
     }
-    if !account.caveats.is_empty() {
+    if !account.notable().is_empty() {
         text += "\n## Warnings and notes\n\n";
-        text.extend(account.caveats.iter().map(caveat));
+        text.extend(account.notable().into_iter().map(caveat));
     }
     text += "\n## All checks\n";
-    text += &matrix(run.checks);
+    text += &matrix(account);
     text.extend(grids(run.checks).iter().map(sweep));
     text
 }
@@ -85,10 +81,10 @@ fn ending(exit: Exit) -> &'static str {
 }
 
 /// A row for each check.
-fn matrix(checks: &[CheckResult]) -> String {
+fn matrix(account: &Account<'_>) -> String {
     let mut text =
         "\n| protocol | check | verdict | states | depth | time | |\n|---|---|---|--:|--:|--:|---|\n".to_owned();
-    for checked in failures_first(checks) {
+    for CheckAccount { result: checked, tone, .. } in account.failures_first() {
         let (protocol, name) = (&checked.check.instance.protocol, &checked.check.name);
         let numbers = checked.outcome().map(|outcome| {
             let statistics = outcome.decisions.statistics();
@@ -96,8 +92,13 @@ fn matrix(checks: &[CheckResult]) -> String {
             format!("{} | {states} | {} | {time}", cell(&verdicts::found(checked)), statistics.depth)
         });
         let numbers = numbers.unwrap_or_else(|| " | | | ".to_owned());
-        let _ =
-            writeln!(text, "| {} | {} | {numbers} | {} |", cell(protocol), cell(name), plain(&status_word(checked)));
+        let _ = writeln!(
+            text,
+            "| {} | {} | {numbers} | {} |",
+            cell(protocol),
+            cell(name),
+            plain(&row_status(checked, *tone))
+        );
     }
     text
 }
@@ -113,9 +114,10 @@ fn sweep(grid: &Grid<'_>) -> String {
 }
 
 fn caveat(one: &Shared<'_>) -> String {
-    let run =
-        if one.caveat.run.is_empty() { String::new() } else { format!("\n{}\n", fenced("text", &one.caveat.run)) };
-    format!("- {}: {}\n{run}", one.caveat.level, cell(&one.sentence()))
+    let exhibits = one.caveat.exhibits();
+    let exhibits = if exhibits.is_empty() { String::new() } else { format!("\n{}\n", fenced("text", &exhibits)) };
+    let advice = one.caveat.advice().map(|advice| format!("  - {}\n", cell(&advice))).unwrap_or_default();
+    format!("- {}: {}\n{advice}{exhibits}", one.caveat.level.word(), cell(&(one.sentence() + &one.caveat.tag())))
 }
 
 fn failure(of_check: &CheckAccount<'_>, links: &dyn Fn(&Finding<'_>) -> String) -> String {

@@ -6,9 +6,7 @@
 use indexmap::IndexMap;
 use serde_json::{Value as Json, json};
 
-use crate::account::{
-    Account, Caveat, ChangeAccount, CheckAccount, Finding, Level, OUT_OF_TIME, failure_text, trace_of,
-};
+use crate::account::{Account, Caveat, ChangeAccount, CheckAccount, Finding, OUT_OF_TIME, failure_text, trace_of};
 use crate::exit::Exit;
 use crate::run::against::Place;
 use crate::run::{CheckConclusion, CheckOutcome, Failure};
@@ -57,8 +55,7 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
         if !check.is_explained {
             all.extend(results(check, &mut rules));
         }
-        let unexpected = check.caveats.iter().filter(|caveat| !caveat.is_known);
-        all.extend(unexpected.map(|caveat| of_caveat(&check.result.check, caveat, &mut rules)));
+        all.extend(check.notable().map(|caveat| of_caveat(&check.result.check, caveat, &mut rules)));
     }
     let document = json!({
         "$schema": SCHEMA,
@@ -120,11 +117,7 @@ fn of_change(account: &Account<'_>, change: &ChangeAccount<'_>, rules: &mut Rule
         }
         None => rules.ix("quorate/changed", "The verdicts and counts are those of the base"),
     };
-    let level = match change.level {
-        Level::Note => "note",
-        Level::Warning => "warning",
-        Level::Error => "error",
-    };
+    let level = change.level.word();
     let mut result = result(check, rules, rule, level, &change.word.to_lowercase(), "", change.finding.as_ref());
     result["message"] = message(&format!("{}\n{}", change.title, change.lines().join("\n")));
     if let Some(Place { file, line, .. }) = change.place {
@@ -140,9 +133,9 @@ fn of_change(account: &Account<'_>, change: &ChangeAccount<'_>, rules: &mut Rule
 }
 
 fn of_caveat(check: &CheckRequest, caveat: &Caveat, rules: &mut Rules) -> Json {
-    let rule = rules.ix(&format!("quorate/{}", caveat.word), "A check tests everything that it names");
+    let rule = rules.ix(&format!("quorate/{}", caveat.kind.name()), caveat.kind.meaning());
     // The sentence distinguishes the caveats of one check.
-    let mut result = result(check, rules, rule, caveat.level, &caveat.sentence, &caveat.text(), None);
+    let mut result = result(check, rules, rule, caveat.level.word(), &caveat.sentence, &caveat.text(), None);
     // Without a spec, the check has no place of its own.
     if let (Some(lines), None) = (&caveat.lines, &check.place) {
         let file = std::path::Path::new(&check.instance.protocol).with_file_name(&lines.file);

@@ -1,27 +1,29 @@
 //! The text report of a single check: the counterexamples, then the verdicts and what they rest on.
 
-use super::caveats::{footer, warnings};
+use super::caveats::own_caveats;
 use super::census::after_limit;
 use super::closing::off_line;
 use super::detail::Layout;
-use crate::account::error_text;
-use crate::cluster::HANDLERS_BEHAVE;
+use crate::account::{Caveat, CheckAccount, error_text, setting, undecided};
+use crate::caveats::Kind;
+use crate::cluster::{HANDLERS_BEHAVE, find_entry};
 use crate::engine::{StopReason, Verdict};
 use crate::report::numbers::counted;
-use crate::report::searches::{numbers, origin, undecided};
+use crate::report::searches::{numbers, origin};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
 use crate::report::verdicts::{clear, kind_width};
-use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure, Warning};
+use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure};
 use crate::sort::Arrange;
 use crate::system::{Fairness, PropertyCard};
 use crate::text::visible::visible;
+use crate::text::wrap::hanging;
 
 /// The report of a check that was given on the command line.
-pub(crate) fn single_report(checked: &CheckResult, layout: Layout<'_>) -> String {
-    let title = paint(STRONG, &checked.check.instance.protocol);
-    let title = format!("{title}  {}", visible(checked.check.telling_name()));
+pub(crate) fn single_report(account: &CheckAccount<'_>, layout: Layout<'_>) -> String {
+    let checked = account.result;
+    let title = heading(checked, layout);
     if let Some(story) = checked.unsupported().and_then(|unsupported| layout.story_of_limit(unsupported)) {
-        return format!("{}\n\n{story}", title.trim_end());
+        return format!("{title}\n\n{story}");
     }
     match &checked.conclusion {
         CheckConclusion::Rejected(_) | CheckConclusion::Unsupported(_) | CheckConclusion::Panicked(_) => {
@@ -30,11 +32,28 @@ pub(crate) fn single_report(checked: &CheckResult, layout: Layout<'_>) -> String
         CheckConclusion::Skipped | CheckConclusion::OutOfTime => format!("{}: {title}\n", paint(DOUBTFUL, "not run")),
         CheckConclusion::Searched(outcome) => {
             let (properties, stories) = (properties(checked, outcome, layout), stories(outcome, layout));
-            let rests_on = footer(checked);
-            let audit = audit(outcome) + &warnings(checked) + &after_limit(checked);
-            format!("{}\n{stories}\n{properties}\n{}{rests_on}{audit}", title.trim_end(), numbers(outcome))
+            let caveats = own_caveats(account.caveats.iter().filter(|caveat| !is_said_above(caveat)), layout);
+            format!(
+                "{title}\n{stories}\n{properties}\n{}{}{caveats}{}",
+                numbers(outcome),
+                audit(outcome),
+                after_limit(checked)
+            )
         }
     }
+}
+
+fn heading(checked: &CheckResult, layout: Layout<'_>) -> String {
+    let protocol = &checked.check.instance.protocol;
+    // Without a search, the model may not even load.
+    let setting = setting(checked, checked.outcome().and(find_entry(layout.catalogue, protocol)));
+    let heading = hanging(layout.width, 0, &format!("{protocol}  {}", visible(&setting)));
+    heading.trim_end().replacen(protocol, &paint(STRONG, protocol), 1)
+}
+
+/// Whether it is a note that the heading or the row of its property has.
+fn is_said_above(caveat: &Caveat) -> bool {
+    caveat.is_note() && matches!(caveat.kind, Kind::Setting | Kind::NotTested | Kind::Fairness)
 }
 
 /// The properties that get a row, and the undecided ones that are counted instead.
@@ -84,18 +103,12 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, layout: Layout<'_>)
             (Verdict::Violated | Verdict::Reachable, None) => String::new(),
         };
         let kind = card.kind.word();
-        let assumed = checked.warnings().iter().find_map(|warning| match warning {
-            Warning::Retransmission { property, assumption } if *property == card.name && !is_untested => {
-                Some(format!(", assuming that {}", visible(assumption)))
-            }
-            _ => None,
-        });
         let is_news =
             |fairness: &Fairness| *fairness != Fairness::default() && !matches!(verdict, Verdict::Undecided(_));
         let fairness = checked.fairness(ix).filter(|fairness| layout.is_full() || is_news(fairness));
         // The counts of the searches say which has decided the other properties.
         let origin = if layout.is_full() || verdict == Verdict::Violated { origin(outcome, ix) } else { "" };
-        let more = more + origin + &assumed.unwrap_or_default();
+        let more = more + origin;
         format!(
             "  {:width$}  {}  {}{more}{}\n",
             card.name,
@@ -106,7 +119,7 @@ fn properties(checked: &CheckResult, outcome: &CheckOutcome, layout: Layout<'_>)
     };
     rows.into_iter().zip(&cards).map(line).collect::<String>()
         + &super::undecided::lines(outcome, &counted_ixs)
-        + &off_line(checked, outcome, &off_ixs)
+        + &off_line(checked, outcome, &off_ixs, layout.width)
 }
 
 /// Failures that invalidate all verdicts: audit findings, and a handler that hangs.

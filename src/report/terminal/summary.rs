@@ -4,38 +4,42 @@ use std::cmp::Reverse;
 
 use indexmap::IndexMap;
 
-use super::caveats::{line, notes, of_searches};
+use super::caveats::shared_caveats;
+use super::detail::Layout;
 use super::start::family_lines;
 use super::table::{Table, total_line};
-use crate::account::{Caveat, Origin, RunResult, Shared, caveats, failures_first};
+use crate::account::{Account, RunResult};
+use crate::caveats::Level;
 use crate::cluster::{Entry, find_entry};
 use crate::exit::Exit;
 use crate::report::catalogue::families::by_family;
 use crate::report::grid::sweeps_within;
 use crate::report::numbers::{counted, elapsed};
 use crate::report::style::{DOUBTFUL, FAINT, GOOD, paint};
-use crate::run::{CheckResult, Warning};
+use crate::run::CheckResult;
 use crate::sort::Arrange;
 use crate::text::visible::{cut, visible, width as width_of};
 
 /// The longest table that is printed without `--verbose`.
 const ROWS_MAX: usize = 20;
-/// The most warnings that follow a longer run without `--verbose`.
+/// The most warnings and notes that follow a longer run without `--verbose`.
 const WARNINGS_MAX: usize = 5;
 /// If the protocols need more lines, they are counted by family.
 const PROTOCOL_LINES_MAX: usize = 2;
 const SLOWEST: usize = 3;
 const INDENT: usize = "slowest  ".len();
 
-/// The summary in `width` columns.
-pub(crate) fn summary(run: &RunResult<'_>, width: usize) -> String {
+/// The summary, with tables of `width` columns.
+pub(crate) fn summary(account: &Account<'_>, width: usize, layout: Layout<'_>) -> String {
+    let run = &account.run;
     let checks = run.checks;
-    let total = total_line(checks, run.elapsed_us);
-    let mut rows = failures_first(checks);
+    let total = total_line(account);
+    let mut rows = account.failures_first();
     if checks.len() <= ROWS_MAX {
-        return Table::whole(width, &rows) + &total + &sweeps_within(checks, width, &|_| true) + &notes(checks);
+        let remarks = remarks(account, Level::Note, usize::MAX, layout);
+        return Table::whole(width, &rows) + &sweeps_within(checks, width, &|_| true) + &remarks + &total;
     }
-    rows.retain(|checked| checked.exit() != Exit::Expected);
+    rows.retain(|check| check.result.exit() != Exit::Expected);
     rows.truncate(ROWS_MAX);
     let failed = if rows.is_empty() { String::new() } else { Table::whole(width, &rows) + "\n" };
     // The sweeps of a single spec are what its user wants to see.
@@ -46,18 +50,20 @@ pub(crate) fn summary(run: &RunResult<'_>, width: usize) -> String {
     let lines = protocol_lines(&counts, width);
     let Some(families) = by_family(protocols).filter(|_| lines.len() > PROTOCOL_LINES_MAX) else {
         let passed = labelled(GOOD, "ok", &lines);
-        return failed + &passed + &slowest(checks, width) + &sweeps + &total + &remarks(checks, &|_| true);
+        return failed
+            + &passed
+            + &slowest(checks, width)
+            + &sweeps
+            + &remarks(account, Level::Note, WARNINGS_MAX, layout)
+            + &total;
     };
     let count = |entries: &[&dyn Entry]| {
         counted(entries.iter().filter_map(|entry| counts.get(entry.card().name)).sum::<usize>() as u64, "check")
     };
     let lines = family_lines(&families, &count, width.saturating_sub("ok  ".len()));
     let passed: String = lines.iter().map(|line| format!("{}  {line}\n", paint(GOOD, "ok"))).collect();
-    failed
-        + &passed
-        + &sweeps
-        + &total
-        + &remarks(checks, &|caveat| caveat.warning().is_some_and(|warning| !is_advice(warning)))
+    // Notes are for the reader of one protocol.
+    failed + &passed + &sweeps + &remarks(account, Level::Warning, WARNINGS_MAX, layout) + &total
 }
 
 /// The line for the checks that were skipped because of their size.
@@ -67,55 +73,18 @@ pub(crate) fn larger_note(run: &RunResult<'_>) -> String {
     if run.larger_count > 0 { line } else { String::new() }
 }
 
-/// Whether it is a note that no verdict rests on. It is for the author of one protocol, not for a run of many.
-fn is_advice(warning: &Warning) -> bool {
-    warning.is_note() && matches!(warning, Warning::Oversight(_) | Warning::UnusedAssumption { .. })
-}
-
-/// The first warnings and notes that are `wanted`, and counts of the rest.
-fn remarks(checks: &[CheckResult], wanted: &dyn Fn(&Caveat) -> bool) -> String {
-    let mut all = of_searches(checks, false);
-    all.retain(|one| one.caveat.origin != Origin::Undecidable);
-    let shown: Vec<&Shared<'_>> = all.iter().filter(|one| wanted(&one.caveat)).take(WARNINGS_MAX).collect();
-    let mut text: String = shown.iter().map(|one| short_line(one)).collect();
-    let number = |has: &dyn Fn(&CheckResult) -> bool| checks.iter().filter(|checked| has(checked)).count() as u64;
-    let unused = number(&|checked| !checked.unused_faults().is_empty());
-    if unused > 0 {
-        text +=
-            &format!("{}: an allowed fault never happened in {}\n", paint(DOUBTFUL, "note"), counted(unused, "check"));
-    }
-    let undecided = number(&|checked| caveats(checked).iter().any(Caveat::is_about_undecided));
-    if undecided > 0 {
-        let count = counted(undecided, "check");
-        text += &format!(
-            "{}: some properties are undecided in {count}, where that is allowed\n",
-            paint(DOUBTFUL, "warning")
-        );
-    }
-    let known = number(&|checked| checked.warnings().iter().any(Warning::is_known));
-    let warnings = all.iter().filter(|one| !one.caveat.is_note()).count().saturating_sub(WARNINGS_MAX);
-    let notes = all.len() - shown.len() - warnings;
-    let rest = [
-        (warnings > 0).then(|| counted(warnings as u64, "more warning")),
-        (notes > 0).then(|| counted(notes as u64, "more note")),
-        (known > 0).then(|| format!("what is knowingly not tested in {}", counted(known, "check"))),
-    ];
-    let rest: Vec<String> = rest.into_iter().flatten().collect();
-    if !rest.is_empty() {
-        text += &format!("`--verbose` lists {}\n", rest.join(", and "));
-    }
-    text
-}
-
-/// A note of several checks only counts them.
-fn short_line(one: &Shared<'_>) -> String {
-    let ([first, _, ..], true) = (&one.checks[..], one.caveat.is_note()) else {
-        return line(&one.caveat, &one.sentence());
-    };
-    line(
-        &one.caveat,
-        &format!("{} ({}: {} checks)", visible(&one.caveat.sentence), first.instance.protocol, one.checks.len()),
-    )
+/// All denied caveats, others from the `least` level on while there is `room`, and a count of the rest.
+fn remarks(account: &Account<'_>, least: Level, room: usize, layout: Layout<'_>) -> String {
+    let all = account.notable();
+    let count_from = |level: Level| all.iter().filter(|one| one.caveat.level >= level).count();
+    let (shown, rest) = all.split_at(count_from(least).min(room).max(count_from(Level::Error)));
+    let mut text = shared_caveats(shown.iter().copied(), layout);
+    let notes = rest.iter().filter(|one| one.caveat.is_note()).count();
+    let more = if shown.is_empty() { "" } else { "more " };
+    let counts = [(rest.len() - notes, "warning"), (notes, "note")].into_iter().filter(|(count, _)| *count > 0);
+    let counts = Vec::from_iter(counts.map(|(count, noun)| counted(count as u64, &format!("{more}{noun}"))));
+    text.extend((!counts.is_empty()).then(|| format!("`--verbose` lists {}\n", counts.join(", and "))));
+    if text.is_empty() { text } else { format!("\n{text}") }
 }
 
 fn file(checked: &CheckResult) -> Option<&str> {

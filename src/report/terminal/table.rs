@@ -1,7 +1,7 @@
 //! The verdict table: one row for each check, by protocol, then one line in total.
 
-use super::caveats::protocol_notes;
-use crate::engine::Method;
+use crate::account::{Account, Tone, with_warnings};
+use crate::engine::{Method, Verdict};
 use crate::exit::Exit;
 use crate::report::numbers::{count, counted, elapsed};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, STRONG, paint};
@@ -15,7 +15,7 @@ use crate::text::visible::{cut, padded, visible, width as width_of};
 const VERDICT_WIDTH_MAX: usize = 36;
 const NAME_WIDTH_MIN: usize = 24;
 /// The width of the number of states, the longest status and the gaps.
-const FIXED_WIDTH: usize = 28;
+const FIXED_WIDTH: usize = 29;
 /// The width of depth and time, which narrow tables omit.
 const OPTIONAL_WIDTH: usize = 16;
 const NARROW_BELOW: usize = 104;
@@ -43,10 +43,10 @@ impl Table {
 
     /// The complete table of finished checks.
     #[cfg(feature = "commands")]
-    pub(in crate::report) fn whole(width: usize, checks: &[&CheckResult]) -> String {
-        let rows = checks.iter().map(|one| (&one.check, verdicts::found(one)));
+    pub(in crate::report) fn whole(width: usize, checks: &[&crate::account::CheckAccount<'_>]) -> String {
+        let rows = checks.iter().map(|one| (&one.result.check, verdicts::found(one.result)));
         let mut table = Self::fit(width, &rows.collect::<Vec<_>>());
-        checks.iter().map(|checked| table.row_of(checked)).collect()
+        checks.iter().map(|one| table.row_in(one.result, one.tone)).collect()
     }
 
     fn fit(width: usize, rows: &[(&CheckRequest, String)]) -> Self {
@@ -76,6 +76,11 @@ impl Table {
 
     /// The row of a check, below a heading if it is the first of its protocol.
     pub(crate) fn row_of(&mut self, checked: &CheckResult) -> String {
+        // Later checks may still refute its warnings.
+        self.row_in(checked, Tone::of(checked.exit(), 0))
+    }
+
+    fn row_in(&mut self, checked: &CheckResult, tone: Tone) -> String {
         let protocol = &checked.check.instance.protocol;
         let heading = if self.protocol == *protocol { String::new() } else { self.heading(protocol) };
         let line = match checked.outcome() {
@@ -89,7 +94,7 @@ impl Table {
             }
             None => self.line(&self.label(&checked.check), "", ["", "", ""]),
         };
-        format!("{heading}  {line}  {}\n", status_word(checked))
+        format!("{heading}  {line}  {}\n", row_status(checked, tone))
     }
 
     fn heading(&mut self, protocol: &str) -> String {
@@ -111,6 +116,17 @@ impl Table {
     }
 }
 
+/// How a check ended, beside its verdicts. A bare "ok" would hide a warning, and seem to contradict "violated".
+pub(in crate::report) fn row_status(checked: &CheckResult, tone: Tone) -> String {
+    match checked.outcome().filter(|_| checked.exit() == Exit::Expected) {
+        Some(_) if tone != Tone::Good => paint(DOUBTFUL, "ok, warning"),
+        Some(outcome) if (0..outcome.properties.len()).any(|ix| outcome.verdict(ix) == Verdict::Violated) => {
+            paint(GOOD, "ok, expected")
+        }
+        _ => status_word(checked),
+    }
+}
+
 /// One word for how a check ended.
 pub(crate) fn status_word(checked: &CheckResult) -> String {
     let (style, word) = match (&checked.conclusion, checked.exit()) {
@@ -129,13 +145,9 @@ pub(crate) fn status_word(checked: &CheckResult) -> String {
     paint(style, word)
 }
 
-/// The line below the table. `elapsed_us` is what the whole run took.
-pub(crate) fn total_line(checks: &[CheckResult], elapsed_us: u64) -> String {
-    totals(checks, elapsed_us) + &protocol_notes(checks)
-}
-
-/// The same without the notes on protocols.
-pub(in crate::report) fn totals(checks: &[CheckResult], elapsed_us: u64) -> String {
+/// The line below the table.
+pub(crate) fn total_line(account: &Account<'_>) -> String {
+    let checks = account.run.checks;
     if checks.is_empty() {
         return "\n0 checks\n".to_owned();
     }
@@ -160,5 +172,6 @@ pub(in crate::report) fn totals(checks: &[CheckResult], elapsed_us: u64) -> Stri
         checks.iter().filter_map(CheckResult::outcome).map(|outcome| outcome.decisions.statistics().distinct).sum();
     let states = counted(states, "state");
     let count = counted(checks.len() as u64, "check");
-    format!("\n{count}: {}; {states} in {}\n", groups.join(", "), elapsed(elapsed_us))
+    let warnings = paint(DOUBTFUL, with_warnings(account.warning_count()));
+    format!("\n{count}: {}{warnings}; {states} in {}\n", groups.join(", "), elapsed(account.run.elapsed_us))
 }

@@ -1,8 +1,8 @@
 //! Undecided properties in one line for each reason.
 
+use crate::account::undecided;
 use crate::engine::{StopReason, Verdict};
 use crate::report::numbers::counted;
-use crate::report::searches::undecided;
 use crate::report::style::{DOUBTFUL, paint};
 use crate::run::CheckOutcome;
 

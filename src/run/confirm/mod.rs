@@ -3,3 +3,4 @@
 pub(super) mod caveats;
 pub(super) mod coverage;
 pub(super) mod faults;
+pub(super) mod invariants;

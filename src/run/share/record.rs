@@ -7,6 +7,7 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
+use crate::caveats::Levels;
 use crate::cluster::{Entry, Instance};
 use crate::engine::{Decisions, Ended, Finding, Limits, Method, SearchRun, Statistics, StopReason, Subtotals};
 use crate::model::{NoOpDelivery, Reductions};
@@ -45,6 +46,8 @@ pub(crate) struct CheckDef {
     shapes: IndexMap<String, Vec<String>>,
     #[serde(default, skip_serializing_if = "IndexMap::is_empty")]
     not_tested: IndexMap<String, String>,
+    #[serde(default, skip_serializing_if = "Levels::is_empty")]
+    levels: Levels,
     /// Its warnings are in the outcome.
     #[serde(skip)]
     named_in_expect: Vec<String>,
@@ -222,6 +225,7 @@ impl OutcomeRecord {
             setting,
             sampled_steps,
             switched_off: Vec::new(),
+            denials: Vec::new(),
         })
     }
 }

@@ -26,6 +26,8 @@ pub(super) const KEYS: &[&str] = &[
     "limits",
     "undecided",
     "expect",
+    "deny",
+    "allow",
 ];
 /// The parameter whose value is the name of the check.
 pub(super) const PARAMETER: &str = "check";

@@ -1,9 +1,10 @@
 //! What a dynamic protocol declares for reports.
 
 use super::Dynamic;
+use super::samples::samples;
 use crate::behaviour::{Declaring, Input, Kind, NodeView, Reason, View, WorldView};
 use crate::running::{attempt, quietly};
-use crate::system::{Caption, Caveat, Grounds, Lane, ShownNode};
+use crate::system::{Caption, Caveat, Grounds, Lane, Rejections, ShownNode, ValuesOf};
 
 impl Declaring for Dynamic {
     fn lanes(&self) -> Vec<Lane> {
@@ -52,6 +53,12 @@ impl Declaring for Dynamic {
 
     fn grounds(&self, condition: usize, before: Option<&WorldView>, now: &WorldView) -> Option<Grounds> {
         attempt(|| self.reader(condition).grounds(&self.data, View::World(now), before.map(View::World))).ok()?
+    }
+
+    fn rejections(&self, condition: usize, states: &[Vec<u32>], source: ValuesOf) -> Option<Rejections> {
+        let condition = Some(&self.reader(condition).condition).filter(|condition| !condition.linearizable)?;
+        let values = || samples(condition, states, source, &self.data, &self.code);
+        quietly(|| attempt(|| self.code.code.rejections(&condition.name, &values))).ok()?
     }
 
     fn raised(&self, node: usize, reason: Reason, before: NodeView) -> Vec<Caveat> {

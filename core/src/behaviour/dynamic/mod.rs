@@ -3,6 +3,7 @@
 mod declaring;
 mod history;
 mod reader;
+mod samples;
 mod usage;
 
 use std::any::Any;

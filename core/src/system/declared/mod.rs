@@ -8,6 +8,7 @@ mod finding;
 mod handler;
 mod node;
 mod omissions;
+mod rejections;
 
 pub use caption::{Caption, Meaning};
 pub use caveat::{Caveat, CaveatKind, Reach};
@@ -15,6 +16,7 @@ pub use finding::Grounds;
 pub use handler::{Compiled, Excerpt, Handler};
 pub use node::{Lane, LaneKind, ShownNode, ShownTable, ShownTask};
 pub use omissions::Omissions;
+pub use rejections::{Rejections, ValuesOf};
 
 /// The declarations of a model. States are those of its system. A search never calls these methods.
 pub trait Declarations {
@@ -53,6 +55,11 @@ pub trait Declarations {
 
     /// The grounds of a property's finding in `state`, or in the step to it from `before`.
     fn grounds(&self, before: Option<&[u32]>, state: &[u32], property_ix: usize) -> Option<Grounds>;
+
+    /// After a search: what an invariant does in made-up states. `None` if the model cannot find that out.
+    fn rejections(&self, _property_ix: usize, _source: ValuesOf) -> Option<Rejections> {
+        None
+    }
 
     /// After a search: the caveats that need no [run](Self::reach) to confirm them. One that is complete has
     /// seen every state, or has proved the properties.

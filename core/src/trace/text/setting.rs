@@ -13,6 +13,14 @@ pub fn setting(instance: &Instance) -> String {
     if !params.is_empty() {
         parts[0] += &format!(" with {}", params.join(", "));
     }
+    parts.extend(circumstances(instance));
+    parts.join("; ")
+}
+
+/// The parts of the [`setting`] after the protocol and its parameters.
+#[doc(hidden)]
+pub fn circumstances(instance: &Instance) -> Vec<String> {
+    let mut parts = Vec::new();
     match instance.deviations.as_slice() {
         [] => {}
         [deviation] => parts.push(format!("deviation {deviation}")),
@@ -25,7 +33,7 @@ pub fn setting(instance: &Instance) -> String {
     if !assumptions.is_empty() {
         parts.push(format!("assuming {}", assumptions.join(", ")));
     }
-    parts.join("; ")
+    parts
 }
 
 fn network(environment: &Environment) -> String {

@@ -1,0 +1,26 @@
+//! Whether an invariant can fail at all.
+
+use serde::Deserialize;
+
+use crate::system::census::Lines;
+
+/// Where the values for made-up states come from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ValuesOf {
+    /// The search of this system. They do not depend on threads or on other checks.
+    Search,
+    /// Also every other search of the instance so far.
+    Instance,
+}
+
+/// What an invariant does in made-up states: mixtures of real values, and small changes of them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+pub struct Rejections {
+    /// The values in one state that it rejects, in words.
+    pub example: Option<String>,
+    /// The assertions that no state has failed. Without an example, the property itself.
+    pub idle: Vec<Lines>,
+    /// The fields that it reads, and that never change.
+    pub constant: Vec<String>,
+}

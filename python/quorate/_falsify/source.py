@@ -1,0 +1,108 @@
+"""What the source of a model says: the assertions of a property, and the values that handlers could give a field.
+
+A correct model may forbid a value that never occurs, as in `assert not node.failed`. Only its source shows that the
+value is possible at all.
+"""
+
+from __future__ import annotations
+
+import ast
+from contextlib import suppress
+from functools import cache
+
+from .._context import ModelError, context
+from .._unreached import File
+from .._values import encode
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+_TEXT_CHARS = 70
+_DEFINITIONS = (ast.FunctionDef, ast.Lambda)
+
+
+class Source:
+    def __init__(self, function: Any, modules: list[dict[str, Any]]) -> None:
+        files = {module["__file__"]: _Module.of(module) for module in modules}
+        code = function.__code__
+        self.path: str = code.co_filename
+        self._files = list(files.values())
+        self._own = files[self.path]
+        self.definition = self._own.definitions[code.co_firstlineno, code.co_name]
+        self.raises = {(path, line) for path, file in files.items() for line in file.raises}
+        compared = {it.value for it in ast.walk(self.definition) if isinstance(it, ast.Constant)}
+        named = {it for name in code.co_names if type(it := function.__globals__.get(name)) is str}
+        self.texts = sorted(named | {text for file in self._files for text in file.texts & compared})
+        """Those of the property that a role has too. A misspelt one is not among them."""
+
+    def assertions(self) -> list[Any]:
+        """Those of the property itself that no parameter switches off. A helper may have more than one caller needs."""
+        if isinstance(self.definition, ast.Lambda):
+            return []
+        return [it for it in self._own.file.enabled_nodes(self.definition, is_deep=True) if isinstance(it, ast.Assert)]
+
+    def lines(self, node: Any) -> dict[str, Any]:
+        if node is self.definition and len(self.assertions()) == 1:
+            (node,) = self.assertions()
+        name = context.files[self.path]
+        text = context.texts[name].split("\n")[node.lineno - 1].strip()
+        text = text[:_TEXT_CHARS] + "…" * (len(text) > _TEXT_CHARS)
+        return {"file": name, "line": node.lineno, "last_line": node.end_lineno, "text": text}
+
+    def constants(self, field: str) -> list[Any]:
+        """The encoded constants that some line assigns to the field."""
+        return [value for file in self._files for value in file.writes(field)[0]]
+
+    def is_computed(self, field: str) -> bool:
+        """Whether some line may give the field a value that is no constant."""
+        return any(file.writes(field)[1] for file in self._files)
+
+
+class _Module:
+    _known: dict[str, _Module] = {}  # noqa: RUF012
+
+    @classmethod
+    def of(cls, module: dict[str, Any]) -> _Module:
+        path = module["__file__"]
+        return cls._known.get(path) or cls._known.setdefault(path, cls(module))
+
+    def __init__(self, module: dict[str, Any]) -> None:
+        self.file = File(module, context.texts[context.files[module["__file__"]]], set(), set())
+        self._nodes = nodes = list(ast.walk(self.file.tree))
+        self.definitions = {_key(it): it for it in nodes if isinstance(it, _DEFINITIONS)}
+        self.raises = [it.lineno for it in nodes if isinstance(it, ast.Raise)]
+        in_classes = [inner for it in nodes if isinstance(it, ast.ClassDef) for inner in ast.walk(it)]
+        self.texts = {it.value for it in in_classes if isinstance(it, ast.Constant) and type(it.value) is str}
+        self.writes = cache(self._writes)
+
+    def _writes(self, field: str) -> tuple[list[Any], bool]:
+        assigned = {target: it.value for it in self._nodes if isinstance(it, ast.Assign) for target in it.targets}
+        constants = []
+        is_computed = False
+        for node in self._nodes:
+            if isinstance(node, ast.Attribute) and node.attr == field and isinstance(node.ctx, ast.Store):
+                values = self.file.constant(assigned[node]) if node in assigned else []
+                is_computed |= not values
+                with suppress(ModelError):
+                    constants += [encode(it) for it in values]
+            elif isinstance(node, ast.Expr) and isinstance(node.value, ast.Call):
+                is_computed |= _is_part(node.value.func, field)
+            elif isinstance(getattr(node, "ctx", None), ast.Store | ast.Del):
+                is_computed |= _is_part(node, field)
+        return constants, is_computed
+
+
+def _key(definition: Any) -> tuple[int, str]:
+    """The first line and the name of its code."""
+    first = min(it.lineno for it in (definition, *getattr(definition, "decorator_list", ())))
+    return first, getattr(definition, "name", "<lambda>")
+
+
+def _is_part(node: Any, field: str) -> bool:
+    """As in `self.field[key]` and `self.field.append`."""
+    while isinstance(node, ast.Attribute | ast.Subscript | ast.Call):
+        node = node.func if isinstance(node, ast.Call) else node.value
+        if getattr(node, "attr", None) == field:
+            return True
+    return False

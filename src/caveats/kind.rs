@@ -1,0 +1,219 @@
+//! The one table of caveats. Reports, `--deny` and `docs/warnings.md` all read it.
+
+use serde::{Deserialize, Serialize, Serializer};
+
+use crate::exit::Exit;
+
+/// How much a caveat matters.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Level {
+    /// It needs no action. Only `--verbose` and JSON have it.
+    Detail,
+    /// A verdict rests on it.
+    Note,
+    /// The check proves less than it seems to.
+    Warning,
+    /// It fails its check.
+    Error,
+}
+
+impl Level {
+    pub(crate) fn word(self) -> &'static str {
+        match self {
+            Self::Detail | Self::Note => "note",
+            Self::Warning => "warning",
+            Self::Error => "error",
+        }
+    }
+}
+
+impl Serialize for Level {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_str(self.word())
+    }
+}
+
+struct Row {
+    name: &'static str,
+    level: Level,
+    meaning: &'static str,
+    next_step: &'static str,
+}
+
+macro_rules! kinds {
+    ($($kind:ident, $name:literal, $level:ident, $meaning:literal, $next_step:literal;)*) => {
+        /// A kind of caveat.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+        pub(crate) enum Kind {
+            $(#[serde(rename = $name)] $kind,)*
+        }
+
+        impl Kind {
+            pub(crate) const ALL: &[Self] = &[$(Self::$kind,)*];
+            const ROWS: &[Row] =
+                &[$(Row { name: $name, level: Level::$level, meaning: $meaning, next_step: $next_step },)*];
+        }
+    };
+}
+
+kinds! {
+    NotTested, "not-tested", Warning,
+        "A property holds, but it had nothing to judge",
+        "change the instance or the property, or give the reason in `not_tested` of the spec";
+    CannotFail, "cannot-fail", Warning,
+        "An invariant, or one of its assertions, also passes in all made-up states",
+        "mend the model or the property, or add a deviation that breaks it";
+    BoundReached, "bound-reached", Warning,
+        "A bound of the model has cut some runs",
+        "raise the bound, or allow `bound-reached` to accept what holds up to it";
+    NeverRan, "never-ran", Warning,
+        "No step of any check has reached some lines of the model",
+        "allow more faults or use a larger instance, or remove the code";
+    NoProperty, "no-property", Warning,
+        "The model has no property",
+        "state what must always be true, or what must happen in the end";
+    UnusedFault, "unused-fault", Warning,
+        "A fault was allowed, and cannot happen in this instance",
+        "check the roles that the fault applies to, or remove it";
+    NeverActed, "never-acted", Warning,
+        "The search is the same without the deviation",
+        "add the fault or the nodes that the deviation needs";
+    MayNotAct, "may-not-act", Warning,
+        "A deviation was not seen to act in a real run",
+        "check a smaller instance with `--search full`";
+    Tested, "tested", Warning,
+        "The check tests something that its `not_tested` names",
+        "update the spec";
+    UndecidedAllowed, "undecided-allowed", Warning,
+        "A limit leaves properties undecided, and the check allows that",
+        "raise the limit, or use a smaller instance";
+    Undecidable, "undecidable", Warning,
+        "The chosen search or reduction cannot decide some properties",
+        "check these properties in another check";
+    WitnessMissing, "witness-missing", Warning,
+        "In the explorer: a `sometimes` property is never reached",
+        "use a larger instance, or allow the fault that it needs";
+    KinderStore, "kinder-store", Warning,
+        "The model of a store lacks a behaviour of its server that may matter here",
+        "turn that behaviour on, or make sure that the design does not depend on its absence";
+    Suspicious, "warning", Warning,
+        "A model or a program does what is probably a mistake, and violates no property",
+        "mend it, or allow `warning` if it is intended";
+    Missed, "missed", Warning,
+        "With `--against`: an edit breaks a property just beside the checks",
+        "mend the edit, and add the suggested check";
+    Unnoticed, "unnoticed", Warning,
+        "With `--against`: no check notices an edit",
+        "add a check or a property that shows the edit";
+    PropertyRemoved, "property-removed", Warning,
+        "With `--against`: a property of the base is no longer checked",
+        "restore the property, unless its removal is intended";
+
+    Idealised, "idealised", Note,
+        "A property holds because a parameter assumes a known failure away",
+        "run the command that shows the failure";
+    Assumes, "assumes", Note,
+        "The verdicts rest on something that was not checked",
+        "make sure that it is true of the real system";
+    NotExplored, "not-explored", Note,
+        "A behaviour of the real system is left out",
+        "make sure that the design does not depend on its absence";
+    Fairness, "fairness", Note,
+        "A property holds with strong fairness",
+        "try `--fairness weak`";
+    Retransmission, "retransmission", Note,
+        "A property holds if messages are repeated as the protocol declares",
+        "make sure that the real system repeats them";
+    CutRuns, "cut-runs", Note,
+        "An assumption has ended some runs early",
+        "check without the assumption too";
+    Observed, "observed", Note,
+        "States of real nodes are compared by what they show",
+        "let the observation cover all that affects a node";
+    Code, "code", Note,
+        "The verdicts assume something about real code",
+        "make sure that it is true of the code";
+    Intended, "intended", Note,
+        "The defaults of a protocol are violated on purpose",
+        "run the command that holds";
+    Oversight, "oversight", Note,
+        "A message, a timer or an answer never has an effect",
+        "handle it, or remove it";
+    UnusedAssumption, "unused-assumption", Note,
+        "The search is the same without an assumption",
+        "remove it from the check";
+    UnseenFault, "unseen-fault", Note,
+        "A fault was allowed, and the proof does not show whether it happens",
+        "check a smaller instance with `--search full`";
+
+    RulesOut, "rules-out", Detail,
+        "An example of a state that an invariant rejects",
+        "compare it with what the property is meant to forbid";
+    Setting, "setting", Detail,
+        "The time, bounds, reductions and assumptions of the check",
+        "try other options";
+    IgnoredDuration, "ignored-duration", Detail,
+        "A timer has a duration, and the check is untimed",
+        "use `--timing` if the design depends on durations";
+    NamedFacts, "named-facts", Detail,
+        "A proof recorded only the facts that `reads_fact` names",
+        "confirm a small instance with `--search full`";
+}
+
+impl Kind {
+    /// With one of these, a check that passes may show nothing. New projects deny them.
+    const EMPTY_GREEN: &[Self] = &[Self::NotTested, Self::BoundReached, Self::Missed];
+
+    /// The lines that deny these, for a profile or a spec.
+    pub(crate) fn denied_in_new_projects() -> String {
+        let names: toml_edit::Array = Self::EMPTY_GREEN.iter().map(|kind| kind.name()).collect();
+        format!("# These warnings fail a check. \"warnings\" stands for all of them.\ndeny = {names}\n")
+    }
+
+    fn row(self) -> &'static Row {
+        &Self::ROWS[self as usize]
+    }
+
+    pub(crate) fn name(self) -> &'static str {
+        self.row().name
+    }
+
+    /// Its level where it is neither denied nor allowed.
+    pub(crate) fn level(self) -> Level {
+        self.row().level
+    }
+
+    pub(crate) fn meaning(self) -> &'static str {
+        self.row().meaning
+    }
+
+    pub(crate) fn next_step(self) -> &'static str {
+        self.row().next_step
+    }
+
+    /// How a check ends that denies it. Only `missed` comes with a counterexample.
+    pub(crate) fn exit(self) -> Exit {
+        if self == Self::Missed { Exit::Differs } else { Exit::Undecided }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_manual_lists_every_kind() {
+        const HEAD: &str = "| name | level | meaning | next step |\n|---|---|---|---|\n";
+        let row = |Row { name, level, meaning, next_step }: &Row| {
+            format!("| `{name}` | {} | {meaning} | {next_step} |\n", format!("{level:?}").to_lowercase())
+        };
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/warnings.md");
+        let page = std::fs::read_to_string(path).unwrap();
+        let (prose, table) = page.split_once(HEAD).unwrap();
+        let rows: String = Kind::ROWS.iter().map(row).collect();
+        match std::env::var_os("QUORATE_BLESS") {
+            Some(_) => std::fs::write(path, [prose, HEAD, &rows].concat()).unwrap(),
+            None => assert_eq!(table, rows, "QUORATE_BLESS=1 writes the table"),
+        }
+    }
+}
