@@ -17,7 +17,7 @@ from ._frames import new_frame, plans, register
 from ._inputs import Inputs
 from ._labels import declarations
 from ._mentions import mentions
-from ._mistakes import alternative, as_statement, asserted, mistakes, raise_mistake, tested, unsuppressed
+from ._mistakes import mistakes, raise_mistake, unsuppressed
 from ._nodes import Durable, prepare
 from ._properties import conditions
 from ._revision import revision
@@ -44,16 +44,12 @@ _BUILTINS = {
     "id": _purity.model_id,
     "set": _order.Set,
     "sorted": _order.model_sorted,
-    "_quorate_alternative": alternative,
-    "_quorate_as_statement": as_statement,
-    "_quorate_asserted": asserted,
     "_quorate_frame": new_frame,
     "_quorate_is": isinstance,
     "_quorate_iter": iter,
     "_quorate_mistakes": mistakes,
     "_quorate_next": _next,
     "_quorate_raise_mistake": raise_mistake,
-    "_quorate_tested": tested,
     "_quorate_unsuppressed": unsuppressed,
     "_quorate_used": note_use,
     "_quorate_ordered": _order.ordered,

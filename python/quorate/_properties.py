@@ -45,6 +45,8 @@ class Condition:
         self.returns = False
         self.failed_at: list[tuple[str, int]] = []
         """The line at which its last call has failed, if it has."""
+        self.failed_within: list[tuple[str, int]] = []
+        """All lines that the last failed assertion has passed."""
 
     def describe(self) -> dict[str, Any]:
         """Finds what it reads, once the model has loaded."""
@@ -105,7 +107,8 @@ class Condition:
         except AssertionError as failed:
             if self.is_witness:
                 raise
-            self.failed_at = places = own_places(failed)[-1:]
+            self.failed_within = own_places(failed)
+            self.failed_at = places = self.failed_within[-1:]
             if str(failed):
                 return f"{failed}{self._origin(places)}"
             line = "".join(f" ({source_line(*place)})" for place in places)

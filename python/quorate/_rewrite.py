@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import ast
 
-from ._constant_tests import constant_names, is_named_constant, is_quantifier, refuse_constant_tests, refuse_syntax
 from ._context import context
 from ._mentions import Mentions, mentions
 from ._probes import probed
@@ -18,7 +17,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from types import CodeType
-    from typing import Any
+    from typing import Any, NoReturn
 
 asserting: set[tuple[str, int, str]] = set()
 """File, first line and name of each function that has `assert` or `raise`."""
@@ -39,15 +38,12 @@ _UNITS = {
     **dict.fromkeys(("at_most", "ex", "seconds", "timeout", "ttl", "visibility"), 1000),
 }
 """The same for keyword arguments."""
-_EQUALITIES = (ast.Eq, ast.Is, ast.IsNot, ast.NotEq)
 _LOCAL_WAITS = ("choose", "sleep", "until")
 
 
 def compile_model(source: str, path: str) -> CodeType:
     tree = ast.parse(source, path)
-    if path in context.files:
-        refuse_constant_tests(tree, path)
-    tree = _Rewriter(path, constant_names(tree)).visit(probed(tree, path))
+    tree = _Rewriter(path).visit(probed(tree, path))
     # With `-O`, the asserts of the properties would be removed.
     return compile(tree, path, "exec", dont_inherit=True, optimize=0)
 
@@ -72,11 +68,8 @@ def _name(node: Any) -> str:
     return getattr(node, "id", None) or getattr(node, "attr", "")
 
 
-def _is_data(node: Any) -> bool:
-    """Whether it takes a value of a state, or selects some."""
-    if isinstance(node, ast.ListComp):
-        return any(it.ifs for it in node.generators) and (isinstance(node.elt, ast.Name) or _is_data(node.elt))
-    return isinstance(node, ast.Attribute | ast.Subscript)
+def _refuse(path: str, node: Any, message: str) -> NoReturn:
+    raise SyntaxError(message, (path, node.lineno, node.col_offset + 1, None))
 
 
 def _fields(*nodes: Any) -> set[str]:
@@ -84,15 +77,12 @@ def _fields(*nodes: Any) -> set[str]:
 
 
 class _Rewriter(ast.NodeTransformer):
-    def __init__(self, path: str, constants: set[str]) -> None:
-        self.path, self.constants = path, constants
+    def __init__(self, path: str) -> None:
+        self.path = path
         self.mentions = mentions if path in context.files else Mentions()
         self.prefix = ""
         """Of the qualified names in the current scope."""
-        self.is_lowered = self.is_asserted = False
-        self.parameters: set[str] = set()
-        self.data: set[str] = set()
-        """The variables that were last assigned a part of a state. Their `assert` means "not empty"."""
+        self.is_lowered = False
 
     def visit_Set(self, node: Any) -> Any:
         return _call("_quorate_ordered", self.generic_visit(node))
@@ -108,65 +98,22 @@ class _Rewriter(ast.NodeTransformer):
     def _is_plain_model_code(self) -> bool:
         return not self.is_lowered and self.path in context.files
 
-    def _tested(self, node: Any) -> Any:
-        """An expression whose truth is used."""
-        if isinstance(node, ast.BoolOp):
-            node.values = list(map(self._tested, node.values))
-        elif isinstance(node, ast.UnaryOp) and isinstance(node.op, ast.Not):
-            node.operand = self._tested(node.operand)
-        elif isinstance(node, ast.Name | ast.Attribute | ast.Call) and self._is_plain_model_code():
-            # `_reach` would take a text for the name of a field.
-            name = ast.Constant(b"" if getattr(node, "id", "") in self.parameters else _name(node).encode())
-            node = _call("_quorate_tested", node)
-            node.args.append(ast.copy_location(name, node))
-        return node
-
-    def visit_BoolOp(self, node: Any) -> Any:
-        self.generic_visit(node)
-        if isinstance(node.op, ast.Or) and self.path in context.files:
-            follows_constant = False
-            for ix, value in enumerate(node.values):
-                if follows_constant and is_named_constant(value, self.constants):
-                    node.values[ix] = _call("_quorate_alternative", value)
-                    node.values[ix].args.append(ast.copy_location(ast.Constant(self.is_asserted), value))
-                else:
-                    follows_constant = isinstance(value, ast.Compare) and isinstance(value.ops[-1], _EQUALITIES)
-                    follows_constant = follows_constant and is_named_constant(value.comparators[-1], self.constants)
-        return node
-
-    def visit_If(self, node: Any) -> Any:
-        self.generic_visit(node)
-        node.test = self._tested(node.test)
-        return node
-
-    visit_IfExp = visit_If  # noqa: N815
+    def visit_Expr(self, node: Any) -> Any:
+        """`_falsify` cannot see a missing `assert`. `all` or `any` of calls may be there for their effects."""
+        test = node.value
+        if isinstance(test, ast.Call) and getattr(test.func, "id", "") in ("all", "any") and test.args:
+            test = getattr(test.args[0], "elt", None)
+        if isinstance(test, ast.BoolOp):
+            test = test.values[-1]
+        if isinstance(test, ast.Compare) or isinstance(test, ast.UnaryOp) and isinstance(test.op, ast.Not):
+            _refuse(self.path, node, "the result of this test is not used; put `assert`, `return` or `_ =` before it")
+        return self.generic_visit(node)
 
     def visit_Assert(self, node: Any) -> Any:
-        is_checked = isinstance(node.test, ast.Name | ast.Call | ast.ListComp) and self._is_plain_model_code()
-        is_checked &= getattr(node.test, "id", "") not in self.data and not _is_data(node.test)
-        self.is_asserted = True
-        self.visit_If(node)
-        self.is_asserted = False
-        node.test = _call("_quorate_asserted", node.test) if is_checked else node.test
-        return node
-
-    def visit_comprehension(self, node: Any) -> Any:
-        self.generic_visit(node)
-        node.ifs = list(map(self._tested, node.ifs))
-        return node
-
-    def visit_Return(self, node: Any) -> Any:
-        self.generic_visit(node)
-        if isinstance(node.value, ast.BoolOp | ast.UnaryOp):
-            node.value = self._tested(node.value)
-        return node
-
-    def visit_Expr(self, node: Any) -> Any:
-        self.generic_visit(node)
-        call = node.value.elt if isinstance(node.value, ast.ListComp) else node.value
-        if isinstance(call, ast.Call) and self._is_plain_model_code():
-            call.func = _call("_quorate_as_statement", call.func)
-        return node
+        """`_falsify` does not cover the assertions of handlers."""
+        if isinstance(node.test, ast.Tuple | ast.GeneratorExp):
+            _refuse(self.path, node, "this is always true; write `assert test, message` or `assert all(...)`")
+        return self.generic_visit(node)
 
     def visit_Attribute(self, node: Any) -> Any:
         """These methods are written in C, where `_purity` cannot guard them."""
@@ -175,12 +122,11 @@ class _Rewriter(ast.NodeTransformer):
             self._note_awaited(node.value)
         self.mentions.attributes.add((getattr(node.value, "id", ""), node.attr))
         if owner in ("date", "datetime") and node.attr in ("now", "today", "utcnow"):
-            refuse_syntax(self.path, node, "a model cannot read the clock; use a timer")
+            _refuse(self.path, node, "a model cannot read the clock; use a timer")
         return self.generic_visit(node)
 
     def visit_arg(self, node: Any) -> Any:
         """An annotation such as `int | Entry` stays as it is."""
-        self.parameters.add(node.arg)
         return node
 
     def visit_alias(self, node: Any) -> Any:
@@ -233,8 +179,6 @@ class _Rewriter(ast.NodeTransformer):
         found += [(it.value, unit) for it in node.keywords if it.arg == "time"]
         found += [(it.value, _UNITS[it.arg]) for it in node.keywords if it.arg in _UNITS]
         self.mentions.durations += [(self.path, *duration) for duration in found]
-        if is_quantifier(node) and node.args and isinstance(node.args[0], ast.GeneratorExp | ast.ListComp):
-            node.args[0].elt = self._tested(node.args[0].elt)
         if name == "isinstance" and node.args:
             node.args[0] = _used(node.args[0])
         return node
@@ -242,8 +186,6 @@ class _Rewriter(ast.NodeTransformer):
     def visit_Assign(self, node: Any) -> Any:
         self.generic_visit(node)
         targets = getattr(node, "targets", None) or [node.target]
-        names = {it.id for it in targets if isinstance(it, ast.Name)}
-        self.data = self.data | names if _is_data(node.value) else self.data - names
         if isinstance(node.value, ast.Call) and any(getattr(it, "id", "_") != "_" for it in targets):
             node.value = _used(node.value)
         return node
@@ -260,8 +202,6 @@ class _Rewriter(ast.NodeTransformer):
         self.generic_visit(node)
         if isinstance(node.ops[0], ast.Is | ast.IsNot):
             node.left = _used(node.left)
-        elif isinstance(node.comparators[0], ast.Constant) or isinstance(node.left, ast.Attribute):
-            node.left = self._tested(node.left)
         return node
 
     def visit_Match(self, node: Any) -> Any:

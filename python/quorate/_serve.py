@@ -146,6 +146,12 @@ class _Server:
                 from ._safeguards import safeguards
 
                 return {"safeguards": safeguards(self.loader.modules, self.loader.texts)}
+            if request["op"] == "falsify":
+                from ._falsify import falsify
+
+                context.phase = OTHER
+                sys.stdout = self.discard
+                return falsify(request, self.loader.modules, lambda made_up: self.run(made_up, _first_order))
             if request["op"] == "forget":
                 return _steps.forget_call(request)
             reached.clear()
@@ -178,7 +184,7 @@ class _Server:
         if context.mistake:
             raise context.mistake
         traits = {"repeats": True, "labels": True, "probes": True, "compares": True, "interpreter": sys.executable}
-        traits |= {"sources": True, "explains": True, "shows": True, "forgets": True}
+        traits |= {"sources": True, "explains": True, "shows": True, "forgets": True, "falsifies": True}
         traits["store_actions"] = any(node._role._is_store for node in context.nodes)
         files = {"files": self.loader.texts, "inputs": self.loader.inputs}
         return {"version": VERSION, "model": model, **files, **traits}

@@ -23,6 +23,7 @@ _IMPOSSIBLE = ("AssertionError", "NotImplementedError", "assert_never")
 _TAKING_METHODS = ("choose", "set_timer", "try_save")
 _EXITS = (ast.Break, ast.Continue, ast.Raise, ast.Return)
 _TEXT_CHARS = 100
+_FAULTS = {"TimeoutError": "timeouts", "ConnectionError": "crashes", "disconnected": "crashes", "start": "crashes"}
 
 
 def unreached(reached: set[int], modules: list[dict[str, Any]], texts: dict[str, str]) -> list[dict[str, Any]]:
@@ -31,7 +32,7 @@ def unreached(reached: set[int], modules: list[dict[str, Any]], texts: dict[str,
     Without any, the ranges that are not meant to run follow, marked as `off`.
     """
     wanted: set[str] = set()
-    files = [_File(module, texts[context.files[module["__file__"]]], reached, wanted) for module in modules]
+    files = [File(module, texts[context.files[module["__file__"]]], reached, wanted) for module in modules]
     idle = [(file, method) for file in files for method in file.idle_methods]
     excused = _used_elsewhere(files, idle)
     while due := [it for it in idle if it[1].name in wanted or it[1] not in excused]:
@@ -45,7 +46,7 @@ def unreached(reached: set[int], modules: list[dict[str, Any]], texts: dict[str,
     return found
 
 
-def _used_elsewhere(files: list[_File], idle: list[tuple[_File, Any]]) -> set[Any]:
+def _used_elsewhere(files: list[File], idle: list[tuple[File, Any]]) -> set[Any]:
     """The idle methods that a property or a branch which is off may lead to. A property changes no field."""
     in_idle = {node for file, method in idle for node in file.enabled_nodes(method, is_deep=True)}
     pending = [node for file in files for node in ast.walk(file.tree) if node not in in_idle]
@@ -84,7 +85,7 @@ def _is_impossible(statement: Any) -> bool:
     return getattr(getattr(value, "func", value), "id", None) in _IMPOSSIBLE
 
 
-class _File:
+class File:
     """A module of the model. `wanted` collects the names in the code that has run, or is reported."""
 
     def __init__(self, module: dict[str, Any], text: str, reached: set[int], wanted: set[str]) -> None:
@@ -145,7 +146,7 @@ class _File:
             self._want(statement, is_deep=False)
             if not isinstance(statement, FUNCTIONS) or self._is_entered(statement):
                 for inner, block in self._enabled(statement):
-                    is_fixed = isinstance(statement, ast.Match) and self._constant(statement.subject)
+                    is_fixed = isinstance(statement, ast.Match) and self.constant(statement.subject)
                     if not (is_fixed and self._is_skipped(block[0])):
                         self._block(block, None if block is getattr(statement, "orelse", None) else inner)
             if self._exits(statement):
@@ -164,7 +165,15 @@ class _File:
         shown = shown or sorted({getattr(header, "pattern", header).lineno, body[0].lineno})
         text = " ".join(self._lines[line - 1].strip() for line in shown)
         file, text = context.files[self._module["__file__"]], text[:_TEXT_CHARS] + "…" * (len(text) > _TEXT_CHARS)
-        self.found.append({"file": file, "line": start.lineno, "last_line": body[-1].end_lineno, "text": text})
+        lines = {"file": file, "line": start.lineno, "last_line": body[-1].end_lineno, "text": text}
+        self.found.append({**lines, "fault": self._fault(header, start.lineno)})
+
+    def _fault(self, header: Any, line: int) -> str | None:
+        """The fault that a block handles, if its `except` or its method says so."""
+        names = [it.name for _, it in self._functions if it.lineno <= line <= it.end_lineno]
+        if isinstance(header, ast.ExceptHandler) and header.type:
+            names[:0] = [getattr(it, "id", "") or getattr(it, "attr", "") for it in ast.walk(header.type)]
+        return next((_FAULTS[name] for name in names if name in _FAULTS), None)
 
     def off(self, statements: list[Any]) -> dict[str, Any]:
         lines = {"line": statements[0].lineno, "last_line": statements[-1].end_lineno}
@@ -184,7 +193,7 @@ class _File:
         end = self._end(body)
         for statement in body[:end]:
             # Only a run shows which case of a constant is taken.
-            is_fixed = isinstance(statement, ast.Match) and self._constant(statement.subject)
+            is_fixed = isinstance(statement, ast.Match) and self.constant(statement.subject)
             enabled = [] if is_fixed else [block for _, block in self._enabled(statement)]
             for _, block in blocks(statement):
                 yield from self._off_within(block) if block in enabled else [block]
@@ -245,13 +254,13 @@ class _File:
         if isinstance(test, ast.BoolOp):
             truths, deciding = list(map(self._truth, test.values)), isinstance(test.op, ast.Or)
             return deciding if deciding in truths else None if None in truths else not deciding
-        values = self._constant(test)
+        values = self.constant(test)
         return bool(values[0]) if values else None
 
-    def _constant(self, expression: Any) -> list[Any]:
+    def constant(self, expression: Any) -> list[Any]:
         """The value of an expression over global names, which no step changes. Empty for any other."""
         for node in ast.walk(expression):
-            is_variable = isinstance(node, ast.Name) and node.id in self._locals[id(expression)]
+            is_variable = isinstance(node, ast.Name) and node.id in self._locals.get(id(expression), ())
             if is_variable or isinstance(node, ast.Call) and getattr(node.func, "id", "") not in _PURE_CALLS:
                 return []
         try:

@@ -49,6 +49,9 @@ def check(target: str | os.PathLike[str], /, *, params: dict[str, Any] | None = 
 
     Other keywords are the options of the command, with `_` for `-`: `deviation="no-save"`, `max_time="30s"`,
     `crashes={"total": 1, "of": ["client"]}`, `keep_going=True`. A list repeats its option.
+
+    A warning becomes a `CheckWarning`. With `deny="warnings"`, or a list of names, it raises `CheckError`, and
+    `allow` silences it.
     """
     __tracebackhide__ = True
     folder = _folder_with(target, Path(sys._getframe(1).f_globals.get("__file__", "test")).resolve().parent)
@@ -69,9 +72,7 @@ def check(target: str | os.PathLike[str], /, *, params: dict[str, Any] | None = 
             raise kind(f"`{shown}` in {folder} exits with {ran.returncode}\n\n{ran.stdout}{ran.stderr}".rstrip())
         report: dict[str, Any] = json.loads(file.read_text(encoding="utf-8"))
     for checked in report["checks"]:
-        of_search = checked.get("warnings", [])
-        others = [it for it in checked.get("caveats", ()) if it["level"] == "warning" and it not in of_search]
-        for warning in (*of_search, *others):
+        for warning in (it for it in checked.get("caveats", ()) if it["level"] == "warning"):
             warnings.warn(f"{checked['name']}: {warning['sentence']}", CheckWarning, stacklevel=2)
     against = report.get("against") or {}
     for edit in against.get("edits", ()):

@@ -39,9 +39,7 @@ pub(crate) use change::{ChangeAccount, Topic, diff};
 pub(crate) use denial::{denials, denied_so_far, deny};
 pub(crate) use finding::{Finding, open_command};
 pub(crate) use headline::{Headline, Tone, with_warnings};
-pub(crate) use reasons::{
-    OUT_OF_TIME, UnsupportedRow, error_text, failing_traces, failure_text, failures_first, trace_of, undecided,
-};
+pub(crate) use reasons::{OUT_OF_TIME, UnsupportedRow, error_text, failing_traces, failure_text, trace_of, undecided};
 pub(crate) use run::RunResult;
 pub(crate) use setting::setting;
 pub(crate) use shared::Shared;

@@ -5,7 +5,6 @@ use serde::Serialize;
 use crate::engine::{Method, StopReason};
 use crate::exit::Exit;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Denial, Failure, Unsupported};
-use crate::sort::Arrange;
 use crate::text::visible::visible;
 use crate::trace::Trace;
 
@@ -37,13 +36,7 @@ impl<'a> UnsupportedRow<'a> {
     }
 }
 
-/// The checks by severity: failed, undecided, interrupted, passed. Each group keeps its order.
-pub(crate) fn failures_first(checks: &[CheckResult]) -> Vec<&CheckResult> {
-    let mut sorted: Vec<&CheckResult> = checks.iter().collect();
-    sorted.arrange_by_key(|checked| severity(checked));
-    sorted
-}
-
+/// Failed, undecided, interrupted, passed.
 pub(super) fn severity(checked: &CheckResult) -> u8 {
     match checked.exit() {
         Exit::Differs | Exit::Usage | Exit::NothingSelected | Exit::Internal => 0,

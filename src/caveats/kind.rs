@@ -96,6 +96,9 @@ kinds! {
     KinderStore, "kinder-store", Warning,
         "The model of a store lacks a behaviour of its server that may matter here",
         "turn that behaviour on, or make sure that the design does not depend on its absence";
+    SetupFailed, "setup-failed", Warning,
+        "The setup of a check of programs has continued after an error",
+        "mend the setup, or silence an error that is expected";
     Suspicious, "warning", Warning,
         "A model or a program does what is probably a mistake, and violates no property",
         "mend it, or allow `warning` if it is intended";
@@ -162,7 +165,7 @@ kinds! {
 
 impl Kind {
     /// With one of these, a check that passes may show nothing. New projects deny them.
-    const EMPTY_GREEN: &[Self] = &[Self::NotTested, Self::BoundReached, Self::Missed];
+    const EMPTY_GREEN: &[Self] = &[Self::NotTested, Self::BoundReached, Self::SetupFailed, Self::Missed];
 
     /// The lines that deny these, for a profile or a spec.
     pub(crate) fn denied_in_new_projects() -> String {

@@ -244,7 +244,8 @@ impl Search {
             check.expect = others.map(|card| (card.name, Expected::Anything)).collect();
             let runner =
                 Runner::default().paths(Paths::All).stop_when(if first { StopWhen::Violated } else { StopWhen::Never });
-            let mut checked = runner.check_one(&Job::of(check, entry), &Reporter { search: self, stopping });
+            let mut checked =
+                runner.falsifying().check_one(&Job::of(check, entry), &Reporter { search: self, stopping });
             checked.apply_hints(entry, &[]);
             match &checked.conclusion {
                 CheckConclusion::Searched(outcome) => {

@@ -21,7 +21,7 @@ pub use error::Error;
 pub use options::ModelOptions;
 pub use properties::SelectedProperties;
 pub(crate) use properties::unknown_target;
-pub use scaffold::{NewCrate, Origin};
+pub use scaffold::{NewCrate, Origin, project_settings};
 pub use select::Selection;
 pub(crate) use select::{CheckPlan, Purpose};
 pub use workspace::Workspace;

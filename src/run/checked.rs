@@ -203,6 +203,7 @@ impl CheckOutcome {
             setting: None,
             sampled_steps: None,
             switched_off: Vec::new(),
+            denials: Vec::new(),
         }
     }
 

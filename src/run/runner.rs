@@ -88,7 +88,7 @@ impl<'a> Runner<'a> {
     /// `model` is set for a check without a spec.
     pub(crate) fn for_profile(profile: &Profile, model: Option<&ModelOptions>, are_properties_named: bool) -> Self {
         let runner = Self::default().threads(profile.threads).total_time(profile.time_in_all);
-        let policy = Policy { method: Method::Auto, census: CensusOf::Limited };
+        let policy = Policy { method: Method::Auto, census: CensusOf::Limited, falsifies: true };
         let runner = Self { finds_unused: true, policy, ..runner };
         let Some(model) = model else { return runner };
         let stop_when = if model.keeps_going() { StopWhen::Never } else { StopWhen::Violated };
@@ -129,6 +129,12 @@ impl<'a> Runner<'a> {
     /// Gives each check a [census](crate::run::Checked::census), also one that reaches no limit.
     pub fn census_of_all(self) -> Self {
         Self { policy: Policy { census: CensusOf::All, ..self.policy }, ..self }
+    }
+
+    /// Also asks whether the invariants that hold could fail.
+    #[cfg(feature = "explorer")]
+    pub(crate) fn falsifying(self) -> Self {
+        Self { policy: Policy { falsifies: true, ..self.policy }, ..self }
     }
 
     /// Ends the run early once `flag` is set.

@@ -126,6 +126,7 @@ impl Warning {
                 CaveatKind::BoundReached => Kind::BoundReached,
                 CaveatKind::KinderStore => Kind::KinderStore,
                 CaveatKind::Warning => Kind::Suspicious,
+                CaveatKind::SetupFailed => Kind::SetupFailed,
                 CaveatKind::Assumes => Kind::Assumes,
                 CaveatKind::NotExplored => Kind::NotExplored,
             },

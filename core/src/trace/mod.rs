@@ -56,7 +56,7 @@ pub use read::TraceError;
 pub use record::steps;
 pub use replay::{Replay, replay, retake};
 pub use text::brief::{brief, brief_labelled, outline_labelled};
-pub use text::setting::{setting, time};
+pub use text::setting::{circumstances, setting, time};
 pub use text::story::{outcome, outline, story, story_labelled};
 pub use whole::{in_whole, until_stuck};
 pub use written::Written;

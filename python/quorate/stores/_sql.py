@@ -87,8 +87,8 @@ def _rows(verb: Any, table: str, id: Any, where: Where = None, columns: Any = No
 def _key(id: Any, where: Where) -> Any:
     """The key of a write, or None for all rows. A None that is given may be a NULL, which matches no row."""
     if id is None and where is None:
-        refuse("`id` is None, which in SQL matches no row; test for None first, or leave `id` out for all rows")
-    if id is None:
+        caveat("warning", "a write with `id=None` applies to all rows; `id = NULL` would match none, so leave `id` out")
+    elif id is None:
         caveat("warning", "a write with `id=None` applies to all rows that match `where`; `id = NULL` would match none")
     return None if id is ... else id
 

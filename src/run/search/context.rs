@@ -36,10 +36,12 @@ pub(crate) struct Policy {
     /// The search of a check that names none.
     pub(crate) method: Method,
     pub(crate) census: CensusOf,
+    /// Whether to ask if the invariants that hold could fail.
+    pub(crate) falsifies: bool,
 }
 
 impl Policy {
-    pub(crate) const PLAIN: Self = Self { method: Method::Full, census: CensusOf::None };
+    pub(crate) const PLAIN: Self = Self { method: Method::Full, census: CensusOf::None, falsifies: false };
 }
 
 /// A check that has started.

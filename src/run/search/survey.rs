@@ -6,6 +6,7 @@ use crate::auto::Decided;
 use crate::engine::Phase;
 use crate::run::checked::CheckOutcome;
 use crate::run::confirm::faults::TakenSteps;
+use crate::run::confirm::invariants::falsified;
 use crate::run::interrupt::Until;
 use crate::run::warning::{Warning, cut_runs, is_proved, warnings_of};
 use crate::running::attempt;
@@ -43,6 +44,9 @@ pub(super) fn survey(context: &Context<'_>, built: &Built<'_>, decided: Decided)
     if outcome.violated().next().is_none() {
         outcome.fingerprint = decisions.has_seen_all().then(|| system.fingerprint()).flatten();
         warnings.extend(notes.into_iter().map(|sentence| Warning::OfCode { sentence }));
+    }
+    if policy.falsifies {
+        warnings.extend(falsified(check, entry, system, decisions, &warnings, &progress_in_time));
     }
     outcome.warnings = warnings;
     outcome.not_explored.extend(entry.not_explored().into_iter().map(str::to_owned));

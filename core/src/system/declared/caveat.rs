@@ -18,24 +18,8 @@ pub enum CaveatKind {
     Assumes,
     /// A behaviour of the real system is left out.
     NotExplored,
-}
-
-impl CaveatKind {
-    /// The keyword in the model protocol and in reports.
-    pub fn word(self) -> &'static str {
-        match self {
-            Self::BoundReached => "bound-reached",
-            Self::KinderStore => "kinder-store",
-            Self::Warning => "warning",
-            Self::Assumes => "assumes",
-            Self::NotExplored => "not-explored",
-        }
-    }
-
-    /// Whether it needs no action.
-    pub fn is_note(self) -> bool {
-        matches!(self, Self::Assumes | Self::NotExplored)
-    }
+    /// The setup of a check of programs has continued after an error.
+    SetupFailed,
 }
 
 /// A limit of the verdicts of a check.
@@ -85,7 +69,7 @@ impl fmt::Display for Caveat {
         let start = match self.kind {
             CaveatKind::BoundReached => "a bound was reached: ",
             CaveatKind::KinderStore => "the store is kinder than its server: ",
-            CaveatKind::Warning => "",
+            CaveatKind::Warning | CaveatKind::SetupFailed => "",
             CaveatKind::Assumes => "assumes: ",
             CaveatKind::NotExplored => "not explored: ",
         };
