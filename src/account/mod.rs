@@ -15,6 +15,7 @@
 //! | `walks` | the account of random walks |
 //! | `change`, `survey` | what has changed since a base, and why; what an edit does beside the checks |
 
+mod attempts;
 mod cause;
 mod caveat;
 mod change;
@@ -31,6 +32,7 @@ mod unstarted;
 mod walks;
 mod whole;
 
+pub(crate) use attempts::clear;
 pub(crate) use cause::{Cause, deviations};
 pub(crate) use caveat::{Caveat, STALE_MESSAGES, SYMMETRY, caveats};
 #[cfg(feature = "explorer")]

@@ -72,7 +72,11 @@ pub(crate) fn failure_text(checked: &CheckResult, outcome: &CheckOutcome, failur
         Failure::WitnessMissing { property_ix } => checked.options_for(*property_ix).map(|it| format!("it needs {it}")),
         _ => None,
     };
-    untested.map_or_else(|| format!("{name}{failure}"), |reason| format!("{name}not tested: {reason}"))
+    let known = match failure {
+        Failure::Undecided { property_ix, .. } => super::clear(outcome, *property_ix),
+        _ => String::new(),
+    };
+    untested.map_or_else(|| format!("{name}{failure}{known}"), |reason| format!("{name}not tested: {reason}"))
 }
 
 /// Why a property is undecided.

@@ -145,6 +145,9 @@ kinds! {
     UnusedAssumption, "unused-assumption", Note,
         "The search is the same without an assumption",
         "remove it from the check";
+    Attempt, "attempt", Note,
+        "How far a search came with the undecided properties, or why it gave up",
+        "raise the limit, select one property, or remove what the note names";
     UnseenFault, "unseen-fault", Note,
         "A fault was allowed, and the proof does not show whether it happens",
         "check a smaller instance with `--search full`";

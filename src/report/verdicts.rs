@@ -57,14 +57,6 @@ pub(super) fn expected(check: &CheckRequest, properties: &[PropertyCard]) -> Str
     words.text()
 }
 
-/// How deep the search for an undecided property was complete. The text starts with a semicolon.
-pub(super) fn clear(outcome: &CheckOutcome, property_ix: usize) -> String {
-    let kind = outcome.properties[property_ix].kind;
-    let found = if kind.is_witness() { "not reached" } else { "no violation" };
-    let steps = outcome.decisions.clear_steps(property_ix, kind);
-    steps.map(|steps| format!("; {found} in the first {}", counted(steps.into(), "step"))).unwrap_or_default()
-}
-
 /// The width of the column with the kinds of these properties.
 pub(super) fn kind_width(properties: &[PropertyCard]) -> usize {
     properties.iter().map(|card| card.kind.word().len()).fold("no-deadlock".len(), usize::max)

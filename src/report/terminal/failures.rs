@@ -3,12 +3,11 @@
 use super::detail::Layout;
 use super::table::status_word;
 use crate::account::undecided;
-use crate::account::{OUT_OF_TIME, error_text, failing_traces};
+use crate::account::{OUT_OF_TIME, clear, error_text, failing_traces};
 use crate::cluster::HANDLERS_BEHAVE;
 use crate::exit::Exit;
 use crate::program;
 use crate::report::style::{BAD, DOUBTFUL, FAINT, STRONG, paint};
-use crate::report::verdicts::clear;
 use crate::run::{CheckConclusion, CheckOutcome, CheckResult, Failure};
 use crate::spec::Size;
 use crate::text::shell::shell_word;

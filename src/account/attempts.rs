@@ -1,0 +1,61 @@
+//! What is known of undecided properties, and why each search has left them so.
+
+use super::caveat::Caveat;
+use crate::caveats::Kind;
+use crate::engine::{Attempt, StopReason, Verdict};
+use crate::run::CheckOutcome;
+use crate::spec::Expected;
+use crate::text::numbers::{count, counted};
+
+/// More properties than this are only counted.
+const NAMES_MAX: usize = 3;
+
+/// How deep the search for an undecided property was complete. The text starts with a semicolon.
+pub(crate) fn clear(outcome: &CheckOutcome, property_ix: usize) -> String {
+    let kind = outcome.properties[property_ix].kind;
+    let found = if kind.is_witness() { "not reached" } else { "no violation" };
+    let steps = outcome.decisions.clear_steps(property_ix, kind);
+    steps.map(|steps| format!("; {found} in the first {}", counted(steps.into(), "step"))).unwrap_or_default()
+}
+
+/// A note for each search, if the check lacks a verdict that it has asked for.
+pub(super) fn notes(outcome: &CheckOutcome) -> Vec<Caveat> {
+    let is_missing = |ix: usize| {
+        outcome.expected[ix] != Expected::Anything
+            && matches!(outcome.verdict(ix), Verdict::Undecided(reason) if reason != StopReason::Stopped)
+    };
+    if !(0..outcome.properties.len()).any(is_missing) {
+        return Vec::new();
+    }
+    outcome.decisions.attempts().iter().map(|attempt| Caveat::new(Kind::Attempt, sentence(attempt))).collect()
+}
+
+fn sentence(attempt: &Attempt) -> String {
+    let (search, what) = match attempt {
+        Attempt::Walked { walks, general_walks } => {
+            let all = format!("{} found nothing for the undecided properties", counted(*walks, "random walk"));
+            if walks == general_walks {
+                return all;
+            }
+            return format!("{all}; {} of them could judge every kind of property", count(*general_walks));
+        }
+        Attempt::Declined { search, reason } => (search, format!("does not apply: {reason}")),
+        Attempt::GaveUp { search, reason } => (search, format!("gives up: {reason}")),
+        Attempt::OutOfScope { search, scope, properties } => {
+            (search, format!("leaves out {}: it takes only {scope}", named(properties)))
+        }
+        Attempt::Unconfirmed { search, properties } => (
+            search,
+            format!("cannot decide {}: the runs that it found do not replay in the real system", named(properties)),
+        ),
+        Attempt::Unfinished { search, states, lacks_memory } => {
+            let end = if *lacks_memory { "ran out of memory" } else { "was not finished" };
+            (search, format!("{end} after {}", counted(*states, "state")))
+        }
+    };
+    format!("the {} search {what}", search.word())
+}
+
+fn named(properties: &[String]) -> String {
+    if properties.len() <= NAMES_MAX { properties.join(", ") } else { format!("{} properties", properties.len()) }
+}
