@@ -20,3 +20,15 @@ class Released(Case):
 
     def test_a_model_on_a_store(self):
         self.assert_opens("e6f1fd72")
+
+    def test_a_model_with_several_tasks_and_sql_sessions(self):
+        self.assert_opens("4372359c/tasks")
+
+    def test_a_model_with_a_clock(self):
+        self.assert_opens("4372359c/clock")
+
+    def test_a_model_with_zookeeper(self):
+        self.assert_opens("4372359c/zookeeper")
+
+    def test_a_model_with_a_connection(self):
+        self.assert_opens("4372359c/connection")
