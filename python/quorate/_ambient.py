@@ -76,8 +76,5 @@ def now_ms() -> int:
 
 
 def now() -> int:
-    """Like `now_ms`, in seconds."""
-    seconds, rest = divmod(now_ms(), 1000)
-    return (
-        refuse("the time is no whole number of seconds, and a state has no floats; use `now_ms()`") if rest else seconds
-    )
+    """Like `now_ms`, in whole seconds, rounded down."""
+    return now_ms() // 1000

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 from math import gcd
 
+from ._clock import exact_tick_ms, finer_ticks_ms
 from ._context import context, only_while_loading, refuse
 from ._declare import chosen, declared
 from ._frames import plans
@@ -34,6 +35,8 @@ class Settings:
         self.durations_ms: set[int] = set()
         self.connections: set[tuple[str, str]] = set()
         """Pairs of roles, each in ascending order."""
+        self.servers: dict[tuple[str, str], str] = {}
+        """By such a pair: the role that `connect` has named second."""
         self.pools: set[tuple[str, str]] = set()
 
     def network(self) -> str:
@@ -86,7 +89,8 @@ def timing(
     out although its answer could still come. The search is cut where a loop repeats a call to a peer that has more
     than `late` abandoned ones, and the report then says so.
 
-    `horizon` is the number of seconds up to which `now()` can be read.
+    `horizon` is the number of seconds up to which `now()` can be read. Unless `tick` is given, a check that finds nothing
+    is repeated with shorter ticks, so that the clock also shows the times in between.
     """
     only_while_loading("`timing`")
     if timeouts != "unlimited" and not _is_count(timeouts) or not _is_count(late):
@@ -120,9 +124,12 @@ def _pairs(what: str, *sides: Any) -> set[tuple[str, str]]:
 def connect(one: Any | Sequence[Any], other: Any | Sequence[Any]) -> None:
     """Puts a connection between each node of one role and each of the other. A crash, a loss or a partition closes it.
 
-    Open calls then raise `ConnectionError`, and the handler `disconnected` runs, with the peer as `self.sender`.
+    Open calls then raise `ConnectionError`, and the handler `disconnected` runs, with the peer as `self.sender`. While
+    the node that is called is down, further calls can fail too. If both roles call each other, that is the second one.
     """
     settings.connections |= _pairs("connect", one, other)
+    for server in other if isinstance(other, list | tuple) else [other]:
+        settings.servers.update(dict.fromkeys(_pairs("connect", one, server), server._role_name))
 
 
 def pool(one: Any | Sequence[Any], other: Any | Sequence[Any]) -> None:
@@ -163,13 +170,34 @@ def _asymmetries() -> list[str]:
     return found
 
 
-def _connection(pair: tuple[str, str]) -> dict[str, Any]:
+def _is_called(name: str) -> bool:
+    return any(any(map(mentions.may_send, node._role._methods)) for node in context.nodes if node._role_name == name)
+
+
+def _connection(pair: tuple[str, str], callers: list[str]) -> dict[str, Any]:
     connection: dict[str, Any] = {"between": list(pair), "notice": NOTICE}
     stores = {node._role_name: node._role for node in context.nodes if node._role._is_store and node._role_name in pair}
     if len(stores) == 1 and pair[0] != pair[1]:
         ((name, role),) = stores.items()
         connection.update(server=name, ordered=role._is_ordered)
+    elif not stores and pair[0] != pair[1]:
+        called = [server for client, server in (pair, pair[::-1]) if client in callers and _is_called(server)]
+        if called:
+            connection["server"] = called[0] if len(called) == 1 else settings.servers[pair]
     return connection
+
+
+def _describe_clock(tick_ms: int, keys: dict[str, Any]) -> None:
+    # To an `on_tick`, a shorter tick would be a faster clock.
+    is_free = settings.is_tick_inferred and not any(_counts_ticks(node._role) for node in context.nodes)
+    keys["timing"]["finer_ticks_ms"] = finer = finer_ticks_ms(tick_ms) if is_free else []
+    finest = min([tick_ms, *finer])
+    if finest != exact_tick_ms(finest):
+        keys["not_explored"].append(f"times of the clock that are no multiple of {finest} ms (`timing(tick=)`)")
+
+
+def _counts_ticks(role: Any) -> bool:
+    return not role.on_tick.__module__.startswith("quorate.")
 
 
 def describe(callers: list[str]) -> dict[str, Any]:
@@ -179,7 +207,7 @@ def describe(callers: list[str]) -> dict[str, Any]:
         settings.connections.update(_pair(store, it) for it in clients if store._role._is_connected)
         settings.pools.update(_pair(store, it) for it in clients if store._role._is_pool)
     keys: dict[str, Any] = {
-        "connections": [_connection(pair) for pair in sorted(settings.connections)],
+        "connections": [_connection(pair, callers) for pair in sorted(settings.connections)],
         "pools": [list(pair) for pair in sorted(settings.pools)],
         "asymmetries": _asymmetries(),
         "counts_restarts": callers,
@@ -205,8 +233,10 @@ def describe(callers: list[str]) -> dict[str, Any]:
     keys["not_explored"] = list(omissions)
     if settings.delay_ms is not None:
         settings.is_tick_inferred = settings.tick_ms is None
-        settings.tick_ms = settings.tick_ms or _tick_ms()
+        settings.tick_ms = chosen.get("tick_ms") or settings.tick_ms or _tick_ms()
         keys["timing"] = {"tick_ms": settings.tick_ms, "delay_ms": settings.delay_ms, "choices": "at-once"}
         keys["timing"]["last_tick"] = settings.last_tick()
+        if settings.horizon_ms is not None:
+            _describe_clock(settings.tick_ms, keys)
     keys = {key: value for key, value in keys.items() if value}
     return {**keys, "timeouts": settings.timeouts} if settings.has_timeouts else keys

@@ -170,7 +170,7 @@ class _Server:
         if request["version"] != VERSION:
             refuse(f"this library has version {VERSION} of the protocol")
         chosen.update(params=request["params"], deviations=request["deviations"], network=request.get("network"))
-        chosen.update(duplicates=request.get("duplicates"), timed=request.get("timed"))
+        chosen.update(duplicates=request.get("duplicates"), timed=request.get("timed"), tick_ms=request.get("tick_ms"))
         self.loader, self.ticks_left = Loader(self.path, request["files"]), LOAD_TICKS
         context.texts = self.loader.texts
         model, self.globals = self.loader.load()

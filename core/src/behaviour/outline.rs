@@ -80,6 +80,8 @@ pub(crate) struct Outline {
     pub(crate) clock_tick_ms: Option<u32>,
     /// The tick at which those clocks stop.
     pub(crate) last_tick: u32,
+    /// See [`Shortcuts`](crate::system::Shortcuts).
+    pub(crate) finer_ticks_ms: Vec<u32>,
     /// The reductions that the protocol supports.
     pub(crate) reductions: Reductions,
     /// Groups of interchangeable members; `None` if the instance declares no symmetry.
@@ -150,6 +152,7 @@ pub(crate) enum Declaration<'a> {
     Clock {
         tick_ms: u32,
         last_tick: u32,
+        finer_ticks_ms: &'a [u32],
     },
     #[cfg(feature = "dynamic")]
     Mark(Mark),
@@ -196,7 +199,8 @@ impl Outline {
                 #[cfg(feature = "dynamic")]
                 Declaration::Ordered(one, other) => outline.ordered.push((one, other)),
                 #[cfg(feature = "dynamic")]
-                Declaration::Clock { tick_ms, last_tick } => {
+                Declaration::Clock { tick_ms, last_tick, finer_ticks_ms } => {
+                    outline.finer_ticks_ms = finer_ticks_ms.to_vec();
                     outline.clock_tick_ms = Some(tick_ms);
                     outline.last_tick = last_tick;
                 }
@@ -232,7 +236,7 @@ impl Outline {
     }
 
     /// The assumptions that are made and are no guards.
-    pub(crate) fn cutting(&self) -> Vec<&'static str> {
+    pub(crate) fn plain_assumptions(&self) -> Vec<&'static str> {
         let conditions = self.conditions.len() - self.assumptions.len()..;
         conditions.zip(&self.assumptions).filter(|(ix, _)| !self.guards.contains(ix)).map(|(_, name)| *name).collect()
     }

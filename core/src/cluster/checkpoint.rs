@@ -1,7 +1,7 @@
 //! The tables of a cluster as numbers: version 2 of the checkpoint format.
 
 use super::nodes::{CHANGED, Reader};
-use super::orbits::Orbits;
+use super::steps::Steps;
 use super::words::Words;
 
 /// The version of the transition rules, saved with the number of nodes. It is 0 in checkpoints that predate it.
@@ -9,25 +9,31 @@ const RULES: u32 = 4;
 /// Up to this version, the representative of an orbit was chosen by number. A resumed search keeps doing so.
 const RULES_BY_NUMBER: u32 = 2;
 const RULES_SHIFT: u32 = 24;
+const SHORTCUTS_SHIFT: u32 = 20;
 
-/// All tables. The first number has the version of the rules and the number of nodes.
-pub(super) fn save(words: &Words, orbits: Option<Orbits<'_>>) -> Vec<u32> {
-    let rules = if orbits.is_some_and(|orbits| orbits.orders_by_number()) { RULES_BY_NUMBER } else { RULES };
-    let mut out = vec![words.rules().node_count() as u32 | rules << RULES_SHIFT];
+/// All tables. The first number has the version of the rules, the shortcuts that were taken, and the number of nodes.
+pub(super) fn save(steps: &Steps) -> Vec<u32> {
+    let words = steps.words();
+    let rules =
+        if steps.judge().orbits().is_some_and(|orbits| orbits.orders_by_number()) { RULES_BY_NUMBER } else { RULES };
+    let mut out =
+        vec![words.rules().node_count() as u32 | steps.shortcuts().bits() << SHORTCUTS_SHIFT | rules << RULES_SHIFT];
     words.save(&mut out);
     out
 }
 
 /// Fills the tables of a new cluster.
-pub(super) fn restore(words: &Words, orbits: Option<Orbits<'_>>, saved: &[u32]) -> Result<(), String> {
+pub(super) fn restore(steps: &Steps, saved: &[u32]) -> Result<(), String> {
+    let words = steps.words();
     // This creates the first values of each table, as it did in the saved run.
     words.initial();
     let mut reader = Reader(saved);
     let head = reader.one()?;
-    if let Some(orbits) = orbits.filter(|_| head >> RULES_SHIFT <= RULES_BY_NUMBER) {
+    if let Some(orbits) = steps.judge().orbits().filter(|_| head >> RULES_SHIFT <= RULES_BY_NUMBER) {
         orbits.order_by_number();
     }
-    if (head & ((1 << RULES_SHIFT) - 1)) as usize != words.rules().node_count() {
+    steps.shortcuts().add_bits((head & ((1 << RULES_SHIFT) - 1)) >> SHORTCUTS_SHIFT);
+    if (head & ((1 << SHORTCUTS_SHIFT) - 1)) as usize != words.rules().node_count() {
         return Err(CHANGED.to_owned());
     }
     words.restore(reader)

@@ -1,12 +1,14 @@
 //! The declarations of a protocol, for the states of its cluster.
 
+use super::blocked::blocked;
 use super::caveats::reach;
+use super::explain::label_of_step;
 use super::nodes::Life;
 use super::stepping::Stepper;
-use super::steps::{Step, Steps};
+use super::steps::Steps;
 use crate::behaviour::{Declaring, Kind, Reason};
 use crate::refusal::Breakdown;
-use crate::system::{Caveat, Declarations, Grounds, Handler, Lane, Reach, ShownNode, Word};
+use crate::system::{BlockedStep, Caveat, Declarations, Grounds, Handler, Lane, Reach, ShownNode, Word};
 
 impl Declarations for Steps {
     fn lanes(&self) -> Vec<Lane> {
@@ -55,10 +57,11 @@ impl Declarations for Steps {
     }
 
     fn label(&self, state: &[Word], index: usize) -> Option<String> {
-        let Step::OfNode(node, step) = self.nth_step(state, index) else { return None };
-        let event = self.event(node, &step, state[node])?;
-        let input = self.graphs().input(&self.graphs().call(node, self.words().state(node, state[node]), event))?;
-        declaring(self)?.captions(input).into_iter().find(|(other, _)| *other == node)?.1.label
+        label_of_step(self, state, self.nth_step(state, index))
+    }
+
+    fn blocked(&self, states: &[Box<[Word]>], looks_ahead: bool) -> Vec<BlockedStep> {
+        blocked(self, states, looks_ahead)
     }
 
     fn grounds(&self, before: Option<&[Word]>, state: &[Word], property_ix: usize) -> Option<Grounds> {

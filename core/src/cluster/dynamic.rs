@@ -75,14 +75,20 @@ impl DynamicEntry {
     fn checked_instance(&self, instance: &Instance) -> Result<Arc<Memoised>, String> {
         let code = self.instance(instance)?;
         let declared = &code.code.description().0;
-        let usual = Setting { network: declared.network, has_duplicates: false, is_timed: None };
+        let usual = Setting { network: declared.network, has_duplicates: false, is_timed: None, tick_ms: None };
         let mut setting = Setting { network: instance.environment.network, ..usual };
         if declared.reads_setting {
             let is_timed = instance.environment.timing().is_some();
             setting.has_duplicates = instance.environment.duplicates.total.allows_any();
             setting.is_timed = (is_timed == (declared.defaults().time == Time::Asynchronous)).then_some(is_timed);
         }
-        if declared.reads_network && setting != usual { self.instance_on(instance, Some(setting)) } else { Ok(code) }
+        let tick_ms = instance.environment.timing().map(|timing| timing.tick_ms);
+        setting.tick_ms = tick_ms.filter(|ms| declared.finer_ticks_ms().contains(ms));
+        if declared.reads_network && setting != usual || setting.tick_ms.is_some() {
+            self.instance_on(instance, Some(setting))
+        } else {
+            Ok(code)
+        }
     }
 
     fn instance_on(&self, instance: &Instance, setting: Option<Setting>) -> Result<Arc<Memoised>, String> {

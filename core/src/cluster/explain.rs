@@ -10,9 +10,22 @@ use crate::system::{Action, Cut, InFlight, NodeSnapshot, Snapshot, StepKind, Val
 
 /// See [`Explain::action`](crate::system::Explain::action).
 pub(super) fn action(steps: &Steps, state: &[Word], index: usize) -> Action {
+    action_of_step(steps, state, steps.nth_step(state, index))
+}
+
+/// The model's own words for the message, timer or option of a step.
+pub(super) fn label_of_step(steps: &Steps, state: &[Word], step: Step<'_>) -> Option<String> {
+    let Step::OfNode(node, step) = step else { return None };
+    let graphs = steps.graphs();
+    let event = steps.event(node, &step, state[node])?;
+    let input = graphs.input(&graphs.call(node, steps.words().state(node, state[node]), event))?;
+    graphs.behaviour().declaring()?.captions(input).into_iter().find(|(other, _)| *other == node)?.1.label
+}
+
+pub(super) fn action_of_step(steps: &Steps, state: &[Word], step: Step<'_>) -> Action {
     let graphs = steps.graphs();
     let drift = |node: usize, ticks| Action::Drift { node: graphs.name(node).to_owned(), ticks };
-    match steps.nth_step(state, index) {
+    match step {
         Step::OfNode(node, step) => match step.within {
             None => action_of(steps.words(), node, state[node], step.kind, step.number),
             Some(within) => crash_within_step(steps, node, state[node], &step, within),

@@ -44,6 +44,8 @@ pub(super) fn of(steps: &Steps) -> Vec<Feature> {
         power_failures,
         // The rules know whether any timer is subject to this budget.
         timeouts: _,
+        // Only the full search is started with another value than the default.
+        look_ahead: _,
         // These only select among the partitions.
         one_way: _,
         links: _,

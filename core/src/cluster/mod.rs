@@ -64,8 +64,11 @@
 //! which no step but a fault can change the state or storage of a node, or the history.
 //!
 //! Under weak fairness, a timer that is set again forever need not fire, even if the event that sets it changes nothing
-//! else and so is no step. A step that an assumption or a bound of the model cuts is still enabled: it prevents a
-//! deadlock, and a run that neglects it is not fair. A [guard](crate::model::Protocol::GUARDS) disables the step instead.
+//! else and so is no step.
+//!
+//! A step into a state that breaks an assumption is disabled. A step that a bound of the model cuts is still enabled: it
+//! prevents a deadlock, and a run that neglects it is not fair. If an assumption disables what is overdue and nothing else
+//! can happen, the run is cut too. A check then decides what the cuts leave open.
 //!
 //! # Crashes
 //!
@@ -152,6 +155,9 @@
 //! between its node and an awaited one is dropped, an awaited node restarts, or a partition between the two heals.
 //! Whatever the budget, a run on which it stays set forever is not weakly fair.
 //!
+//! Both the limit of 256 states and that fairness can discard runs. Where they do, a check searches again: without the
+//! limit, or with timers that also fire for free on each weakly fair loop on which they stay set.
+//!
 //! # Time
 //!
 //! By default time is *asynchronous*: a timer may fire at any moment, a message may be delayed forever, and the range
@@ -230,6 +236,7 @@
 //! | `rules` | `Rules`: the environment, decoded once |
 
 mod any;
+mod blocked;
 mod caveats;
 mod census;
 mod checkpoint;

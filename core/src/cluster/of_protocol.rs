@@ -10,8 +10,8 @@ use crate::model::{Environment, Protocol, Reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
     Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Feature, Label, Labeller, Linearization,
-    NodeSystem, ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot,
-    StarSystem, Successors, TimerClaims, TransitionSystem, Vacuity, Word,
+    NodeSystem, ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Shortcuts,
+    Snapshot, StarSystem, Successors, TimerClaims, TransitionSystem, Vacuity, Word,
 };
 
 /// The transition system of a protocol in an environment. [The module documentation](super) defines the rules.
@@ -84,6 +84,7 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn has_sound_paths(&self, should_continue: &(dyn Fn() -> bool + Sync)) -> bool;
         fn observation(&self) -> Option<Observation>;
         fn calls(&self) -> u64;
+        fn shortcuts(&self) -> Shortcuts;
         fn code_work(&self) -> u64;
         fn condition_work(&self) -> u64;
         fn step_work(&self) -> u64;

@@ -8,13 +8,14 @@ use super::forward::forward;
 use super::judge::vacuity;
 use super::missed::Missed;
 use super::star::Star;
+use super::steps::Shortcut;
 use super::unlinked::Unlinked;
 use super::verify::{audit, confirm_reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
     Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Feature, Label, Labeller, Linearization,
-    NodeSystem, ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Snapshot,
-    StarSystem, Successors, TimerClaims, TransitionSystem, Vacuity, Word,
+    NodeSystem, ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Shortcuts,
+    Snapshot, StarSystem, Successors, TimerClaims, TransitionSystem, Vacuity, Word,
 };
 
 /// Each timer that waits for an answer looks ahead, in every state.
@@ -137,11 +138,23 @@ impl TransitionSystem for AnyCluster {
     }
 
     fn learned(&self) -> u64 {
-        self.steps.graphs().journal().added() + u64::from(self.steps.graphs().asymmetry().is_some())
+        self.steps.graphs().journal().added()
+            + u64::from(self.steps.graphs().asymmetry().is_some())
+            + u64::from(self.steps.shortcuts().bits())
     }
 
     fn represents_by_content(&self) -> bool {
         !self.steps.judge().orbits().is_some_and(|orbits| orbits.orders_by_number())
+    }
+
+    fn shortcuts(&self) -> Shortcuts {
+        let outline = self.steps.graphs().behaviour().outline();
+        Shortcuts {
+            has_presumed_answer: self.steps.shortcuts().contains(Shortcut::PresumedAnswer),
+            has_stopped_time: self.steps.shortcuts().contains(Shortcut::StoppedTime),
+            finer_ticks_ms: outline.finer_ticks_ms.clone(),
+            plain_assumptions: outline.plain_assumptions(),
+        }
     }
 
     fn fingerprint(&self) -> Option<u64> {
@@ -170,11 +183,11 @@ impl TransitionSystem for AnyCluster {
 
     fn save_tables(&self) -> Option<Vec<u32>> {
         // A checkpoint would lose the recorded asymmetry.
-        self.steps.graphs().asymmetry().is_none().then(|| save(self.steps.words(), self.steps.judge().orbits()))
+        self.steps.graphs().asymmetry().is_none().then(|| save(&self.steps))
     }
 
     fn restore_tables(&self, saved: &[u32]) -> Result<(), String> {
-        restore(self.steps.words(), self.steps.judge().orbits(), saved)
+        restore(&self.steps, saved)
     }
 
     fn can_restore_tables(&self, saved: &[u32]) -> bool {
@@ -225,8 +238,6 @@ impl Explain for AnyCluster {
         if self.steps.rules().has_connections() && may_reset {
             omissions.not_explored.push("a request that arrives late, after its connection has closed".to_owned());
         }
-        omissions.not_explored.extend(self.steps.omitted_timeouts());
-        omissions.cutting = self.steps.graphs().behaviour().outline().cutting();
         omissions
     }
 

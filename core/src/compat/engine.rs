@@ -216,6 +216,8 @@ impl From<&Exploration> for Decisions {
             statistics: link.statistics.clone(),
             subtotals: Default::default(),
             effort: link.effort,
+            has_presumed_answer: false,
+            starved: PropertySet::EMPTY,
             system,
         };
         let list = std::iter::successors(exploration.future.as_ref(), |search| search.exploration.future.as_ref());

@@ -231,6 +231,10 @@ impl Declared {
         self.timing.as_ref().filter(|timing| timing.last_tick > 0).map(|timing| (timing.tick_ms, timing.last_tick))
     }
 
+    pub(crate) fn finer_ticks_ms(&self) -> &[u32] {
+        self.timing.as_ref().map_or(&[], |timing| &timing.finer_ticks_ms)
+    }
+
     pub(crate) fn has_pool(&self, one: &str, other: &str) -> bool {
         self.pools.iter().any(|pair| pair.is(one, other))
     }

@@ -54,6 +54,8 @@ pub struct Setting {
     pub has_duplicates: bool,
     /// Whether it is timed, if the protocol declares the opposite.
     pub is_timed: Option<bool>,
+    /// The tick, if it is one of the `finer_ticks_ms` that the protocol declares.
+    pub tick_ms: Option<u32>,
 }
 
 /// The code of one instance. Nodes are numbered from 0, in the order of the roles.

@@ -13,6 +13,9 @@ pub(super) struct DefaultTiming {
     #[serde(default)]
     pub(super) last_tick: u32,
     pub(super) tick_ms: u32,
+    /// Divisors of the tick with which the clocks show further values, in descending order.
+    #[serde(default)]
+    pub(super) finer_ticks_ms: Vec<u32>,
     /// The longest delay of a message.
     delay_ms: Option<u32>,
     #[serde(default)]
@@ -26,6 +29,9 @@ impl DefaultTiming {
         let Self { tick_ms, delay_ms, choices, .. } = *self;
         if tick_ms == 0 {
             return Err("`timing.tick_ms` must be at least 1".to_owned());
+        }
+        if self.finer_ticks_ms.iter().any(|finer| !tick_ms.is_multiple_of(*finer)) {
+            return Err("each of `timing.finer_ticks_ms` must divide `timing.tick_ms`".to_owned());
         }
         let ticks = |ms: u32| {
             u8::try_from(ms.div_ceil(tick_ms)).map_err(|_| {

@@ -3,6 +3,8 @@
 use std::fmt;
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
+
 use super::exploration::{Effort, Ended, Finding, Statistics, StopReason, Subtotals, Verdict};
 use super::method::Method;
 use crate::system::{Explain, PropertyKind, PropertySet, ShowsIn};
@@ -22,6 +24,10 @@ pub struct SearchRun {
     /// Why it proves nothing: a reduction or an observation [was unsound](crate::system::TransitionSystem::confirm), or
     /// there is no initial state. Its findings are then only those that live nodes confirm.
     pub unsound: Option<String>,
+    /// Whether it has charged a timeout to the budget that [may be free](crate::system::Shortcuts).
+    pub has_presumed_answer: bool,
+    /// The properties whose goal a run can miss forever, while the spent budget keeps a deadline from firing.
+    pub starved: PropertySet,
     /// Its counts.
     pub statistics: Statistics,
     /// Its counts of the kinds of step that `statistics` does not distinguish.
@@ -36,7 +42,19 @@ impl SearchRun {
     /// A sound search that answers for these properties.
     pub fn new(method: Method, ended: Ended, answers: PropertySet, statistics: Statistics) -> Self {
         let (subtotals, effort) = Default::default();
-        Self { method, ended, answers, graph_cut: None, unsound: None, statistics, subtotals, effort, system: None }
+        Self {
+            method,
+            ended,
+            answers,
+            graph_cut: None,
+            unsound: None,
+            has_presumed_answer: false,
+            starved: PropertySet::EMPTY,
+            statistics,
+            subtotals,
+            effort,
+            system: None,
+        }
     }
 }
 
@@ -47,6 +65,36 @@ impl fmt::Debug for SearchRun {
     }
 }
 
+/// The bounds that have cut runs of a check, and the properties that this leaves undecided.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Cuts {
+    bounds: Vec<String>,
+    open: PropertySet,
+}
+
+impl Cuts {
+    /// Adds a bound, as a phrase that names its setting, and what it leaves undecided.
+    pub fn add(&mut self, bound: impl Into<String>, open: PropertySet) {
+        self.bounds.push(bound.into());
+        self.open = self.open.union(open);
+    }
+
+    /// Whether no run was cut.
+    pub fn is_empty(&self) -> bool {
+        self.bounds.is_empty()
+    }
+
+    /// A phrase for each bound.
+    pub fn bounds(&self) -> &[String] {
+        &self.bounds
+    }
+
+    /// Whether the property has no finding within the bounds, and is undecided because of them.
+    pub fn leaves_open(&self, property_ix: usize) -> bool {
+        self.open.contains(property_ix)
+    }
+}
+
 /// The searches of a check, and what they have found. Each property is decided by the first search that answers for it.
 #[derive(Clone, Debug)]
 pub struct Decisions {
@@ -54,12 +102,13 @@ pub struct Decisions {
     searches: Vec<SearchRun>,
     /// Indexed by property.
     findings: Vec<Option<Finding>>,
+    cuts: Cuts,
 }
 
 impl Decisions {
     /// The result of one search. `findings` is indexed by property.
     pub fn new(search: SearchRun, findings: Vec<Option<Finding>>) -> Self {
-        Self { searches: vec![search], findings }
+        Self { searches: vec![search], findings, cuts: Cuts::default() }
     }
 
     /// Leaves the properties that a further search answers for to that search.
@@ -74,6 +123,35 @@ impl Decisions {
             search.answers.iter().for_each(|ix| self.findings[ix] = other.findings[ix].take());
             self.add(search);
         }
+    }
+
+    /// Takes the verdicts of these properties from the searches of another system.
+    pub fn adopt(&mut self, other: &Self, properties: PropertySet, system: &Arc<dyn Explain>) {
+        for search in &other.searches {
+            let own = properties.filter(|ix| std::ptr::eq(other.deciding(ix), search));
+            if own.is_empty() {
+                continue;
+            }
+            own.iter().for_each(|ix| self.findings[ix].clone_from(&other.findings[ix]));
+            self.searches.iter_mut().for_each(|earlier| earlier.answers = earlier.answers.without(own));
+            let system = search.system.clone().or_else(|| Some(Arc::clone(system)));
+            self.searches.push(SearchRun { answers: search.answers.intersection(own), system, ..search.clone() });
+        }
+    }
+
+    /// The runs that were cut.
+    pub fn cuts(&self) -> &Cuts {
+        &self.cuts
+    }
+
+    /// Like [`cuts`](Self::cuts).
+    pub fn cuts_mut(&mut self) -> &mut Cuts {
+        &mut self.cuts
+    }
+
+    /// Lets the properties that cuts leave undecided hold up to the bounds.
+    pub fn accept_cuts(&mut self) {
+        self.cuts.open = PropertySet::EMPTY;
     }
 
     /// All searches, beginning with the [first](Self::first).
@@ -125,7 +203,9 @@ impl Decisions {
     /// The answer for a property of the given kind.
     pub fn verdict(&self, property_ix: usize, kind: PropertyKind) -> Verdict {
         let (search, is_found) = (self.deciding(property_ix), self.findings[property_ix].is_some());
-        if !is_found && (self.first().unsound.is_some() || search.unsound.is_some()) {
+        if !is_found
+            && (self.first().unsound.is_some() || search.unsound.is_some() || self.cuts.leaves_open(property_ix))
+        {
             return Verdict::Undecided(StopReason::Refused);
         }
         if !search.answers.contains(property_ix) {

@@ -50,8 +50,8 @@ pub use disk::{Disk, SaveCompletion, SaveOutcome, StoragePart, WriteAhead};
 #[doc(hidden)]
 pub use encoding::ChoiceKey;
 pub use environment::{
-    Budget, Choosing, Clocks, Crashes, Delay, Environment, FaultOptions, InFlightAcrossSides, InFlightAtCrash, Losses,
-    NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, Topology, WithinSteps,
+    Budget, Choosing, Clocks, Crashes, Delay, Environment, FaultOptions, InFlightAcrossSides, InFlightAtCrash,
+    LookAhead, Losses, NetworkKind, NoOpDelivery, Partitions, Pauses, Time, Timing, Topology, WithinSteps,
 };
 #[doc(hidden)]
 pub use environment::{Defaults, FAULTS, Fault, FaultSetting};

@@ -223,8 +223,8 @@ pub trait Protocol: Sized + Send + Sync + 'static {
     }
 
     /// The names of the assumptions that say when a step can happen at all, such as "a session expires only if its
-    /// client is down". A step that breaks one is disabled, so a run that needs it is stuck. Any other assumption only
-    /// cuts runs, and adds no violation.
+    /// client is down". Every assumption disables the steps that break it. But a run that is stuck behind any other
+    /// one is no counterexample to a property that a check also proves without that assumption.
     const GUARDS: &'static [&'static str] = &[];
 
     /// Assumptions that a check can make by name: runs that violate them are ignored. They are the same for every

@@ -61,7 +61,7 @@ pub(super) enum End {
     AtRest,
     /// It found a violation.
     Violation,
-    /// It reached [`WalkSettings::steps_max`].
+    /// It reached [`WalkSettings::steps_max`], or only a step beyond a bound of the model can follow.
     Cut,
 }
 
@@ -128,6 +128,8 @@ impl WalkContext<'_> {
             counted: vec![0.0; self.settings.quantities.len()],
         };
         walker.arrive(true);
+        let wrong_starts = self.groups.in_steps.filter(|ix| self.system.evidence(&walker.state, ix).is_some());
+        walker.note(wrong_starts, Ending::Found);
         walker.go(&mut rng);
         walker.finish()
     }
@@ -162,7 +164,7 @@ impl Walker<'_> {
                 self.rest();
             }
             if successors.ways_on().next().is_none() || self.violated() && !settings.walk_on {
-                self.course.end = End::AtRest;
+                self.course.end = if successors.may_escape() { End::Cut } else { End::AtRest };
                 // A fault may still occur, and its consequences make other steps possible again.
                 let is_over = self.violated() && !settings.walk_on || successors.is_empty();
                 if is_over || step > settings.steps_max as usize || chooser.ends_at_rest(&successors, &labels, rng) {

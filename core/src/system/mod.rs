@@ -9,6 +9,7 @@
 
 mod batch;
 mod census;
+mod cuts;
 mod deadlock;
 mod declared;
 mod evidence;
@@ -34,10 +35,12 @@ pub(crate) use batch::{BATCH_STATES, BatchStep, Change, Column, Edit};
 #[doc(hidden)]
 pub use census::Lines;
 pub use census::{Census, Oversight, Variety};
+#[doc(hidden)]
+pub use cuts::{Shortcuts, is_cut_before_goal};
 pub use deadlock::is_deadlock;
 pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked};
 #[doc(hidden)]
-pub use declared::Omissions;
+pub use declared::{BlockedStep, Omissions};
 #[doc(hidden)]
 pub use declared::{
     Caption, Caveat, CaveatKind, Declarations, Grounds, Lane, LaneKind, Meaning, Reach, ShownNode, ShownTable,
@@ -53,7 +56,7 @@ pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOve
 pub use label::Label;
 pub use labeller::{Labelled, Labeller};
 pub use linearization::Linearization;
-pub(crate) use obligations::{Obligation, Obligations, may_stop};
+pub(crate) use obligations::{Obligation, Obligations, is_starved, may_stop};
 pub use observable::{ObservableCard, ObservableKind};
 pub use observation::Observation;
 pub(crate) use property::KnownFindings;

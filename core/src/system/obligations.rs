@@ -65,6 +65,13 @@ impl Obligations {
         self.timers.postponed.contains(&instance)
     }
 
+    /// Whether this is a deadline that fairness demands and the spent budget forbids.
+    pub(crate) fn is_barred(&self, instance: FairInstance) -> bool {
+        self.timers.deadlines.contains(&instance)
+            && !self.instances.taken_by.contains(&instance)
+            && !self.instances.ruled_out.contains(&instance)
+    }
+
     /// The obligations that a transition meets: its own, and the weak ones of the timers that it sets again.
     pub(crate) fn met_by(&self, index: usize) -> impl Iterator<Item = Obligation> {
         let instance = self.instances.taken_by[index];
@@ -99,4 +106,20 @@ pub(crate) fn may_stop(
     let mut obligations = Obligations::default();
     obligations.load(system, state, successors, fairness.while_idle());
     obligations.owed.is_empty()
+}
+
+/// For a state in which a run [may not stop](may_stop): whether the only reason is a deadline that cannot fire.
+pub(crate) fn is_starved(
+    system: &dyn TransitionSystem,
+    state: &[Word],
+    successors: &Successors,
+    fairness: Fairness,
+) -> bool {
+    let is_owed = |kind| fairness.of_kind(kind) > Level::Nothing;
+    if successors.escapes() || successors.iter().any(|step| step.is_onward() && is_owed(step.kind)) {
+        return false;
+    }
+    let mut obligations = Obligations::default();
+    obligations.load(system, state, successors, fairness.while_idle());
+    obligations.owed.iter().all(|owed| obligations.is_barred(owed.instance))
 }

@@ -16,6 +16,9 @@ pub struct Successors {
     beyond: u32,
     /// Whether a [voluntary](Self::mark_voluntary) step does.
     may_go_beyond: bool,
+    /// Whether any other optional step does.
+    has_optional_cut: bool,
+    ignores_assumptions: bool,
     /// A lower bound on the states that follow without a fault, if computing a step has looked ahead.
     ahead_count: usize,
 }
@@ -79,8 +82,19 @@ impl Successors {
             ruled_out: None,
             beyond: 0,
             may_go_beyond: false,
+            has_optional_cut: false,
+            ignores_assumptions: false,
             ahead_count: 0,
         }
+    }
+
+    /// An empty buffer that also gets the steps which assumptions block.
+    pub(crate) fn ignoring_assumptions() -> Self {
+        Self { ignores_assumptions: true, ..Self::default() }
+    }
+
+    pub(crate) fn ignores_assumptions(&self) -> bool {
+        self.ignores_assumptions
     }
 
     /// The properties for which visibility is tracked.
@@ -102,6 +116,7 @@ impl Successors {
         self.ruled_out = None;
         self.beyond = 0;
         self.may_go_beyond = false;
+        self.has_optional_cut = false;
         self.ahead_count = 0;
     }
 
@@ -158,6 +173,22 @@ impl Successors {
     pub(crate) fn rule_out_voluntary(&mut self, kind: ActionKind) {
         self.assume_away(kind);
         self.may_go_beyond = true;
+    }
+
+    /// Like [`rule_out`](Self::rule_out), for a step on which no goal may depend.
+    pub(crate) fn rule_out_optional(&mut self, kind: ActionKind) {
+        self.assume_away(kind);
+        self.has_optional_cut = true;
+    }
+
+    /// Cuts the run at the next tick, which is not counted as a step.
+    pub(crate) fn cut_time(&mut self) {
+        self.beyond |= 1 << ActionKind::Tick as u32;
+    }
+
+    /// Whether any step leaves the explored state space, even a fault.
+    pub(crate) fn has_cut(&self) -> bool {
+        self.beyond != 0 || self.may_go_beyond || self.has_optional_cut
     }
 
     /// The steps by which a goal stays possible, each with its index.

@@ -4,7 +4,7 @@
 
 use super::{
     Batch, Census, FairInstance, FairInstances, Feature, Label, NodeSystem, Observation, Oversight, PropertyCard,
-    PropertySet, StarSystem, Successors, TimerClaims, Vacuity, Word,
+    PropertySet, Shortcuts, StarSystem, Successors, TimerClaims, Vacuity, Word,
 };
 #[cfg(doc)]
 use super::{Feature, PropertyKind, ShowsIn};
@@ -280,6 +280,12 @@ pub trait TransitionSystem: Send + Sync {
     /// Number of calls into the model's code so far, excluding cache hits.
     fn calls(&self) -> u64 {
         0
+    }
+
+    /// How its rules may have left out runs so far.
+    #[doc(hidden)]
+    fn shortcuts(&self) -> Shortcuts {
+        Shortcuts::default()
     }
 
     /// A hash of everything that the model's code has produced so far, if available. Two systems behaved identically if

@@ -11,8 +11,8 @@ use crate::engine::{self, Path};
 use crate::refusal::Breakdown;
 use crate::sort::Arrange;
 use crate::system::{
-    Action, ActionKind, Evidence, Explain, FairClass, Fairness, Level, Obligation, Obligations, PropertyKind,
-    PropertySet, ShowsIn, Successors, Value, Word, is_deadlock, may_stop,
+    Action, ActionKind, BlockedStep, Evidence, Explain, FairClass, Fairness, Level, Obligation, Obligations,
+    PropertyKind, PropertySet, ShowsIn, Successors, Value, Word, is_deadlock, may_stop,
 };
 
 /// The failure of the model's code that is the finding of a path. The goal or the trigger of a liveness property may fail
@@ -28,6 +28,18 @@ pub fn breakdown(system: &dyn Explain, path: &Path, property_ix: usize) -> Optio
         let _ = (system.findings(state, evaluated), system.asks(state, evaluated));
         system.breakdown(before, state, property_ix)
     })
+}
+
+/// The steps that assumptions block where a path stops, loops or is trapped.
+#[doc(hidden)]
+pub fn blocked_at_end(system: &dyn Explain, path: &Path) -> Vec<BlockedStep> {
+    let (first, looks_ahead) = match path.ending {
+        engine::Ending::Loop { from, .. } => (from, false),
+        engine::Ending::Stop { .. } => (path.steps.len(), false),
+        engine::Ending::Found | engine::Ending::Trap => (path.steps.len(), true),
+    };
+    let states = path.states.get(first..).unwrap_or_default();
+    system.declarations().map(|it| it.blocked(states, looks_ahead)).unwrap_or_default()
 }
 
 /// State limit of the search that confirms a trap.

@@ -48,7 +48,7 @@ pub use analysis::shrink::{minimise, minimise_within};
 pub use causes::{causes, causes_of};
 pub use code::{Astray, Code, CodeError, PREFIX as CODE_PREFIX};
 pub use confirm::{confirm, test_source};
-pub use endless::{breakdown, settled};
+pub use endless::{blocked_at_end, breakdown, settled};
 pub use format::{Change, Contrast, Ending, FORMAT, How, Kept, Outcome, Part, Step, Trace, VERSION, as_written};
 pub use labels::Labels;
 pub use lenient::{Detour, Lenient, lenient};

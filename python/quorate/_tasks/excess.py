@@ -24,29 +24,29 @@ _OF_WAITING = ("await", "cancel_timer", "caveat", "note", "set_timer")
 """The effects of a handler that only begins to wait."""
 
 
-def _is_marked(request: Json) -> bool:
+def is_marked(request: Json) -> bool:
     return request["op"] == "message" and any(EXCESS in fields for fields in request["value"].values())
 
 
 def is_bounded(request: Json) -> bool:
     """Whether `bounded` may change the outcome of this step."""
-    return _is_marked(request) or BEHIND in request["state"]
+    return is_marked(request) or BEHIND in request["state"]
 
 
 def bounded(request: Json, outcome: Json, waiting_in: tuple[str, ...]) -> Json:
     """Applies the bound to the outcome of a step. `waiting_in` has the fields in which the node keeps requests."""
     before = request.get("state") or {}
-    if _is_marked(request):
-        return _queued(request, outcome, waiting_in) or _cut(before)
+    if is_marked(request):
+        return _queued(request, outcome, waiting_in) or cut(before)
     if BEHIND not in before:
         return outcome
     held = list(_replies([outcome["state"].get(name) for name in waiting_in]))
     if any(reply not in held for reply in before[BEHIND]["#set"]):
-        return _cut(before)
+        return cut(before)
     return {**outcome, "state": {**outcome["state"], BEHIND: before[BEHIND]}}
 
 
-def _cut(state: Json) -> Json:
+def cut(state: Json) -> Json:
     return {"state": state, "effects": [bound_reached(), ["cut"]]}
 
 

@@ -185,6 +185,8 @@ class Store(Node):
     _is_store = True
     _blocking = ("execute_blocking",)
     _encoded_field = "stored"
+    _calls_functions: ClassVar[bool] = False
+    """Whether commands may have functions of the model, which can read the clock of the store."""
     _kind: ClassVar[str]
     _tokens: ClassVar[dict[str, str]] = {}
     _handlers: ClassVar[dict[str, Any]]

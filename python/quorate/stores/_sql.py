@@ -240,6 +240,7 @@ class Sql(Statements, Store):
     _kind = "sql"
     _shown_as = {"stored": "rows"}
     _is_connected = True
+    _calls_functions = True
     _method_caveat = "a method runs several statements in one step, so the races of a stored procedure are not explored"
 
     def __init_subclass__(cls) -> None:

@@ -8,7 +8,7 @@ use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Entry, Instance};
-use crate::engine::{Decisions, Ended, Finding, Limits, Method, SearchRun, Statistics, StopReason, Subtotals};
+use crate::engine::{Cuts, Decisions, Ended, Finding, Limits, Method, SearchRun, Statistics, StopReason, Subtotals};
 use crate::model::{NoOpDelivery, Reductions};
 use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::confirm::faults::TakenSteps;
@@ -87,6 +87,8 @@ enum ConclusionRecord {
 struct OutcomeRecord {
     properties: Vec<PropertyRecord>,
     searches: Vec<SearchRecord>,
+    #[serde(default, skip_serializing_if = "Cuts::is_empty")]
+    cuts: Cuts,
     failures: Vec<Failure>,
     warnings: Vec<Warning>,
     census: Option<Census>,
@@ -173,6 +175,7 @@ impl OutcomeRecord {
         Self {
             properties: outcome.properties.iter().enumerate().map(property).collect(),
             searches: outcome.decisions.searches().iter().map(SearchRecord::of).collect(),
+            cuts: outcome.decisions.cuts().clone(),
             failures: outcome.failures.clone(),
             warnings: outcome.warnings.clone(),
             census: outcome.census.clone(),
@@ -187,6 +190,7 @@ impl OutcomeRecord {
         let Self {
             properties: records,
             searches,
+            cuts,
             failures,
             warnings,
             census,
@@ -205,6 +209,7 @@ impl OutcomeRecord {
         let mut searches =
             searches.into_iter().enumerate().map(|(ix, search)| search.restore(ix == 0, entry, instance));
         let mut decisions = Decisions::new(searches.next().ok_or("the share has a check without a search")??, findings);
+        *decisions.cuts_mut() = cuts;
         for search in searches {
             decisions.add(search?);
         }

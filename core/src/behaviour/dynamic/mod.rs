@@ -262,7 +262,7 @@ impl Behaviour for Dynamic {
             add(Declaration::CountsAllRestarts);
         }
         if let Some((tick_ms, last_tick)) = declared.clock() {
-            add(Declaration::Clock { tick_ms, last_tick });
+            add(Declaration::Clock { tick_ms, last_tick, finer_ticks_ms: declared.finer_ticks_ms() });
         }
         for (other, (role, _)) in self.members.iter().enumerate() {
             if declared.counts_restarts.iter().any(|counting| counting == role) {

@@ -101,6 +101,9 @@ impl Judge {
     /// A property's evidence, before ids are replaced by names.
     pub(crate) fn evidence(&self, state: &[Word], property_ix: usize) -> Option<Evidence> {
         match self.conditions.is_of_protocol(property_ix) {
+            true if self.conditions.remembered[property_ix].info.of_steps => {
+                self.evidence_of_start(property_ix).filter(|_| *state == *self.words.initial())
+            }
             true => self.panic_of_property(state, property_ix).or_else(|| self.evidence_in(state, property_ix)),
             false => self.failure(state),
         }
@@ -114,7 +117,7 @@ impl Judge {
     }
 
     /// The trigger of a step property is a claim about the initial state. If it is false, every run is a counterexample.
-    /// So every step that the property sees has this evidence, and no search needs a rule for it.
+    /// So that state and every step that the property sees have this evidence.
     fn evidence_of_start(&self, property_ix: usize) -> Option<Evidence> {
         let condition_ix = self.conditions.triggers[property_ix]?;
         let found = &self.conditions.remembered[condition_ix].found_at_start;
@@ -191,14 +194,6 @@ impl Judge {
         let at = self.conditions.assumed_ix.clone().position(|condition_ix| self.finds(&readings, condition_ix));
         self.compare_assumptions_with_images(state, at);
         at.map(|at| self.conditions.assumed[at])
-    }
-
-    /// Whether these edits lead to a state that violates a [guard](crate::model::Protocol::GUARDS).
-    pub(crate) fn breaks_guard(&self, state: &[Word], edits: &[(u32, Word)]) -> bool {
-        let mut after = state.to_vec();
-        edits.iter().for_each(|(position, word)| after[*position as usize] = *word);
-        let readings = StateReadings::of(&after);
-        self.graphs().behaviour().outline().guards.iter().any(|condition_ix| self.finds(&readings, *condition_ix))
     }
 
     /// Whether these edits lead to a state that violates an assumption. Steps that change nothing an assumption reads

@@ -21,7 +21,9 @@ use self::split::Splits;
 pub(crate) use self::split::WHOLE;
 use self::targets::Targets;
 use crate::behaviour::{Mark, Outline};
-use crate::model::{Choosing, Environment, NetworkKind, NoOpDelivery, Reductions, Timing, Topology, WithinSteps};
+use crate::model::{
+    Choosing, Environment, LookAhead, NetworkKind, NoOpDelivery, Reductions, Timing, Topology, WithinSteps,
+};
 use crate::system::Word;
 
 /// By node: messages by their numbers in the behaviour.
@@ -39,6 +41,7 @@ pub(crate) struct Rules {
     has_connections: bool,
     has_pools: bool,
     has_timeouts: bool,
+    look_ahead: LookAhead,
     has_excess: bool,
     has_urgent_options: bool,
     drops_stale: bool,
@@ -92,6 +95,7 @@ impl Rules {
             has_connections,
             has_pools: !outline.pools.is_empty(),
             has_timeouts,
+            look_ahead: options.look_ahead,
             has_excess: outline.marks.contains(&Mark::Excess),
             has_urgent_options: outline.marks.contains(&Mark::Urgent),
             drops_stale: reductions.stale_messages,
@@ -121,6 +125,10 @@ impl Rules {
 
     pub(crate) fn node_count(&self) -> usize {
         self.layout.history()
+    }
+
+    pub(crate) fn look_ahead(&self) -> LookAhead {
+        self.look_ahead
     }
 
     /// The links that are cut in a state.

@@ -111,10 +111,13 @@ impl<'a> Rows<'a> {
         let (centre, part) = (parts.centre_of(&next), here.leaf.map(|leaf| parts.part_of(&next, leaf)));
         // A further copy is owed only while its sender retransmits it.
         let is_onward = self.out.goes_on() && step.delivery != Delivery::Again;
-        if is_onward && (centre, part) != (here.centre, here.part) {
+        let is_early =
+            is_waiting && (free == FreeTimeouts::Never || !steps.may_be_unanswered(node, place, &here.state));
+        // If a timeout that needs the budget were owed, a run that has spent it would be dropped as unfair.
+        if is_onward && !is_early && (centre, part) != (here.centre, here.part) {
             row.owed.push(Owed { instance, is_deadline });
         }
-        if is_waiting && (free == FreeTimeouts::Never || !steps.may_be_unanswered(node, place, &here.state)) {
+        if is_early {
             let (cost, unpaid) = (Cost { kind: StepKind::EarlyTimeout, number: 0, within: None }, next.clone());
             let paid = steps.layout().spend(cost, &unpaid, |position, word| next[position] = word);
             if paid.is_none() || !steps.rules().targets().timing_out[node] {

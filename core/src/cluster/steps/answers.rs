@@ -5,22 +5,22 @@
 //! the same whether or not ignored messages are consumed, so that a path of one mode is one of the other.
 
 use std::ops::ControlFlow::{self, Break, Continue};
-use std::sync::atomic::Ordering;
 
 use rustc_hash::FxHashSet;
 use smallvec::SmallVec;
 
-use super::Steps;
+use super::liveness::instance;
 use super::moves::{Delivery, Move, read_moves};
+use super::prospects::{Edge, State, Vertex};
+use super::{Shortcut, Steps};
 use crate::cluster::rules::message_of;
+use crate::model::LookAhead;
 use crate::system::{StepKind, Successors, Word};
 
 /// With more states ahead, the answer counts as possible.
-pub(super) const AHEAD_STATES_MAX: usize = 256;
+const AHEAD_STATES_MAX: usize = 256;
 /// The messages that the quick test follows.
 const EXCHANGED_MAX: usize = 16;
-
-type State = SmallVec<[Word; 12]>;
 
 /// A timer of a node that waits for an answer. In its methods, `Break` means that the answer can come.
 pub(super) struct Wait<'a> {
@@ -45,9 +45,10 @@ impl<'a> Wait<'a> {
         if let Some(is_possible) = self.steps.known_waits.get(&key) {
             return is_possible;
         }
-        let is_possible = match self.follow_exchange(state) {
-            Break(()) => true,
-            Continue(is_exchanging) => self.search(state, is_exchanging).is_break(),
+        let is_possible = match (self.steps.rules().look_ahead(), self.follow_exchange(state)) {
+            (LookAhead::Near | LookAhead::Whole, Break(())) => true,
+            (LookAhead::Near, Continue(is_exchanging)) => self.search(state, is_exchanging).is_break(),
+            (LookAhead::Whole | LookAhead::Loops, _) => self.search_all(state),
         };
         successors.note_ahead(self.ahead_count);
         // A search that has ended at its limit must report that each time.
@@ -71,7 +72,7 @@ impl<'a> Wait<'a> {
         let mut open = vec![State::from_slice(state)];
         while let Some(here) = open.pop() {
             if seen.len() > AHEAD_STATES_MAX {
-                self.steps.has_presumed_answer.store(true, Ordering::Relaxed);
+                self.steps.shortcuts.add(Shortcut::PresumedAnswer);
                 self.ahead_count = seen.len();
                 return Break(());
             }
@@ -85,6 +86,43 @@ impl<'a> Wait<'a> {
             }
         }
         Continue(())
+    }
+
+    /// Like [`search`](Self::search), in all states ahead.
+    fn search_all(&mut self, state: &[Word]) -> bool {
+        let steps = self.steps;
+        let Some(prospect) = steps.prospects.of((self.node, self.timer), state, |here| self.vertex(here)) else {
+            steps.shortcuts.add(Shortcut::PresumedAnswer);
+            return true;
+        };
+        let is_starved = prospect.is_starved && steps.rules().look_ahead() == LookAhead::Loops;
+        !is_starved && (prospect.can_end || prospect.can_settle && self.exchange(state) != Continue(None))
+    }
+
+    fn vertex(&mut self, state: &[Word]) -> Vertex<State> {
+        let steps = self.steps;
+        let mut vertex = Vertex::default();
+        vertex.prospect.can_settle = self.exchange(state) == Continue(None);
+        for node in 0..steps.rules().node_count() {
+            for (step, own) in steps.moves_with_instances(node, state[node]) {
+                let is_ordinary = is_ordinary(&step);
+                let is_voluntary = step.delivery == Delivery::Voluntary && step.kind == StepKind::Timeout;
+                if !is_ordinary && !is_voluntary {
+                    continue;
+                }
+                match self.follow(node, &step, state) {
+                    Continue(None) => continue,
+                    Break(()) => vertex.prospect.can_end |= is_ordinary,
+                    Continue(Some(to)) => {
+                        let renewed = steps.renewed_by(node, &step, state[node]);
+                        let meets = renewed.map(|timer| instance(StepKind::Timeout, node, timer)).chain([own]);
+                        vertex.edges.push(Edge { to, is_ordinary, meets: meets.collect() });
+                    }
+                }
+                vertex.owed.extend(self.out.goes_on().then_some(own));
+            }
+        }
+        vertex
     }
 
     /// The state after one message between the node and those that it waits for, if one can arrive.
@@ -105,13 +143,13 @@ impl<'a> Wait<'a> {
 
     /// The state after a move, if that is an ordinary step.
     fn take(&mut self, node: usize, step: &Move<'_>, state: &[Word]) -> ControlFlow<(), Option<State>> {
-        let is_ordinary = match step.delivery {
-            Delivery::Plain => matches!(step.kind, StepKind::Deliver | StepKind::Timeout | StepKind::Choose),
-            Delivery::Again => true,
-            Delivery::Ignored | Delivery::Voluntary => false,
-        };
+        if is_ordinary(step) { self.follow(node, step, state) } else { Continue(None) }
+    }
+
+    /// The state after any move.
+    fn follow(&mut self, node: usize, step: &Move<'_>, state: &[Word]) -> ControlFlow<(), Option<State>> {
         self.out.clear();
-        if !is_ordinary || !self.steps.apply(node, step, state, &mut self.out) {
+        if !self.steps.apply(node, step, state, &mut self.out) {
             // Anything may follow a step that is cut.
             return if self.out.escapes() { Break(()) } else { Continue(None) };
         }
@@ -152,5 +190,13 @@ impl<'a> Wait<'a> {
             key.extend(inbox.iter().map(|flight| message_of(*flight)));
         }
         key
+    }
+}
+
+fn is_ordinary(step: &Move<'_>) -> bool {
+    match step.delivery {
+        Delivery::Plain => matches!(step.kind, StepKind::Deliver | StepKind::Timeout | StepKind::Choose),
+        Delivery::Again => true,
+        Delivery::Ignored | Delivery::Voluntary => false,
     }
 }

@@ -2,8 +2,8 @@
 
 use smallvec::SmallVec;
 
-use super::Steps;
 use super::connections::Connections;
+use super::{Shortcut, Steps};
 use crate::cluster::rules::{Cost, Passing, WHOLE, at_gain, at_loss, at_tick};
 use crate::model::{Clocks, InFlightAcrossSides};
 use crate::system::{StepKind, Successors, Word};
@@ -43,8 +43,19 @@ impl Steps {
         }
     }
 
+    /// Cuts the run if an assumption blocks what is overdue. `out` has all successors of the state.
+    ///
+    /// Time then stands still for every node, so the end of that run says nothing about the protocol.
+    pub(super) fn cut_if_time_stops(&self, state: &[Word], out: &mut Successors) {
+        let is_stuck = out.all_ruled_out().is_some() && self.judge.conditions().assume_any() && !out.goes_on();
+        if is_stuck && self.rules().environment().timing().is_some() && self.tick(state, |_, _| {}).is_none() {
+            self.shortcuts.add(Shortcut::StoppedTime);
+            out.cut_time();
+        }
+    }
+
     /// The candidate global steps in `state`.
-    pub(super) fn global_steps(&self, state: &[Word]) -> impl Iterator<Item = GlobalStep> {
+    pub(crate) fn global_steps(&self, state: &[Word]) -> impl Iterator<Item = GlobalStep> {
         let splits = match self.layout().split {
             Some(position) if state[position] == WHOLE => 1..self.rules().splits().count() + 1,
             Some(_) | None => 0..0,
@@ -57,7 +68,7 @@ impl Steps {
     }
 
     /// Adds the successor for `step` to `out`, unless it is disabled or changes nothing.
-    pub(super) fn apply_global(&self, step: GlobalStep, state: &[Word], out: &mut Successors) -> bool {
+    pub(crate) fn apply_global(&self, step: GlobalStep, state: &[Word], out: &mut Successors) -> bool {
         let kind = step.kind();
         let cost = Cost { kind, number: 0, within: None };
         let spent = self.layout().spend(cost, state, |position, word| out.edit(position, word));
@@ -74,10 +85,7 @@ impl Steps {
         };
         let visible = seen | self.judge.conditions().read_world(out.asked());
         if self.is_assumed_away(seen, state, out) {
-            match self.judge.breaks_guard(state, out.unfinished()) {
-                true => out.assume_away(kind.action_kind()),
-                false => out.rule_out(kind.action_kind()),
-            }
+            out.assume_away(kind.action_kind());
             return false;
         }
         out.finish(kind, visible)

@@ -27,6 +27,7 @@ impl Steps {
                 labels.push(self.global_label(step));
             }
         }
+        self.cut_if_time_stops(state, out);
     }
 
     /// The world is one more thread, after all nodes and channels.

@@ -8,7 +8,7 @@ use crate::cluster::rules::{WHOLE, message_of};
 use crate::model::NetworkKind;
 use crate::system::{FairInstance, FairInstances, StepKind, Successors, TimerClaims, Word};
 
-fn instance(kind: StepKind, node: usize, number: u32) -> FairInstance {
+pub(super) fn instance(kind: StepKind, node: usize, number: u32) -> FairInstance {
     FairInstance { kind: kind.action_kind(), node: node as u32, number }
 }
 
@@ -68,7 +68,7 @@ impl Steps {
                     claims.renewed.extend(renewed.map(|timer| (steps.len() - 1, of_timer(timer))));
                 }
                 let is_deadline = step.kind == StepKind::EarlyTimeout && step.delivery == Delivery::Plain;
-                if is_deadline && !self.stays(node, &step.begun_as(StepKind::Timeout), state) {
+                if is_deadline && self.is_enabled(node, &step.begun_as(StepKind::Timeout), state) {
                     claims.deadlines.push(of_timer(number));
                 }
             }
@@ -116,6 +116,14 @@ impl Steps {
         events.iter().flat_map(|(_, event, _)| renewed(*event)).map(|set| set.timer).collect()
     }
 
+    /// Whether a move changes the state, and no assumption disables it.
+    fn is_enabled(&self, node: usize, step: &Move<'_>, state: &[Word]) -> bool {
+        match self.judge.conditions().assume_any() {
+            true => step.is_cut || self.apply(node, step, state, &mut Successors::default()),
+            false => !self.stays(node, step, state),
+        }
+    }
+
     /// Whether a move that is enabled leaves the whole state as it is.
     fn stays(&self, node: usize, step: &Move<'_>, state: &[Word]) -> bool {
         let mut out = Successors::default();
@@ -124,12 +132,10 @@ impl Steps {
             && out.all_ruled_out().is_none()
     }
 
-    /// Whether fairness applies to a move that an assumption or a bound cuts.
+    /// Whether fairness applies to a move that a bound cuts.
     pub(crate) fn escapes(&self, node: usize, step: &Move<'_>, state: &[Word]) -> bool {
         let mut out = Successors::default();
-        (step.is_cut || self.judge.conditions().assume_any())
-            && !self.apply(node, step, state, &mut out)
-            && out.escapes()
+        step.is_cut && !self.apply(node, step, state, &mut out) && out.escapes()
     }
 
     /// The kind of a step. A further copy is a fault, unless the sender retransmits the message.

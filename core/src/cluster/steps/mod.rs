@@ -11,15 +11,17 @@ mod known_waits;
 mod labels;
 mod liveness;
 mod moves;
+mod prospects;
 mod rows;
+mod shortcuts;
 mod timeouts;
 mod transitions;
-
-use std::sync::atomic::AtomicBool;
 
 pub(crate) use self::global::GlobalStep;
 use self::known_waits::KnownWaits;
 pub(crate) use self::moves::{Delivery, Move, corrupted, read_moves};
+use self::prospects::Prospects;
+pub(crate) use self::shortcuts::{Shortcut, TakenShortcuts};
 pub(crate) use self::transitions::Step;
 use super::judge::Judge;
 use super::nodes::NodeGraphs;
@@ -34,8 +36,8 @@ pub(crate) struct Steps {
     judge: Judge,
     /// By node, word and move: which message, timer or choice the move is about.
     instances: Vec<Table<Box<[u32]>>>,
-    /// Whether a search for an [answer](answers) has ended at its limit.
-    has_presumed_answer: AtomicBool,
+    shortcuts: TakenShortcuts,
+    prospects: Prospects,
     known_waits: KnownWaits,
 }
 
@@ -44,13 +46,18 @@ impl Steps {
         Self {
             instances: (0..judge.rules().node_count()).map(|_| Table::default()).collect(),
             judge,
-            has_presumed_answer: AtomicBool::new(false),
+            shortcuts: TakenShortcuts::default(),
+            prospects: Prospects::default(),
             known_waits: KnownWaits::default(),
         }
     }
 
     pub(crate) fn judge(&self) -> &Judge {
         &self.judge
+    }
+
+    pub(crate) fn shortcuts(&self) -> &TakenShortcuts {
+        &self.shortcuts
     }
 
     pub(crate) fn words(&self) -> &Words {

@@ -4,21 +4,13 @@
 //! the step is free. A fault that may have destroyed the answer turns the timer into an ordinary one, since the state
 //! no longer shows the fault afterwards.
 
-use std::sync::atomic::Ordering;
-
 use super::Steps;
-use super::answers::{AHEAD_STATES_MAX, Wait};
+use super::answers::Wait;
 use super::moves::Move;
 use crate::cluster::nodes::NodeEvent;
 use crate::system::{StepKind, Successors, Word};
 
 impl Steps {
-    /// What the limit on the states ahead has left out, if it was reached.
-    pub(crate) fn omitted_timeouts(&self) -> Option<String> {
-        let phrase = || format!("timeouts beyond the budget, where no answer came within {AHEAD_STATES_MAX} states");
-        self.has_presumed_answer.load(Ordering::Relaxed).then(phrase)
-    }
-
     /// Whether the answer cannot come that the timer at this place of `node` waits for.
     pub(super) fn is_timeout_free(&self, node: usize, place: u32, state: &[Word], out: &mut Successors) -> bool {
         let timer = self.graphs().lists().timers(self.words().state(node, state[node]))[place as usize].timer;

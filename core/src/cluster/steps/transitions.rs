@@ -54,6 +54,7 @@ impl Steps {
         }
         if self.rules().has_global_steps() {
             self.apply_all_global(state, out);
+            self.cut_if_time_stops(state, out);
         }
     }
 
@@ -164,7 +165,7 @@ impl Steps {
             }
         }
         if step.is_cut || self.is_assumed_away(step.visible, state, out) {
-            self.cut(step, state, out);
+            discard(step, out);
             return false;
         }
         let is_a_step = out.finish(step.kind, visible);
@@ -176,24 +177,12 @@ impl Steps {
         is_a_step
     }
 
-    /// Discards the edits of a step that an assumption or a bound cuts. Fairness still applies to it, unless a guard
-    /// disables it.
-    #[cold]
-    fn cut(&self, step: &Move<'_>, state: &[Word], out: &mut Successors) {
-        let kind = step.kind.action_kind();
-        if is_incidental(step) || !step.is_cut && self.judge.breaks_guard(state, out.unfinished()) {
-            out.assume_away(kind);
-        } else if step.delivery == Delivery::Voluntary {
-            out.rule_out_voluntary(kind);
-        } else {
-            out.rule_out(kind);
-        }
-    }
-
     /// Whether the edits so far break an assumption. `nodes` says whether one that reads nodes may see them.
     #[inline]
     pub(super) fn is_assumed_away(&self, nodes: bool, state: &[Word], out: &Successors) -> bool {
-        self.judge.conditions().assume_any() && self.judge.is_ruled_out(state, out.unfinished(), nodes)
+        self.judge.conditions().assume_any()
+            && !out.ignores_assumptions()
+            && self.judge.is_ruled_out(state, out.unfinished(), nodes)
     }
 
     /// Whether the message that `step` of `node` takes, if any, passes in a split network.
@@ -234,6 +223,21 @@ impl Steps {
         }
         let step = self.global_steps(state).find(|step| is_it(self.apply_global(*step, state, &mut out)));
         step.map(Step::Global).unwrap_or_else(|| panic!("the state has no successor {index}"))
+    }
+}
+
+/// Discards the edits of a step that an assumption disables, or that a bound cuts. Fairness still applies to the latter.
+#[cold]
+fn discard(step: &Move<'_>, out: &mut Successors) {
+    let kind = step.kind.action_kind();
+    if !step.is_cut {
+        out.assume_away(kind);
+    } else if is_incidental(step) {
+        out.rule_out_optional(kind);
+    } else if step.delivery == Delivery::Voluntary {
+        out.rule_out_voluntary(kind);
+    } else {
+        out.rule_out(kind);
     }
 }
 

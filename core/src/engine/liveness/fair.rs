@@ -24,6 +24,8 @@ const CHUNK_STATES: usize = 1 << 12;
 pub(super) struct Chance {
     pub(super) possible_in: usize,
     pub(super) is_taken: bool,
+    /// Whether it is a deadline that cannot fire in some state.
+    is_barred: bool,
 }
 
 pub(super) type Chances = HashMap<Obligation, Chance, FxBuildHasher>;
@@ -49,7 +51,9 @@ fn chances(
         for state in states {
             graph.expand_under(*state, fairness, &mut scratch);
             for obligation in scratch.obligations.owed() {
-                chances.entry(*obligation).or_default().possible_in += 1;
+                let chance = chances.entry(*obligation).or_default();
+                chance.possible_in += 1;
+                chance.is_barred |= scratch.obligations.is_barred(obligation.instance);
             }
             let inner = (0..scratch.targets.len()).filter(|index| inside(scratch.targets[*index]));
             for obligation in inner.flat_map(|index| scratch.obligations.met_by(index)) {
@@ -63,6 +67,7 @@ fn chances(
             let merged = sum.entry(instance).or_default();
             merged.possible_in += chance.possible_in;
             merged.is_taken |= chance.is_taken;
+            merged.is_barred |= chance.is_barred;
         }
         sum
     };
@@ -99,13 +104,18 @@ pub(super) fn fair_components(
             let untaken = chances.iter().filter(|(_, chance)| !chance.is_taken);
             untaken.filter(move |(obligation, _)| obligation.level == level)
         };
-        if untaken(Level::Weak).any(|(_, chance)| chance.possible_in == members.len()) {
+        let neglected = || untaken(Level::Weak).filter(|(_, chance)| chance.possible_in == members.len());
+        if neglected().any(|(_, chance)| !chance.is_barred) {
             continue;
         }
         let avoided: HashSet<Obligation, FxBuildHasher> =
             untaken(Level::Strong).map(|(instance, _)| *instance).collect();
         if avoided.is_empty() {
-            fair.push(Component { members, chances, fairness });
+            if neglected().next().is_some() {
+                graph.note_starved_run();
+            } else {
+                fair.push(Component { members, chances, fairness });
+            }
             continue;
         }
         let mut scratch = Scratch::default();

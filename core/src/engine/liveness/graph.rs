@@ -5,6 +5,7 @@
 
 use std::ops::Range;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::super::level::Level;
 use super::super::packing::Packing;
@@ -26,6 +27,7 @@ pub(in super::super) struct Graph<'a> {
     cells: Vec<StateIx>,
     /// The states before this one have all their successors in the graph.
     expanded: StateIx,
+    has_starved_run: AtomicBool,
 }
 
 const EMPTY: StateIx = StateIx::MAX;
@@ -75,14 +77,24 @@ impl<'a> Graph<'a> {
 
     /// The same states with the steps of another system that has them.
     pub(in super::super) fn with_system<'b>(self, system: &'b dyn Explain) -> Graph<'b> {
-        let Self { system: _, packing, word_count, keys, levels, cells, expanded } = self;
-        Graph { system, packing, word_count, keys, levels, cells, expanded }
+        let Self { system: _, packing, word_count, keys, levels, cells, expanded, has_starved_run } = self;
+        Graph { system, packing, word_count, keys, levels, cells, expanded, has_starved_run }
     }
 
     /// The graph of an unfinished search. Any step out of its last level may lead anywhere, so each of its violations
     /// is one of the whole graph.
     pub(in super::super) fn with_open_end(self) -> Self {
         Self { expanded: self.levels.last().map_or(0, |level| level.start), ..self }
+    }
+
+    /// Notes a run that misses a goal, and is unfair only to a deadline that the spent budget forbids.
+    pub(super) fn note_starved_run(&self) {
+        self.has_starved_run.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether one was noted since the last call.
+    pub(in super::super) fn take_starved_run(&self) -> bool {
+        self.has_starved_run.swap(false, Ordering::Relaxed)
     }
 
     fn successors(&self, state: StateIx, words: &[Word], out: &mut Successors) {
@@ -108,6 +120,7 @@ impl<'a> Graph<'a> {
             levels: Vec::with_capacity(levels.len()),
             cells: vec![EMPTY; cell_count(state_count)],
             expanded: StateIx::MAX,
+            has_starved_run: AtomicBool::new(false),
         };
         for level in levels {
             let start = graph.state_count();

@@ -24,8 +24,8 @@
 //!
 //! # Assumptions and bounds
 //!
-//! A step that an assumption or a bound cuts is enabled but has no transition. A run that fairness forces to take it
-//! is not a counterexample.
+//! A step that an assumption blocks is disabled. One that a bound cuts is enabled but has no transition, so a run that
+//! fairness forces to take it is no counterexample. `system::cuts` says what that leaves undecided.
 //!
 //! | file | what |
 //! |---|---|

@@ -10,7 +10,7 @@ use super::watch::Watch;
 use super::ways::Nodes;
 use crate::engine::StopReason;
 use crate::parallel;
-use crate::system::{Fairness, PropertyKind, PropertySet, Word, may_stop};
+use crate::system::{Fairness, PropertyKind, PropertySet, Word, is_starved, may_stop};
 
 /// States that a worker takes at once.
 const CHUNK_STATES: usize = 1 << 12;
@@ -196,8 +196,13 @@ fn harvest(graph: &Graph<'_>, marks: &Marks, fairness: Fairness, states: &[State
         harvest.targets.extend(scratch.targets.iter().filter(kept));
         harvest.states.push(*state);
         harvest.ends.push(harvest.targets.len());
-        if marks.is_missing(*state) && may_stop(graph.system, &scratch.words, &scratch.successors, fairness) {
+        if !marks.is_missing(*state) {
+            continue;
+        }
+        if may_stop(graph.system, &scratch.words, &scratch.successors, fairness) {
             harvest.stops.push(*state);
+        } else if is_starved(graph.system, &scratch.words, &scratch.successors, fairness) {
+            graph.note_starved_run();
         }
     }
     harvest

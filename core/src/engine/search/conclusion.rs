@@ -23,6 +23,8 @@ struct Analysis {
     /// Where time stands still, if it does.
     standstill: Option<String>,
     second: Option<SearchRun>,
+    /// See [`SearchRun::starved`].
+    starved: PropertySet,
 }
 
 impl<'a> Search<'a> {
@@ -76,7 +78,7 @@ impl<'a> Search<'a> {
             }
             Ended::Stopped | Ended::Cut(_) => None,
         };
-        let Analysis { mut pending, standstill, second } = analysis;
+        let Analysis { mut pending, standstill, second, starved } = analysis;
         if second.is_none() {
             // A limit may have ended the analysis just after a finding.
             pending = pending.filter(|ix| findings[ix].is_none());
@@ -87,7 +89,8 @@ impl<'a> Search<'a> {
             keep_confirmed(self.system, &mut findings);
         }
         self.statistics.elapsed_us = self.elapsed_us();
-        let first = SearchRun { graph_cut, unsound: refused, ..self.into_run(ended, preserved.without(pending)) };
+        let first =
+            SearchRun { graph_cut, unsound: refused, starved, ..self.into_run(ended, preserved.without(pending)) };
         let mut decisions = Decisions::new(first, findings);
         second.into_iter().for_each(|second| decisions.add(second));
         decisions
@@ -110,7 +113,13 @@ impl<'a> Search<'a> {
 
     fn into_run(self, ended: Ended, answers: PropertySet) -> SearchRun {
         let effort = Effort { calls: self.system.calls(), ..self.effort };
-        SearchRun { subtotals: self.subtotals, effort, ..SearchRun::new(Method::Full, ended, answers, self.statistics) }
+        let has_presumed_answer = self.system.shortcuts().has_presumed_answer;
+        SearchRun {
+            subtotals: self.subtotals,
+            effort,
+            has_presumed_answer,
+            ..SearchRun::new(Method::Full, ended, answers, self.statistics)
+        }
     }
 
     /// What the search has found so far, with these paths.
@@ -203,6 +212,9 @@ impl<'a> Search<'a> {
             };
             for property_ix in live.iter() {
                 let finding = liveness::decide(&graph, property_ix, self.fairness(property_ix), &watch)?;
+                if graph.take_starved_run() {
+                    analysis.starved = analysis.starved.with(property_ix);
+                }
                 let is_wanted = self.settings.paths != Paths::None;
                 findings[property_ix] =
                     finding.map(|Finding { depth, path }| Finding { depth, path: path.filter(|_| is_wanted) });

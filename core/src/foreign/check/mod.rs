@@ -1,6 +1,5 @@
 //! Runs the engine with stateright's options, counts and conditions for stopping.
 
-mod boundary;
 mod monitor;
 mod run;
 mod space;
@@ -19,7 +18,7 @@ use crate::engine::{
 };
 use crate::refusal::{Breakdown, Refusal};
 use crate::running::attempt;
-use crate::system::{Fairness, Level, PropertyCard, PropertyKind, PropertySet, Word};
+use crate::system::{Fairness, Level, PropertyCard, PropertyKind, PropertySet, Word, is_cut_before_goal};
 
 /// The engine's last property is taken.
 const PROPERTIES_MAX: usize = PropertySet::CAPACITY - 1;
@@ -86,7 +85,8 @@ fn doubts(space: &dyn Space, cards: &[PropertyCard], verdicts: &[Verdict], monit
         decide(&Searched::new(space, &Monitor::default(), cards.to_vec()), &settings, &Silent)
     });
     let doubt = |ix: usize| {
-        if monitor.has_left_boundary() && boundary::is_left_before_goal(space, ix) {
+        let is_cut = || is_cut_before_goal(&Searched::new(space, &Monitor::default(), cards.to_vec()), ix, &|_| true);
+        if monitor.has_left_boundary() && is_cut() {
             return Some(Doubt::Boundary);
         }
         (presumed.as_ref()?.verdict(ix, cards[ix].kind) != Verdict::Holds).then_some(Doubt::Renewals)

@@ -49,6 +49,24 @@ pub struct FaultOptions {
     /// come, and of which roles.
     #[serde(skip_serializing_if = "is_default")]
     pub timeouts: Losses,
+    /// A check raises this where its verdicts depend on it, and the trace keeps it for the replay.
+    #[doc(hidden)]
+    #[serde(skip_serializing_if = "is_default")]
+    pub look_ahead: LookAhead,
+}
+
+/// How thoroughly a cluster looks for the timeouts that [need no budget](crate::cluster#timeouts).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[doc(hidden)]
+pub enum LookAhead {
+    /// An answer counts as possible if many states are ahead.
+    #[default]
+    Near,
+    /// It visits all states ahead.
+    Whole,
+    /// A timer also fires on a fair loop on which its answer never comes.
+    Loops,
 }
 
 /// The entries of [`Environment::assume`], decoded.

@@ -14,7 +14,7 @@ pub use caveat::{Caveat, CaveatKind, Reach};
 pub use finding::Grounds;
 pub use handler::{Compiled, Excerpt, Handler};
 pub use node::{Lane, LaneKind, ShownNode, ShownTable, ShownTask};
-pub use omissions::Omissions;
+pub use omissions::{BlockedStep, Omissions};
 
 /// The declarations of a model. States are those of its system. A search never calls these methods.
 pub trait Declarations {
@@ -50,6 +50,10 @@ pub trait Declarations {
 
     /// The label of the message, timer or option of the transition with this index.
     fn label(&self, state: &[u32], index: usize) -> Option<String>;
+
+    /// The steps other than faults that assumptions block, in the first of these states that has any. With `looks_ahead`
+    /// the states that follow them count too.
+    fn blocked(&self, states: &[Box<[u32]>], looks_ahead: bool) -> Vec<BlockedStep>;
 
     /// The grounds of a property's finding in `state`, or in the step to it from `before`.
     fn grounds(&self, before: Option<&[u32]>, state: &[u32], property_ix: usize) -> Option<Grounds>;

@@ -11,6 +11,12 @@ pub struct Omissions {
     pub notes: Vec<String>,
     /// The caveats that calls of handlers have raised, whether or not a real run makes those calls.
     pub raised: Vec<Caveat>,
-    /// The assumptions of the check that cut runs: those that are no [guards](crate::model::Protocol::GUARDS).
-    pub cutting: Vec<&'static str>,
+}
+
+/// A step that an assumption disables.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
+pub struct BlockedStep {
+    /// The step in words.
+    pub step: String,
+    pub assumption: &'static str,
 }

@@ -3,8 +3,8 @@
 use crate::engine::Path;
 use crate::refusal::Breakdown;
 use crate::running::quietly;
-use crate::system::{Explain, Grounds, PropertyKind, ShownTask, Word};
-use crate::trace::endless::breakdown;
+use crate::system::{BlockedStep, Explain, Grounds, PropertyKind, ShownTask, Word};
+use crate::trace::endless::{blocked_at_end, breakdown};
 use crate::trace::{Ending, Trace};
 
 #[derive(Default)]
@@ -15,6 +15,7 @@ pub(super) struct End {
     pub(super) grounds: Option<Grounds>,
     /// The tasks that wait at one line forever, each with its node.
     pub(super) waits: Vec<(String, ShownTask)>,
+    pub(super) blocked: Vec<BlockedStep>,
 }
 
 impl End {
@@ -34,7 +35,8 @@ impl End {
         });
         let is_endless = trace.ending.is_some() || trace.kind == PropertyKind::NoDeadlock;
         let waits = if is_endless && breakdown.is_none() { waits(system, &path.states[first..]) } else { Vec::new() };
-        Self { breakdown, has_failed_node, grounds, waits }
+        let blocked = if is_endless && breakdown.is_none() { blocked_at_end(system, path) } else { Vec::new() };
+        Self { breakdown, has_failed_node, grounds, waits, blocked }
     }
 }
 

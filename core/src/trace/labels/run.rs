@@ -14,8 +14,8 @@ use crate::cluster::{Entry, Instance, find_entry};
 use crate::engine::Path;
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, ActionKind, Declarations, Explain, Grounds, Labelled, Lane, Meaning, NodeSnapshot, ShownTask, Snapshot,
-    StepKind, Successors, Value,
+    Action, ActionKind, BlockedStep, Declarations, Explain, Grounds, Labelled, Lane, Meaning, NodeSnapshot, ShownTask,
+    Snapshot, StepKind, Successors, Value,
 };
 use crate::trace::analysis::contrast::{Likeness, contrast_of, follow, path_of};
 use crate::trace::record::{part_changes, step_between};
@@ -149,6 +149,12 @@ impl Labels {
     #[doc(hidden)]
     pub fn waits(&self) -> &[(String, ShownTask)] {
         &self.end.waits
+    }
+
+    /// In such a run: the steps that assumptions block.
+    #[doc(hidden)]
+    pub fn blocked(&self) -> &[BlockedStep] {
+        &self.end.blocked
     }
 
     /// Whether messages and timers belong to a library, so that readers get only their labels.

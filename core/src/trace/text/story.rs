@@ -86,7 +86,9 @@ pub fn standstill(trace: &Trace, labels: &Labels) -> Vec<(&'static str, String)>
         .iter()
         .map(|(node, task)| (format!("in {} at {}:{}: {}", task.name, task.file, task.line, task.text), node.as_str()));
     let waits = grouped(places).into_iter().map(|(place, nodes)| ("waiting", format!("{} {place}", nodes.join(", "))));
-    (!read.is_empty()).then(|| ("values", read.join(", "))).into_iter().chain(waits).collect()
+    let blocked =
+        labels.blocked().iter().map(|it| ("blocked", format!("{}, by the assumption {}", it.step, it.assumption)));
+    (!read.is_empty()).then(|| ("values", read.join(", "))).into_iter().chain(waits).chain(blocked).collect()
 }
 
 fn write_end(trace: &Trace, lines: &mut Lines) {

@@ -1,0 +1,113 @@
+//! Runs that a bound has cut, and what that leaves undecided.
+//!
+//! A step beyond a bound is [ruled out](Successors::rule_out): it is enabled, and has no transition. No search counts a
+//! run that needs it as a counterexample. So "nothing was found" is not yet "holds", and this file has the difference.
+
+use rustc_hash::FxHashSet;
+
+use super::{PropertyKind, PropertySet, Successor, Successors, TransitionSystem, Word};
+
+type State = Box<[Word]>;
+
+/// How the rules of a system may have left out runs, in the steps that it has computed so far.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Shortcuts {
+    /// A [look-ahead](crate::cluster#timeouts) has ended at its limit, so a timeout may have been free.
+    pub has_presumed_answer: bool,
+    /// An assumption blocks a step that must happen before time passes.
+    pub has_stopped_time: bool,
+    /// Shorter ticks, in descending order, with which the clocks of the nodes show further values.
+    pub finer_ticks_ms: Vec<u32>,
+    /// The assumptions that are not declared as [guards](crate::model::Protocol::GUARDS).
+    pub plain_assumptions: Vec<&'static str>,
+}
+
+/// Whether a cut leaves a property undecided for which a search has found nothing.
+///
+/// | kind | is undecided if |
+/// |---|---|
+/// | `eventually`, `leads-to` | a run is cut while it waits for the goal |
+/// | `eventually-always` | a run is cut in a state that misses the goal |
+/// | `always-possible` | only a step that is cut can lead from some state to the goal |
+/// | `no-deadlock` | only a step that is cut can lead on from a state in which work remains |
+///
+/// Everything else holds up to the bound. `may_continue` gets the number of states so far. If it ends the search, the
+/// property is undecided.
+pub fn is_cut_before_goal(
+    system: &dyn TransitionSystem,
+    property_ix: usize,
+    may_continue: &dyn Fn(usize) -> bool,
+) -> bool {
+    let kind = system.properties()[property_ix].kind;
+    if matches!(kind, PropertyKind::Always | PropertyKind::AlwaysStep | PropertyKind::Sometimes) {
+        return false;
+    }
+    let own = PropertySet::EMPTY.with(property_ix);
+    let mut exits = Exits { system, own, kind, may_continue, known: FxHashSet::default() };
+    // Each state comes with whether a request was waiting before it. Depth first, because bounds are far from the start.
+    let mut open: Vec<(State, bool)> = system.initial().into_iter().map(|state| (state, false)).collect();
+    let mut seen: FxHashSet<_> = open.iter().cloned().collect();
+    let mut successors = Successors::default();
+    while let Some((state, was_asked)) = open.pop() {
+        if !may_continue(seen.len()) {
+            return true;
+        }
+        let is_missing = || !system.findings(&state, own).is_empty();
+        if kind == PropertyKind::Eventually && !is_missing() {
+            continue;
+        }
+        let is_asked =
+            kind == PropertyKind::LeadsTo && is_missing() && (was_asked || !system.asks(&state, own).is_empty());
+        system.successors(&state, &mut successors);
+        let is_open = match kind {
+            PropertyKind::NoDeadlock => successors.escapes() && !exits.exists_from(&state),
+            PropertyKind::AlwaysPossible => successors.may_escape() && !exits.exists_from(&state),
+            PropertyKind::LeadsTo => successors.has_cut() && is_asked,
+            _ => successors.has_cut() && is_missing(),
+        };
+        if is_open {
+            return true;
+        }
+        let next = successors.iter().map(|successor| (after(&state, successor), is_asked));
+        open.extend(next.filter(|next| seen.insert(next.clone())));
+    }
+    false
+}
+
+/// Finds ways out of a deadlock or a trap that stay within the bounds.
+struct Exits<'a> {
+    system: &'a dyn TransitionSystem,
+    own: PropertySet,
+    kind: PropertyKind,
+    may_continue: &'a dyn Fn(usize) -> bool,
+    /// States that have one.
+    known: FxHashSet<State>,
+}
+
+impl Exits<'_> {
+    fn exists_from(&mut self, start: &[Word]) -> bool {
+        let is_of_deadlocks = self.kind == PropertyKind::NoDeadlock;
+        let mut open = vec![State::from(start)];
+        let mut seen: FxHashSet<_> = open.iter().cloned().collect();
+        let mut successors = Successors::default();
+        while let Some(state) = open.pop().filter(|_| (self.may_continue)(seen.len())) {
+            if self.known.contains(&state)
+                || is_of_deadlocks && *state != *start && !self.system.is_idle(start, &state)
+                || self.system.findings(&state, self.own).is_empty()
+            {
+                self.known.insert(start.into());
+                return true;
+            }
+            self.system.successors(&state, &mut successors);
+            let ways = successors.ways_on().filter(|(_, step)| !is_of_deadlocks || step.is_onward());
+            open.extend(ways.map(|(_, step)| after(&state, step)).filter(|next| seen.insert(next.clone())));
+        }
+        false
+    }
+}
+
+fn after(state: &[Word], successor: Successor<'_>) -> State {
+    let mut next = State::from(state);
+    successor.apply(&mut next);
+    next
+}

@@ -1,0 +1,50 @@
+//! The times between two ticks, which a node can see if it reads its clock.
+//!
+//! The first search keeps the long tick. It finds most violations, in fewer steps, and it is the unit of the check's
+//! delays, pauses and skew.
+
+use super::inquiry::{Inquiry, Quota, bound};
+use crate::model::{Clocks, Environment, Time};
+use crate::system::PropertySet;
+
+pub(super) fn refine(inquiry: &mut Inquiry<'_>) {
+    let environment = &inquiry.context.check.instance.environment;
+    let quota = Quota::after(inquiry.system, inquiry.decisions.statistics());
+    for tick_ms in inquiry.system.shortcuts().finer_ticks_ms {
+        let doubted = inquiry.cleared();
+        if doubted.is_empty() {
+            return;
+        }
+        let further = with_tick(environment, tick_ms).and_then(|finer| inquiry.search(finer, doubted, Some(quota)));
+        match further {
+            Some(further) if !further.is_too_large() => inquiry.adopt(&further, doubted),
+            unfinished => {
+                if let Some(further) = unfinished {
+                    inquiry.adopt(&further, doubted.filter(|ix| further.decisions.findings()[ix].is_some()));
+                }
+                let searched_ms = inquiry.widest.0.environment.timing().map_or(0, |timing| timing.tick_ms);
+                let seconds = f64::from(tick_ms) / 1000.0;
+                let phrase = format!("the clock shows only multiples of {searched_ms} ms (`timing(tick={seconds})`)");
+                return inquiry.cut(bound(phrase), PropertySet::EMPTY);
+            }
+        }
+    }
+}
+
+/// The same durations in shorter ticks. `None` if one has too many of them.
+fn with_tick(environment: &Environment, tick_ms: u32) -> Option<Environment> {
+    let mut timing = environment.timing()?.clone();
+    let factor = timing.tick_ms / tick_ms;
+    let scale = |ticks: u8| u8::try_from(u32::from(ticks).checked_mul(factor)?).ok();
+    timing.tick_ms = tick_ms;
+    timing.delay.at_least = scale(timing.delay.at_least)?;
+    if let Some(ticks) = &mut timing.delay.at_most {
+        *ticks = scale(*ticks)?;
+    }
+    if let Clocks::Skewed { ticks } = &mut timing.clocks {
+        *ticks = scale(*ticks)?;
+    }
+    let mut finer = Environment { time: Time::Timed(timing), ..environment.clone() };
+    finer.pauses.longest = finer.pauses.longest.map(|ticks| ticks.saturating_mul(factor));
+    Some(finer.with_fault_options(|it| it.longest_partition = it.longest_partition.map(|n| n.saturating_mul(factor))))
+}
