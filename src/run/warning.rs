@@ -69,7 +69,7 @@ pub enum Warning {
         /// The declaration.
         assumption: String,
     },
-    /// Properties about the end of runs hold, and assumptions that are no guards may have cut runs before their end.
+    /// A run is stuck behind assumptions that are not declared as guards, and these properties hold without them.
     #[doc(hidden)]
     CutRuns { assumptions: Vec<String>, properties: Vec<String> },
     /// What the reduced or the commuting search has proved rests on [`reads_fact`](crate::model::Protocol::reads_fact).
@@ -208,7 +208,7 @@ impl fmt::Display for Warning {
             Self::Retransmission { property, assumption } => write!(f, "{property} holds assuming that {assumption}"),
             Self::CutRuns { assumptions, properties } => write!(
                 f,
-                "a run cut by assumption {} is no counterexample to {}; make it a guard if it says when a step can happen",
+                "assumption {} blocks a run, but a search without it proves {}; declare it a guard if that run is really stuck",
                 assumptions.join(" or "),
                 properties.join(", ")
             ),
@@ -288,22 +288,6 @@ fn all_ruled_out(Statistics { actions, ruled_out, .. }: &Statistics) -> Option<W
         return Some(Warning::NoDelivery);
     }
     are_all_gone(&[Deliver, Timeout, Choose]).then_some(Warning::NoStep)
-}
-
-/// The note on properties that hold although a run may wait forever for a step that an assumption cuts.
-pub(super) fn cut_runs(cutting: &[&str], cards: &[PropertyCard], decisions: &Decisions) -> Option<Warning> {
-    // No run waits for a fault.
-    let is_cut = |kind: &ActionKind| !kind.is_fault() && decisions.statistics().ruled_out[*kind as usize] > 0;
-    if cutting.is_empty() || decisions.has_seen_all() && !ActionKind::ALL.iter().any(is_cut) {
-        return None;
-    }
-    let is_affected = |(ix, card): &(usize, &PropertyCard)| {
-        matches!(card.kind.shows_in(), ShowsIn::Deadlock | ShowsIn::Graph)
-            && decisions.verdict(*ix, card.kind) == Verdict::Holds
-    };
-    let properties = Vec::from_iter(cards.iter().enumerate().filter(is_affected).map(|(_, card)| card.name.clone()));
-    let assumptions = cutting.iter().map(|name| (*name).to_owned()).collect();
-    (!properties.is_empty()).then_some(Warning::CutRuns { assumptions, properties })
 }
 
 /// Whether something holds and nothing is violated. Only then does it matter what never ran.

@@ -39,7 +39,8 @@ pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
 
     // A state is visited with and without a request that waits.
     let states_max = STATES_MIN.max(2 * state_count) as usize;
-    let may_continue = |count: usize| count <= states_max && (!count.is_multiple_of(POLLED_STATES) || should_continue());
+    let may_continue =
+        |count: usize| count <= states_max && (!count.is_multiple_of(POLLED_STATES) || should_continue());
     let open = match context.entry.build(instance) {
         Ok(unreduced) => cleared.filter(|ix| is_cut_before_goal(&*unreduced, ix, &may_continue)),
         Err(_) => cleared,

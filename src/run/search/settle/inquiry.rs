@@ -68,7 +68,12 @@ impl<'a> Inquiry<'a> {
     }
 
     /// Searches the model in an environment with more runs, to test the verdicts of the `doubted` properties.
-    pub(super) fn search(&self, environment: Environment, doubted: PropertySet, quota: Option<Quota>) -> Option<Further> {
+    pub(super) fn search(
+        &self,
+        environment: Environment,
+        doubted: PropertySet,
+        quota: Option<Quota>,
+    ) -> Option<Further> {
         let violated = self.with_verdict(|verdict| verdict == Verdict::Violated);
         let stop_when = match self.settings.stop_when {
             // It would stop at the violation that is known.
@@ -104,7 +109,11 @@ pub(super) fn bound(phrase: impl Into<String>) -> Caveat {
     Caveat::new(CaveatKind::BoundReached, phrase)
 }
 
-pub(super) fn with_verdict(system: &dyn Explain, decisions: &Decisions, is_wanted: impl Fn(Verdict) -> bool) -> PropertySet {
+pub(super) fn with_verdict(
+    system: &dyn Explain,
+    decisions: &Decisions,
+    is_wanted: impl Fn(Verdict) -> bool,
+) -> PropertySet {
     let cards = system.properties();
     PropertySet::of(cards.len(), |ix| is_wanted(decisions.verdict(ix, cards[ix].kind)))
 }

@@ -39,7 +39,8 @@ pub(super) fn settle(context: &Context<'_>, built: &mut Built<'_>, decided: &mut
 /// A step property may claim something of the initial state. The searches see that only in a step which it judges.
 fn judge_start(inquiry: &mut Inquiry<'_>) {
     let searched = inquiry.system;
-    for property_ix in inquiry.cleared().iter().filter(|ix| searched.properties()[*ix].kind == PropertyKind::AlwaysStep) {
+    for property_ix in inquiry.cleared().iter().filter(|ix| searched.properties()[*ix].kind == PropertyKind::AlwaysStep)
+    {
         let system = inquiry.decisions.deciding(property_ix).system.as_deref().unwrap_or(searched);
         if let Some(start) = system.initial().into_iter().find(|start| system.evidence(start, property_ix).is_some()) {
             let path = Path { states: vec![start], steps: Vec::new(), ending: Ending::Found };
