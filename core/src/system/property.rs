@@ -180,7 +180,9 @@ impl PropertySet {
 
     /// The properties in this set that satisfy `belongs`.
     #[inline]
-    pub(crate) fn filter(self, belongs: impl Fn(usize) -> bool) -> Self {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn filter(self, belongs: impl Fn(usize) -> bool) -> Self {
         Self(self.iter().fold(0, |bits, ix| bits | u64::from(belongs(ix)) << ix))
     }
 }
