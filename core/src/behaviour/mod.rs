@@ -30,7 +30,8 @@ pub(crate) use self::outline::{ConditionInfo, Mark, MemberInfo, Outline, Reads};
 pub(crate) use self::typed::Erase;
 use crate::refusal::Breakdown;
 use crate::system::{
-    Caption, Caveat, Evidence, Grounds, Handler, Lane, Linearization, Omissions, Oversight, ShownNode, Value,
+    Caption, Caveat, Evidence, Grounds, Handler, Lane, Linearization, Omissions, Oversight, Rejections, ShownNode,
+    Value, ValuesOf,
 };
 
 /// An event for a node that is up.
@@ -136,7 +137,7 @@ pub(crate) struct WorldView {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum View<'a> {
     History(u32),
-    /// By node, as [`Behaviour::read`] gave them.
+    /// By node, as [`Behaviour::read`] gave them. Then that of the history, if the condition reads both.
     Readings(&'a [u32]),
     World(&'a WorldView),
 }
@@ -219,6 +220,8 @@ pub(crate) trait Behaviour: Send + Sync {
 
     /// A condition's reading of one node. Each condition numbers its readings separately.
     fn read(&self, condition: usize, node: usize, view: NodeView) -> u32;
+    /// The same for the history, for a condition that reads [both](Reads::NodesAndHistory).
+    fn read_history(&self, condition: usize, history: u32) -> u32;
     /// Evaluates a state condition.
     fn judge(&self, condition: usize, view: View<'_>) -> Option<Evidence>;
     /// Evaluates a step condition.
@@ -283,6 +286,8 @@ pub(crate) trait Declaring {
     /// A state or a storage of a node, as readers see it.
     fn shown(&self, node: usize, kind: Kind, number: u32) -> Option<ShownNode>;
     fn grounds(&self, condition: usize, before: Option<&WorldView>, now: &WorldView) -> Option<Grounds>;
+    /// `states` has the numbers of the states of each node.
+    fn rejections(&self, condition: usize, states: &[Vec<u32>], source: ValuesOf) -> Option<Rejections>;
     /// The caveats that a handler raises.
     fn raised(&self, node: usize, reason: Reason, before: NodeView) -> Vec<Caveat>;
     /// The caveats that the model knows after a search.

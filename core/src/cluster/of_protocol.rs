@@ -9,9 +9,10 @@ use crate::behaviour::Erase;
 use crate::model::{Environment, Protocol, Reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Feature, Label, Labeller, Linearization,
-    NodeSystem, ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Shortcuts,
-    Snapshot, StarSystem, Successors, TimerClaims, TransitionSystem, Vacuity, Word,
+    Action, Batch, Census, ConditionVerifier, Declarations, Evidence, Explain, FairInstances, Feature, Label, Labeller,
+    Linearization, NodeSystem, ObservableCard, Observation, Omissions, Oversight, Preserved, PropertyCard, PropertySet,
+    SecondSearch, Shortcuts, Snapshot, StarSystem, Successors, SymmetryVerifier, TimerClaims, TransitionSystem,
+    Vacuity, Word,
 };
 
 /// The transition system of a protocol in an environment. [The module documentation](super) defines the rules.
@@ -60,7 +61,9 @@ impl<P: Protocol> TransitionSystem for Cluster<P> {
         fn expand_batch(&self, batch: &mut Batch) -> bool;
         fn labelled(&self, state: &[Word], out: &mut Successors, labels: &mut Vec<Label>);
         fn features(&self) -> Vec<Feature>;
+        fn condition_verifier(&self) -> Option<Box<dyn ConditionVerifier + '_>>;
         fn nodes(&self) -> Option<Box<dyn NodeSystem + '_>>;
+        fn symmetry_verifier(&self, preserved: Preserved) -> Option<Box<dyn SymmetryVerifier + '_>>;
         fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>>;
         fn properties(&self) -> &[PropertyCard];
         fn findings(&self, state: &[Word], open: PropertySet) -> PropertySet;

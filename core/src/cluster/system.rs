@@ -10,12 +10,13 @@ use super::missed::Missed;
 use super::star::Star;
 use super::steps::Shortcut;
 use super::unlinked::Unlinked;
-use super::verify::{audit, confirm_reductions};
+use super::verify::{Verifier, audit, confirm_reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Feature, Label, Labeller, Linearization,
-    NodeSystem, ObservableCard, Observation, Omissions, Oversight, PropertyCard, PropertySet, SecondSearch, Shortcuts,
-    Snapshot, StarSystem, Successors, TimerClaims, TransitionSystem, Vacuity, Word,
+    Action, Batch, Census, ConditionVerifier, Declarations, Evidence, Explain, FairInstances, Feature, Label, Labeller,
+    Linearization, NodeSystem, ObservableCard, Observation, Omissions, Oversight, Preserved, PropertyCard, PropertySet,
+    SecondSearch, Shortcuts, Snapshot, StarSystem, Successors, SymmetryVerifier, TimerClaims, TransitionSystem,
+    Vacuity, Word,
 };
 
 /// Each timer that waits for an answer looks ahead, in every state.
@@ -63,8 +64,16 @@ impl TransitionSystem for AnyCluster {
         Some(Box::new(Unlinked::new(&self.steps)))
     }
 
+    fn condition_verifier(&self) -> Option<Box<dyn ConditionVerifier + '_>> {
+        Some(Box::new(super::judge::ConditionImages::new(self.steps.judge())))
+    }
+
     fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
         Some(Box::new(Star::new(&self.steps, hubs)?))
+    }
+
+    fn symmetry_verifier(&self, preserved: Preserved) -> Option<Box<dyn SymmetryVerifier + '_>> {
+        Some(Box::new(Verifier::new(self.steps.graphs(), preserved)))
     }
 
     fn properties(&self) -> &[PropertyCard] {

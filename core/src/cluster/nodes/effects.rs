@@ -29,14 +29,13 @@ impl NodeGraphs {
         self.effect(node, self.unstarted(node), NodeEvent::Start)
     }
 
-    /// A state in which a node looks as it does after its start, and takes no step.
-    pub(crate) fn inert(&self, node: usize) -> u32 {
-        let started = *self.state(node, self.start(node).state);
+    /// A state in which a node looks as it does in this one, and takes no step.
+    pub(crate) fn inert(&self, node: usize, state: u32) -> u32 {
         self.nodes[node].states.intern(NodeState {
             pace: Pace::Cut,
             timers: Lists::EMPTY,
             choices: Lists::EMPTY,
-            ..started
+            ..*self.state(node, state)
         })
     }
 
@@ -135,6 +134,7 @@ impl NodeGraphs {
 
     /// Those of some facts that one of the named conditions reads. `None` if there are none.
     pub(crate) fn select_facts(&self, facts: u32, readers: &[&str]) -> Option<u32> {
+        self.queries.add_selection(facts, readers);
         Some(self.facts.intern(self.behaviour.select_facts(*self.facts.get(facts), readers)?))
     }
 
