@@ -18,6 +18,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::Id;
+use quorate::model::{Environment, Hints};
 use quorate::short::Seen;
 use quorate::system::Evidence;
 use quorate_stores::sql::{Advisory, Database, Isolation, Reply, Row, Session, Statement, insert, update};
@@ -139,6 +140,13 @@ quorate::protocol! {
             (State::Client(before), State::Client(after)) => {
                 Some(if after.holds && !before.holds { "holds the lock" } else { "" }.to_owned())
             },
+        }
+    }
+
+    impl {
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            let is_assumed = params.pool == 0 && params.scope == Scope::Session;
+            Hints::default().assumes_if(is_assumed, "no pool shares a session between clients", "-p pool=2")
         }
     }
 }

@@ -35,7 +35,7 @@ NO_LEASE = deviation("no-lease", "keys-freed", "The key is put without a lease."
 WATCH_FROM_NOW = deviation("watch-from-now", "no-waiter", "A client begins to watch after it has read the keys.")
 VERSION_AS_TOKEN = deviation("version-as-token", "no-stale-write", "The token is the version of the key, always 1.")
 
-LEASES_END = param("leases_end", False, about="Whether a lease may expire, at any moment.")
+LEASES_END = param("leases_end", False, about="Whether a lease may expire.", assumes=("no holder expires", True))
 WAITERS_EXPIRE = param("waiters_expire", False, about="Whether the lease of the second oldest key may expire.")
 PREFIX = ("lock",)
 

@@ -14,6 +14,7 @@
 
 use std::collections::BTreeMap;
 
+use quorate::model::{Environment, Hints};
 use quorate::system::Evidence;
 
 quorate::protocol! {
@@ -140,6 +141,13 @@ quorate::protocol! {
         note {
             (State::Bank(before), State::Bank(after)) if after.charges > before.charges => Some("charges the card".into()),
             _ => Some(String::new()),
+        }
+    }
+
+    impl {
+        fn hints(params: &Self::Params, _: &Environment) -> Hints {
+            let is_assumed = params.bank_keys || !params.prunes;
+            Hints::default().assumes_if(is_assumed, "a key is remembered forever", "-p bank_keys=false -p prunes=true")
         }
     }
 }

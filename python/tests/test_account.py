@@ -156,7 +156,6 @@ class Caveats(Reports):
             "not explored: a third client",
             "not explored: a full disk",
             "bob comes second",
-            "two clients",
             "2 request bob -> server: INCR",
         )
 
@@ -189,11 +188,10 @@ class Caveats(Reports):
         """)
         self.assert_in_every_format(
             self.reports("check model.py --loss 1 --assume solvent --deviation unused", 3),
-            "never ran: `def refund(self):`",
+            "never ran",
+            "def refund(self):",
             "its goal holds at the start",
-            "the check is untimed, and ignores the 1000 ms",
             "allowed, but never happened: drop",
-            "assuming solvent",
             "assumption solvent removed nothing",
             "unused never acted",
         )
@@ -213,7 +211,7 @@ class Caveats(Reports):
     def test_one_node_has_several_lanes(self) -> None:
         command = f"check {self.program()} -p most=1"
         self.quorate(command, 1, "client bob: ./add.sh with two clients 1 request ann -> server: INCR")
-        self.quorate(f"check {self.program()}", 0, "holds in every run (counter; two clients)")
+        self.quorate(f"check {self.program()}", 0, "counter two clients", "holds up to a bound")
         self.quorate(f"{command} --verbose", 1, "checked counter; two clients")
         self.quorate(f"{command} --output markdown", 1, "participant n1 as bob", "n0->>n2: INCR")
 

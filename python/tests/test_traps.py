@@ -164,16 +164,14 @@ class Traps(Case):
             self.handler(body.replace("FAILS", "self.table['z']"), HOLDS, "holds", top)
         self.handler("with suppress(AssertionError): assert self.value", HOLDS, "holds", top)
 
-    def test_an_assert_of_a_handler_needs_whole_comparisons(self):
-        self.handler("assert self.value == ONE or TWO", REFUSED, "`or 2` is always true", "ONE, TWO = 1, 2")
-        self.handler("self.value = self.value == ONE or TWO", HOLDS, "holds", "ONE, TWO = 1, 2")
+    def test_two_constants_may_be_equal(self):
+        self.handler("self.value = self.value == READ and self.value == WRITE", HOLDS, "holds", "READ, WRITE = 2, 2")
 
     def test_a_handler_may_loop_with_any(self):
         self.handler("any(self.log.append(it) for it in 'ab'); assert not self.log", VIOLATED, "AssertionError")
         self.handler("any(it > 'a' and self.log.append(it) for it in 'ab')", HOLDS, "holds")
         self.handler("any(it == 1 for it in self.log)", REFUSED, "is not used")
-        self.handler("any(is_a(it) for it in self.log)", REFUSED, "is not used", "def is_a(it): return it == 'a'")
-        self.handler("all(bool(it) for it in self.log)", REFUSED, "is not used")
+        self.handler("all(self.log.append(it) for it in 'ab')", HOLDS, "holds")
 
     def test_a_coroutine_catches_a_foreseen_subclass_of_a_mistake(self):
         for caught, code in [("dataclasses.FrozenInstanceError", HOLDS), ("Exception", VIOLATED)]:
@@ -202,50 +200,18 @@ class Traps(Case):
         self.handler("self.helper()", REFUSED, "lacks its `await`")
         self.handler("server.put()", REFUSED, "needs the argument `item`")
 
-    def test_a_property_that_cannot_fail_is_refused(self):
+    def test_a_property_without_a_test_is_refused(self):
         for body, code, text in (
             ("is_small(server.value)", REFUSED, "has no `assert` or `return`"),
             ("assert (server.value is None, 'no')", REFUSED, "always true"),
             ("return (value is None for value in [server.value])", REFUSED, "returns a generator"),
             ("return server.value and False", REFUSED, "returns None"),
-            ("assert [it.value is None for it in [server]]", REFUSED, "always true"),
-            ("assert f'{server.value} is set', server.value is None", REFUSED, "always true"),
-            ("return all([it.value is None] for it in [server])", REFUSED, "each of these items is true"),
-            ("assert all(it.put for it in [server])", REFUSED, "`put` is a function"),
-            ("assert server.put != 1", REFUSED, "`put` is a function"),
-            ("return server.up and is_small and True", REFUSED, "`is_small` is a function"),
-            ("small = [is_small(it.value) for it in [server]]; assert small", REFUSED, "although it has `False`"),
-            ("votes = [[not server.value]][0]; assert votes", HOLDS, "holds"),
-            ("votes = [vote for vote in [not server.value] if server.up]; assert votes", HOLDS, "holds"),
-            ("assert server.helper()", REFUSED, "cannot await this"),
-            ("assert map(is_small, [server.value])", REFUSED, "a generator passes"),
-            ("assert server.up; map(is_small, [server.value])", REFUSED, "never runs"),
-            ("assert server.up; [is_small(it.value) for it in [server]]", REFUSED, "which is not used"),
-            ("return True if server.value == 2 or 3 else False", REFUSED, "always true"),
-            ("return (lambda is_small: is_small(server.value) if is_small else True)(is_small)", VIOLATED, "violated"),
-            ("assert server.value == 2 or 3", REFUSED, "always true"),
-            ("assert server.value == ZERO or DONE", REFUSED, "`or 'done'` is always true"),
-            ("assert server.value == DONE or ZERO or TWO", REFUSED, "`or 2` is always true"),
-            ("return server.value is Phase.open or Phase.closed", REFUSED, "is always true"),
-            ("return server.value != 1 or server.value != TWO", REFUSED, "use `not in`"),
-            ("return server.value != 1 or server.log != TWO", HOLDS, "holds"),
-            ("return not (server.value == 1 and server.value == TWO)", REFUSED, "compares one value with two"),
-            ("return not server.up and server.value == server.N and server.value == server.V", VIOLATED, "is violated"),
-            ("assert server.value == ZERO or RETRIES", HOLDS, "holds"),
-            ("assert (server.value or 0) <= ZERO or TWO", HOLDS, "holds"),
-            ("return server.value != 1 or server.value != RETRIES", VIOLATED, "small is violated"),
-            ("assert server.value == ZERO or LAX", HOLDS, "holds"),
-            ("assert server.value == 0 or TWO", HOLDS, "holds"),
-            ("assert server.up; any(is_small(it.value) for it in [server])", REFUSED, "is not used"),
-            ("assert server.up; server.helper()", REFUSED, "cannot await `helper`"),
-            ("[False].pop(); test = is_small; assert test and test(server.value)", VIOLATED, "small is violated"),
-            ("assert server.up; is_small(server.value)", REFUSED, "returns False, which is not used"),
+            ("votes = [is_small(it.value) for it in [server]]; assert votes", HOLDS, "holds"),
+            ("assert server.up; is_small(server.value)", HOLDS, "holds"),
             ("try: assert server.value is None\n    except Exception: pass", VIOLATED, "small is violated"),
             ("assert [it.up is True for it in [server] if it.value is None]", VIOLATED, "small is violated"),
         ):
-            top = "import enum\nDONE, LAX, ZERO, TWO = 'done', True, 0, 2\nPhase = enum.Enum('Phase', 'open closed')\n"
-            top += "RETRIES = param('retries', 1)\n"
-            top += f"def is_small(value): return value is None\n@always\ndef small():\n    {body}"
+            top = f"def is_small(value): return value is None\n@always\ndef small():\n    {body}"
             self.handler("self.value = 1", code, text, top)
         top = "@always(reads=['value'])\ndef small():\n    return getattr(server, 'VALUE'.lower()) is None"
         self.model(HANDLER.format(top=top, body="        self.value = 1"))

@@ -59,6 +59,10 @@ class Unreached(Case):
             with self.subTest(options):
                 self.assertEqual(self.marks(options), ["restart", "large", "helper", "tick", "except"])
 
+    def test_the_warning_names_the_fault_that_the_lines_handle(self):
+        self.model(MODEL)
+        self.quorate("check model.py --deny never-ran", 3, "never ran [never-ran]", "help: try `--crashes 1`")
+
     def test_faults_and_time_reach_more(self):
         options = """--crashes '{total=1,of=["server"]}' --timing timed"""
         self.assertEqual(self.marks(options), ["large", "helper", "except"])
@@ -70,10 +74,11 @@ class Unreached(Case):
         self.model(MODEL)
         crash = 'name = "crash"\nfaults = { crashes = { total = 1, of = ["server"] } }'
         self.write("spec.toml", f'protocol = "model.py"\n[[check]]\n{crash}\n[[check]]\nname = "calm"')
-        printed = self.quorate("check spec.toml --threads 1 --output junit=junit.xml", 0, "model.py:26 never ran")
+        printed = self.quorate("check spec.toml --threads 1 --output junit=junit.xml", 0, "--> model.py:26 ")
+        self.assertEqual(printed.count("[never-ran]"), 1)
         self.assertNotIn("self.boots > 1", printed)
         junit = (self.folder / "junit.xml").read_text()
-        self.assertEqual([junit.count(f"model.py:{line} never ran") for line in (9, 26)], [0, 2])
+        self.assertEqual([junit.count(f"; model.py:{line} ") for line in (9, 26)], [0, 2])
 
     def test_a_check_that_switches_code_off_does_not_refute_its_warning(self):
         self.model("""
@@ -100,7 +105,7 @@ class Unreached(Case):
         checks = '[[check]]\nname = "on"\n[[check]]\nname = "off"\nparams = { checks = false, spares = 0, stride = 2 }'
         self.write("spec.toml", f'protocol = "model.py"\n{checks}')
         for command in ("check spec.toml --share 1/1 --output json=1.json", "report merge 1.json --load model.py"):
-            lines = re.findall(r"model.py:(\d+) never ran", self.quorate(command, 0))
+            lines = re.findall(r"--> model.py:(\d+)", self.quorate(command, 0))
             self.assertEqual(lines, ["8", "14", "15", "17"])
 
     def test_an_untimed_check_names_the_durations_that_it_ignores(self):
@@ -111,5 +116,6 @@ class Unreached(Case):
                 def expire(self): self.is_free = True
             lock = Lock.one()
         """)
-        self.quorate("check model.py", 0, "the check is untimed, and ignores the 10 to 20 ms of `expire()` in lock")
-        self.assertNotIn("ignores", self.quorate("""check model.py --timing '{mode="timed",tick_ms=10}'""", 0))
+        self.assertNotIn("ignores", self.quorate("check model.py", 0, "no faults; untimed"))
+        self.quorate("check model.py --verbose", 0, "ignores the 10 to 20 ms of `expire()` in lock")
+        self.assertNotIn("untimed", self.quorate("""check model.py --timing '{mode="timed",tick_ms=10}'""", 0))

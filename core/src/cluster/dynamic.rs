@@ -9,7 +9,9 @@ use crate::behaviour::dynamic::erased;
 use crate::dynamic::description::{Condition, Declared};
 use crate::dynamic::memo::Memoised;
 use crate::dynamic::{DynamicProtocol, Setting, name};
-use crate::model::{Defaults, DeviationCard, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions, Time};
+use crate::model::{
+    Defaults, DeviationCard, Hints, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions, Time,
+};
 use crate::system::{Explain, ObservableCard, PropertyCard};
 
 /// The instances that stay alive after their last use. Each may own processes.
@@ -163,6 +165,13 @@ impl Entry for DynamicEntry {
 
     fn not_explored(&self) -> Vec<&'static str> {
         self.declared.not_explored.iter().map(|phrase| name(phrase)).collect()
+    }
+
+    fn hints(&self, instance: &Instance) -> Hints {
+        // Another instance costs a process, and can only drop what the defaults assume.
+        let own = (!self.declared.idealises.is_empty()).then(|| self.instance(instance).ok()).flatten();
+        let all = own.iter().flat_map(|own| &own.code.description().0.idealises);
+        all.fold(Hints::default(), |hints, [premise, options]| hints.assumes_if(true, name(premise), name(options)))
     }
 
     fn default_faults(&self, instance: &Instance) -> Option<String> {

@@ -49,6 +49,8 @@ pub(crate) struct Declared {
     pub(crate) faults: Option<serde_json::Value>,
     /// Phrases for the bounds that the model itself sets.
     pub(crate) not_explored: Vec<String>,
+    /// What its parameters assume away, each with the options of a check that shows the failure.
+    pub(crate) idealises: Vec<[String; 2]>,
     /// Code that treats symmetric nodes in an order. A symmetry that does not hold is reported with it.
     pub(crate) asymmetries: Vec<String>,
     pub(crate) properties: Vec<Condition>,

@@ -201,8 +201,9 @@ quorate::protocol! {
             properties::observe(step, facts);
         }
 
-        fn hints(_: &Self::Params, environment: &Environment) -> Hints {
+        fn hints(params: &Self::Params, environment: &Environment) -> Hints {
             Hints::default()
+                .assumes_if(params.detector == Detector::Perfect, "no live node is ever suspected", "-p detector=none")
                 .off_unless(
                     environment.crashes.total.allows_any(),
                     &["commit-by-termination", "abort-by-termination"],

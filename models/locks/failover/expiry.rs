@@ -159,6 +159,13 @@ impl Protocol for ExpiringFailover {
 
     fn hints(params: &Self::Params, _: &Environment) -> Hints {
         Hints::default()
+            .assumes_if(!params.expiry.keys_end, "no key expires", "-p suspects=false -p keys_end=true")
+            .assumes_if(
+                params.sizes.reaches_all && params.sizes.replicas > 1,
+                "the sentinel reaches every replica",
+                "-p replicas=2 -p reaches_all=false --assume only-the-dead-are-replaced --property no-lost-lock \
+                 --crashes '{total=1,of=[\"primary\"],restart=false}'",
+            )
             .violated_by_default(
                 "a primary that is up can be suspected, and a replica is then promoted beside it",
                 Some("-p suspects=false --property one-primary"),

@@ -95,8 +95,14 @@ quorate::protocol! {
             Frame::all(code).filter(|frame| *frame != sent).filter(may_be).map(Msg::Frame).collect()
         }
 
-        fn hints(_: &Self::Params, environment: &Environment) -> Hints {
-            Hints::default().off_unless(environment.corruptions.total.allows_any(), &["rejected"], "--corruptions 1")
+        fn hints(params: &Self::Params, environment: &Environment) -> Hints {
+            Hints::default()
+                .assumes_if(
+                    !params.forged && environment.corruptions.total.allows_any(),
+                    "no frame is forged",
+                    "-p forged=true --corruptions 1",
+                )
+                .off_unless(environment.corruptions.total.allows_any(), &["rejected"], "--corruptions 1")
         }
     }
 }

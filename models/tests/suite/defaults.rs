@@ -1,6 +1,6 @@
 //! `quorate check PROTOCOL` answers in its last line, and the options that it suggests do what it says.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use quorate::cli::Session;
 use quorate::cluster::{Entry, Instance};
@@ -17,7 +17,8 @@ use crate::library::{in_parallel, manifest};
 fn check(entry: &dyn Entry, options: &str, folder: &str) -> (Exit, String) {
     let name = entry.card().name;
     let folder = Empty::new(&format!("{folder}-{name}"));
-    let session = Session { folder: folder.0.clone(), ..Session::new(CATALOGUE) };
+    let variables = [("COLUMNS".to_owned(), "1000".to_owned())].into();
+    let session = Session { folder: folder.0.clone(), variables, ..Session::new(CATALOGUE) };
     let command = format!("check {name} --threads 1 {options}").replace('\'', "");
     let mut out = Vec::new();
     let mut err = Vec::new();
@@ -87,6 +88,29 @@ fn the_suggested_options_turn_their_properties_on_and_reach_their_witnesses() {
         }
         mistakes
     });
+}
+
+#[test]
+fn the_command_of_each_idealisation_drops_it_and_shows_a_violation() {
+    for_each_protocol(|entry| {
+        let all = manifest(entry).checks.into_iter().map(|check| entry.hints(&check.instance));
+        let all = all.chain([hints_of_defaults(entry)]).flat_map(|hints| hints.idealisations().to_vec());
+        let mistake = |(premise, options)| {
+            let (exit, text) = check(entry, &format!("{options} --output json"), "idealised");
+            let report: serde_json::Value = serde_json::from_str(&text[text.find("{\n").expect(&text)..]).unwrap();
+            let instance: Instance = serde_json::from_value(report["checks"][0]["instance"].clone()).unwrap();
+            let is_kept = entry.hints(&instance).idealisations().iter().any(|it| it.premise == premise);
+            (exit != Exit::Differs || is_kept).then(|| format!("{} {options}: {exit:?}", instance.protocol))
+        };
+        BTreeSet::from_iter(all.map(|it| (it.premise, it.options))).into_iter().filter_map(mistake).collect()
+    });
+}
+
+#[test]
+fn a_proof_that_contradicts_the_textbook_says_what_it_assumes() {
+    let parts = ["participants=2", "run, if no live node is ever suspected", "three-phase-commit -p detector=none"];
+    assert_check("three-phase-commit --partitions 1", 0, &parts);
+    assert_check("redis-lock --pauses 1 --property mutual-exclusion", 0, &["if no key expires", "-p expiry=event"]);
 }
 
 fn reaches(entry: &dyn Entry, instance: &Instance, witness: &str) -> bool {

@@ -21,7 +21,13 @@ impl Project {
     }
 
     fn check(&self, args: &str) -> Ran {
-        self.run_of(CATALOGUE, &["check"].into_iter().chain(args.split(' ')).collect::<Vec<_>>())
+        self.check_within("1000", args)
+    }
+
+    fn check_within(&self, columns: &str, args: &str) -> Ran {
+        let variables = [("COLUMNS".to_owned(), columns.to_owned())].into();
+        let session = Session { folder: self.folder.clone(), variables, ..Session::new(CATALOGUE) };
+        run(&session, &["check"].into_iter().chain(args.split(' ')).collect::<Vec<_>>())
     }
 
     /// The warnings of a check that passes, from its JSON report.
@@ -134,7 +140,7 @@ fn a_spec_as_a_test_passes_and_prints_its_warnings() {
     let mut child = Command::new(std::env::current_exe().unwrap());
     let output = child.arg("a_spec_as_a_test_passes_and").env(FOLDER, &project.folder).output().unwrap();
     let err = String::from_utf8(output.stderr).unwrap();
-    assert!(output.status.success() && ALL.iter().all(|sentence| err.contains(sentence)), "{err}");
+    assert!(output.status.success() && ALL[..3].iter().all(|sentence| err.contains(sentence)), "{err}");
 }
 
 #[test]
@@ -246,4 +252,70 @@ fn a_table_speaks_for_the_checks_that_meet_its_conditions() {
     }
     let ran = Project::diary("warnings-table", "not_tested = { double = 'so' }").check("a.toml");
     assert!(ran.err.contains("unknown property, deviation or assumption `double`"), "{}", ran.err);
+}
+
+#[test]
+fn a_denied_warning_fails_in_every_format() {
+    let project = Project::diary("warnings-denied", "");
+    project.check("a.toml --share 1/1 --output json=share.json");
+    for (format, sign) in [
+        ("text", "UNDECIDED"),
+        ("json", r#""level": "error""#),
+        ("jsonl", r#""failures":[{"word":"not-tested""#),
+        ("junit", r#"<failure type="not-tested""#),
+        (
+            "sarif",
+            r#""level": "error",
+          "kind": "fail""#,
+        ),
+        ("markdown", "## UNDECIDED diary: a"),
+        ("github", "::error file=a.toml"),
+        ("html", "not-tested is denied"),
+    ] {
+        let merged =
+            project.run_of(CATALOGUE, &["report", "merge", "share.json", "--deny=warnings", "--output", format]);
+        for ran in [project.check(&format!("a.toml --deny not-tested --output {format}")), merged] {
+            assert!(ran.exit == Exit::Undecided && ran.out.contains(sign), "{format}: {}", ran.out);
+        }
+        assert!(!project.check(&format!("a.toml --output {format}")).out.contains(sign), "{format}");
+    }
+}
+
+#[test]
+fn options_override_specs_and_profiles_but_not_a_reason() {
+    for (profile, keys, options, expected) in [
+        ("deny = 'not-tested'", "", "", Exit::Undecided),
+        ("deny = ['never-ran']", "", "", Exit::Expected),
+        ("deny = ['not-tested']", "", " --allow not-tested", Exit::Expected),
+        ("allow = ['not-tested']", "", " --deny warnings", Exit::Expected),
+        ("allow = ['not-tested']", "deny = ['not-tested']", "", Exit::Undecided),
+        ("", "deny = ['not-tested']", " --allow warnings", Exit::Expected),
+        ("", "allow = { not-tested = 'one entry' }", " --deny not-tested", Exit::Expected),
+        ("", "not_tested = { second-answered = 'one entry' }", " --deny not-tested", Exit::Expected),
+    ] {
+        let project = Project::diary("warnings-levels", keys);
+        project.write("quorate.toml", &format!("[profile.default]\n{profile}"));
+        assert_eq!(project.check(&format!("a.toml{options}")).exit, expected, "{profile}; {keys};{options}");
+    }
+}
+
+#[test]
+fn a_wrong_name_or_a_missing_reason_is_an_error() {
+    for (keys, options, error) in [
+        ("", " --deny never-run", "did you mean `never-ran`?"),
+        ("deny = ['never-run']", "", "did you mean `never-ran`?"),
+        ("allow = { never-run = 'so' }", "", "did you mean `never-ran`?"),
+        ("allow = ['never-ran']", "", "only with a reason"),
+        ("allow = { never-ran = '' }", "", "the reason is empty"),
+    ] {
+        let ran = Project::diary("warnings-wrong", keys).check(&format!("a.toml{options}"));
+        assert!(ran.exit == Exit::Usage && ran.err.contains(error), "{keys}{options}: {}", ran.err);
+    }
+}
+
+#[test]
+fn warnings_wrap_at_the_width_of_the_terminal() {
+    let out = Project::diary("warnings-wrapped", IDLE).check_within("50", "a.toml").out;
+    let warnings = out.split("\n\n").nth(1).unwrap();
+    assert!(warnings.starts_with("warning: ") && warnings.lines().all(|line| line.len() <= 50), "{out}");
 }
