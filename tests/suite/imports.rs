@@ -1,4 +1,4 @@
-//! Checks that there are no import cycles between files, and that the layers of the cluster keep their order.
+//! Checks that there are no import cycles between files, and that modules and layers keep their order.
 //!
 //! An import counts against the file that defines the name, even through a `pub use`.
 
@@ -121,6 +121,57 @@ fn files_have_no_import_cycles() {
             assert!(circle.is_empty(), "these files of {folder} import each other in a cycle: {}", circle.join(", "));
         }
     }
+}
+
+/// The modules that `src/lib.rs` lists, each with the number of its row. Those that every module may use come last.
+fn stated_rows() -> BTreeMap<String, usize> {
+    let text = std::fs::read_to_string(root().join("src/lib.rs")).unwrap();
+    let mut paragraphs = text.split("//!\n").skip_while(|paragraph| !paragraph.starts_with("//! | module |"));
+    let cells = paragraphs.next().unwrap().lines().map(|line| line.split('|').nth(1).unwrap());
+    let mut rows = BTreeMap::new();
+    for (row, text) in cells.enumerate().chain([(usize::MAX, paragraphs.next().unwrap())]) {
+        rows.extend(text.split('`').skip(1).step_by(2).map(|name| (name.trim_start_matches("mod@").to_owned(), row)));
+    }
+    rows
+}
+
+/// The words after `crate::` in the code of a file, also outside of a `use`, and without its unit tests.
+fn named_from_root(text: &str) -> BTreeSet<String> {
+    let code = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
+    let lines = code.lines().filter(|line| !line.trim_start().starts_with("//"));
+    // A macro names its paths where it is used.
+    let paths = lines.filter(|line| !line.contains("$crate")).flat_map(|line| line.split("crate::").skip(1));
+    let words = paths.map(|path| path.chars().take_while(char::is_ascii_lowercase).collect());
+    let imported = imports(code).into_iter().filter(|(_, path)| path[0] == "crate").map(|(_, path)| path[1].clone());
+    words.chain(imported).collect()
+}
+
+#[test]
+fn modules_keep_the_order_that_the_crate_states() {
+    let rows = stated_rows();
+    let mut mistakes = BTreeSet::new();
+    for folder in ["core/src", "src"] {
+        for (file, imported) in graph(folder) {
+            let top = |file: &str| file.split('/').next().unwrap().to_owned();
+            let module = top(&file);
+            if ["", "compat"].contains(&module.as_str()) || file.ends_with("/tests") {
+                continue;
+            }
+            let Some(own) = rows.get(&module) else {
+                mistakes.insert(format!("src/lib.rs does not list `{module}`"));
+                continue;
+            };
+            let source = |end: &str| std::fs::read_to_string(root().join(format!("{folder}/{file}{end}")));
+            let mut named = named_from_root(&source(".rs").or_else(|_| source("/mod.rs")).unwrap_or_default());
+            named.extend(imported.iter().map(|from| top(from)));
+            let is_above = |other: &String| rows.get(other).is_some_and(|row| row <= own && *row != usize::MAX);
+            let above = named.into_iter().filter(|other| *other != module && is_above(other));
+            mistakes.extend(above.map(|other| format!("{folder}/{file} uses `{other}`, which is not below it")));
+        }
+    }
+    assert!(mistakes.is_empty(), "{mistakes:#?}");
+    let named = named_from_root("use crate::{run, spec::Check};\n// crate::cli\nfn f() { crate::report::g() }");
+    assert_eq!(Vec::from_iter(named.iter().filter(|name| rows.contains_key(*name))), ["report", "run", "spec"]);
 }
 
 #[test]

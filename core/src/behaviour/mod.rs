@@ -26,9 +26,10 @@ use stateright::actor::Id;
 use self::data::Data;
 pub(crate) use self::data::Kind;
 use self::outline::Declaration;
-pub(crate) use self::outline::{ConditionInfo, Mark, MemberInfo, Outline, Reads};
+pub(crate) use self::outline::{ConditionInfo, MemberInfo, Outline, Reads};
 pub(crate) use self::typed::Erase;
 use crate::refusal::Breakdown;
+pub(crate) use crate::system::Mark;
 use crate::system::{
     Caption, Caveat, Evidence, Grounds, Handler, Lane, Linearization, Omissions, Oversight, ShownNode, Value,
 };

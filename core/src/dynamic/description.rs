@@ -6,9 +6,8 @@ use serde::Deserialize;
 
 use super::surroundings::{Connection, DefaultTiming, RolePair};
 use super::{Term, name};
-use crate::behaviour::Mark;
 use crate::model::{Budget, Defaults, DeviationCard, Domain, NetworkKind, ParamValue, Parameter, Time};
-use crate::system::{FairClass, Fairness, Lane, LaneKind, Level, PropertyCard, PropertyKind, PropertySet};
+use crate::system::{FairClass, Fairness, Lane, LaneKind, Level, Mark, PropertyCard, PropertyKind, PropertySet};
 
 /// Symmetry stores the number of a node in a byte.
 const NODES_MAX: usize = 255;

@@ -36,6 +36,7 @@ pub use census::Lines;
 pub use census::{Census, Oversight, Variety};
 pub use deadlock::is_deadlock;
 pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked};
+pub(crate) use declared::Mark;
 #[doc(hidden)]
 pub use declared::Omissions;
 #[doc(hidden)]

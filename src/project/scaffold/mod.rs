@@ -124,7 +124,7 @@ impl NewCrate {
                 std::fs::create_dir_all(path.parent().unwrap_or(&root)).and_then(|()| std::fs::write(&path, text));
             written.map_err(|error| Error::File { verb: "write", path: self.folder.join(file), error })?;
         }
-        let enter = crate::report::command_line(["cd", &shown].into_iter());
+        let enter = crate::text::shell::command_line(["cd", &shown].into_iter());
         let mut advice = format!("{shown} written, {} files\n  {enter}\n  cargo run --release\n", self.files.len());
         if self.origin.is_local() {
             advice +=

@@ -6,6 +6,7 @@ mod caption;
 mod caveat;
 mod finding;
 mod handler;
+mod mark;
 mod node;
 mod omissions;
 
@@ -13,6 +14,7 @@ pub use caption::{Caption, Meaning};
 pub use caveat::{Caveat, CaveatKind, Reach};
 pub use finding::Grounds;
 pub use handler::{Compiled, Excerpt, Handler};
+pub(crate) use mark::Mark;
 pub use node::{Lane, LaneKind, ShownNode, ShownTable, ShownTask};
 pub use omissions::Omissions;
 

@@ -1,0 +1,15 @@
+//! Marks on the inputs of a node.
+
+/// What a protocol can declare about a timer, an option or a message.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Mark {
+    /// A timer that never has to fire.
+    Optional,
+    /// An option that is taken before time passes.
+    Urgent,
+    /// An option that serves another node. Fairness applies to the options of each such owner separately.
+    Owner,
+    /// A message beyond a bound. One in flight stands for any number of equal ones.
+    Excess,
+}
