@@ -12,7 +12,8 @@ from oracle.generator import Generator
 from oracle.library import Model
 from support import Case
 
-MODELS, FIRST_SEED = int(os.environ.get("QUORATE_TEST_MODELS", 40)), int(os.environ.get("QUORATE_TEST_SEED", 0))
+MODELS = int(os.environ.get("QUORATE_TEST_MODELS", 40 if "QUORATE_TEST_THOROUGH" in os.environ else 10))
+FIRST_SEED = int(os.environ.get("QUORATE_TEST_SEED", 0))
 STATES_MIN, STATES_MAX = 10, 1000
 
 

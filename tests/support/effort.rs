@@ -6,7 +6,7 @@
 //! | `QUORATE_TEST_THOROUGH=1` | `.ci/run` | the numbers that the tests name |
 //! | `QUORATE_TEST_ALL_CHECKS=1` | `.ci/long library` | all items in the place of a sample |
 //! | `PROPTEST_CASES=N` | `.ci/long random` | at least so many random cases |
-//! | `PROPTEST_RNG_SEED=N` | `.ci/long random` | other random cases, and other samples |
+//! | `PROPTEST_RNG_SEED=N` | `.ci/long`, by the date | other random cases, and other samples |
 
 const QUICK_DIVISOR: u32 = 4;
 

@@ -3,6 +3,8 @@
 use std::sync::Mutex;
 use std::time::Duration;
 
+use quorate_test_support::effort::is_thorough;
+
 use super::*;
 use crate::system::{
     Action, ActionKind, Evidence, Explain, PropertyCard, PropertyKind, PropertySet, Snapshot, Successors,
@@ -134,9 +136,9 @@ pub(super) fn without_time(mut exploration: Exploration) -> Exploration {
     exploration
 }
 
-/// Every third case without optimisation, where each takes seconds. `.ci/long random` takes them all.
+/// Every third case outside of CI, because each takes seconds without optimisation.
 pub(super) fn sample<T>(cases: impl IntoIterator<Item = T>) -> impl Iterator<Item = T> {
-    cases.into_iter().enumerate().filter(|(ix, _)| ix % 3 == 1 || crate::OPT_LEVEL != "0").map(|(_, case)| case)
+    cases.into_iter().enumerate().filter(|(ix, _)| ix % 3 == 1 || is_thorough()).map(|(_, case)| case)
 }
 
 #[test]
@@ -251,7 +253,7 @@ fn search_stops_after_the_level_of_its_finding() {
 /// A search may fit in memory while its graph does not. This is detected before the graph is built.
 #[test]
 fn a_graph_that_does_not_fit_is_not_begun() {
-    let mut numbers = Numbers::new(250_000, 1, 1);
+    let mut numbers = Numbers::new(if is_thorough() { 1_000_000 } else { 250_000 }, 1, 1);
     numbers.cards[2].kind = PropertyKind::Eventually;
     let within = |memory_bytes| {
         let limits = Limits { memory_bytes, ..Limits::default() };

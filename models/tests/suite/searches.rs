@@ -1,6 +1,5 @@
 //! The choice of a search, as users meet it.
 
-use quorate_test_support::sample;
 use serde_json::Value as Json;
 
 use crate::binary::{Empty, assert_check};
@@ -36,14 +35,13 @@ fn a_small_or_limited_check_gets_the_full_search() {
 #[test]
 fn figure_8_is_found_from_the_empty_state_with_any_number_of_threads() {
     let found = |threads| report("figure-8", &format!("{FIGURE_8} --threads {threads}"))["properties"][0].take();
-    let all: Vec<Json> = sample([3, 1], 2).into_iter().map(found).collect();
-    let one = &all[0];
+    let [one, three] = [1, 3].map(found);
     assert_eq!(
         (&one["verdict"], &one["search"], &one["shortest"]),
         (&"violated".into(), &"walks".into(), &false.into())
     );
     assert!(one["steps"].as_u64().unwrap() <= 24, "it is minimised");
-    assert_eq!(all.last(), Some(one));
+    assert_eq!(one, three);
 }
 
 #[test]

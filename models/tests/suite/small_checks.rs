@@ -17,7 +17,7 @@ fn name(check: &Check) -> String {
 #[test]
 fn each_has_its_expected_result_and_its_traces_replay_after_a_round_trip_through_json() {
     let (wide, narrow): (Vec<Check>, Vec<Check>) = small_checks().into_iter().partition(is_wide);
-    in_parallel([sample(narrow, 2), sample(wide, 10)].concat(), |check| {
+    in_parallel([sample(narrow, 1), sample(wide, 5)].concat(), |check| {
         let found = found(&check);
         assert!(found.failures.is_empty(), "{}: {:?}", name(&check), found.failures);
         replay_all(entry_of(&check), &found, &name(&check));
@@ -26,7 +26,7 @@ fn each_has_its_expected_result_and_its_traces_replay_after_a_round_trip_through
 
 #[test]
 fn verdicts_traces_and_counts_are_the_same_with_1_2_and_8_threads() {
-    for check in sample(small_checks().into_iter().filter(|check| !is_wide(check)), 20) {
+    for check in sample(small_checks().into_iter().filter(|check| !is_wide(check)), 10) {
         for threads in [2, 8] {
             assert!(search(&check, threads) == *found(&check), "{}: {threads} threads", name(&check));
         }

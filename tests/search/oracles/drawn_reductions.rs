@@ -61,7 +61,7 @@ fn reductions_change_no_verdict() {
     let counts = Counts::default();
     let cases = (reducible(), any_environment(), prop::bool::ANY);
     let config = super::sampled(1_000);
-    let floor = config.cases / 100;
+    let floor = super::effort::floor(20);
     let compared = TestRunner::new(config).run(&cases, |(drawn, mut environment, allows_stale)| {
         if allows_stale {
             (environment.time, environment.no_op) = (Time::Asynchronous, NoOpDelivery::Wait);
@@ -71,5 +71,6 @@ fn reductions_change_no_verdict() {
         compare(&Lively(drawn), &environment, &counts)
     });
     compared.unwrap();
+    println!("{counts:?}");
     assert!(counts.smaller.iter().chain([&counts.refused]).all(|count| count.get() >= floor), "{counts:?}");
 }

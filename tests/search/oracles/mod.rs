@@ -80,7 +80,7 @@ mod two_phase_set;
 mod unfinished;
 mod whole;
 
-use quorate_test_support::kept;
+use quorate_test_support::{effort, kept};
 
 /// The same random cases in every run, at least so many. `PROPTEST_CASES` asks for more, `PROPTEST_RNG_SEED` for others.
 fn seeded(cases: u32) -> proptest::test_runner::Config {
@@ -93,9 +93,7 @@ fn seeded(cases: u32) -> proptest::test_runner::Config {
     Config { cases: usual.cases.max(cases), rng_seed, failure_persistence: None, ..usual }
 }
 
-/// A third of the cases of [`seeded`], unless `PROPTEST_CASES` is set, as in `.ci/long random`.
+/// Like [`seeded`], with fewer cases outside of CI.
 fn sampled(cases: u32) -> proptest::test_runner::Config {
-    let all = seeded(cases);
-    let divisor = if std::env::var_os("PROPTEST_CASES").is_some() { 1 } else { 3 };
-    proptest::test_runner::Config { cases: all.cases / divisor, ..all }
+    proptest::test_runner::Config { cases: effort::case_count(cases), ..seeded(cases) }
 }

@@ -24,7 +24,7 @@ const STATES: usize = 1_000;
 fn agree_in_all<P: Protocol>(protocol: impl Fn() -> P, role: &str) {
     let environments = grid(role);
     assert_eq!(environments.len(), 174);
-    let environments = sample(environments, 5);
+    let environments = sample(environments, 1);
     let (mut complete_count, mut differences) = (0, Vec::new());
     for environment in &environments {
         match agree(&protocol, environment, Bounds::states(STATES)) {
@@ -40,7 +40,7 @@ fn agree_in_all<P: Protocol>(protocol: impl Fn() -> P, role: &str) {
     let difference_count = differences.len();
     assert!(differences.is_empty(), "{} differs {difference_count} times, first {}", P::CARD.name, differences[0]);
     assert!(
-        complete_count * 5 > environments.len(),
+        complete_count >= super::effort::floor(40),
         "only {complete_count} instances of {} were seen whole",
         P::CARD.name
     );
@@ -89,7 +89,7 @@ fn witnesses_agree() {
 /// Enough nodes to need wide sends, and enough words to need a long key.
 #[test]
 fn many_nodes_agree() {
-    for environment in sample([calm(NetworkKind::Fifo), calm(NetworkKind::Unordered)], 2) {
+    for environment in sample([calm(NetworkKind::Fifo), calm(NetworkKind::Unordered)], 1) {
         let census = agree(|| Leader { followers: 70, entries: 1 }, &environment, Bounds::depth(3)).unwrap();
         assert!(census.distinct() > 2_000, "{census:?}");
     }

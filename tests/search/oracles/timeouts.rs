@@ -255,7 +255,7 @@ fn early_timeouts(cluster: &Cluster<Awaiting>) -> u64 {
 fn timeouts_match_the_reference() {
     let (cases, with_early) = ((awaiting(), environment(), vec(0..999_usize, 12), 0..5), Cell::new(0));
     let config = super::sampled(400);
-    let floor = config.cases / 20;
+    let floor = super::effort::floor(20);
     let compared = TestRunner::new(config).run(&cases, |(mut protocol, environment, turns, connects)| {
         if connects == 0 && environment.network != NetworkKind::Duplicating {
             protocol.drawn.notices = vec![Some((1, 2))];

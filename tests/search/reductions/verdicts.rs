@@ -24,7 +24,7 @@ fn compare(case: &Case, open: PropertySet, method: Method, reductions: Reduction
     };
     let limits = Limits { states, ..Limits::default() };
     let settings = Settings { threads: 1, paths: Paths::All, limits, ..Settings::default() };
-    let searches = Searches::new(*entry, instance).by(method).with(reductions);
+    let searches = Searches::new(*entry, instance).by(method).with(reductions).eager();
     let decidable = searches.decidable(&*system);
     if decidable.is_empty() {
         return;
@@ -83,31 +83,32 @@ fn agree(families: &[Family], count: u32, floors: &[&str]) {
         }
     }
     println!("{families:?}: {tally:?}");
-    for what in ["replayed", "left open", "with symmetry", "reduced", "auto"].iter().chain(floors) {
+    for what in ["replayed", "left open", "decoupled", "auto", "beside the full search"].iter().chain(floors) {
         assert!(THINNING > 1 || tally.of(what) > floor(count / 2), "too few of `{what}`");
     }
 }
 
 #[test]
 fn all_searches_agree_on_peers() {
-    agree(&[Family::Peers, Family::TwistedPeers], 60, &["commuting", "decoupled", "replayed liveness"]);
+    agree(&[Family::Peers, Family::TwistedPeers], 60, &["reduced", "with symmetry", "commuting", "replayed liveness"]);
 }
 
 #[test]
 fn all_searches_agree_on_clients() {
-    agree(
-        &[Family::Clients, Family::HarshClients, Family::TwistedClients],
-        60,
-        &["commuting", "decoupled", "replayed liveness"],
-    );
+    agree(&[Family::Clients, Family::HarshClients], 40, &["replayed liveness"]);
+}
+
+#[test]
+fn all_searches_agree_on_twisted_clients() {
+    agree(&[Family::TwistedClients], 120, &["reduced", "commuting", "replayed liveness"]);
 }
 
 #[test]
 fn all_searches_agree_on_tables() {
-    agree(&[Family::Tables], 256, &["commuting", "decoupled"]);
+    agree(&[Family::Tables], 256, &["reduced", "with symmetry", "commuting"]);
 }
 
 #[test]
 fn all_searches_agree_on_twisted_tables() {
-    agree(&[Family::TwistedTables], 80, &[]);
+    agree(&[Family::TwistedTables], 80, &["reduced", "with symmetry"]);
 }

@@ -80,7 +80,7 @@ fn reduced_searches_say_what_whole_ones_say() {
         // The depth of a check that is itself reduced is not that of the whole.
         let is_small = |check: &Check| check.lock.is_some_and(|lock| lock.states <= 8_000);
         let checks = checks.into_iter().filter(|check| check.reductions.is_none() && is_small(check));
-        for check in sample(checks, 7) {
+        for check in sample(checks, 3) {
             let whole = searched(entry, &check, Reductions::NONE, 2);
             let expected = told(&*whole.0, &whole.1);
             let mut reductions = vec![Reductions::SYMMETRY];

@@ -162,7 +162,7 @@ fn every_deviation_is_found_and_minimised() {
     let comments = file.lines().take_while(|line| line.starts_with('#'));
     let mut written: String = comments.map(|line| format!("{line}\n")).collect();
     let mut missing = Vec::new();
-    for entry in sample(CATALOGUE, if blesses() { 1 } else { 4 }) {
+    for entry in if blesses() { CATALOGUE.iter().collect() } else { sample(CATALOGUE, 1) } {
         let protocol = entry.card().name;
         let properties = entry.properties();
         for deviation in entry.deviations() {

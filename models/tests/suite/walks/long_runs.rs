@@ -41,7 +41,7 @@ fn violations_are_the_same_for_every_number_of_threads() {
             for seed in sample([0, 1], 2) {
                 let alone = violations(protocol, name, strategy, seed, 1);
                 found += alone.len();
-                for threads in sample([3, 2, 8], 3) {
+                for threads in sample([3, 2, 8], 1) {
                     let together = violations(protocol, name, strategy, seed, threads);
                     assert!(alone == together, "{protocol}, {strategy:?}, seed {seed}, {threads} threads");
                 }

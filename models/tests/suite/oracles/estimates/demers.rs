@@ -57,7 +57,7 @@ fn rare(printed: f64, runs: u64) -> f64 {
 
 fn agree(kind: [&str; 3], table: &[Row], walk_count: impl Fn(usize) -> u64) {
     let mut differences = Vec::new();
-    for &(k, residue, traffic, last) in sample(table, 3) {
+    for &(k, residue, traffic, last) in sample(table, 1) {
         let dice = Walks { seed: k as u64, walk_count: walk_count(k), steps_max: 100_000 };
         let names = ["residue", "traffic", "t-last"];
         let estimates = walks(&*population(kind, k), &names, dice);
