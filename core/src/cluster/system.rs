@@ -12,9 +12,9 @@ use super::unlinked::Unlinked;
 use super::verify::{Verifier, audit, confirm_reductions};
 use crate::refusal::{Breakdown, Refusal};
 use crate::system::{
-    Action, Batch, Census, Declarations, Evidence, Explain, FairInstances, Feature, Label, Labeller, Linearization,
-    NodeSystem, ObservableCard, Observation, Omissions, Oversight, Preserved, PropertyCard, PropertySet, SecondSearch,
-    Snapshot, StarSystem, Successors, SymmetryVerifier, TimerClaims, TransitionSystem, Vacuity, Word,
+    Action, Batch, Census, ConditionVerifier, Declarations, Evidence, Explain, FairInstances, Feature, Label, Labeller,
+    Linearization, NodeSystem, ObservableCard, Observation, Omissions, Oversight, Preserved, PropertyCard, PropertySet,
+    SecondSearch, Snapshot, StarSystem, Successors, SymmetryVerifier, TimerClaims, TransitionSystem, Vacuity, Word,
 };
 
 /// Each timer that waits for an answer looks ahead, in every state.
@@ -60,6 +60,10 @@ impl TransitionSystem for AnyCluster {
 
     fn nodes(&self) -> Option<Box<dyn NodeSystem + '_>> {
         Some(Box::new(Unlinked::new(&self.steps)))
+    }
+
+    fn condition_verifier(&self) -> Option<Box<dyn ConditionVerifier + '_>> {
+        Some(Box::new(super::judge::ConditionImages::new(self.steps.judge())))
     }
 
     fn star(&self, hubs: &[usize]) -> Option<Box<dyn StarSystem + '_>> {
