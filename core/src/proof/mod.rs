@@ -3,6 +3,7 @@
 //! Each is a [`Reduction`] with its own algorithm. It records its work and its results in a [`Ledger`]. A finding counts
 //! only as a path of the real system, so a reduction may have more runs than the system, and must not have fewer.
 
+mod bits;
 pub mod commuting;
 pub mod decoupled;
 mod delays;

@@ -6,7 +6,7 @@ use std::fmt;
 use quorate::engine::{Decisions, Limits, Path, Paths, Settings, Silent, Verdict, decide};
 use quorate::model::{NoOpDelivery, Reductions};
 use quorate::proof::{Reduction, decidable};
-use quorate::system::{Explain, FairnessOverride, PropertySet, Successors, Word};
+use quorate::system::{ActionKind, Explain, FairnessOverride, PropertySet, Successors, Word};
 use quorate_test_support::effort::{case_count, first_seed};
 
 use super::THINNING;
@@ -58,7 +58,8 @@ impl Tally {
 }
 
 impl Graph {
-    fn of(system: &dyn Explain) -> Option<Self> {
+    /// The graph without the steps of these kinds. `None` if it is large.
+    pub fn without(system: &dyn Explain, kinds: &[ActionKind]) -> Option<Self> {
         let mut level = system.initial();
         let mut graph = Self { states: level.iter().cloned().collect(), steps: Vec::new() };
         let mut successors = Successors::default();
@@ -66,7 +67,7 @@ impl Graph {
         for _ in 0..DEPTH_MAX {
             for state in std::mem::take(&mut level) {
                 system.successors(&state, &mut successors);
-                for successor in successors.iter() {
+                for successor in successors.iter().filter(|successor| !kinds.contains(&successor.kind)) {
                     let mut next = state.clone();
                     successor.apply(&mut next);
                     let new =
@@ -102,7 +103,7 @@ impl Case {
             return None;
         }
         // The full search tells a large protocol much faster than the plain one.
-        let graph = is_small(&subject).then(|| Graph::of(&*system)).flatten();
+        let graph = is_small(&subject).then(|| Graph::without(&*system, &[])).flatten();
         let limits = match &graph {
             Some(graph) if graph.states.len() >= STATES_MIN || matches!(family, Family::Written(_)) => {
                 Limits::default()

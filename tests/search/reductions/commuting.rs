@@ -5,8 +5,9 @@
 
 use quorate::engine::Method;
 use quorate::proof::commuting::{Guard, Tuning, inspect};
+use quorate::system::{ActionKind, Feature};
 
-use super::case::{Case, Mistake, Tally};
+use super::case::{Case, Graph, Mistake, Tally};
 use super::generators::{Dice, Family, renews_timers};
 use super::inspected::{Inspected, tests_of};
 
@@ -58,7 +59,13 @@ impl Inspected for Commuting {
             Family::Written(_) => 0,
             _ => Dice::of(&[case.seed]).pick(&[0, 0, 10, 200]),
         };
-        let steps = &case.graph.as_ref().unwrap().steps;
+        // The search leaves pauses out, so only the verdicts are compared with them.
+        let unpaused = case
+            .system
+            .features()
+            .contains(&Feature::Pauses)
+            .then(|| Graph::without(&*case.system, &[ActionKind::Pause]));
+        let steps = &unpaused.as_ref().unwrap_or(&case.graph).as_ref().unwrap().steps;
         let [asked, left] = match renews_timers(case.seed) {
             true => ["asked with renewals", "left with renewals"],
             false => ["asked", "left"],

@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 
 use quorate::engine::Method;
 use quorate::proof::decoupled::{Guard, Inspection, inspect};
-use quorate::system::{Feature, Word};
+use quorate::system::{ActionKind, Feature, Word};
 use quorate_test_support::effort::is_thorough;
 
-use super::case::{Case, Mistake, Tally};
+use super::case::{Case, Graph, Mistake, Tally};
 use super::generators::Family;
 use super::inspected::{Inspected, tests_of};
 
@@ -86,7 +86,14 @@ fn first_lacking<'s>(states: &[&'s [Word]], others: &[&[Word]], lanes: &[usize])
 /// Whether the states are equal.
 fn compare_states(case: &Case, result: &Inspection) -> Result<bool, Mistake> {
     let unfolded: Vec<&[Word]> = result.unfolded.iter().flatten().map(|state| &state[..]).collect();
-    let states: Vec<&[Word]> = case.graph.as_ref().unwrap().states.iter().map(|state| &state[..]).collect();
+    // The search leaves partitions out, so only the verdicts are compared with them.
+    let whole = case
+        .system
+        .features()
+        .contains(&Feature::Partitions)
+        .then(|| Graph::without(&*case.system, &[ActionKind::Partition]));
+    let states: Vec<&[Word]> =
+        whole.as_ref().unwrap_or(&case.graph).as_ref().unwrap().states.iter().map(|state| &state[..]).collect();
     match [first_lacking(&states, &unfolded, &result.lanes), first_lacking(&unfolded, &states, &result.lanes)] {
         [Some(state), _] => Err(Mistake(format!("a state is missing: {:#?}", case.system.snapshot(state)))),
         [_, Some(state)] if !result.is_relaxed => {

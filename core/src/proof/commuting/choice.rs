@@ -5,7 +5,6 @@ use std::rc::Rc;
 
 use smallvec::SmallVec;
 
-use super::bits::Bits;
 use super::conditions::Conditions;
 use super::diamonds::Diamonds;
 use super::futures::{NOTHING, Poll, SetId};
@@ -14,6 +13,7 @@ use super::guards::Guard;
 use super::harmless::Harmless;
 use super::network::{Move, Network, Row};
 use crate::engine::StopReason;
+use crate::proof::bits::Bits;
 use crate::store::grown;
 use crate::system::{Delivery, PropertySet, Word};
 

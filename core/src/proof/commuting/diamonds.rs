@@ -3,11 +3,11 @@
 use rustc_hash::FxHashSet;
 use smallvec::SmallVec;
 
-use super::bits::Bits;
 use super::futures::Poll;
 use super::graphs::{EventId, Graphs, SlotId, Step, StepId};
 use super::guards::Guard;
 use crate::engine::StopReason;
+use crate::proof::bits::Bits;
 use crate::store::grown;
 use crate::system::{Cause, PropertySet};
 

@@ -2,7 +2,6 @@
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::bits::Bits;
 use super::conditions::Outcome;
 use super::futures::Poll;
 use super::graphs::{EventId, Step};
@@ -11,6 +10,7 @@ use super::network::State;
 use super::round::{Model, Round};
 use super::stored::{EdgeIx, StateIx};
 use crate::engine::StopReason;
+use crate::proof::bits::Bits;
 use crate::store::Numbered;
 use crate::system::{Handling, PropertyKind, PropertySet, Word};
 

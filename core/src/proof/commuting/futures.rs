@@ -4,11 +4,11 @@ use std::ops::ControlFlow;
 
 use rustc_hash::FxHashMap;
 
-use super::bits::Bits;
 use super::graphs::{EventId, Graphs, SlotId};
 use super::guards::Guard;
 use crate::components::{Arrival, Digraph, Tarjan};
 use crate::engine::StopReason;
+use crate::proof::bits::Bits;
 use crate::store::{Numbered, grown};
 
 /// The number of a set of messages.

@@ -8,8 +8,8 @@ use std::rc::Rc;
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
-use super::bits::Bits;
 use super::guards::{Guard, Tuning};
+use crate::proof::bits::Bits;
 use crate::store::Numbered;
 use crate::system::{Cause, Delivery, EventSystem, Faults, NodeLife, NodeStep, PropertySet, Receipt, Word};
 

@@ -73,7 +73,7 @@
 //!
 //! | file | contains |
 //! |---|---|
-//! | `guards`, `bits` | the conditions of the argument, which tests switch off; sets of events |
+//! | `guards`, `scope` | the conditions of the argument, which tests switch off; where the search applies |
 //! | `graphs` | slots, events, and the steps that are known |
 //! | `conditions` | the results of properties and assumptions, by what they read |
 //! | `futures`, `harmless`, `diamonds` | questions to the graphs, and their confirmation |
@@ -87,7 +87,6 @@
 //! | `replay` | from a path of a round to a run of the real system |
 //! | `walks`, `prover` | learning from random runs; the loop over rounds, and the result |
 
-mod bits;
 mod choice;
 mod conditions;
 mod diamonds;

@@ -7,12 +7,12 @@ use std::rc::Rc;
 use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
-use super::bits::Bits;
 use super::conditions::Scene;
 use super::futures::{Futures, NOTHING, SetId};
 use super::graphs::{EventId, Graphs, SlotId, StepId};
 use super::guards::Guard;
 use super::words::{Flight, Words};
+use crate::proof::bits::Bits;
 use crate::store::grown;
 use crate::system::{Cause, Delivery, Handling, Word};
 

@@ -3,7 +3,7 @@
 use crate::engine::{Method, StopReason};
 use crate::proof::delays::Delay;
 use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard};
-use crate::system::{Delivery, Explain, FairClass, FairnessOverride, Faults, Feature, Level, PropertySet};
+use crate::system::{Delivery, Explain, FairClass, FairnessOverride, Faults, Feature, Level, PropertySet, ShowsIn};
 
 pub(in crate::proof) struct Commuting;
 
@@ -49,7 +49,9 @@ impl Reduction for Commuting {
         Ok(undelayed.filter(|ix| !nodes.reads_world(ix) && is_fair(ix)))
     }
 
-    /// The properties to decide next. Those that read the history come last, because facts commute with nothing.
+    /// The properties to decide next. Deadlocks and liveness come first: the reduced search cannot decide them, and each
+    /// invariant keeps some steps from commuting. Within both kinds, those that need the history come last, because facts
+    /// commute with nothing.
     ///
     /// The built-in property covers the panics of all witnesses, so it is part of each group that has one. Only the last
     /// group clears it.
@@ -60,8 +62,16 @@ impl Reduction for Commuting {
         let built_in = cards.len() - 1;
         let needs_history =
             |ix| nodes.reads_history(ix) || cards[ix].kind.is_witness() && nodes.reads_history(built_in);
-        let plain = open.filter(|ix| !needs_history(ix));
-        if plain.iter().any(|ix| ix != built_in) { plain } else { open }
+        let rank = |ix: usize| {
+            let is_safety = matches!(cards[ix].kind.shows_in(), ShowsIn::State | ShowsIn::Step);
+            (is_safety, needs_history(ix) || nodes.assumes_of_history())
+        };
+        match open.iter().filter(|ix| *ix != built_in).map(rank).min() {
+            Some(first) => {
+                open.filter(|ix| if ix == built_in { first.1 || !needs_history(ix) } else { rank(ix) == first })
+            }
+            None => open,
+        }
     }
 
     fn prove(&self, ledger: &mut Ledger<'_>) -> Result<(), StopReason> {

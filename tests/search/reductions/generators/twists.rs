@@ -11,7 +11,7 @@ use super::history::{Beginning, Fact, found};
 
 /// The combinations of readings are divided into twice this many classes. Half of them have an invariant.
 const PROBE_COUNT: u64 = 8;
-pub const GUARDS: &[&str] = &["some-readings", "first-waits", "named-differ"];
+pub const GUARDS: &[&str] = &["some-readings", "first-waits", "named-differ", "named-rests"];
 
 quorate::params! {
     /// Which protocol of a generator.
@@ -111,12 +111,17 @@ impl Twists {
         let mut dice = self.dice(&[3]);
         let is_guarded = dice.percent(55) || self.flaw == Some(Flaw::Guard);
         let guard = dice.pick(&GUARDS[..if self.names_nodes { 3 } else { 2 }]);
+        let guard = if self.names_nodes && self.dice(&[20]).percent(20) { GUARDS[3] } else { guard };
         environment.assume.extend(is_guarded.then(|| guard.to_owned()));
         match dice.below(10) {
             0 | 1 => environment.crashes.total = Budget::AtMost(dice.pick(&[1, 1, 2])),
             2 => environment.pauses.total = Budget::AtMost(1),
             3 => environment.partitions.total = Budget::AtMost(1),
             _ => {}
+        }
+        if self.dice(&[21]).percent(30) {
+            environment.pauses.resume &= !environment.pauses.total.allows_any();
+            environment.partitions.heal &= !environment.partitions.total.allows_any();
         }
         environment.no_op = dice.pick(&[NoOpDelivery::Wait, NoOpDelivery::Consume]);
         environment
@@ -151,6 +156,14 @@ fn repeats(history: &Beginning) -> bool {
     matches!(history.nodes[..], [first, second] if first == second)
 }
 
+fn first_named<P>(_: &P, history: &Beginning) -> Option<Id> {
+    history.nodes.first().copied()
+}
+
+fn shown_by(read: &[Reading], node: Option<Id>) -> Option<u8> {
+    node.map(|node| read[usize::from(node)].1)
+}
+
 pub fn assumptions<P: Twistable>() -> Vec<Assumption<P>> {
     let has_moved = |read: &[Reading]| read.iter().any(|(_, shown)| *shown > 0);
     let broken = [
@@ -160,6 +173,9 @@ pub fn assumptions<P: Twistable>() -> Vec<Assumption<P>> {
         // As in "a lease expires only while no client works".
         Condition::by_nodes(guarded, move |_: &P, read| found(has_moved(&read[..1]) && has_moved(&read[1..]))),
         Condition::by_history(|_: &P, history| found(repeats(history))),
+        Condition::by_nodes_and_history(guarded, first_named, |_: &P, read, named| {
+            found(shown_by(read, *named) == Some(1))
+        }),
     ];
     GUARDS.iter().zip(broken).map(|(name, broken)| Assumption::new(name, "", broken)).collect()
 }
@@ -185,6 +201,25 @@ pub fn properties<P: Twistable>() -> Vec<Property<P>> {
         let is_there = move |it: &P, read: &[Reading]| found(it.twists().digest(2, read) % (2 * PROBE_COUNT) == class);
         properties.push(Property::always(&format!("probe-{class}"), "").by_nodes(shown, is_there));
     }
+    // These read the nodes and the history.
+    for class in 0..PROBE_COUNT {
+        let is_there = move |it: &P, read: &[Reading], named: &Option<Id>| {
+            found(
+                shown_by(read, *named)
+                    .is_some_and(|shown| it.twists().digest(shown.into(), read) % (2 * PROBE_COUNT) == class),
+            )
+        };
+        properties.push(Property::always(&format!("both-named-{class}"), "").by_nodes_and_history(
+            shown,
+            first_named,
+            is_there,
+        ));
+    }
+    for goal in [Property::no_deadlock("named-rests", ""), Property::leads_to("named-moves", "")] {
+        properties.push(
+            goal.by_nodes_and_history(shown, first_named, |_, read, named| found(shown_by(read, *named) == Some(0))),
+        );
+    }
     properties
 }
 
@@ -192,7 +227,7 @@ pub fn properties<P: Twistable>() -> Vec<Property<P>> {
 pub fn chosen_properties<P: Twistable>(protocol: &P) -> Vec<String> {
     let twists = protocol.twists();
     let is_chosen = |name: &String| match name.split('-').next() {
-        Some("named") => twists.names_nodes,
+        Some("named" | "both") => twists.names_nodes,
         Some("second") => twists.names_nodes && twists.dice(&[6]).percent(30),
         Some("member") => twists.is_on && twists.dice(&[7]).percent(30),
         Some("probe") => twists.is_on,

@@ -1,4 +1,4 @@
-//! Sets of events, as bits.
+//! Sets of small numbers, as bits.
 
 use std::hash::{Hash, Hasher};
 
