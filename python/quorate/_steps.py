@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from ._context import ModelError, context, emit, refuse
+from ._context import context, emit, refuse
 from ._environment import NOTICE, check_duration, settings
 from ._frames import Resumable, loose, refuse_at
 from ._labels import arguments_of, label
 from ._mentions import is_expected
 from ._nodes import RETURN, SAVE_ENDS, Node, actions, background, corruptions, message_name
 from ._tasks.calls import HANG_UP, answer, kept, on_hang_up, reply_to, tentative
-from ._tasks.excess import bounded, cut, is_bounded, is_marked
+from ._tasks.excess import bounded, is_bounded
 from ._tasks.loop import Loop, choice_key
 from ._tasks.orphans import forget
 from ._tasks.reader import Reader
@@ -32,17 +32,6 @@ TASKS = "~tasks"
 
 
 def step(request: Json) -> Json:
-    try:
-        return _step(request)
-    except ModelError:
-        if not (is_marked(request) and context.nodes[request["node"]]._role._is_store):
-            raise
-        # It stands for the requests of several tasks, and so may name a session that is open already.
-        context.mistake = None
-        return cut(request["state"])
-
-
-def _step(request: Json) -> Json:
     op, me = request["op"], context.nodes[request["node"]]
     state = request.get("state") or request.get("disk") or {}
     has_clock = settings.last_tick() and (me._role._has_own_code() or me._role._calls_functions)

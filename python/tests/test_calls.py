@@ -7,7 +7,7 @@ from support import PYTHON, Case
 HOLDS, VIOLATED, REFUSED, UNDECIDED = 0, 1, 2, 3
 TIMED = "--timing '{mode=\"timed\",delay=0,tick_ms=1000}'"
 BOUND = "timing(late=)"
-CUT = "a run cut by assumption small is no counterexample to"
+CUT = "blocks a run, but a search without it proves"
 OVERTAKES = "a call after a restart that overtakes"
 
 
@@ -46,8 +46,8 @@ class Calls(Case):
             self.assertNotIn(BOUND, self.check(name, HOLDS))
 
     def test_the_bound_cuts_the_search_and_is_named(self) -> None:
-        self.check("retry.py --crashes '{total=1,in_flight=\"lost\"}'", HOLDS, BOUND)
-        self.check("retry.py --crashes 1", HOLDS, BOUND)
+        self.check("retry.py --crashes '{total=1,in_flight=\"lost\"}'", UNDECIDED, BOUND)
+        self.check("retry.py --crashes 1", UNDECIDED, BOUND)
         loop = {"for n in range(5):": "n = -1\n        while (n := n + 1) < 5:"}
         self.check("quorum_gap.py", HOLDS, BOUND, edits=loop)
 
@@ -58,11 +58,11 @@ class Calls(Case):
         for options in ("", "--network fifo", TIMED):
             self.check(f"retry.py {options}", VIOLATED, "finishes is violated", edits=mute)
 
-    def test_a_goal_before_which_every_run_is_cut_is_not_tested(self) -> None:
-        self.check(f"slow_server.py {TIMED}", UNDECIDED, "cuts every run", edits={"sleep(2)": "sleep(9)"})
+    def test_a_goal_before_which_every_run_is_cut_is_undecided(self) -> None:
+        self.check(f"slow_server.py {TIMED}", UNDECIDED, BOUND, edits={"sleep(2)": "sleep(9)"})
 
-    def test_the_report_names_the_limit_of_the_search_for_an_answer(self) -> None:
-        self.check("mute_twice_beat.py", HOLDS, "within 256 states", edits={"Clock.one()": "Clock.many(9)"})
+    def test_the_search_for_an_answer_goes_past_many_other_nodes(self) -> None:
+        self.check("mute_twice_beat.py", VIOLATED, "never-bad is violated", edits={"Clock.one()": "Clock.many(9)"})
 
     def test_the_copy_of_an_answer_resumes_no_other_call(self) -> None:
         self.check("echo_handler.py --duplicates 1", HOLDS)
@@ -91,7 +91,7 @@ class Calls(Case):
     def test_the_report_says_that_a_closed_connection_delivers_nothing(self) -> None:
         self.check("old_connection_late.py --partitions 1", HOLDS, "after its connection has closed")
 
-    def test_a_run_that_an_assumption_cuts_is_no_counterexample(self) -> None:
+    def test_a_blocked_run_is_no_counterexample_to_what_holds_without_the_assumption(self) -> None:
         self.check("assume_eventually.py --assume small", HOLDS, f"{CUT} finishes, not-stuck, can-finish")
 
     def test_no_note_is_about_cut_runs_if_no_run_can_wait_for_what_is_cut(self) -> None:

@@ -11,12 +11,14 @@ import unittest
 from collections.abc import Callable
 from dataclasses import dataclass
 from random import Random
+from typing import Any
 
 from laws import real
+from laws.contention import Contention
 from laws.services import PROGRAMS, Services
 from support import Case
 
-LAWS = 9
+LAWS = 15
 FILES = -(-int(os.environ.get("QUORATE_TEST_SERVICES", 1)) // (LAWS * PROGRAMS))
 STATES_MAX = 200_000
 FIRST_SEED = int(os.environ.get("QUORATE_TEST_SEED", 0))
@@ -32,6 +34,7 @@ FAULTS = [
 ]
 BRANCHING = ("deadlock", "possible")
 """These properties ask what can follow a state, so further runs can repair them."""
+OF_ENDS = (*BRANCHING, "eventually", "leads", "settles")
 
 
 @dataclass
@@ -47,8 +50,8 @@ class Result:
         return [it["sentence"] for it in self.warnings if it["word"] == word]
 
 
-def law(test: Callable[["Laws", Random], None]) -> Callable[["Laws"], None]:
-    def for_each_seed(self: "Laws") -> None:
+def law(test: Callable[[Any, Random], None]) -> Callable[[Any], None]:
+    def for_each_seed(self: Any) -> None:
         for seed in range(FIRST_SEED, FIRST_SEED + FILES):
             with self.subTest(seed=seed):
                 test(self, Random(f"{test.__name__} {seed}"))
@@ -64,7 +67,7 @@ def any_fault(random: Random) -> str:
     return random.choice(FAULTS).format(1) if random.random() < 0.5 else ""
 
 
-class Laws(Case):
+class Comparison(Case):
     def check(self, model: str, options: str, search: str = "full") -> Result:
         self.model(model)
         command = f"check model.py --search {search} --keep-going --threads 1 --max-states {STATES_MAX} {options}"
@@ -78,7 +81,9 @@ class Laws(Case):
         if search == "full":
             if result.states >= STATES_MAX:
                 self.skipTest("the service is too large")
-            self.assertEqual((verdicts["handlers-behave"], result.named("undecided")), ("holds", set()), self.context)
+            self.assertEqual(verdicts["handlers-behave"], "holds", self.context)
+            cut = OF_ENDS if result.warned("bound-reached") else ()
+            self.assertEqual([it for it in result.named("undecided") if not it.startswith(cut)], [], self.context)
         return result
 
     def assert_kept(self, fewer: Result, more: Result, but: tuple[str, ...] = ()) -> None:
@@ -86,10 +91,17 @@ class Laws(Case):
         lost = fewer.named("violated", "reachable") & more.named("holds", "unreachable")
         self.assertEqual(sorted(name for name in lost if not name.startswith(but)), [], self.context)
 
+    def assert_not_hidden(self, whole: Result, cut: Result, but: tuple[str, ...] = ()) -> None:
+        """Like `assert_kept`. If the second check names a bound, only `eventually` says something of the runs beyond it."""
+        up_to_bound = ("always", "step", "sometimes", *BRANCHING, "leads", "settles")
+        self.assert_kept(whole, cut, up_to_bound if cut.warned("bound-reached") else but)
+
     def assert_alike(self, one: Result, other: Result, but: tuple[str, ...] = ()) -> None:
         self.assert_kept(one, other, but)
         self.assert_kept(other, one, but)
 
+
+class Laws(Comparison):
     @law
     def test_a_timed_violation_is_an_untimed_one(self, random: Random) -> None:
         services = any_services(random)
@@ -112,6 +124,7 @@ class Laws(Case):
         late = random.randint(0, 1)
         low, high = (self.check(services.model(timing=f"late={it}"), fault) for it in (late, late + 1))
         self.assert_kept(low, high)
+        self.assert_not_hidden(high, low)
         if not low.warned("bound-reached"):
             self.assertEqual((low.verdicts, low.states), (high.verdicts, high.states), self.context)
 
@@ -129,11 +142,12 @@ class Laws(Case):
         self.assert_kept(self.check(model, f"{fault} --network fifo"), self.check(model, fault), BRANCHING)
 
     @law
-    def test_an_assumption_adds_no_violation(self, random: Random) -> None:
+    def test_an_assumption_adds_no_violation_of_safety(self, random: Random) -> None:
         model = any_services(random).model()
         fault = any_fault(random)
         plain = self.check(model, fault)
-        self.assert_kept(self.check(model, f"{fault} --assume {random.choice(['unmarked', 'lowered'])}"), plain)
+        assumed = self.check(model, f"{fault} --assume {random.choice(['unmarked', 'lowered'])}")
+        self.assert_kept(assumed, plain, OF_ENDS)
 
     @law
     def test_all_searches_agree(self, random: Random) -> None:
@@ -168,3 +182,52 @@ class Laws(Case):
         timing = random.choice(["delay=1, tick=1", "timeouts='unlimited'"])
         result = self.check(services.model(timing=timing, properties="\n".join(witnesses)), "")
         self.assertEqual(result.named("unreachable"), set(), f"{sorted(outcomes)}{self.context}")
+
+
+class LawsOfCuts(Comparison):
+    """A discarded run never makes a property hold."""
+
+    @law
+    def test_halving_the_inferred_tick_changes_no_verdict(self, random: Random) -> None:
+        programs = Contention(random, is_timed=True, has_endless_holders=False)
+        timing = f"delay={random.choice([0, 0, 2])}, horizon=6"
+        inferred = self.check(programs.model(timing), "")
+        halved = self.check(programs.model(f"{timing}, tick={random.choice([1, 1, 0.5])}"), "")
+        self.assert_alike(halved, inferred, BRANCHING)
+
+    @law
+    def test_a_timeout_with_endless_retry_removes_no_violation(self, random: Random) -> None:
+        programs = Contention(random, is_timed=False)
+        timing = f"late=1, timeouts={random.randint(0, 1)}"
+        plain = self.check(programs.model(timing), "")
+        # A client that retries is in no deadlock.
+        self.assert_not_hidden(plain, self.check(programs.model(timing, retries="while True:"), ""), ("deadlock",))
+
+    @law
+    def test_a_bystander_with_many_states_makes_nothing_hold(self, random: Random) -> None:
+        programs = Contention(random, is_timed=False, has_endless_holders=False)
+        models = (programs.model("timeouts=0", retries="for _ in range(1):", bystander=it) for it in ("", "crowd"))
+        # The loops of the other properties would each have hundreds of steps.
+        options = " ".join(f"--property {kind}-{k}" for kind in ("sometimes", "possible") for k in range(PROGRAMS))
+        alone, beside = (self.check(model, options) for model in models)
+        self.assert_alike(alone, beside)
+
+    @law
+    def test_a_bystander_with_an_assumption_makes_nothing_hold(self, random: Random) -> None:
+        is_timed = random.random() < 0.4
+        programs = Contention(random, is_timed=is_timed)
+        timing = "delay=0, horizon=6, tick=1" if is_timed else ""
+        beside = self.check(programs.model(timing, bystander="sleeper" if is_timed else "bounded"), "--assume few")
+        self.assert_not_hidden(self.check(programs.model(timing), ""), beside)
+
+    @law
+    def test_a_bystander_with_a_clock_makes_nothing_hold(self, random: Random) -> None:
+        programs = Contention(random, is_timed=True)
+        alone, beside = (self.check(programs.model("delay=0, horizon=6", bystander=it), "") for it in ("", "clock"))
+        self.assert_not_hidden(alone, beside)
+
+    @law
+    def test_what_holds_without_a_caveat_holds_with_a_longer_horizon(self, random: Random) -> None:
+        programs = Contention(random, is_timed=True)
+        short, long = (self.check(programs.model(f"delay=0, horizon={it}"), "") for it in (random.randint(1, 5), 10))
+        self.assert_not_hidden(long, short)

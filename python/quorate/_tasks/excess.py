@@ -7,6 +7,7 @@ lost, or its receiver is down, the run is one of the real program. The run is cu
 
 from __future__ import annotations
 
+from .._context import context
 from .calls import EXCESS, bound_reached, place_of
 from .identity import canonical
 from .waits import RETURN
@@ -24,29 +25,29 @@ _OF_WAITING = ("await", "cancel_timer", "caveat", "note", "set_timer")
 """The effects of a handler that only begins to wait."""
 
 
-def is_marked(request: Json) -> bool:
+def _is_marked(request: Json) -> bool:
     return request["op"] == "message" and any(EXCESS in fields for fields in request["value"].values())
 
 
 def is_bounded(request: Json) -> bool:
     """Whether `bounded` may change the outcome of this step."""
-    return is_marked(request) or BEHIND in request["state"]
+    return _is_marked(request) or BEHIND in request["state"]
 
 
 def bounded(request: Json, outcome: Json, waiting_in: tuple[str, ...]) -> Json:
     """Applies the bound to the outcome of a step. `waiting_in` has the fields in which the node keeps requests."""
     before = request.get("state") or {}
-    if is_marked(request):
-        return _queued(request, outcome, waiting_in) or cut(before)
+    if _is_marked(request):
+        return _queued(request, outcome, waiting_in) or _cut(before)
     if BEHIND not in before:
         return outcome
     held = list(_replies([outcome["state"].get(name) for name in waiting_in]))
     if any(reply not in held for reply in before[BEHIND]["#set"]):
-        return cut(before)
+        return _cut(before)
     return {**outcome, "state": {**outcome["state"], BEHIND: before[BEHIND]}}
 
 
-def cut(state: Json) -> Json:
+def _cut(state: Json) -> Json:
     return {"state": state, "effects": [bound_reached(), ["cut"]]}
 
 
@@ -68,13 +69,18 @@ def _queued(request: Json, outcome: Json, waiting_in: tuple[str, ...]) -> Json |
         if kind == "send":
             to, message = arguments
             ((call, sent),) = message.items()
-            if call == RETURN or "await" not in sent:
+            # A session has the name of its task, and no task is kept for this request.
+            if call == RETURN or "await" not in sent or _opens_session(to, sent):
                 return None
             effects.append(["send", to, {call: {**sent, EXCESS: True}}])
         elif kind not in _OF_WAITING:
             return None
     behind = sorted([*before.get(BEHIND, {}).get("#set", ()), *earlier], key=repr)
     return {"state": {**before, BEHIND: {"#set": behind}}, "effects": effects}
+
+
+def _opens_session(to: int, fields: Json) -> bool:
+    return bool(context.nodes[to]._role._is_store and fields.get("opens") in ("once", "again"))
 
 
 def _replies(value: Any) -> Iterator[list[Any]]:

@@ -66,9 +66,9 @@ fn take_steps(context: &Context<'_>) -> Result<CheckOutcome, CheckConclusion> {
 
     let mut decided = explore(context, &built)?;
     let searched_at = Instant::now();
-    let mut settled = settle(context, &mut built, &mut decided);
+    let settled = settle(context, &mut built, &mut decided);
     let (mut outcome, remarks) = survey(context, &built, decided);
-    outcome.warnings.append(&mut settled.warnings);
+    settled.amend(&mut outcome.warnings);
 
     let runs = replay(context, built.system, &settled, &mut outcome)?;
     // Only now, because a refusal that `replay` finds comes with its run.

@@ -2,7 +2,7 @@
 //! implementation of the definition in `docs/verdicts.md`.
 //!
 //! The [reference](super::reference) has the states and steps of a random protocol in a network that consumes what is
-//! ignored; here they become a graph, where a step that an assumption cuts leads nowhere. A fair run that violates a
+//! ignored; here they become a graph, without the steps that an assumption blocks. A fair run that violates a
 //! property ends in a state where fairness requires no step, or stays in a strongly connected part of the graph. The
 //! parts are found by reachability alone, and are taken apart until they are fair or empty.
 //!
@@ -39,7 +39,7 @@ type Unit = (FairClass, String);
 type States = BTreeSet<usize>;
 
 const TICK: &str = "tick";
-/// Where a step leads that an assumption cuts.
+/// Where time leads if an assumption blocks what is overdue.
 const BEYOND: usize = usize::MAX;
 
 struct Step {
@@ -78,6 +78,8 @@ impl Graph {
         while let Some(world) = worlds.get_index(steps.len()).cloned() {
             let (mut actions, mut here) = (Vec::new(), Vec::new());
             reference.actions(&world, &mut actions);
+            let is_overdue = environment.timing().is_some() && !(actions.contains(&Move::Tick) && reference.next_state(&world, Move::Tick).is_some());
+let mut has_blocked_step = false;
             let mut idly_renewed = Vec::new();
             for action in actions {
                 let is_retransmitted = |message: &quorate::Envelope<_>| {
@@ -104,14 +106,19 @@ impl Graph {
                     && environment.network != NetworkKind::Duplicating
                     && environment.duplicates.total != Budget::Unlimited;
                 match reference.next_state(&world, action).filter(|next| *next != world) {
-                    Some(next) => {
-                        let to = if is_allowed(&next) { worlds.insert_full(next).0 } else { BEYOND };
+                    Some(next) if !is_allowed(&next) => has_blocked_step = true,
+Some(next) => {
+let to = worlds.insert_full(next).0;
                         here.push(Step { to, unit, is_fault, is_ignored, is_optional, renewed });
                     }
                     None if has_budget => {}
                     None => idly_renewed.extend(renewed),
                 }
             }
+if is_overdue && has_blocked_step && here.iter().all(|it| it.is_fault || it.is_optional || it.is_ignored) {
+let unit = Some((FairClass::Timers, TICK.to_owned()));
+here.push(Step { to: BEYOND, unit, is_fault: false, is_ignored: false, is_optional: false, renewed: Vec::new() });
+}
             steps.push(here);
             postponed.push(idly_renewed);
             if worlds.len() > STATES_MAX {

@@ -8,7 +8,7 @@ use proptest::test_runner::TestRunner;
 use quorate::cluster::Cluster;
 use quorate::engine::{Limits, Settings, Silent, Verdict, explore};
 use quorate::model::{Budget, Condition, Delay, Environment, NetworkKind, NoOpDelivery, Protocol, Time, Timing};
-use quorate::system::{Fairness, PropertyCard, PropertyKind};
+use quorate::system::{Fairness, PropertyCard, PropertyKind, ShowsIn};
 
 use super::actors::lively::{FIRST, Lively, SEEN_TWICE};
 use super::actors::table::{close_choices_for_good, talkative};
@@ -32,6 +32,8 @@ fn environment(fault: u8, total: u32) -> Environment {
 /// Asserts that each finding in the first environment is one in the second. `pair` gets a fault and its budget.
 fn assert_kept(applies: fn(&PropertyCard) -> bool, pair: fn(u8, u32) -> [Environment; 2]) {
     let kept = Cell::new(0);
+    // Where a law covers fair runs, they are the hard part.
+    let has_fairness = Lively::properties().iter().any(|it| applies(&it.card) && it.card.kind.assumes_fairness());
     let cases = (talkative(), (0..2_usize, 1..3_u8), 0..5_u8, 0..2_u32);
     let compared = TestRunner::new(super::seeded(256)).run(&cases, |(mut drawn, goal, fault, total)| {
         drawn.goal = goal;
@@ -54,7 +56,7 @@ fn assert_kept(applies: fn(&PropertyCard) -> bool, pair: fn(u8, u32) -> [Environ
             if applies(card) && !matches!(property.condition, Condition::World(_)) && fewer.findings[ix].is_some() {
                 let is_lost = matches!(more.verdict(ix, card.kind), Verdict::Holds | Verdict::Unreachable);
                 prop_assert!(!is_lost, "{}", card.name);
-                kept.update(|count| count + u32::from(card.kind.assumes_fairness() && more.findings[ix].is_some()));
+                kept.update(|count| count + u32::from(card.kind.assumes_fairness() == has_fairness && more.findings[ix].is_some()));
             }
         }
         Ok(())
@@ -90,9 +92,9 @@ fn more_faults_remove_no_violation() {
 }
 
 #[test]
-fn an_assumption_adds_no_violation() {
+fn an_assumption_adds_no_violation_of_safety() {
     assert_kept(
-        |_| true,
+        |card| matches!(card.kind.shows_in(), ShowsIn::State | ShowsIn::Step),
         |fault, total| {
             let assume = vec![[FIRST, SEEN_TWICE][usize::from(fault % 2)].to_owned()];
             [Environment { assume, ..environment(fault, total) }, environment(fault, total)]

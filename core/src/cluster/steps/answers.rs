@@ -9,6 +9,7 @@ use std::ops::ControlFlow::{self, Break, Continue};
 use rustc_hash::FxHashSet;
 use smallvec::SmallVec;
 
+use super::known_waits::Outlook;
 use super::liveness::instance;
 use super::moves::{Delivery, Move, read_moves};
 use super::prospects::{Edge, State, Vertex};
@@ -42,7 +43,8 @@ impl<'a> Wait<'a> {
     pub(super) fn can_be_answered(mut self, state: &[Word], successors: &mut Successors) -> bool {
         let mut key = SmallVec::<[Word; 16]>::from_slice(state);
         key.extend([self.node as Word, self.timer]);
-        if let Some(is_possible) = self.steps.known_waits.get(&key) {
+        if let Some(Outlook { is_possible, ahead_count }) = self.steps.known_waits.get(&key) {
+            successors.note_ahead(ahead_count as usize);
             return is_possible;
         }
         let is_possible = match (self.steps.rules().look_ahead(), self.follow_exchange(state)) {
@@ -51,10 +53,7 @@ impl<'a> Wait<'a> {
             (LookAhead::Whole | LookAhead::Loops, _) => self.search_all(state),
         };
         successors.note_ahead(self.ahead_count);
-        // A search that has ended at its limit must report that each time.
-        if self.ahead_count == 0 {
-            self.steps.known_waits.insert(&key, is_possible);
-        }
+        self.steps.known_waits.insert(&key, Outlook { is_possible, ahead_count: self.ahead_count as u32 });
         is_possible
     }
 

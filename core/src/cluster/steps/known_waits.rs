@@ -14,23 +14,31 @@ const SHARD_COUNT: usize = 32;
 /// A full shard starts again. All together take about 20 MiB.
 const SHARD_ENTRIES_MAX: usize = 7 << 10;
 
-type Shard = FxHashMap<Box<[Word]>, bool>;
+type Shard = FxHashMap<Box<[Word]>, Outlook>;
+
+/// The result of one look-ahead.
+#[derive(Clone, Copy)]
+pub(super) struct Outlook {
+    pub(super) is_possible: bool,
+    /// The states that it has found, if it has ended at its limit.
+    pub(super) ahead_count: u32,
+}
 
 /// By the words of a state, a node and its timer: whether the answer can come.
 #[derive(Default)]
 pub(super) struct KnownWaits([Mutex<Shard>; SHARD_COUNT]);
 
 impl KnownWaits {
-    pub(super) fn get(&self, key: &[Word]) -> Option<bool> {
+    pub(super) fn get(&self, key: &[Word]) -> Option<Outlook> {
         self.shard(key).get(key).copied()
     }
 
-    pub(super) fn insert(&self, key: &[Word], is_possible: bool) {
+    pub(super) fn insert(&self, key: &[Word], outlook: Outlook) {
         let mut shard = self.shard(key);
         if shard.len() >= SHARD_ENTRIES_MAX {
             shard.clear();
         }
-        shard.insert(key.into(), is_possible);
+        shard.insert(key.into(), outlook);
     }
 
     /// A table uses the lowest and the highest bits of a hash, so the shard comes from others.

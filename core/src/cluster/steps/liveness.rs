@@ -36,6 +36,11 @@ impl Steps {
             self.apply_global(step, state, &mut steps);
             list(instance(step.kind(), self.rules().node_count(), 0), &mut steps);
         }
+        if self.rules().environment().timing().is_some() && self.judge.conditions().assume_any() {
+            self.successors(state, &mut steps);
+            let tick = instance(StepKind::Tick, self.rules().node_count(), 0);
+            out.ruled_out.extend(steps.leads_beyond(tick.kind).then_some(tick));
+        }
     }
 
     pub(crate) fn moves_with_instances(

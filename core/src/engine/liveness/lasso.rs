@@ -5,6 +5,9 @@
 //! must be taken or be disabled somewhere on the loop. A strongly fair instance enabled anywhere on the loop must be
 //! taken. If that search is too large, a loop is built greedily and may not be the shortest.
 
+use std::cell::RefCell;
+use std::rc::Rc;
+
 use hashbrown::HashMap;
 use rustc_hash::FxBuildHasher;
 
@@ -28,6 +31,15 @@ pub(super) struct Basin<'a> {
     chances: Chances,
     /// A bit index for each weakly or strongly fair instance. `None` if there are too many.
     bit_of: Option<HashMap<Obligation, u32, FxBuildHasher>>,
+    /// The searches for loops visit a state many times, with different obligations.
+    stations: RefCell<HashMap<StateIx, Rc<Station>, FxBuildHasher>>,
+}
+
+/// A state of a component. Sets of obligations are bits.
+struct Station {
+    possible: u64,
+    /// Each step within the component: its index, its target, and the obligations that it meets.
+    steps: Vec<(usize, StateIx, u64)>,
 }
 
 /// The obligation to visit a state that misses the goal.
@@ -50,7 +62,15 @@ impl<'a> Basin<'a> {
         let Component { members, chances, fairness } = component;
         let fits = chances.len() < 63;
         let bit_of = fits.then(|| chances.keys().zip(0..).map(|(instance, bit)| (*instance, bit)).collect());
-        Self { graph, marks, fairness, members: members.into_iter().collect(), chances, bit_of }
+        Self {
+            graph,
+            marks,
+            fairness,
+            members: members.into_iter().collect(),
+            chances,
+            bit_of,
+            stations: RefCell::default(),
+        }
     }
 
     /// Whether a loop through both states is fair as far as [`Level::Progress`] is concerned.
@@ -209,20 +229,27 @@ impl<'t, 'a> Tour<'t, 'a> {
         let weak = bit_of.iter().filter(|(it, _)| it.level == Level::Weak).map(|(_, bit)| 1 << bit).sum();
         let start = OnLoop { state: base, owed: MISSING_BIT | PROGRESS_BIT, paid: 0 };
         let mut tour = Self { basin, bit_of, weak, base, start };
-        let possible = tour.possible_in(base, &mut Scratch::default());
+        let possible = tour.station(base, &mut Scratch::default()).possible;
         // A weakly fair instance matters only if it is enabled everywhere, including here.
         tour.start.owed |= possible & weak;
         tour.start = tour.seen(tour.start, possible);
         Some(tour)
     }
 
-    fn bit(&self, instance: Obligation) -> u64 {
-        1 << self.bit_of[&instance]
+    fn bits(&self, obligations: &[Obligation]) -> u64 {
+        obligations.iter().fold(0, |bits, obligation| bits | 1 << self.bit_of[obligation])
     }
 
-    fn possible_in(&self, state: StateIx, scratch: &mut Scratch) -> u64 {
-        self.basin.graph.load_obligations(state, self.basin.fairness, scratch);
-        scratch.obligations.owed().iter().fold(0, |bits, obligation| bits | self.bit(*obligation))
+    fn station(&self, state: StateIx, scratch: &mut Scratch) -> Rc<Station> {
+        let mut stations = self.basin.stations.borrow_mut();
+        if stations.len() > NODES_MAX {
+            stations.clear();
+        }
+        Rc::clone(stations.entry(state).or_insert_with(|| {
+            let steps = self.basin.inner_steps(state, scratch).into_iter();
+            let steps = steps.map(|(index, target, met)| (index, target, self.bits(&met))).collect();
+            Rc::new(Station { possible: self.bits(scratch.obligations.owed()), steps })
+        }))
     }
 
     /// Whether the path is back at its start with no open obligation.
@@ -252,10 +279,9 @@ impl Walk for Tour<'_, '_> {
     }
 
     fn edges(&self, node: OnLoop, scratch: &mut Scratch, edges: &mut Vec<(usize, OnLoop)>) {
-        for (index, target, met) in self.basin.inner_steps(node.state, scratch) {
-            let met = met.into_iter().fold(0, |bits, obligation| bits | self.bit(obligation));
+        for &(index, target, met) in &self.station(node.state, scratch).steps {
             let next = OnLoop { state: target, owed: node.owed & !met, paid: node.paid | met & !self.weak | BEGUN_BIT };
-            let possible = self.possible_in(target, scratch);
+            let possible = self.station(target, scratch).possible;
             edges.push((index, self.seen(next, possible)));
         }
     }

@@ -8,16 +8,15 @@ use super::super::context::Context;
 use super::super::explore::settings_of;
 use super::inquiry::{Further, Quota, with_verdict};
 use crate::auto::Decided;
-use crate::engine::{Limits, Paths, Settings, StopWhen, Verdict, decide};
+use crate::engine::{Decisions, Limits, Paths, Settings, StopWhen, Verdict, decide};
 use crate::run::warning::Warning;
 use crate::spec::Expected;
-use crate::system::{CaveatKind, PropertySet, ShowsIn};
+use crate::system::{CaveatKind, Explain, PropertySet, Shortcuts, ShowsIn, is_cut_before_goal};
 use crate::trace::blocked_at_end;
 
-/// Withdraws such violations, and returns the note that says so.
-pub(super) fn lift(context: &Context<'_>, built: &mut Built<'_>, decided: &mut Decided) -> Option<Warning> {
-    let assumptions = built.system.shortcuts().plain_assumptions;
-    if assumptions.is_empty() {
+/// Withdraws such violations, and returns their properties.
+pub(super) fn lift(context: &Context<'_>, built: &mut Built<'_>, decided: &mut Decided) -> Option<PropertySet> {
+    if built.system.shortcuts().plain_assumptions.is_empty() {
         return None;
     }
     let cards = built.system.properties();
@@ -31,16 +30,8 @@ pub(super) fn lift(context: &Context<'_>, built: &mut Built<'_>, decided: &mut D
         let finding = decisions.findings()[ix].as_ref();
         finding.is_some_and(|it| it.path.as_ref().is_none_or(|path| !blocked_at_end(system, path).is_empty()))
     });
-    if stuck.is_empty() {
-        return None;
-    }
-
     let settings = settings_of(context, built);
-    let mut environment = context.check.instance.environment.clone();
-    environment.assume.retain(|name| !assumptions.contains(&name.as_str()));
-    let unassumed = Settings { stop_when: StopWhen::AllFound(stuck), paths: Paths::None, ..settings.clone() };
-    let quota = Quota::after(&*built.system, decisions.statistics());
-    let proved = proved(&Further::search(context, environment, &unassumed, Some(quota))?).intersection(liftable);
+    let proved = proved_without(context, &*built.system, decisions, &settings, stuck)?.intersection(liftable);
     if proved.intersection(stuck).is_empty() {
         return None;
     }
@@ -50,18 +41,45 @@ pub(super) fn lift(context: &Context<'_>, built: &mut Built<'_>, decided: &mut D
     let time = settings.limits.time.map(|time| time.saturating_sub(context.started.elapsed()));
     let settings = Settings { stop_when: StopWhen::Never, limits: Limits { time, ..settings.limits }, ..settings };
     let mut decisions = decide(&*built.system, &settings, context.progress);
-    let lifted = proved.iter().filter(|ix| decisions.findings_mut()[*ix].take().is_some());
-    let properties = lifted.map(|ix| built.system.properties()[ix].name.clone()).collect();
+    let lifted = proved.filter(|ix| decisions.findings()[ix].is_some());
+    lifted.iter().for_each(|ix| decisions.findings_mut()[ix] = None);
     *decided = decisions.into();
-    Some(Warning::CutRuns { assumptions: assumptions.into_iter().map(str::to_owned).collect(), properties })
+    Some(lifted)
 }
 
-/// The properties that hold in a search which has discarded no run.
-fn proved(Further { system, decisions, .. }: &Further) -> PropertySet {
+/// The note on properties that hold because they were proved without the assumptions.
+pub(super) fn note(system: &dyn Explain, lifted: PropertySet) -> Option<Warning> {
+    (!lifted.is_empty()).then(|| Warning::CutRuns {
+        assumptions: system.shortcuts().plain_assumptions.into_iter().map(str::to_owned).collect(),
+        properties: lifted.iter().map(|ix| system.properties()[ix].name.clone()).collect(),
+    })
+}
+
+/// The properties that hold without the assumptions, and that no cut leaves open there. `system` and `first` are those of
+/// the check. It gives up once all `wanted` ones are violated.
+pub(super) fn proved_without(
+    context: &Context<'_>,
+    system: &dyn Explain,
+    first: &Decisions,
+    settings: &Settings,
+    wanted: PropertySet,
+) -> Option<PropertySet> {
+    let Shortcuts { plain_assumptions, finer_ticks_ms, .. } = system.shortcuts();
+    if wanted.is_empty() || plain_assumptions.is_empty() || !finer_ticks_ms.is_empty() {
+        return None;
+    }
+    let mut environment = context.check.instance.environment.clone();
+    environment.assume.retain(|name| !plain_assumptions.contains(&name.as_str()));
+    let settings = Settings { stop_when: StopWhen::AllFound(wanted), paths: Paths::None, ..settings.clone() };
+    let quota = Quota::after(system, first.statistics());
+    let Further { system, decisions, .. } = Further::search(context, environment, &settings, Some(quota))?;
+
     let searches = decisions.searches();
-    let is_whole = system.omissions(true).raised.iter().all(|caveat| caveat.kind() != CaveatKind::BoundReached)
-        && !system.shortcuts().has_stopped_time
-        && searches.iter().all(|search| !search.has_presumed_answer);
-    let holding = with_verdict(&**system, decisions, |verdict| verdict == Verdict::Holds);
-    holding.filter(|ix| is_whole && searches.iter().all(|search| !search.starved.contains(ix)))
+    let has_cuts = system.shortcuts().has_stopped_time
+        || system.omissions(true).raised.iter().any(|caveat| caveat.kind() == CaveatKind::BoundReached);
+    let is_sure = |ix: usize| {
+        searches.iter().all(|search| !search.has_presumed_answer && !search.starved.contains(ix))
+            && !(has_cuts && is_cut_before_goal(&*system, ix, &|_| !context.progress.interrupted()))
+    };
+    Some(with_verdict(&*system, &decisions, |verdict| verdict == Verdict::Holds).filter(is_sure))
 }

@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use super::assumptions::proved_without;
 use super::inquiry::{Inquiry, bound};
 use crate::memory::Meter;
 use crate::run::confirm::caveats::confirmed;
@@ -45,5 +46,10 @@ pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
         Ok(unreduced) => cleared.filter(|ix| is_cut_before_goal(&*unreduced, ix, &may_continue)),
         Err(_) => cleared,
     };
+    if inquiry.system.shortcuts().has_stopped_time {
+        let proved = proved_without(context, inquiry.system, inquiry.decisions, &inquiry.settings, open);
+        inquiry.lifted = inquiry.lifted.union(open.intersection(proved.unwrap_or_default()));
+    }
+    let open = open.without(inquiry.lifted);
     bounds.into_iter().for_each(|bound| inquiry.cut(bound, open));
 }

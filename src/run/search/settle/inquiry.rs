@@ -11,7 +11,7 @@ use crate::engine::{
 };
 use crate::model::{Environment, NoOpDelivery};
 use crate::run::warning::Warning;
-use crate::system::{Caveat, CaveatKind, Explain, PropertySet};
+use crate::system::{Caveat, CaveatKind, Explain, Oversight, PropertySet};
 
 /// A search with a [`Quota`] may be this many times as large as the first one, or else take some seconds.
 const GROWTH_MAX: u64 = 16;
@@ -24,10 +24,20 @@ const CODE_WORK_MIN: u64 = 60_000_000;
 pub(in crate::run::search) struct Settled {
     /// The instances of further searches, each with the properties whose verdicts it has changed.
     instances: Vec<(PropertySet, Instance)>,
-    pub(in crate::run::search) warnings: Vec<Warning>,
+    pub(super) warnings: Vec<Warning>,
+    /// What the last further search has not seen happen either.
+    oversights: Option<Vec<Oversight>>,
 }
 
 impl Settled {
+    /// Completes the warnings of the first search, and removes those that a further one has refuted.
+    pub(in crate::run::search) fn amend(&self, warnings: &mut Vec<Warning>) {
+        if let Some(oversights) = &self.oversights {
+            warnings.retain(|warning| !matches!(warning, Warning::Oversight(it) if !oversights.contains(it)));
+        }
+        warnings.extend_from_slice(&self.warnings);
+    }
+
     /// The instance to which the finding of a property belongs, if a further search has made it.
     pub(in crate::run::search) fn instance_of(&self, property_ix: usize) -> Option<&Instance> {
         self.instances.iter().rfind(|(changed, _)| changed.contains(property_ix)).map(|(_, instance)| instance)
@@ -43,7 +53,9 @@ pub(super) struct Inquiry<'a> {
     /// The instance with the most runs that was searched, and its number of states.
     pub(super) widest: (Instance, u64),
     pub(super) settled: Settled,
-    settings: Settings,
+    pub(super) settings: Settings,
+    /// The properties that were proved without the assumptions.
+    pub(super) lifted: PropertySet,
 }
 
 impl<'a> Inquiry<'a> {
@@ -55,7 +67,16 @@ impl<'a> Inquiry<'a> {
     ) -> Self {
         let widest = (context.check.instance.clone(), decisions.statistics().distinct);
         let settings = settings_of(context, built);
-        Self { context, system: &*built.system, decisions, raised, widest, settled: Settled::default(), settings }
+        Self {
+            context,
+            system: &*built.system,
+            decisions,
+            raised,
+            widest,
+            settled: Settled::default(),
+            lifted: PropertySet::EMPTY,
+            settings,
+        }
     }
 
     pub(super) fn with_verdict(&self, is_wanted: impl Fn(Verdict) -> bool) -> PropertySet {
@@ -64,7 +85,7 @@ impl<'a> Inquiry<'a> {
 
     /// The properties whose verdicts rest on all runs.
     pub(super) fn cleared(&self) -> PropertySet {
-        self.with_verdict(|verdict| matches!(verdict, Verdict::Holds | Verdict::Unreachable))
+        self.with_verdict(|verdict| matches!(verdict, Verdict::Holds | Verdict::Unreachable)).without(self.lifted)
     }
 
     /// Searches the model in an environment with more runs, to test the verdicts of the `doubted` properties.
@@ -95,6 +116,9 @@ impl<'a> Inquiry<'a> {
         if further.decisions.has_seen_all() {
             self.raised.extend(further.system.omissions(true).raised);
             self.widest = (further.instance.clone(), further.decisions.statistics().distinct);
+            self.settled.oversights = Some([further.system.unused(), further.system.oversights(true)].concat());
+        } else if !changed.is_empty() {
+            self.settled.oversights = Some(further.system.oversights(false));
         }
     }
 

@@ -25,14 +25,15 @@ use crate::engine::{Ending, Finding, Path};
 use crate::system::PropertyKind;
 
 pub(super) fn settle(context: &Context<'_>, built: &mut Built<'_>, decided: &mut Decided) -> Settled {
-    let lifted = assumptions::lift(context, built, decided);
+    let lifted = assumptions::lift(context, built, decided).unwrap_or_default();
     let raised = decided.omissions(&*built.system).raised;
     let mut inquiry = Inquiry::new(context, built, decided.decisions_mut(), raised);
-    inquiry.settled.warnings.extend(lifted);
+    inquiry.lifted = lifted;
     judge_start(&mut inquiry);
     timeouts::free(&mut inquiry);
     ticks::refine(&mut inquiry);
     bounds::judge(&mut inquiry);
+    inquiry.settled.warnings.extend(assumptions::note(inquiry.system, inquiry.lifted));
     inquiry.settled
 }
 

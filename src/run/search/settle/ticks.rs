@@ -3,9 +3,10 @@
 //! The first search keeps the long tick. It finds most violations, in fewer steps, and it is the unit of the check's
 //! delays, pauses and skew.
 
-use super::inquiry::{Inquiry, Quota, bound};
+use super::inquiry::{Further, Inquiry, Quota, bound};
 use crate::model::{Clocks, Environment, Time};
-use crate::system::PropertySet;
+use crate::run::warning::Warning;
+use crate::system::{Caveat, CaveatKind, PropertySet};
 
 pub(super) fn refine(inquiry: &mut Inquiry<'_>) {
     let environment = &inquiry.context.check.instance.environment;
@@ -16,17 +17,20 @@ pub(super) fn refine(inquiry: &mut Inquiry<'_>) {
             return;
         }
         let further = with_tick(environment, tick_ms).and_then(|finer| inquiry.search(finer, doubted, Some(quota)));
-        match further {
-            Some(further) if !further.is_too_large() => inquiry.adopt(&further, doubted),
-            unfinished => {
-                if let Some(further) = unfinished {
-                    inquiry.adopt(&further, doubted.filter(|ix| further.decisions.findings()[ix].is_some()));
-                }
-                let searched_ms = inquiry.widest.0.environment.timing().map_or(0, |timing| timing.tick_ms);
-                let seconds = f64::from(tick_ms) / 1000.0;
-                let phrase = format!("the clock shows only multiples of {searched_ms} ms (`timing(tick={seconds})`)");
-                return inquiry.cut(bound(phrase), PropertySet::EMPTY);
+        let is_too_large = further.as_ref().is_none_or(Further::is_too_large);
+        if let Some(further) = further {
+            let found = doubted.filter(|ix| further.decisions.findings()[ix].is_some());
+            inquiry.adopt(&further, if is_too_large { found } else { doubted });
+            for name in found.iter().map(|ix| &inquiry.system.properties()[ix].name) {
+                let phrase = format!("ticks of {tick_ms} ms in the run for {name}");
+                inquiry.settled.warnings.push(Warning::Declared(Caveat::new(CaveatKind::Assumes, phrase)));
             }
+        }
+        if is_too_large {
+            let searched_ms = inquiry.widest.0.environment.timing().map_or(0, |timing| timing.tick_ms);
+            let seconds = f64::from(tick_ms) / 1000.0;
+            let phrase = format!("the clock shows only multiples of {searched_ms} ms (`timing(tick={seconds})`)");
+            return inquiry.cut(bound(phrase), PropertySet::EMPTY);
         }
     }
 }

@@ -42,7 +42,9 @@ fn search_with(inquiry: &mut Inquiry<'_>, look_ahead: LookAhead, doubted: Proper
     }
     let environment = inquiry.context.check.instance.environment.clone();
     let further = inquiry.search(environment.with_fault_options(|it| it.look_ahead = look_ahead), doubted, None);
-    further.iter().for_each(|further| inquiry.adopt(further, doubted));
+    if let Some(further) = &further {
+        inquiry.adopt(further, doubted);
+    }
     if further.as_ref().is_none_or(|further| further.decisions.first().has_presumed_answer) {
         inquiry.cut(bound(FAR), doubted.intersection(inquiry.cleared()));
     }
