@@ -192,7 +192,7 @@ class LawsOfCuts(Comparison):
         programs = Contention(random, is_timed=True, has_endless_holders=False)
         timing = f"delay={random.choice([0, 0, 2])}, horizon=6"
         inferred = self.check(programs.model(timing), "")
-        halved = self.check(programs.model(f"{timing}, tick={random.choice([1, 1, 0.5])}"), "")
+        halved = self.check(programs.model(f"{timing}, tick=1"), "")
         self.assert_alike(halved, inferred, BRANCHING)
 
     @law

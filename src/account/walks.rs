@@ -16,7 +16,7 @@ pub(crate) struct WalkAccount {
 impl WalkAccount {
     pub(crate) fn of(result: &WalkResult) -> Self {
         let caveat = |warning| Caveat::of_warning(warning).under(&result.check.levels);
-        let caveats = Vec::from_iter([].iter().map(caveat));
+        let caveats = Vec::from_iter(result.warnings.iter().map(caveat));
         let denied = caveats.iter().filter(|caveat| caveat.level == Level::Error);
         Self {
             exit: denied.map(|caveat| caveat.kind.exit()).fold(result.exit(), Exit::and),

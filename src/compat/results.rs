@@ -261,12 +261,16 @@ impl Simulated {
 
 impl From<&Simulated> for WalkResult {
     fn from(simulated: &Simulated) -> Self {
-        Self { check: (&simulated.check).into(), walked: simulated.walked.clone().map_err(NotWalked::Rejected) }
+        Self {
+            check: (&simulated.check).into(),
+            walked: simulated.walked.clone().map_err(NotWalked::Rejected),
+            warnings: Vec::new(),
+        }
     }
 }
 
 impl From<WalkResult> for Simulated {
-    fn from(WalkResult { check, walked }: WalkResult) -> Self {
+    fn from(WalkResult { check, walked, .. }: WalkResult) -> Self {
         Self { check: check.into(), walked: walked.map_err(|reason| reason.to_string()) }
     }
 }

@@ -49,7 +49,7 @@ pub(crate) fn walks_report(simulated: &WalkResult, settings: &WalkSettings, layo
                 title.trim_end(),
                 properties(walked, settings, layout),
                 estimates(walked, settings),
-                numbers(&walked.simulation, settings)
+                numbers(&walked.simulation, settings, !simulated.warnings.is_empty())
             )
         }
     }
@@ -155,7 +155,7 @@ fn figure(number: f64) -> String {
     }
 }
 
-fn numbers(simulation: &Simulation, settings: &WalkSettings) -> String {
+fn numbers(simulation: &Simulation, settings: &WalkSettings, has_bounds: bool) -> String {
     let Simulation { walks, steps, covered, fresh, .. } = simulation;
     let ended = match simulation.stopped {
         Stopped::Count => "all walks were taken",
@@ -166,9 +166,12 @@ fn numbers(simulation: &Simulation, settings: &WalkSettings) -> String {
         Stopped::Precision => "the estimates are as precise as required",
         Stopped::Interrupted => "the run was interrupted",
     };
+    // Walks in other processes come without the names of their bounds.
+    let is_cut_early = simulation.walks_cut > 0 && simulation.steps_max < settings.steps_max;
+    let bound = if has_bounds || is_cut_early { "a bound of the model or " } else { "" };
     let more = if covered.states_are_more { "at least " } else { "" };
     let mut text = format!(
-        "  {} (strategy {}, seed {}): {ended}\n  {}, at most {} in one walk; {} at rest, {} cut at {}\n  covered: {more}{}, {}; new in the last {}: {}, {}\n",
+        "  {} (strategy {}, seed {}): {ended}\n  {}, at most {} in one walk; {} at rest, {} cut at {bound}{}\n  covered: {more}{}, {}; new in the last {}: {}, {}\n",
         counted(*walks, "walk"),
         settings.strategy.word(),
         settings.seed,

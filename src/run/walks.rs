@@ -5,6 +5,7 @@ use std::time::Instant;
 use serde::{Deserialize, Serialize};
 
 use super::unsupported::Unsupported;
+use super::warning::Warning;
 use crate::cluster::{Entry, Instance};
 use crate::engine::{Limits, Path};
 use crate::exit::Exit;
@@ -12,7 +13,7 @@ use crate::simulate::tally::{self, Tally};
 use crate::simulate::{Hit, Progress, Quantity, Simulation, Stopped, WalkPlan, WalkSettings, WalkStrategy};
 use crate::sort::Arrange;
 use crate::spec::{CheckRequest, Expected, nearest};
-use crate::system::{ActionKind, Explain, PropertyCard, PropertySet, ShowsIn};
+use crate::system::{ActionKind, Caveat, CaveatKind, Explain, PropertyCard, PropertySet, ShowsIn};
 use crate::trace::{Code, Trace, analysed, canonical, minimise};
 
 /// The depth of PCT that finds most of the library's deviations: `docs/performance.md` has the figures.
@@ -39,6 +40,8 @@ pub(crate) struct WalkResult {
     pub(crate) check: CheckRequest,
     /// The result, or why there is none.
     pub(crate) walked: Result<Walked, NotWalked>,
+    /// The bounds of the model at which walks were cut.
+    pub(crate) warnings: Vec<Warning>,
 }
 
 /// Why the walks of a check have no result.
@@ -98,13 +101,13 @@ pub(crate) fn walk_check(
 ) -> Result<WalkResult, String> {
     let system = match entry.build(&check.instance) {
         Ok(system) => system,
-        Err(sentence) => return Ok(WalkResult { check, walked: Err(NotWalked::Rejected(sentence)) }),
+        Err(sentence) => return Ok(WalkResult::failed(check, NotWalked::Rejected(sentence))),
     };
     let read = quantities.iter().map(|name| quantity(&*system, name)).collect::<Result<_, _>>()?;
     let settings = WalkSettings { quantities: read, ..settings.clone() };
     Ok(match take_walks(&check, entry, system, &settings, progress) {
         Ok((system, simulation)) => conclude_walks(check, entry, &*system, simulation, quantities, reporting),
-        Err(sentence) => WalkResult { check, walked: Err(NotWalked::Rejected(sentence)) },
+        Err(sentence) => WalkResult::failed(check, NotWalked::Rejected(sentence)),
     })
 }
 
@@ -159,14 +162,15 @@ pub(crate) fn conclude_walks(
     reporting: ReportOptions,
 ) -> WalkResult {
     let properties = system.properties().to_vec();
+    let bounds = if simulation.walks_cut > 0 { raised_bounds(system) } else { Vec::new() };
     let found = report_violations(system, &simulation, &check.instance, reporting);
     if let Some(sentence) = found.iter().find_map(|(_, path)| system.confirm_path(&path.states, &path.steps).err()) {
-        return WalkResult { check, walked: Err(NotWalked::Rejected(sentence)) };
+        return WalkResult::failed(check, NotWalked::Rejected(sentence));
     }
     let refused =
         |(found, path): &(WalkFinding, Path)| Unsupported::at_end(system, path, &check.instance, found.property_ix);
     if let Some(unsupported) = found.iter().find_map(refused) {
-        return WalkResult { check, walked: Err(NotWalked::Unsupported(Box::new(unsupported))) };
+        return WalkResult::failed(check, NotWalked::Unsupported(Box::new(unsupported)));
     }
     let analysed_finding = |(found, path): (WalkFinding, Path)| {
         let trace = analysed(found.trace, system, &path, Some(entry), NO_RETURN_STATES_MAX);
@@ -179,7 +183,12 @@ pub(crate) fn conclude_walks(
         simulation,
         properties,
     };
-    WalkResult { check, walked: Ok(walked) }
+    WalkResult { check, walked: Ok(walked), warnings: bounds.into_iter().map(Warning::Declared).collect() }
+}
+
+fn raised_bounds(system: &dyn Explain) -> Vec<Caveat> {
+    let raised = system.omissions(false).raised.into_iter().chain(system.shortcuts().stopped_time());
+    raised.filter(|caveat| caveat.kind() == CaveatKind::BoundReached).collect()
 }
 
 /// The quantity of this name: `steps`, a kind of action, an observable or a property.
@@ -259,6 +268,10 @@ fn report_violation(system: &dyn Explain, hit: &Hit, instance: &Instance, small:
 }
 
 impl WalkResult {
+    pub(super) fn failed(check: CheckRequest, reason: NotWalked) -> Self {
+        Self { check, walked: Err(reason), warnings: Vec::new() }
+    }
+
     /// The exit code for this check. Walks cannot prove absence: an expected finding that no walk hit is undecided, and
     /// an expected absence passes.
     ///

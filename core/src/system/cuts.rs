@@ -5,7 +5,7 @@
 
 use rustc_hash::FxHashSet;
 
-use super::{PropertyKind, PropertySet, Successor, Successors, TransitionSystem, Word};
+use super::{Caveat, CaveatKind, PropertyKind, PropertySet, Successor, Successors, TransitionSystem, Word};
 
 type State = Box<[Word]>;
 
@@ -20,6 +20,14 @@ pub struct Shortcuts {
     pub finer_ticks_ms: Vec<u32>,
     /// The assumptions that are not declared as [guards](crate::model::Protocol::GUARDS).
     pub plain_assumptions: Vec<&'static str>,
+}
+
+impl Shortcuts {
+    /// The bound that says so, if an assumption has stopped time.
+    pub fn stopped_time(&self) -> Option<Caveat> {
+        let phrase = "an assumption blocks a step that is due, so time stops (`--assume`)";
+        self.has_stopped_time.then(|| Caveat::new(CaveatKind::BoundReached, phrase))
+    }
 }
 
 /// Whether a cut leaves a property undecided for which a search has found nothing.

@@ -218,7 +218,7 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
 fn finding(finding: &Finding<'_>) -> Json {
     let labels = &finding.labels;
     let waiting = labels.waits().iter().map(|(node, task)| json!({ "node": node, "task": task }));
-    json!({
+    let mut described = json!({
         "property": finding.trace.property,
         "kind": finding.kind(),
         "grounds": labels.finding(),
@@ -226,7 +226,11 @@ fn finding(finding: &Finding<'_>) -> Json {
         "cause": finding.cause.as_ref().map(|cause| &cause.sentence),
         "lanes": labels.lanes(),
         "steps": finding.steps(),
-    })
+    });
+    if !labels.blocked().is_empty() {
+        described["blocked"] = json!(labels.blocked());
+    }
+    described
 }
 
 pub(in crate::report) fn row(checked: &CheckResult) -> Row<'_> {

@@ -42,7 +42,7 @@ impl WalkJob {
         };
         let tallies = answers.into_iter().collect::<Result<_, _>>();
         let simulated = tallies.and_then(|tallies| conclude(tallies).map_err(NotWalked::Rejected));
-        simulated.unwrap_or_else(|reason| WalkResult { check: self.check.clone(), walked: Err(reason) })
+        simulated.unwrap_or_else(|reason| WalkResult::failed(self.check.clone(), reason))
     }
 
     /// The part of worker `ix`, from 0.

@@ -78,8 +78,9 @@ impl Graph {
         while let Some(world) = worlds.get_index(steps.len()).cloned() {
             let (mut actions, mut here) = (Vec::new(), Vec::new());
             reference.actions(&world, &mut actions);
-            let is_overdue = environment.timing().is_some() && !(actions.contains(&Move::Tick) && reference.next_state(&world, Move::Tick).is_some());
-let mut has_blocked_step = false;
+            let is_overdue = environment.timing().is_some()
+                && !(actions.contains(&Move::Tick) && reference.next_state(&world, Move::Tick).is_some());
+            let mut has_blocked_step = false;
             let mut idly_renewed = Vec::new();
             for action in actions {
                 let is_retransmitted = |message: &quorate::Envelope<_>| {
@@ -107,18 +108,25 @@ let mut has_blocked_step = false;
                     && environment.duplicates.total != Budget::Unlimited;
                 match reference.next_state(&world, action).filter(|next| *next != world) {
                     Some(next) if !is_allowed(&next) => has_blocked_step = true,
-Some(next) => {
-let to = worlds.insert_full(next).0;
+                    Some(next) => {
+                        let to = worlds.insert_full(next).0;
                         here.push(Step { to, unit, is_fault, is_ignored, is_optional, renewed });
                     }
                     None if has_budget => {}
                     None => idly_renewed.extend(renewed),
                 }
             }
-if is_overdue && has_blocked_step && here.iter().all(|it| it.is_fault || it.is_optional || it.is_ignored) {
-let unit = Some((FairClass::Timers, TICK.to_owned()));
-here.push(Step { to: BEYOND, unit, is_fault: false, is_ignored: false, is_optional: false, renewed: Vec::new() });
-}
+            if is_overdue && has_blocked_step && here.iter().all(|it| it.is_fault || it.is_optional || it.is_ignored) {
+                let unit = Some((FairClass::Timers, TICK.to_owned()));
+                here.push(Step {
+                    to: BEYOND,
+                    unit,
+                    is_fault: false,
+                    is_ignored: false,
+                    is_optional: false,
+                    renewed: Vec::new(),
+                });
+            }
             steps.push(here);
             postponed.push(idly_renewed);
             if worlds.len() > STATES_MAX {

@@ -56,7 +56,9 @@ fn assert_kept(applies: fn(&PropertyCard) -> bool, pair: fn(u8, u32) -> [Environ
             if applies(card) && !matches!(property.condition, Condition::World(_)) && fewer.findings[ix].is_some() {
                 let is_lost = matches!(more.verdict(ix, card.kind), Verdict::Holds | Verdict::Unreachable);
                 prop_assert!(!is_lost, "{}", card.name);
-                kept.update(|count| count + u32::from(card.kind.assumes_fairness() == has_fairness && more.findings[ix].is_some()));
+                kept.update(|count| {
+                    count + u32::from(card.kind.assumes_fairness() == has_fairness && more.findings[ix].is_some())
+                });
             }
         }
         Ok(())

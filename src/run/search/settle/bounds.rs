@@ -27,9 +27,7 @@ pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
 
     let raised = inquiry.raised.iter().filter(|caveat| caveat.kind() == CaveatKind::BoundReached).cloned();
     let mut bounds = confirmed(raised.collect(), context.entry, instance, &should_continue);
-    if inquiry.system.shortcuts().has_stopped_time {
-        bounds.push(bound("an assumption blocks a step that is due, so time stops (`--assume`)"));
-    }
+    bounds.extend(inquiry.system.shortcuts().stopped_time());
     // Only a cluster has assumptions, and it names its bounds.
     if inquiry.system.declarations().is_none() && inquiry.decisions.statistics().ruled_out.iter().any(|it| *it > 0) {
         bounds.push(bound("a step leaves the boundary of the model"));
