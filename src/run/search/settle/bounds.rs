@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use super::assumptions::proved_without;
 use super::inquiry::{Inquiry, bound};
 use crate::memory::Meter;
 use crate::run::confirm::caveats::confirmed;
@@ -26,9 +27,7 @@ pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
 
     let raised = inquiry.raised.iter().filter(|caveat| caveat.kind() == CaveatKind::BoundReached).cloned();
     let mut bounds = confirmed(raised.collect(), context.entry, instance, &should_continue);
-    if inquiry.system.shortcuts().has_stopped_time {
-        bounds.push(bound("an assumption blocks a step that is due, so time stops (`--assume`)"));
-    }
+    bounds.extend(inquiry.system.shortcuts().stopped_time());
     // Only a cluster has assumptions, and it names its bounds.
     if inquiry.system.declarations().is_none() && inquiry.decisions.statistics().ruled_out.iter().any(|it| *it > 0) {
         bounds.push(bound("a step leaves the boundary of the model"));
@@ -45,5 +44,10 @@ pub(super) fn judge(inquiry: &mut Inquiry<'_>) {
         Ok(unreduced) => cleared.filter(|ix| is_cut_before_goal(&*unreduced, ix, &may_continue)),
         Err(_) => cleared,
     };
+    if inquiry.system.shortcuts().has_stopped_time {
+        let proved = proved_without(context, inquiry.system, inquiry.decisions, &inquiry.settings, open);
+        inquiry.lifted = inquiry.lifted.union(open.intersection(proved.unwrap_or_default()));
+    }
+    let open = open.without(inquiry.lifted);
     bounds.into_iter().for_each(|bound| inquiry.cut(bound, open));
 }
