@@ -8,7 +8,7 @@ pub mod decoupled;
 mod delays;
 mod ledger;
 mod obstacle;
-pub(crate) mod reduced;
+pub mod reduced;
 mod replay;
 
 pub use self::ledger::{Ledger, Proof, Supervisor, WorkLimit};
@@ -53,8 +53,6 @@ pub struct ReductionCard {
     pub method: Method,
     /// Whether its system must consume the messages that it ignores.
     pub consumes_no_ops: bool,
-    /// Whether its system is built with the symmetry that the check asks for.
-    pub takes_symmetry: bool,
     /// The properties that it [accepts](Reduction::accepts), in words.
     pub scope: &'static str,
 }

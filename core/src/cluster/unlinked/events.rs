@@ -6,7 +6,7 @@ use crate::cluster::nodes::{NodeEvent, Pace};
 use crate::cluster::steps::{Delivery, Move, Step, read_moves};
 use crate::model::NetworkKind;
 use crate::system::{
-    Cause, EventSystem, Faults, Handling, NodeLife, NodeStep, PropertySet, StepKind, Successors, Word,
+    Cause, EventSystem, Faults, Handling, NodeStep, PropertySet, StepKind, Successors, Word,
 };
 
 impl Unlinked<'_> {
@@ -25,13 +25,6 @@ impl Unlinked<'_> {
             NodeEvent::Crash if step.kind == StepKind::Crash => Cause::Crash,
             _ => return None,
         })
-    }
-
-    /// The new id of each member.
-    fn images(&self, [one, other]: [usize; 2]) -> Vec<u8> {
-        let mut images: Vec<u8> = (0..self.steps.rules().node_count() as u8).collect();
-        images.swap(one, other);
-        images
     }
 }
 
@@ -81,14 +74,6 @@ impl EventSystem for Unlinked<'_> {
             messages.iter().copied().map(NodeEvent::Deliver).chain(timers).chain(options.map(NodeEvent::Choose));
         let renewing = events.filter(|event| !self.graphs.renewed(node, number, *event).is_empty());
         renewing.map(|event| self.without_inbox(node, self.graphs.effect(node, number, event).state)).collect()
-    }
-
-    fn life(&self, node: usize, word: Word) -> NodeLife {
-        match self.words.state(node, word) {
-            state if state.is_going() => NodeLife::Up,
-            state if state.is_down() => NodeLife::Down,
-            _ => NodeLife::Failed,
-        }
     }
 
     fn is_idle_between(&self, node: usize, one: Word, other: Word) -> bool {
@@ -146,20 +131,8 @@ impl EventSystem for Unlinked<'_> {
         (0..successors.len()).map(event).collect()
     }
 
-    fn exchanges(&self) -> Vec<[usize; 2]> {
-        self.graphs.exchanges()
-    }
-
-    fn exchanged_word(&self, node: usize, word: Word, pair: [usize; 2]) -> Word {
-        let images = self.images(pair);
-        self.without_inbox(
-            images[node].into(),
-            self.graphs.state_under(&images, node, self.words.state_number(node, word)),
-        )
-    }
-
     fn exchanged_cause(&self, node: usize, cause: Cause, pair: [usize; 2]) -> Cause {
-        let (behaviour, images) = (self.graphs.behaviour(), self.images(pair));
+        let (behaviour, images) = (self.graphs.behaviour(), self.graphs.exchanged_ids(pair));
         match cause {
             Cause::Message(message) => Cause::Message(self.graphs.message_under(&images, node, message)),
             Cause::Timer(timer) => Cause::Timer(behaviour.rename(Kind::Timer, timer, &images)),

@@ -12,7 +12,6 @@ impl Reduction for Commuting {
         ReductionCard {
             method: Method::Commuting,
             consumes_no_ops: true,
-            takes_symmetry: false,
             scope: "properties that cannot read the messages in flight, and liveness only with weak fairness, a bound on duplicates, and pauses and partitions that end",
         }
     }

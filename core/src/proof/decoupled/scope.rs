@@ -13,7 +13,6 @@ impl Reduction for Decoupled {
         ReductionCard {
             method: Method::Decoupled,
             consumes_no_ops: true,
-            takes_symmetry: false,
             scope: "properties that cannot read the messages in flight, and liveness only with partitions that end",
         }
     }

@@ -3,9 +3,15 @@
 //! Two messages of a channel are in one class at a slot if they have the same steps there and at every later slot. Only
 //! steps that were taken are edges, because giving every message to every slot does not end. But every message is *tried*
 //! at every slot of the graph, also where it never arrives.
+//!
+//! Under symmetry the graphs have all images of their edges. Messages are tried at one slot of each orbit, and its
+//! classes are renamed for the others. That is right if the calls which it saves give the renamed results. They are the
+//! images of calls that were made, so the verifier of symmetry makes and compares them before any proof counts.
 
 use rustc_hash::FxHashMap;
 
+use super::guards::Guard;
+use super::images::Exchange;
 use super::tables::{MessageId, NO_STEPS, Tables};
 use crate::store::{Numbered, grown};
 use crate::system::Word;
@@ -38,9 +44,12 @@ pub(super) struct Classes {
     /// A filter maps each place of a channel to the first place of its class, or to [`DEAD`].
     filters: Numbered<Box<[u32]>>,
     meets: FxHashMap<(u32, u32), u32>,
-    /// (node, slot, next slot), for edges whose symmetric images are not added yet.
-    new_edges: Vec<(usize, Word, Word)>,
+    /// ([sender, receiver], exchange, filter) -> the filter of the channel's image.
+    renamed: FxHashMap<([usize; 2], Exchange, u32), u32>,
     edge_count: usize,
+    /// The numbers of edges and messages at the last inference.
+    inferred_counts: Option<[usize; 2]>,
+    work: u64,
 }
 
 impl Classes {
@@ -51,26 +60,43 @@ impl Classes {
             grown(slots, *start as usize, Slot::default).rank = Some(0);
         }
         let (filters, meets) = (Numbered::from_iter([Box::default()]), FxHashMap::default());
-        Self { slots, starts: starts.into(), filters, meets, new_edges: Vec::new(), edge_count: 0 }
+        Self { slots, starts: starts.into(), filters, meets, renamed: FxHashMap::default(), edge_count: 0, inferred_counts: None, work: 0 }
     }
 
     pub(super) fn edge_count(&self) -> usize {
         self.edge_count
     }
 
-    /// Adds a step that was taken.
-    pub(super) fn add_edge(&mut self, node: usize, from: Word, to: Word) {
-        self.guess(node, from, to);
-        let next = &mut self.slots[node][from as usize].next;
-        if from != to && !next.contains(&to) {
-            next.push(to);
-            self.new_edges.push((node, from, to));
-            self.edge_count += 1;
+    /// Each edge: its node, and the slots before and after it.
+    pub(super) fn edges(&self) -> impl Iterator<Item = (usize, [Word; 2])> {
+        self.slots.iter().enumerate().flat_map(|(node, slots)| {
+            (0..).zip(slots).flat_map(move |(from, slot)| slot.next.iter().map(move |to| (node, [from, *to])))
+        })
+    }
+
+    /// Adds a step that was taken, and its images, which a search under symmetry leaves out.
+    pub(super) fn add_edge(&mut self, tables: &mut Tables<'_>, node: usize, from: Word, to: Word) {
+        let images = tables.images();
+        let mut ahead = Vec::new();
+        let mut edge = Some((node, from, to));
+        while let Some((node, from, to)) = edge {
+            self.guess(node, from, to);
+            let next = &mut self.slots[node][from as usize].next;
+            if from != to && !next.contains(&to) {
+                next.push(to);
+                self.edge_count += 1;
+                for exchange in images.exchanges() {
+                    let [(image, from), (_, to)] = [from, to].map(|slot| images.slot(node, slot, exchange));
+                    ahead.push((image, from, to));
+                    self.work += 1;
+                }
+            }
+            edge = ahead.pop();
         }
     }
 
     /// A slot that is new borrows the filters of the one before it, until [`infer`](Self::infer) has seen it.
-    pub(super) fn guess(&mut self, node: usize, from: Word, to: Word) {
+    fn guess(&mut self, node: usize, from: Word, to: Word) {
         let slots = &mut self.slots[node];
         grown(slots, from.max(to) as usize, Slot::default);
         if slots[to as usize].rank.is_none() {
@@ -97,26 +123,33 @@ impl Classes {
         (first != DEAD).then(|| tables.channel(address.sender as usize, address.receiver as usize)[first as usize])
     }
 
-    /// Computes ranks and filters from the graphs. Returns whether all uses of the earlier filters were right, or
-    /// `None` as soon as `continues` returns `false`.
-    pub(super) fn infer(
+    /// Computes ranks and filters from the graphs. Returns whether all uses of the earlier filters were right.
+    ///
+    /// # Errors
+    /// The first of `poll`.
+    pub(super) fn infer<E>(
         &mut self,
         tables: &mut Tables<'_>,
-        continues: &mut dyn FnMut(&Tables<'_>) -> bool,
-    ) -> Option<bool> {
-        self.add_images(tables);
+        poll: &mut dyn FnMut(&Tables<'_>, &Self) -> Result<(), E>,
+    ) -> Result<bool, E> {
+        let counts = Some([self.edge_count, tables.message_count()]);
+        if self.inferred_counts == counts {
+            return Ok(true);
+        }
+        let node_count = self.slots.len();
+        let orders: Vec<_> = (0..node_count).map(|node| self.post_order(node)).collect();
         let mut were_right = true;
-        for node in 0..self.slots.len() {
-            let order = self.post_order(node);
+        self.renamed.clear();
+        for (node, order) in orders.iter().enumerate() {
             // By slot, then sender.
-            let (node_count, mut filters) =
-                (self.slots.len(), vec![IDENTITY; self.slots[node].len() * self.slots.len()]);
-            for &slot in &order {
-                self.try_messages(tables, node, slot);
+            let mut filters = vec![IDENTITY; self.slots[node].len() * node_count];
+            for &slot in order {
+                self.try_orbit(tables, node, slot);
                 filters[slot * node_count..][..node_count].copy_from_slice(&self.slots[node][slot].own_filters);
-                continues(tables).then_some(())?;
+                self.work += (node_count * (1 + self.slots[node][slot].next.len())) as u64;
+                poll(tables, self)?;
             }
-            self.spread(node, &order, &mut filters);
+            self.spread(node, order, &mut filters);
             for (rank, &slot) in (0..).zip(order.iter().rev()) {
                 let filters = &filters[slot * node_count..][..node_count];
                 were_right &= self.was_right(tables, node, slot, filters);
@@ -124,24 +157,20 @@ impl Classes {
                 (slot.rank, slot.filters, slot.filtered) = (Some(rank * RANK_GAP), filters.into(), Vec::new());
             }
         }
-        Some(were_right)
+        self.rank_orbits(tables, &orders);
+        debug_assert_eq!(counts, Some([self.edge_count, tables.message_count()]), "trying a message sends nothing");
+        self.inferred_counts = counts;
+        Ok(were_right || tables.lacks(Guard::ExactClasses))
     }
 
-    /// Under symmetry, a search takes each step for only one of the interchangeable nodes. This adds it for the others.
-    fn add_images(&mut self, tables: &mut Tables<'_>) {
-        let (system, generators) = (tables.system(), tables.system().generators());
-        while let Some((node, from, to)) = self.new_edges.pop() {
-            for &permutation in &generators {
-                let [(image, from), (_, to)] = [from, to].map(|slot| system.image(node, slot, permutation));
-                self.add_edge(image, from, to);
+    /// Gives all slots of an orbit the least of their ranks, which most edges still follow.
+    fn rank_orbits(&mut self, tables: &mut Tables<'_>, orders: &[Vec<usize>]) {
+        for (node, slot) in orders.iter().enumerate().flat_map(|(node, it)| it.iter().map(move |it| (node, *it as Word))) {
+            let orbit = tables.images().orbit(node, slot);
+            if orbit[0] == (node, slot) {
+                let least = orbit.iter().map(|(node, slot)| self.rank(*node, *slot)).min();
+                orbit.iter().for_each(|(node, slot)| self.slots[*node][*slot as usize].rank = least);
             }
-        }
-        let mut message_id = 0;
-        while (message_id as usize) < tables.message_count() {
-            for &permutation in &generators {
-                tables.message_id(system.image_of_message(tables.receipt(message_id), permutation));
-            }
-            message_id += 1;
         }
     }
 
@@ -161,6 +190,53 @@ impl Classes {
             }
         }
         order
+    }
+
+    /// Whether the slot's own filters know all messages.
+    fn is_tried(&self, tables: &Tables<'_>, node: usize, slot: usize) -> bool {
+        let own = &self.slots[node][slot].own_filters;
+        let is_whole = |sender: usize| self.filters[own[sender] as usize].len() == tables.channel(sender, node).len();
+        !own.is_empty() && (0..own.len()).all(is_whole)
+    }
+
+    /// Brings the own filters of a slot and of its images up to date with the messages.
+    fn try_orbit(&mut self, tables: &mut Tables<'_>, node: usize, slot: usize) {
+        if self.is_tried(tables, node, slot) {
+            return;
+        }
+        let orbit = tables.images().orbit(node, slot as Word).to_vec();
+        self.try_messages(tables, orbit[0].0, orbit[0].1 as usize);
+        for (node, slot) in orbit {
+            for exchange in tables.images().exchanges() {
+                let (image, there) = tables.images().slot(node, slot, exchange);
+                if !self.is_tried(tables, image, there as usize) {
+                    let own = self.slots[node][slot as usize].own_filters.clone();
+                    let renamed = |sender| {
+                        let filter = own[tables.images().node(sender, exchange)];
+                        self.renamed_filter(tables, [sender, image], exchange, filter)
+                    };
+                    self.slots[image][there as usize].own_filters = (0..own.len()).map(renamed).collect();
+                }
+            }
+        }
+    }
+
+    /// The filter of a channel, from that of its image.
+    fn renamed_filter(&mut self, tables: &Tables<'_>, channel: [usize; 2], exchange: Exchange, filter: u32) -> u32 {
+        if tables.lacks(Guard::RenamedClasses) {
+            return filter;
+        } else if let Some(renamed) = self.renamed.get(&(channel, exchange, filter)) {
+            return *renamed;
+        }
+        let key = |message_id: &MessageId| {
+            let place = tables.address(tables.image_of_message(*message_id, exchange)).place;
+            let class = self.filters[filter as usize][place as usize];
+            (class, class)
+        };
+        let keys: Vec<_> = tables.channel(channel[0], channel[1]).iter().map(key).collect();
+        let renamed = self.by_keys(&keys);
+        self.renamed.insert((channel, exchange, filter), renamed);
+        renamed
     }
 
     /// Brings the slot's own filters up to date with the messages.
@@ -184,6 +260,7 @@ impl Classes {
 
     /// The filter in which places with equal keys are one class.
     fn by_keys(&mut self, keys: &[(u32, u32)]) -> u32 {
+        self.work += keys.len() as u64 / 2;
         let mut firsts = FxHashMap::default();
         let first = |(place, key): (u32, &(u32, u32))| {
             if *key == (DEAD, DEAD) { DEAD } else { *firsts.entry(*key).or_insert(place) }
@@ -245,6 +322,11 @@ impl Classes {
                 .filter(|(_, message_id)| was_filtered(tables.address(**message_id).column))
                 .all(|((first, new), _)| class(*first) == *new)
         })
+    }
+
+    /// The work so far, without calls of the model.
+    pub(super) fn work(&self) -> u64 {
+        self.work
     }
 
     /// An estimate of the bytes in use.

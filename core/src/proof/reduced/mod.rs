@@ -2,42 +2,61 @@
 //!
 //! It explores a *relaxed* network, in which a message stays in flight forever. That network has every run of the real
 //! one, whatever is lost, duplicated, reordered or cut off, so "holds" carries over. A finding counts only after it was
-//! replayed on the real network. More messages only allow more steps, which permits four reductions:
+//! replayed on the real network.
+//!
+//! A node's state without its inbox is a *slot* here.
+//!
+//! # Why it is sound
+//!
+//! More messages and larger budgets of faults only allow more steps, and no condition reads either.
 //!
 //! 1. A step that only sends is an *answer*, and is taken at once.
-//! 2. Of the states with the same nodes, history and budgets, only those with maximal inboxes are kept.
-//! 3. A step that sends nothing new and that no property sees waits for the node's next step that does.
-//! 4. Messages that have the same effects from now on are one message, and those without any effect are dropped.
-//!
-//! The fourth needs the graph of each node, which is known only afterwards. So the search guesses the graphs from
-//! walks, and runs in rounds until one confirms the classes of messages that it has used. The early rounds evaluate no
-//! property, so that all steps which send nothing new can wait.
-//!
-//! A node's state without its inbox is a *slot* here, and a message that was really sent is a *message*.
+//! 2. A state *covers* another one with the same slots and history if it has at least its messages and its budgets. It
+//!    can follow each step of the other, and still covers it afterwards. So only maximal states are kept.
+//! 3. A step that sends nothing new and that no condition sees *waits* for the node's next step that does. No other node
+//!    depends on it, so any run can be reordered like that. This includes faults: paying later leaves the other nodes
+//!    more, and the sum is the same. A step that gives a budget back would leave them less, so it does not wait.
+//! 4. Messages that have the same effects from now on are one message, and those without any effect are dropped. That needs the
+//!    graph of each node, which is known only afterwards. So the search guesses the graphs from walks, and runs in
+//!    *rounds* until one confirms the classes of messages that it has used.
+//! 5. A round proves some of the properties. It records and sees all that these and the assumptions read. Nodes do not
+//!    read the history, so it has the same runs as a round for all. The early rounds have no property at all.
+//! 6. A state stands for its images, in which interchangeable nodes have changed places. A round counts only after each
+//!    step and each condition that it has used was compared with all its images.
 //!
 //! | file | contains |
 //! |---|---|
 //! | `tables` | the steps of each slot, and the messages |
-//! | `bursts` | random walks on these tables |
+//! | `bursts`, `learning` | random walks on these tables; those before the first round |
 //! | `growth` | handlers that count duplicates, with which the search would never end |
 //! | `classes` | the graph of each node, and the classes of messages that follow from it |
 //! | `words` | slots with inboxes, and their steps |
 //! | `antichain` | the maximal states, and the order in which they are expanded |
-//! | `round` | one search with fixed classes |
+//! | `symmetry`, `images`, `orbits` | the exchanges of nodes; their effect on values; the image that stands for a state |
+//! | `round`, `groups` | one search with fixed classes; the properties that share one |
 //! | `replay` | from a path of a round to a run of the real system |
-//! | `prover` | learning, the loop over rounds, and the result |
+//! | `prover` | the loop over rounds, and the result |
+//! | `guards` | the conditions that tests switch off |
 
 mod antichain;
 mod bursts;
 mod classes;
+mod groups;
 mod growth;
+mod guards;
+mod images;
+mod learning;
+mod orbits;
 mod prover;
 mod replay;
 mod round;
 mod scope;
+mod symmetry;
 mod tables;
 mod words;
 
+pub use guards::Guard;
+pub use scope::inspect;
 pub(crate) use bursts::Bursts;
 pub(crate) use scope::Reduced;
 pub(crate) use tables::Cache;

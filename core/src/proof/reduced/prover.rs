@@ -1,177 +1,258 @@
-//! Learning, the loop over rounds, and the result.
+//! The loop over rounds, and the result.
 
-use super::bursts::Walker;
 use super::classes::Classes;
-use super::growth::Growth;
+use super::groups::{Group, groups};
+use super::guards::Guard;
+use super::learning::{learn, probe};
 use super::replay::{events, replay};
-use super::round::{Open, Round, Unconfirmed};
-use super::tables::{Cache, Tables};
+use super::round::{Round, Unconfirmed};
+use super::symmetry::{Stop, Symmetry};
+use super::tables::Tables;
+use super::words::Words;
 use crate::engine::StopReason;
 use crate::proof::{Ledger, Obstacle, Stage};
-use crate::simulate::WalkRng;
-use crate::system::{Delivery, NodeSystem, PropertySet, ShowsIn};
+use crate::running;
+use crate::system::{NodeSystem, PropertySet};
 
-/// Learning ends after so many walks in a row without a new edge, or after [`WALKS_MAX`].
-const PATIENCE_WALKS: u64 = 100;
-const WALKS_MAX: u64 = 2_000;
-/// The steps of such a walk, for each node.
-const WALK_STEPS: usize = 50;
-/// The walks before these. The first has one step for each node, and each has one more.
-const SHORT_WALKS: usize = 16;
 /// A property is given up after so many of its findings were no real runs.
 const REPLAYS_MAX: u32 = 64;
 /// The work between two reports, in steps of the full search.
 const REPORT_WORK: u64 = 1 << 16;
+/// A round is put off at this multiple of the work of a round without properties. Each further try gets as much more.
+const PATIENCE: u64 = 4;
+/// A wrong exchange may lead to states without end. So the steps are verified when a round has done this multiple of
+/// their work, which is about what their images take.
+const UNVERIFIED_FACTOR: u64 = 64;
+
+/// What tests change, so that small systems take the paths of large ones.
+#[derive(Clone, Copy)]
+pub(super) struct Tuning {
+    pub(super) without: Option<Guard>,
+    pub(super) walks_max: u64,
+    /// The work that a round may always take.
+    pub(super) round_work_min: u64,
+}
 
 pub(super) fn prove(ledger: &mut Ledger<'_>) -> Result<(), StopReason> {
+    let tuning = Tuning { without: None, walks_max: 2_000, round_work_min: 1 << 22 };
     let nodes = ledger.system().nodes().expect("the search applies");
-    let failed_counts = vec![0; ledger.system().properties().len()];
+    // The user has not asked for symmetry, so a renaming that panics or has no end must not cost the proof.
+    if !nodes.exchanges().is_empty()
+        && let Ok(ended) = running::attempt(|| prove_with(ledger, &*nodes, nodes.exchanges(), tuning))
+    {
+        return ended;
+    }
+    prove_with(ledger, &*nodes, Vec::new(), tuning)
+}
+
+/// Runs the search, in which these pairs of nodes may be interchangeable.
+pub(super) fn prove_with(ledger: &mut Ledger<'_>, nodes: &dyn NodeSystem, pairs: Vec<[usize; 2]>, tuning: Tuning) -> Result<(), StopReason> {
     // The initial state.
     ledger.statistics().distinct = 1;
-    Prover { ledger, failed_counts, reported_work: 0, work: 0 }.run(&*nodes)?;
-    ledger.note_skipped_facts(nodes.has_skipped_facts());
-    ledger.clear(ledger.open())
+    probe(ledger, nodes)?;
+    let property_count = ledger.system().properties().len();
+    let mut symmetry = Symmetry::new(ledger, nodes, pairs, tuning.without);
+    loop {
+        let mut prover = Prover {
+            ledger,
+            symmetry: &mut symmetry,
+            built_in: PropertySet::EMPTY.with(property_count - 1),
+            has_judged_built_in: false,
+            failed_counts: vec![0; property_count],
+            work: 0,
+            reported_work: 0,
+        };
+        match prover.run(nodes, tuning) {
+            Ok(()) => return Ok(()),
+            Err(Stop::Limit(reason)) => return Err(reason),
+            Err(Stop::Asymmetry) => {}
+        }
+    }
+}
+
+/// How a round has ended.
+enum Ending {
+    /// It has visited all its states. These properties had findings.
+    Complete(PropertySet),
+    /// Its properties are closed, or need other exchanges.
+    Outdated,
+    /// It has grown large, and another one may be cheaper.
+    PutOff,
 }
 
 struct Prover<'p, 'a> {
     ledger: &'p mut Ledger<'a>,
+    symmetry: &'p mut Symmetry<'a>,
+    /// It also covers the panics of witnesses. So every round evaluates it, and it is cleared last.
+    built_in: PropertySet,
+    has_judged_built_in: bool,
     /// By property: how many of its findings were no real runs.
     failed_counts: Vec<u32>,
-    /// The work of the walks and the finished rounds, without calls of handlers.
+    /// The work of the finished rounds, without that on the tables and the classes.
     work: u64,
     reported_work: u64,
 }
 
-impl Prover<'_, '_> {
-    fn run(&mut self, nodes: &dyn NodeSystem) -> Result<(), StopReason> {
-        let mut tables = Tables::new(nodes, Cache::default());
-        let mut classes = Classes::new(&nodes.start().0[..nodes.node_count()]);
-        self.learn(&mut tables, &mut classes)?;
-        self.infer(&mut tables, &mut classes)?;
+impl<'a> Prover<'_, 'a> {
+    fn run(&mut self, nodes: &dyn NodeSystem, tuning: Tuning) -> Result<(), Stop> {
+        // Most wrong exchanges show in the first calls.
+        self.symmetry.verify_steps(self.ledger)?;
+        let tables = &mut Tables::with_exchanges(nodes, self.symmetry.pairs(), tuning.without);
+        let classes = &mut Classes::new(&nodes.start().0[..nodes.node_count()]);
+        learn(self.ledger, tables, classes, tuning.walks_max)?;
+        self.reported_work = tables.work() + classes.work();
+        self.infer(tables, classes)?;
         // Without its assumptions a system may be infinite.
-        let mut is_judged = nodes.has_assumptions();
+        let plain_work = if nodes.has_assumptions() { 0 } else { self.complete_graphs(tables, classes)? };
+
+        let mut work_max = tuning.round_work_min.max(PATIENCE * plain_work);
+        self.decide(tables, classes, self.declared(), work_max)?;
+        while !self.declared().is_empty() {
+            let mut put_off: Vec<Group> = Vec::new();
+            for group in groups(tables, classes, self.declared()) {
+                if !put_off.iter().any(|it| group.includes(it)) && !self.decide(tables, classes, group.properties, work_max)? {
+                    put_off.push(group);
+                }
+            }
+            work_max = work_max.saturating_mul(PATIENCE);
+        }
+        if !self.has_judged_built_in {
+            self.decide(tables, classes, self.built_in, u64::MAX)?;
+        }
+        Ok(self.ledger.clear(self.built_in)?)
+    }
+
+    /// The open properties of the model itself.
+    fn declared(&self) -> PropertySet {
+        self.ledger.open().without(self.built_in)
+    }
+
+    /// Runs rounds without properties until one confirms its classes, and returns the work of that one.
+    fn complete_graphs<'t>(&mut self, tables: &mut Tables<'t>, classes: &mut Classes) -> Result<u64, Stop> where 'a: 't {
         loop {
-            let unexplained =
-                self.search(Round::new(self.ledger.system(), &mut tables, &mut classes, is_judged), is_judged)?;
-            if self.ledger.open().is_empty() {
-                return Ok(());
+            let mut round = self.round(tables, classes, PropertySet::EMPTY);
+            self.search(&mut round, PropertySet::EMPTY, u64::MAX)?;
+            let work = round.work();
+            drop(round);
+            if self.ledger.open().is_empty() || self.infer(tables, classes)? {
+                return Ok(work);
             }
-            let was_exact = self.infer(&mut tables, &mut classes)?;
-            if was_exact && is_judged {
-                self.ledger.give_up(unexplained);
-                return Ok(());
-            }
-            is_judged |= was_exact;
         }
     }
 
-    /// Learns most of the graphs from walks.
-    fn learn(&mut self, tables: &mut Tables<'_>, classes: &mut Classes) -> Result<(), StopReason> {
-        self.ledger.enter(Stage::Learning);
-        let (nodes, mut last_news) = (tables.system(), 0);
-        let (mut walker, mut growth) = (Walker::new(nodes, Delivery::Repeated), Growth::default());
-        // A node that counts duplicates needs new calls in each step, so short walks look for one first.
-        for walk in 1..=SHORT_WALKS {
-            let kind = (walk * nodes.node_count(), nodes.has_assumptions());
-            walker.walk(tables, &mut WalkRng::of(1, walk as u64), kind, |_, _, _, _| true);
-            self.check_growth(&mut growth, tables, &walker)?;
-        }
-        for walk in 0..WALKS_MAX {
-            let (edge_count, kind) = (classes.edge_count(), (WALK_STEPS * nodes.node_count(), nodes.has_assumptions()));
-            walker.walk(tables, &mut WalkRng::of(0, walk), kind, |node, before, after, _| {
-                classes.add_edge(node, before[node], after[node]);
-                self.work += 3;
-                true
-            });
-            self.check_growth(&mut growth, tables, &walker)?;
-            self.report(0, tables, 0, || tables.bytes() + classes.bytes())?;
-            if classes.edge_count() > edge_count {
-                last_news = walk;
-            } else if walk > last_news + PATIENCE_WALKS {
-                break;
+    /// Runs rounds until these properties are closed. Returns `false` if one was put off.
+    fn decide<'t>(&mut self, tables: &mut Tables<'t>, classes: &mut Classes, group: PropertySet, work_max: u64) -> Result<bool, Stop> where 'a: 't {
+        while !group.intersection(self.ledger.open()).is_empty() {
+            let judged = group.union(self.built_in).intersection(self.ledger.open());
+            let mut round = self.round(tables, classes, judged);
+            let ending = self.search(&mut round, judged, work_max)?;
+            let mut premises = round.into_premises();
+            let was_exact = !self.ledger.open().is_empty() && self.infer(tables, classes)?;
+            match ending {
+                Ending::Complete(unexplained) if was_exact => {
+                    let sound = judged.without(self.symmetry.verify_round(self.ledger, &mut premises, judged)?);
+                    eprintln!("DBG {:?} verified", dbg_time());
+                    self.has_judged_built_in |= self.built_in.without(sound).is_empty();
+                    self.ledger.note_skipped_facts(tables.system().has_skipped_facts());
+                    self.ledger.give_up(unexplained.intersection(sound));
+                    self.ledger.clear(group.intersection(sound))?;
+                }
+                Ending::Complete(_) | Ending::Outdated => {}
+                Ending::PutOff => return Ok(false),
             }
         }
-        Ok(())
+        Ok(true)
     }
 
-    /// Ends the search if the last walk shows that it would have no end.
-    fn check_growth(&mut self, growth: &mut Growth, tables: &mut Tables<'_>, walk: &Walker) -> Result<(), StopReason> {
-        let change = growth.endless_change(tables, walk.last_walk());
-        change.map_or(Ok(()), |change| Err(self.ledger.obstruct(Obstacle::Handler(change))))
+    fn round<'r, 't>(&self, tables: &'r mut Tables<'t>, classes: &'r mut Classes, judged: PropertySet) -> Round<'r, 't> where 'a: 't {
+        Round::new(self.ledger.system(), Words::new(tables, classes, judged), self.symmetry.exchanges_for(judged))
     }
 
     /// Returns whether the last round has used the right classes.
     fn infer(&mut self, tables: &mut Tables<'_>, classes: &mut Classes) -> Result<bool, StopReason> {
         self.ledger.enter(Stage::Learning);
-        let (mut reported, bytes) = (Ok(()), classes.bytes());
-        self.work += 8 * classes.edge_count() as u64;
-        let was_exact = classes.infer(tables, &mut |tables| {
-            reported = self.report(0, tables, 0, || tables.bytes() + bytes);
-            reported.is_ok()
-        });
-        reported.map(|()| was_exact == Some(true))
+        eprintln!("DBG {:?} infer edges {} msgs {} tables {} classes {}", dbg_time(), classes.edge_count(), tables.message_count(), tables.work(), classes.work());
+        classes.infer(tables, &mut |tables, classes| self.report(tables.work() + classes.work(), 0, || tables.bytes() + classes.bytes()))
     }
 
-    /// Runs a round. Returns the open properties that had a finding in it.
-    fn search(&mut self, mut round: Round<'_, '_>, is_judged: bool) -> Result<PropertySet, StopReason> {
+    fn search(&mut self, round: &mut Round<'_, '_>, judged: PropertySet, mut work_max: u64) -> Result<Ending, Stop> {
         self.ledger.enter(Stage::Searching);
-        let (cards, mut tries) = (self.ledger.system().properties(), vec![0; self.failed_counts.len()]);
-        let in_steps = PropertySet::of(cards.len(), |ix| cards[ix].kind.shows_in() == ShowsIn::Step);
-        let (mut sighted, mut muted) =
-            (PropertySet::EMPTY, if is_judged { PropertySet::EMPTY } else { PropertySet::ALL });
-        let open =
-            |open: PropertySet| Open { in_states: open.without(in_steps), in_steps: open.intersection(in_steps) };
-        let mut candidates = vec![round.begin(open(self.ledger.open().without(muted)))];
-        loop {
+        eprintln!("DBG {:?} begin tables {}", dbg_time(), round.tables().work());
+        let purpose = Some(judged.without(self.built_in)).filter(|it| !it.is_empty()).unwrap_or(PropertySet::ALL);
+        let mut tries = vec![0; self.failed_counts.len()];
+        let mut evaluated = judged;
+        let mut unverified_work_max = UNVERIFIED_FACTOR * round.tables().work();
+        let mut candidates = vec![round.begin(judged)];
+        let ending = 'round: loop {
             for candidate in candidates.drain(..) {
-                for property_ix in candidate.properties.intersection(self.ledger.open()).without(muted).iter() {
-                    (sighted, tries[property_ix]) = (sighted.with(property_ix), tries[property_ix] + 1);
-                    self.confirm(&mut round, &candidate, property_ix);
+                for property_ix in candidate.properties.intersection(self.ledger.open()).intersection(evaluated).iter() {
+                    let property = PropertySet::EMPTY.with(property_ix);
+                    tries[property_ix] += 1;
                     // Wrong classes can cause any number of findings.
-                    if tries[property_ix] >= REPLAYS_MAX {
-                        muted = muted.with(property_ix);
+                    if tries[property_ix] == REPLAYS_MAX {
+                        evaluated = evaluated.without(property);
+                    }
+                    self.confirm(round, &candidate, property_ix);
+                    if self.failed_counts[property_ix] == REPLAYS_MAX {
+                        self.failed_counts[property_ix] = 0;
+                        // Only an assumption can block the image of a run that the nodes allow.
+                        if round.tables().system().has_assumptions() && !self.symmetry.verify_round(self.ledger, round.premises(), judged)?.is_empty() {
+                            break 'round Ending::Outdated;
+                        }
+                        self.ledger.give_up(property);
                     }
                 }
             }
+            let work = round.work();
             let [distinct, generated, queued] = round.counts();
             self.ledger.statistics().distinct = distinct;
             self.ledger.statistics().generated = generated;
-            let (work, bytes) = (round.work(), round.bytes());
-            self.report(work, round.tables(), queued, || bytes)?;
-            if round.is_endless() {
-                return Err(self.ledger.obstruct(Obstacle::EndlessAnswers));
+            self.report(work + round.words().shared_work(), queued, || round.bytes())?;
+            if work > unverified_work_max || round.words().is_endless() {
+                self.symmetry.verify_steps(self.ledger)?;
+                unverified_work_max = 2 * work;
             }
-            if self.ledger.open().is_empty() || !round.expand(open(self.ledger.open().without(muted)), &mut candidates)
-            {
-                self.work += work;
-                return Ok(sighted.intersection(self.ledger.open()));
+            if round.words().is_endless() {
+                return Err(self.ledger.obstruct(Obstacle::EndlessAnswers).into());
             }
-        }
+            if work > work_max {
+                if self.may_have_cheaper_round(round, judged) {
+                    break Ending::PutOff;
+                }
+                work_max = u64::MAX;
+            }
+            if purpose.intersection(self.ledger.open()).is_empty() {
+                break Ending::Outdated;
+            }
+            if !round.expand(evaluated.intersection(self.ledger.open()), &mut candidates) {
+                break Ending::Complete(judged.filter(|ix| tries[ix] > 0));
+            }
+        };
+        eprintln!("DBG {:?} round {:?} work {} {:?}", dbg_time(), round.counts(), round.work(), judged.without(self.built_in).iter().take(4).map(|ix| &self.ledger.system().properties()[ix].name).collect::<Vec<_>>());
+        self.work += round.work();
+        Ok(ending)
     }
 
-    /// Replays a candidate on the real network, and closes its property if that works or has failed too often.
+    /// Whether an open property does not see all that this round does.
+    fn may_have_cheaper_round(&self, round: &mut Round<'_, '_>, judged: PropertySet) -> bool {
+        let groups = round.words().groups(self.declared().union(judged).without(self.built_in));
+        let mut own = groups.iter().filter(|group| !group.properties.intersection(judged).is_empty());
+        own.any(|own| groups.iter().any(|other| !other.includes(own)))
+    }
+
+    /// Replays a candidate on the real network, and closes its property if that works.
     fn confirm(&mut self, round: &mut Round<'_, '_>, candidate: &Unconfirmed, property_ix: usize) {
         let Some(events) = round.steps_to(candidate).and_then(|steps| events(round.tables(), &steps)) else { return };
-        let property = PropertySet::EMPTY.with(property_ix);
         let path = replay(self.ledger.system(), round.tables(), &events, property_ix);
-        if self.ledger.offer(property_ix, path) {
-            return;
-        }
-        self.failed_counts[property_ix] += 1;
-        if self.failed_counts[property_ix] == REPLAYS_MAX {
-            self.ledger.give_up(property);
+        if !self.ledger.offer(property_ix, path) {
+            self.failed_counts[property_ix] += 1;
         }
     }
 
-    /// Reports to the supervisor if enough work was done. `work` is that of the current round.
-    fn report(
-        &mut self,
-        work: u64,
-        tables: &Tables<'_>,
-        queued: u64,
-        bytes: impl FnOnce() -> usize,
-    ) -> Result<(), StopReason> {
-        let work = self.work + work + tables.system().call_work() * tables.computed_count();
+    /// Reports to the supervisor if enough work was done. `work` is all but that of the finished rounds.
+    fn report(&mut self, work: u64, queued: u64, bytes: impl FnOnce() -> usize) -> Result<(), StopReason> {
+        let work = self.work + work;
+        debug_assert!(work >= self.reported_work, "work only grows");
         if work >= self.reported_work + REPORT_WORK {
             self.ledger.note_bytes(bytes());
             self.ledger.report(work - self.reported_work, queued)?;
@@ -180,3 +261,6 @@ impl Prover<'_, '_> {
         Ok(())
     }
 }
+
+// DBG
+fn dbg_time() -> f64 { std::fs::read_to_string("/proc/thread-self/schedstat").ok().and_then(|s| s.split(' ').next()?.parse::<u64>().ok()).map_or(0., |n| (n / 10_000_000) as f64 / 100.) }

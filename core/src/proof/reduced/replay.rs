@@ -6,11 +6,12 @@
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
+use super::images::Exchange;
 use super::tables::{MessageId, Tables, is_answer};
 use super::words::ANSWERS_MAX;
 use crate::engine::Path;
 use crate::proof::replay::Replay;
-use crate::system::{NodeStep, NodeSystem, TransitionSystem, Word};
+use crate::system::{NodeLife, NodeStep, NodeSystem, TransitionSystem, Word};
 
 /// A step of the relaxed system.
 #[derive(Clone, Copy, Debug)]
@@ -32,16 +33,22 @@ impl Wanted {
         Self { node, step: step.clone() }
     }
 
-    /// Lets the nodes change places. The facts keep their names.
-    pub(super) fn rename(&mut self, nodes: &dyn NodeSystem, permutation: usize) {
-        (self.node, self.step.word) = nodes.image(self.node, self.step.word, permutation);
-        self.step.sends.iter_mut().for_each(|receipt| *receipt = nodes.image_of_message(*receipt, permutation));
+    /// Lets two nodes change places.
+    pub(super) fn exchange(&mut self, tables: &mut Tables<'_>, exchange: Exchange) {
+        let nodes = tables.system();
+        let pair = tables.images().pair(exchange);
+        (self.node, self.step.word) = tables.images().slot(self.node, self.step.word, exchange);
+        self.step.sends.iter_mut().for_each(|receipt| *receipt = nodes.exchanged_message(*receipt, pair));
+        self.step.facts = self.step.facts.map(|facts| nodes.exchanged_facts(facts, pair));
     }
 
-    /// Whether a step has this effect, whatever its facts are.
-    fn fits(&self, step: &NodeStep) -> bool {
+    /// Whether a step has this effect.
+    fn fits(&self, nodes: &dyn NodeSystem, step: &NodeStep) -> bool {
         let NodeStep { word, sends, costs, facts, .. } = &self.step;
-        (*word, costs, sends.len(), facts.is_some()) == (step.word, &step.costs, step.sends.len(), step.facts.is_some())
+        // The text of a failure may have names.
+        let have_failed = || [*word, step.word].iter().all(|it| nodes.life(self.node, *it) == NodeLife::Failed);
+        (*word == step.word || have_failed())
+            && (costs, sends.len(), *facts) == (&step.costs, step.sends.len(), step.facts)
             && sends.iter().all(|receipt| step.sends.contains(receipt))
     }
 }
@@ -109,8 +116,8 @@ pub(super) fn events(tables: &mut Tables<'_>, steps: &[Wanted]) -> Option<Vec<Ev
     let mut run = Run { tables, slots, inboxes, events: Vec::new() };
     for wanted in steps {
         run.answer();
-        let fitting = run.enabled(wanted.node).into_iter().filter(|event| wanted.fits(run.tables.step(event.step)));
-        let event = fitting.min_by_key(|event| run.tables.step(event.step).facts != wanted.step.facts)?;
+        let mut enabled = run.enabled(wanted.node).into_iter();
+        let event = enabled.find(|event| wanted.fits(run.tables.system(), run.tables.step(event.step)))?;
         run.take(event);
     }
     let mut is_needed: Vec<bool> = run.events.iter().map(|(_, is_answer)| !is_answer).collect();

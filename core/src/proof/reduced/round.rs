@@ -1,27 +1,19 @@
 //! One search with fixed classes.
 
-use smallvec::SmallVec;
+use rustc_hash::FxHashMap;
 
 use super::antichain::Antichain;
-use super::classes::Classes;
+use super::guards::Guard;
+use super::images::Exchange;
+use super::orbits::{Orbits, Renaming};
 use super::replay::Wanted;
 use super::tables::{Tables, is_affordable, pay};
-use super::words::Words;
+use super::words::{Move, State, Words};
 use crate::store::Numbered;
-use crate::system::{NodeSystem, PropertySet, TransitionSystem, Word};
+use crate::system::{ConditionVerifier, NodeSystem, PropertySet, ShowsIn, TransitionSystem, Word};
 
 /// A node that counts duplicates has no end of steps that wait. Beyond this many, they lead to ordinary states.
 const WAITING_MAX: usize = 256;
-
-/// A word for each node, the history, and the budgets.
-type State = SmallVec<[Word; 16]>;
-
-/// The properties that a round evaluates.
-#[derive(Clone, Copy)]
-pub(super) struct Open {
-    pub(super) in_states: PropertySet,
-    pub(super) in_steps: PropertySet,
-}
 
 /// A step of a node after some that waited for it.
 #[derive(Clone)]
@@ -40,53 +32,62 @@ pub(super) struct Unconfirmed {
     last: Option<(u32, usize, State)>,
 }
 
+/// What the exchanges of a round must preserve, beside the steps of nodes.
+pub(super) struct Premises<'a> {
+    /// (history, facts) -> history.
+    pub(super) records: FxHashMap<(Word, u32), Word>,
+    /// `None` without exchanges.
+    pub(super) conditions: Option<Box<dyn ConditionVerifier + 'a>>,
+}
+
 pub(super) struct Round<'r, 'a> {
     system: &'a dyn TransitionSystem,
     nodes: &'a dyn NodeSystem,
     node_count: usize,
+    has_assumptions: bool,
+    /// The properties that are about steps.
+    of_steps: PropertySet,
     words: Words<'r, 'a>,
     states: Antichain,
-    /// Without properties and assumptions, there is no history, and every step is invisible.
-    is_judged: bool,
-    is_symmetric: bool,
-    /// The words that the expanded node reaches by steps that wait, beginning with its own.
-    waiting: Numbered<Word>,
-    /// For each of these but the first: the index of the word before it, and the step from there.
+    orbits: Orbits,
+    premises: Premises<'a>,
+    /// What the expanded node reaches by steps that wait, beginning with its own word: (word, index in `budgets`).
+    waiting: Numbered<(Word, u32)>,
+    /// States with the budgets that these steps leave. The first is the expanded one.
+    budgets: Vec<State>,
+    /// For each waiting word but the first: the index of the one before it, and the step from there.
     ways: Vec<(usize, u32)>,
     successors: Vec<Successor>,
-    permutations: Vec<usize>,
     generated: u64,
-    /// The largest number of a history so far.
-    last_history: Word,
+    work: u64,
 }
 
 impl<'r, 'a> Round<'r, 'a> {
-    pub(super) fn new(
-        system: &'a dyn TransitionSystem,
-        tables: &'r mut Tables<'a>,
-        classes: &'r mut Classes,
-        is_judged: bool,
-    ) -> Self {
-        let (nodes, node_count) = (tables.system(), tables.node_count());
+    pub(super) fn new(system: &'a dyn TransitionSystem, mut words: Words<'r, 'a>, exchanges: Vec<Exchange>) -> Self {
+        let nodes = words.tables().system();
+        let cards = system.properties();
+        let conditions = (!exchanges.is_empty()).then(|| system.condition_verifier().expect("the system has nodes"));
         Self {
             system,
             nodes,
-            node_count,
-            words: Words::new(tables, classes),
-            states: Antichain::new(node_count, system.word_count()),
-            is_judged,
-            is_symmetric: !nodes.generators().is_empty(),
+            node_count: nodes.node_count(),
+            has_assumptions: nodes.has_assumptions(),
+            of_steps: PropertySet::of(cards.len(), |ix| cards[ix].kind.shows_in() == ShowsIn::Step),
+            states: Antichain::new(nodes.node_count(), system.word_count(), !words.tables().lacks(Guard::CoveredBudgets)),
+            words,
+            orbits: Orbits::new(exchanges),
+            premises: Premises { records: FxHashMap::default(), conditions },
             waiting: Numbered::default(),
+            budgets: Vec::new(),
             ways: Vec::new(),
             successors: Vec::new(),
-            permutations: Vec::new(),
             generated: 0,
-            last_history: 0,
+            work: 0,
         }
     }
 
     /// Stores the initial state.
-    pub(super) fn begin(&mut self, open: Open) -> Unconfirmed {
+    pub(super) fn begin(&mut self, open: PropertySet) -> Unconfirmed {
         let (start, sent) = self.nodes.start();
         let mut state = State::from_slice(&start);
         for (node, word) in state[..self.node_count].iter_mut().enumerate() {
@@ -97,27 +98,26 @@ impl<'r, 'a> Round<'r, 'a> {
         self.words.send(&mut state, &sends);
         self.words.answer(&mut state, u64::MAX >> (u64::BITS as usize - self.node_count));
         self.states.insert(&self.words, &state, None);
-        Unconfirmed { properties: self.system.findings(&start, open.in_states), last: None }
+        Unconfirmed { properties: self.findings(&start, &start, open.without(self.of_steps)), last: None }
     }
 
     /// Expands the next state, and adds what it finds to `candidates`. Returns `false` if no state is left.
-    pub(super) fn expand(&mut self, open: Open, candidates: &mut Vec<Unconfirmed>) -> bool {
+    pub(super) fn expand(&mut self, open: PropertySet, candidates: &mut Vec<Unconfirmed>) -> bool {
         let Some(number) = self.states.pop() else { return false };
         let state = State::from_slice(self.states.state(number));
-        let before = self.slots(&state);
+        let before = self.words.slots(&state);
         for node in 0..self.node_count {
             self.list_successors(&state, node);
             let mut successors = std::mem::take(&mut self.successors);
             for Successor { state, is_visible, .. } in successors.drain(..) {
-                let image = self.is_symmetric.then(|| self.representative(&state).0);
-                let is_new = self.states.insert(&self.words, image.as_ref().unwrap_or(&state), Some(number)).is_some();
-                if is_visible && (is_new || !open.in_steps.is_empty()) {
-                    let after = self.slots(&state);
-                    let mut properties =
-                        if is_new { self.system.findings(&after, open.in_states) } else { PropertySet::EMPTY };
-                    if !open.in_steps.is_empty() {
-                        properties = properties.union(self.system.step_findings(&before, &after, open.in_steps));
-                    }
+                let mut image = State::from_slice(&state);
+                self.orbits.represent(&mut self.words, &mut image);
+                let is_new = self.states.insert(&self.words, &image, Some(number)).is_some();
+                self.work += if is_new { 16 } else { 4 };
+                // The state that covers this one has its slots and its history, and so its findings.
+                let open = if is_new { open } else { open.intersection(self.of_steps) };
+                if is_visible && !open.is_empty() {
+                    let properties = self.findings(&before, &self.words.slots(&state), open);
                     if !properties.is_empty() {
                         candidates.push(Unconfirmed { properties, last: Some((number, node, state)) });
                     }
@@ -128,70 +128,85 @@ impl<'r, 'a> Round<'r, 'a> {
         true
     }
 
-    /// The state without its inboxes, which is one of the system.
-    #[inline]
-    fn slots(&self, state: &[Word]) -> State {
-        let mut slots = State::from_slice(state);
-        slots[..self.node_count].iter_mut().for_each(|word| *word = self.words.slot(*word));
-        slots
+    /// The findings in a step of the system, and in the state after it.
+    fn findings(&mut self, before: &[Word], after: &[Word], open: PropertySet) -> PropertySet {
+        let of_states = open.without(self.of_steps);
+        let of_steps = open.intersection(self.of_steps);
+        if let Some(conditions) = &mut self.premises.conditions {
+            conditions.add(of_states, after);
+            conditions.add_step(of_steps, before, after);
+            self.work += 3 * open.iter().count() as u64;
+        }
+        let found = self.system.findings(after, of_states);
+        if of_steps.is_empty() { found } else { found.union(self.system.step_findings(before, after, of_steps)) }
     }
 
     fn list_successors(&mut self, state: &State, node: usize) {
         self.successors.clear();
         self.waiting.clear();
-        self.waiting.insert(state[node]);
+        self.waiting.insert((state[node], 0));
+        self.budgets.clear();
+        self.budgets.push(State::from_slice(state));
         self.ways.clear();
         let mut from = 0;
-        while let Some(&word) = self.waiting.get_index(from) {
+        while let Some(&(word, budgets_ix)) = self.waiting.get_index(from) {
             for step in &self.words.row(word).moves {
-                let mut after = state.clone();
-                after[node] = match step.word {
-                    Some(word) => word,
-                    None if !is_affordable(&self.words.tables().step(step.step).costs, state) => continue,
-                    None => {
-                        pay(&self.words.tables().step(step.step).costs, &mut after);
-                        self.words.after_paid(word, step.step)
-                    }
-                };
-                self.generated += 1;
-                let facts = step.facts.filter(|_| self.is_judged);
-                let is_visible = self.is_judged && step.is_visible || facts.is_some();
-                if let Some(facts) = facts {
-                    after[self.node_count] = self.nodes.record(after[self.node_count], facts);
-                    self.last_history = self.last_history.max(after[self.node_count]);
-                }
-                if is_visible && self.nodes.has_assumptions() && self.nodes.is_assumed_away(&self.slots(&after)) {
+                let mut after = State::from_slice(&self.budgets[budgets_ix as usize]);
+                if !self.take(&mut after, node, word, step) {
                     continue;
                 }
                 let changed = self.words.send(&mut after, &step.sends);
                 let has_answers = self.words.answer(&mut after, changed | 1 << node);
-                let may_wait = self.waiting.len() < WAITING_MAX || self.waiting.contains(&after[node]);
-                if is_visible || has_answers || changed != 0 || step.word.is_none() || !may_wait {
-                    self.successors.push(Successor { state: after, from, step: step.step, is_visible });
-                } else if self.waiting.insert(after[node]) {
-                    self.ways.push((from, step.step));
+                if !(step.may_wait && changed == 0 && !has_answers && self.wait(&after, node, (from, step.step))) {
+                    self.successors.push(Successor { state: after, from, step: step.step, is_visible: step.is_visible });
                 }
             }
             from += 1;
         }
     }
 
-    /// Under symmetry: the image of a state that stands for all of them, and the permutation that gives it.
-    fn representative(&mut self, state: &State) -> (State, usize) {
-        let mut image = self.slots(state);
-        self.nodes.orient(&mut image, &mut self.permutations);
-        let mut best: Option<(State, usize)> = None;
-        // These permutations all give the same slots, so the inboxes decide.
-        for &permutation in &self.permutations {
-            for word in &state[..self.node_count] {
-                let (node, word) = self.words.image(*word, permutation);
-                image[node as usize] = word;
+    /// Applies a step from a word to the node, the budgets and the history. Returns whether the step is allowed.
+    #[inline]
+    fn take(&mut self, state: &mut [Word], node: usize, word: Word, step: &Move) -> bool {
+        state[node] = match step.word {
+            Some(word) => word,
+            None if !is_affordable(&self.words.tables().step(step.step).costs, state) => return false,
+            None => {
+                pay(&self.words.tables().step(step.step).costs, state);
+                self.words.after_paid(word, step.step)
             }
-            if best.as_ref().is_none_or(|(best, _)| image < *best) {
-                best = Some((image.clone(), permutation));
-            }
+        };
+        self.generated += 1;
+        if let Some(facts) = step.facts {
+            let history = state[self.node_count];
+            state[self.node_count] = *self.premises.records.entry((history, facts)).or_insert_with(|| self.nodes.record(history, facts));
         }
-        best.expect("some permutation leads to the representative")
+        if !(step.is_visible && self.has_assumptions) {
+            return true;
+        }
+        let slots = self.words.slots(state);
+        self.premises.conditions.iter_mut().for_each(|conditions| conditions.add_assumed(&slots));
+        !self.nodes.is_assumed_away(&slots)
+    }
+
+    /// Lets a step wait that has changed only its node and the budgets. Returns `false` if too many do.
+    #[inline]
+    fn wait(&mut self, after: &State, node: usize, way: (usize, u32)) -> bool {
+        debug_assert!((0..self.node_count).all(|other| other == node || after[other] == self.budgets[0][other]));
+        // The same word without any fault allows at least as much.
+        if self.waiting.contains(&(after[node], 0)) {
+            return true;
+        }
+        let known = self.budgets.iter().position(|state| state[self.node_count..].iter().eq(&after[self.node_count..]));
+        let reached = (after[node], known.unwrap_or(self.budgets.len()) as u32);
+        if self.waiting.len() >= WAITING_MAX {
+            return self.waiting.contains(&reached);
+        }
+        if self.waiting.insert(reached) {
+            self.ways.push(way);
+            self.budgets.extend(known.is_none().then(|| State::from_slice(after)));
+        }
+        true
     }
 
     /// The steps that lead to a candidate, without the answers.
@@ -201,7 +216,7 @@ impl<'r, 'a> Round<'r, 'a> {
         for pair in path.windows(2) {
             let [before, after] = [pair[0], pair[1]].map(|number| State::from_slice(self.states.state(number)));
             (0..self.node_count)
-                .find_map(|node| self.add_steps(&before, node, &after, self.is_symmetric, &mut steps))?;
+                .find_map(|node| self.add_steps(&before, node, &after, true, &mut steps))?;
         }
         self.add_steps(&State::from_slice(self.states.state(*last)), *node, end, false, &mut steps)?;
         Some(steps)
@@ -218,27 +233,32 @@ impl<'r, 'a> Round<'r, 'a> {
         steps: &mut Vec<Wanted>,
     ) -> Option<()> {
         self.list_successors(before, node);
-        let (Successor { mut from, step, .. }, permutation) =
-            self.successors.clone().into_iter().find_map(|successor| {
-                let (image, permutation) =
-                    if is_represented { self.representative(&successor.state) } else { (successor.state.clone(), 0) };
-                (image == *after).then_some((successor, permutation))
-            })?;
+        let (Successor { mut from, step, .. }, renaming) = self.successors.drain(..).find_map(|mut it| {
+            let renaming = if is_represented { self.orbits.represent(&mut self.words, &mut it.state) } else { Renaming::new() };
+            (it.state == *after).then_some((it, renaming))
+        })?;
         let mut backwards = vec![step];
         while from > 0 {
             backwards.push(self.ways[from - 1].1);
             from = self.ways[from - 1].0;
         }
         steps.extend(backwards.into_iter().rev().map(|step| Wanted::new(node, self.words.tables().step(step))));
-        if is_represented {
-            steps.iter_mut().for_each(|step| step.rename(self.nodes, permutation));
+        for exchange in renaming {
+            steps.iter_mut().for_each(|step| step.exchange(self.words.tables(), exchange));
         }
         Some(())
     }
 
-    /// Whether answers have caused each other without end. The round then lacks states.
-    pub(super) fn is_endless(&self) -> bool {
-        self.words.is_endless()
+    pub(super) fn words(&mut self) -> &mut Words<'r, 'a> {
+        &mut self.words
+    }
+
+    pub(super) fn premises(&mut self) -> &mut Premises<'a> {
+        &mut self.premises
+    }
+
+    pub(super) fn into_premises(self) -> Premises<'a> {
+        self.premises
     }
 
     pub(super) fn tables(&mut self) -> &mut Tables<'a> {
@@ -250,14 +270,15 @@ impl<'r, 'a> Round<'r, 'a> {
         [self.states.len() as u64, self.generated, self.states.queued_count() as u64]
     }
 
-    /// The work so far, in steps of the full search. A new history must be built and judged.
+    /// The work of this round, in steps of the full search.
     pub(super) fn work(&self) -> u64 {
-        let steps = self.generated * if self.is_symmetric { 20 } else { 3 };
-        steps + 10 * self.words.entry_count() as u64 + 120 * u64::from(self.last_history)
+        let records = self.premises.records.len() as u64 * self.nodes.call_work();
+        self.work + 2 * self.generated + self.words.work() + self.orbits.work() + records
     }
 
     pub(super) fn bytes(&self) -> usize {
         // The tables of the system do not see the heap behind a history.
-        self.states.bytes() + self.words.bytes() + 512 * self.last_history as usize
+        let premises = 128 * self.premises.records.len() + self.premises.conditions.as_ref().map_or(0, |it| it.bytes());
+        self.states.bytes() + self.words.bytes() + self.orbits.bytes() + premises
     }
 }

@@ -1,7 +1,9 @@
 //! Where the search applies.
 
-use crate::engine::{Method, StopReason};
-use crate::proof::{Ledger, Obstacle, Reduction, ReductionCard};
+use super::guards::Guard;
+use super::prover::{Tuning, prove_with};
+use crate::engine::{Path, Method, StopReason};
+use crate::proof::{Proof, WorkLimit, decidable, Ledger, Obstacle, Reduction, ReductionCard};
 use crate::system::{Explain, FairnessOverride, Feature, PropertySet};
 
 pub(crate) struct Reduced;
@@ -11,7 +13,6 @@ impl Reduction for Reduced {
         ReductionCard {
             method: Method::Reduced,
             consumes_no_ops: false,
-            takes_symmetry: true,
             scope: "safety properties that cannot read the messages in flight",
         }
     }
@@ -39,4 +40,18 @@ impl Reduction for Reduced {
     fn prove(&self, ledger: &mut Ledger<'_>) -> Result<(), StopReason> {
         super::prover::prove(ledger)
     }
+}
+
+/// For tests: runs the search without a guard, and returns its result and its findings. `None` if it does not apply.
+///
+/// It learns from one walk and puts off even small rounds, so that small systems take the paths of large ones.
+pub fn inspect(system: &dyn Explain, open: PropertySet, without: Option<Guard>, work_max: u64) -> Option<(Proof, Vec<(usize, Path)>)> {
+    let fairness = FairnessOverride::default();
+    let open = open.intersection(decidable(&Reduced, system, fairness).ok()?);
+    let nodes = system.nodes()?;
+    let tuning = Tuning { without, walks_max: 1, round_work_min: 1 << 10 };
+    let mut limit = WorkLimit::new(work_max);
+    let ledger = Ledger::new(system, open, fairness, &mut limit);
+    let proof = ledger.run(|ledger| prove_with(ledger, &*nodes, nodes.exchanges(), tuning));
+    Some((proof, limit.into_found()))
 }

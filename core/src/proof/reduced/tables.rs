@@ -2,6 +2,8 @@
 
 use std::ops::Range;
 
+use super::guards::Guard;
+use super::images::{Exchange, Images, limit_orbit};
 use crate::store::{Numbered, grown};
 use crate::system::{NodeStep, NodeSystem, Receipt, Word};
 
@@ -23,6 +25,8 @@ pub(super) struct Address {
     pub(super) column: u32,
     /// Its index among the messages of its channel.
     pub(super) place: u32,
+    /// The first of its images.
+    pub(super) orbit: MessageId,
 }
 
 /// A cache in front of a [`NodeSystem`], for one thread.
@@ -30,6 +34,12 @@ pub(super) struct Tables<'a> {
     system: &'a dyn NodeSystem,
     node_count: usize,
     cache: Cache,
+    images: Images<'a>,
+    /// By message and exchange.
+    message_images: Vec<MessageId>,
+    /// The facts of the steps that a round has offered.
+    taken_facts: Numbered<u32>,
+    without: Option<Guard>,
 }
 
 /// The contents of the tables of one system.
@@ -58,7 +68,36 @@ impl<'a> Tables<'a> {
         cache.messages.resize(node_count, Vec::new());
         cache.channels.resize(node_count * node_count, Vec::new());
         cache.column_counts.resize(node_count, 0);
-        Self { system, node_count, cache }
+        let images = Images::new(system, Vec::new());
+        Self { system, node_count, cache, images, message_images: Vec::new(), taken_facts: Numbered::default(), without: None }
+    }
+
+    /// Empty tables in which each of these pairs of nodes may change places.
+    pub(super) fn with_exchanges(system: &'a dyn NodeSystem, pairs: Vec<[usize; 2]>, without: Option<Guard>) -> Self {
+        Self { images: Images::new(system, pairs), without, ..Self::new(system, Cache::default()) }
+    }
+
+    #[inline]
+    pub(super) fn lacks(&self, guard: Guard) -> bool {
+        self.without == Some(guard)
+    }
+
+    #[inline]
+    pub(super) fn images(&mut self) -> &mut Images<'a> {
+        &mut self.images
+    }
+
+    #[inline]
+    pub(super) fn image_of_message(&self, message_id: MessageId, exchange: Exchange) -> MessageId {
+        self.message_images[message_id as usize * self.images.exchanges().len() + usize::from(exchange)]
+    }
+
+    pub(super) fn note_facts(&mut self, facts: u32) {
+        self.taken_facts.insert(facts);
+    }
+
+    pub(super) fn taken_facts(&self) -> Vec<u32> {
+        self.taken_facts.iter().copied().collect()
     }
 
     pub(super) fn into_cache(self) -> Cache {
@@ -133,20 +172,37 @@ impl<'a> Tables<'a> {
         }
     }
 
-    /// The message of a message, if it was sent before.
+    /// The number of a message, if it was sent before.
     #[inline]
     pub(super) fn known_message(&self, (node, message): Receipt) -> Option<MessageId> {
         self.cache.messages[node as usize].get(message as usize).copied().filter(|message_id| *message_id != UNKNOWN)
     }
 
-    /// The message of a message that is sent.
+    /// The number of a message that is sent.
     #[inline]
     pub(super) fn message_id(&mut self, receipt: Receipt) -> MessageId {
-        self.known_message(receipt).unwrap_or_else(|| self.new_message(receipt))
+        self.known_message(receipt).unwrap_or_else(|| self.new_orbit(receipt))
     }
 
+    /// Adds a message with all its images. So all channels have their orbits in one order, and choose alike among the
+    /// messages of a class.
     #[cold]
-    fn new_message(&mut self, (receiver, message): Receipt) -> MessageId {
+    fn new_orbit(&mut self, receipt: Receipt) -> MessageId {
+        let first = self.new_message(receipt, self.message_count() as MessageId);
+        let mut next = first;
+        while (next as usize) < self.message_count() {
+            for exchange in self.images.exchanges() {
+                let image = self.system.exchanged_message(self.receipt(next), self.images.pair(exchange));
+                let image = self.known_message(image).unwrap_or_else(|| self.new_message(image, first));
+                self.message_images.push(image);
+            }
+            next += 1;
+            limit_orbit((next - first) as usize);
+        }
+        first
+    }
+
+    fn new_message(&mut self, (receiver, message): Receipt, orbit: MessageId) -> MessageId {
         let (message_id, node) = (self.cache.addresses.len() as MessageId, receiver as usize);
         let sender = self.system.sender((receiver, message));
         let (channel, column) =
@@ -156,7 +212,7 @@ impl<'a> Tables<'a> {
             sender: sender as u32,
             message,
             column,
-            place: channel.len() as u32,
+            place: channel.len() as u32, orbit
         });
         channel.push(message_id);
         self.cache.column_counts[node] += 1;
@@ -189,16 +245,16 @@ impl<'a> Tables<'a> {
         &self.cache.channels[receiver * self.node_count + sender]
     }
 
-    /// How often the system was asked for steps.
-    pub(super) fn computed_count(&self) -> u64 {
-        self.cache.computed_count
+    /// The work of the calls of the model, in steps of the full search.
+    pub(super) fn work(&self) -> u64 {
+        self.cache.computed_count * self.system.call_work() + self.images.work()
     }
 
     /// An estimate of the bytes in use.
     pub(super) fn bytes(&self) -> usize {
         self.cache.computed_count as usize * 2 * size_of::<u32>()
             + self.cache.steps.len() * 128
-            + self.cache.lists.len() * 64
+            + self.cache.lists.len() * 64 + self.images.bytes()
     }
 }
 

@@ -3,14 +3,21 @@
 use std::rc::Rc;
 
 use rustc_hash::FxHashMap;
+use smallvec::SmallVec;
 
 use super::classes::Classes;
+use super::groups::{Group, groups};
+use super::guards::Guard;
+use super::images::{Exchange, mixed};
 use super::tables::{MessageId, Tables, is_answer};
 use crate::store::Numbered;
-use crate::system::Word;
+use crate::system::{PropertySet, Word};
 
 /// How often nodes may answer in a row.
 pub(super) const ANSWERS_MAX: usize = 2_000;
+
+/// A word for each node, the history, and the budgets.
+pub(super) type State = SmallVec<[Word; 16]>;
 
 /// A receiver, and the number of a list of messages to it.
 pub(super) type Send = (u32, u32);
@@ -22,8 +29,12 @@ pub(super) struct Move {
     /// The node after it. `None` if it has costs: the slot after it then counts as reached only once they are paid.
     pub(super) word: Option<Word>,
     pub(super) sends: Box<[Send]>,
+    /// Those of its facts that the round records.
     pub(super) facts: Option<u32>,
+    /// Whether a condition of the round may see it.
     pub(super) is_visible: bool,
+    /// Whether it waits for a later step of its node, if it sends nothing new.
+    pub(super) may_wait: bool,
 }
 
 /// The steps from a word.
@@ -56,14 +67,17 @@ pub(super) struct Words<'r, 'a> {
     added: FxHashMap<(Word, u32), Word>,
     /// (word, step with costs) -> word.
     paid: FxHashMap<(Word, u32), Word>,
-    /// (word, permutation) -> (node, word).
-    images: FxHashMap<(Word, u32), (u32, Word)>,
+    /// The properties of the round. Without any there is no history, and every step is invisible.
+    judged: PropertySet,
+    /// Facts -> those of them that the round records.
+    recorded_facts: FxHashMap<u32, Option<u32>>,
     heap_bytes: usize,
+    work: u64,
     is_endless: bool,
 }
 
 impl<'r, 'a> Words<'r, 'a> {
-    pub(super) fn new(tables: &'r mut Tables<'a>, classes: &'r mut Classes) -> Self {
+    pub(super) fn new(tables: &'r mut Tables<'a>, classes: &'r mut Classes, judged: PropertySet) -> Self {
         Self {
             tables,
             classes,
@@ -73,14 +87,19 @@ impl<'r, 'a> Words<'r, 'a> {
             bundles: Numbered::default(),
             added: FxHashMap::default(),
             paid: FxHashMap::default(),
-            images: FxHashMap::default(),
-            heap_bytes: 0,
+            judged, recorded_facts: FxHashMap::default(),
+            heap_bytes: 0, work: 0,
             is_endless: false,
         }
     }
 
     pub(super) fn tables(&mut self) -> &mut Tables<'a> {
         self.tables
+    }
+
+    /// See [`groups`].
+    pub(super) fn groups(&mut self, properties: PropertySet) -> Vec<Group> {
+        groups(self.tables, self.classes, properties)
     }
 
     /// Whether [`answer`](Self::answer) has given up.
@@ -90,6 +109,7 @@ impl<'r, 'a> Words<'r, 'a> {
 
     /// The word of a slot with these messages.
     pub(super) fn word(&mut self, node: usize, slot: Word, mut messages: Vec<MessageId>) -> Word {
+        self.work += 10 + messages.len() as u64 / 2;
         messages.retain_mut(|message_id| {
             self.classes.filter(self.tables, slot, *message_id).map(|first| *message_id = first).is_some()
         });
@@ -112,6 +132,14 @@ impl<'r, 'a> Words<'r, 'a> {
     #[inline]
     pub(super) fn slot(&self, word: Word) -> Word {
         self.briefs[word as usize].slot
+    }
+
+    /// A state without its inboxes, which is one of the system.
+    #[inline]
+    pub(super) fn slots(&self, state: &[Word]) -> State {
+        let mut slots = State::from_slice(state);
+        slots[..self.tables.node_count()].iter_mut().for_each(|word| *word = self.slot(*word));
+        slots
     }
 
     #[inline]
@@ -197,24 +225,49 @@ impl<'r, 'a> Words<'r, 'a> {
         self.tables.enabled(node as usize, slot, &inbox, &mut enabled);
         for (step, _) in enabled {
             let messages: Vec<MessageId> = (0..).map_while(|index| self.tables.sent(step, index)).collect();
-            let taken = self.tables.step(step);
-            if is_answer(taken, slot) {
+            if is_answer(self.tables.step(step), slot) {
                 answers.extend(messages);
                 continue;
             }
-            let (facts, is_visible, is_free) = (taken.facts, taken.is_visible, taken.costs.is_empty());
-            let word = is_free.then(|| self.after(word, step));
-            moves.push(Move { step, word, sends: self.bundled(messages), facts, is_visible });
+            let sends = self.bundled(messages);
+            moves.push(self.new_move(word, step, sends));
         }
         let row = Rc::new(Row { answers: self.bundled(answers), moves: moves.into() });
         self.heap_bytes += 80 + row.moves.len() * (size_of::<Move>() + 16);
         Rc::clone(self.rows[word as usize].insert(row))
     }
 
+    fn new_move(&mut self, word: Word, step: u32, sends: Box<[Send]>) -> Move {
+        let (node, slot, _) = self.all[word as usize];
+        let facts = self.tables.step(step).facts.and_then(|facts| self.recorded(facts));
+        let taken = self.tables.step(step);
+        let is_seen = || self.tables.system().is_seen_by(self.readers(Guard::GroupReadings), node as usize, [slot, taken.word]);
+        let is_visible = facts.is_some() || taken.is_visible && !self.judged.is_empty() && is_seen();
+        // Another node may need the budget before this one takes its next step.
+        let refunds = taken.costs.iter().any(|(_, change)| *change > 0) && !self.tables.lacks(Guard::Refunds);
+        let may_wait = !is_visible && !refunds || taken.is_fault && self.tables.lacks(Guard::SeenFaults);
+        let word = taken.costs.is_empty().then(|| self.after(word, step));
+        Move { step, word, sends, facts, is_visible, may_wait }
+    }
+
+    fn recorded(&mut self, facts: u32) -> Option<u32> {
+        let readers = self.readers(Guard::GroupFacts);
+        *self.recorded_facts.entry(facts).or_insert_with(|| {
+            self.tables.note_facts(facts);
+            if readers.is_empty() { None } else { self.tables.system().facts_for(readers, facts) }
+        })
+    }
+
+    /// The properties of the round, or only the first without the guard.
+    fn readers(&self, guard: Guard) -> PropertySet {
+        let first = self.judged.iter().next().filter(|_| self.tables.lacks(guard));
+        first.map_or(self.judged, |first| PropertySet::EMPTY.with(first))
+    }
+
     /// The word after a step, which becomes an edge of the node's graph.
     fn after(&mut self, word: Word, step: u32) -> Word {
         let ((node, slot, inbox), to) = (&self.all[word as usize], self.tables.step(step).word);
-        self.classes.add_edge(*node as usize, *slot, to);
+        self.classes.add_edge(self.tables, *node as usize, *slot, to);
         self.word(*node as usize, to, inbox.to_vec())
     }
 
@@ -227,30 +280,44 @@ impl<'r, 'a> Words<'r, 'a> {
         })
     }
 
-    /// The node and the word that a word becomes when nodes change places.
-    pub(super) fn image(&mut self, word: Word, permutation: usize) -> (u32, Word) {
-        if let Some(image) = self.images.get(&(word, permutation as u32)) {
-            return *image;
+    /// The node and the word that a word becomes by these exchanges.
+    pub(super) fn image(&mut self, word: Word, exchanges: &[Exchange]) -> (u32, Word) {
+        let (node, mut slot, mut inbox) = self.all[word as usize].clone();
+        let mut node = node as usize;
+        for &exchange in exchanges {
+            (node, slot) = self.tables.images().slot(node, slot, exchange);
+            inbox.iter_mut().for_each(|message_id| *message_id = self.tables.image_of_message(*message_id, exchange));
         }
-        let ((node, slot, inbox), system) = (self.all[word as usize].clone(), self.tables.system());
-        let (node, slot) = system.image(node as usize, slot, permutation);
-        let image = |message_id: &MessageId| {
-            self.tables.message_id(system.image_of_message(self.tables.receipt(*message_id), permutation))
-        };
-        let inbox = inbox.iter().map(image).collect();
-        let image = (node as u32, self.word(node, slot, inbox));
-        self.images.insert((word, permutation as u32), image);
-        image
+        (node as u32, self.word(node, slot, inbox.into()))
     }
 
-    /// A measure of the work done so far: each word and each sum counts once.
-    pub(super) fn entry_count(&self) -> usize {
-        self.all.len() + self.added.len() + self.images.len()
+    /// Writes what a word adds to the signature of each node. The lower half grows with the messages to it and from it.
+    pub(super) fn write_signatures(&mut self, word: Word, signatures: &mut [u64]) {
+        let (node, slot, inbox) = &self.all[word as usize];
+        for (signature, of_slot) in signatures.iter_mut().zip(self.tables.images().signatures(*node as usize, *slot)) {
+            *signature = u64::from(*of_slot) << u32::BITS;
+        }
+        for address in inbox.iter().map(|message_id| self.tables.address(*message_id)) {
+            for (end, node) in [address.sender, address.receiver].into_iter().enumerate() {
+                let weight = 1 << 16 | mixed((address.orbit, end)) >> 16;
+                signatures[node as usize] = signatures[node as usize].wrapping_add(weight.into());
+            }
+        }
+    }
+
+    /// The work on the words of this round.
+    pub(super) fn work(&self) -> u64 {
+        self.work
+    }
+
+    /// The work on the tables and the classes, in all rounds.
+    pub(super) fn shared_work(&self) -> u64 {
+        self.tables.work() + self.classes.work()
     }
 
     /// An estimate of the bytes in use, with those of the tables and the classes.
     pub(super) fn bytes(&self) -> usize {
-        let memos = (self.added.capacity() + self.paid.capacity() + self.images.capacity()) * 16;
+        let memos = (self.added.capacity() + self.paid.capacity()) * 16;
         self.all.capacity() * 80 + self.heap_bytes + memos + self.tables.bytes() + self.classes.bytes()
     }
 }

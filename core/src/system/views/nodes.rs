@@ -59,6 +59,12 @@ pub trait NodeSystem: Sync {
     /// The history after some facts.
     fn record(&self, history: Word, facts: u32) -> Word;
 
+    /// Those of the facts of a step that these properties or the assumptions read.
+    fn facts_for(&self, properties: PropertySet, facts: u32) -> Option<u32>;
+
+    /// Whether these properties or the assumptions read two words of a node differently, or the node fails between them.
+    fn is_seen_by(&self, properties: PropertySet, node: usize, words: [Word; 2]) -> bool;
+
     /// Whether a fact was left out only because the protocol says that no condition reads it.
     fn has_skipped_facts(&self) -> bool;
 
@@ -98,23 +104,23 @@ pub trait NodeSystem: Sync {
     /// The index of the real successor that delivers the message ahead of this one on its channel.
     fn unblocking_step(&self, state: &[Word], receipt: Receipt) -> Option<usize>;
 
-    /// A history after two members have changed places.
+    /// Whether a node runs.
+    fn life(&self, node: usize, word: Word) -> NodeLife;
+
+    /// Pairs of neighbours in a role whose values can be renamed. They need not be interchangeable.
+    fn exchanges(&self) -> Vec<[usize; 2]>;
+
+    /// A word of a node after two members have changed places.
+    fn exchanged_word(&self, node: usize, word: Word, pair: [usize; 2]) -> Word;
+
+    /// The same for a message.
+    fn exchanged_message(&self, receipt: Receipt, pair: [usize; 2]) -> Receipt;
+
+    /// The same for a history.
     fn exchanged_history(&self, history: Word, pair: [usize; 2]) -> Word;
 
     /// The same for the facts of a step.
     fn exchanged_facts(&self, facts: u32, pair: [usize; 2]) -> u32;
-
-    /// Permutations of interchangeable nodes, by number, that generate all others. Empty without symmetry.
-    fn generators(&self) -> Vec<usize>;
-
-    /// Replaces a state with its representative, and lists the permutations that map it there.
-    fn orient(&self, state: &mut [Word], permutations: &mut Vec<usize>);
-
-    /// The image of a node and its word.
-    fn image(&self, node: usize, word: Word, permutation: usize) -> (usize, Word);
-
-    /// The image of a message.
-    fn image_of_message(&self, receipt: Receipt, permutation: usize) -> Receipt;
 }
 
 /// Why a node takes a step. The numbers mean the same in each of its states.
@@ -213,9 +219,6 @@ pub trait EventSystem: NodeSystem {
         Vec::new()
     }
 
-    /// Whether a node runs.
-    fn life(&self, node: usize, word: Word) -> NodeLife;
-
     /// Whether two words of a node differ at most in timers and choices.
     fn is_idle_between(&self, node: usize, one: Word, other: Word) -> bool;
 
@@ -243,12 +246,6 @@ pub trait EventSystem: NodeSystem {
     /// For each real successor of a state: its node, its cause, and what it does with that.
     fn real_events(&self, state: &[Word]) -> Vec<Option<(usize, Cause, Handling)>>;
 
-    /// Pairs of neighbours in a role whose values can be renamed. They need not be interchangeable.
-    fn exchanges(&self) -> Vec<[usize; 2]>;
-
-    /// A word of a node after two members have changed places.
-    fn exchanged_word(&self, node: usize, word: Word, pair: [usize; 2]) -> Word;
-
-    /// The same for the cause of a step.
+    /// The cause of a step after two members have changed places.
     fn exchanged_cause(&self, node: usize, cause: Cause, pair: [usize; 2]) -> Cause;
 }

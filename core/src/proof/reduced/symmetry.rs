@@ -1,0 +1,98 @@
+//! The exchanges that the search uses, and their verification.
+//!
+//! Each is a guess. One that changes a step is dropped, and the search starts again. One that only a property tells
+//! apart, such as a property about the first node, is left out of the rounds for that property.
+
+use super::guards::Guard;
+use super::images::Exchange;
+use super::round::Premises;
+use crate::engine::StopReason;
+use crate::proof::Ledger;
+use crate::system::{NodeSystem, Preserved, PropertySet, SymmetryVerifier};
+
+/// Why a search with some exchanges ends early.
+pub(super) enum Stop {
+    Limit(StopReason),
+    /// An exchange was dropped.
+    Asymmetry,
+}
+
+impl From<StopReason> for Stop {
+    fn from(reason: StopReason) -> Self {
+        Self::Limit(reason)
+    }
+}
+
+pub(super) struct Symmetry<'a> {
+    /// By exchange: its nodes, and the properties that tell them apart.
+    exchanges: Vec<([usize; 2], PropertySet)>,
+    verifier: Box<dyn SymmetryVerifier + 'a>,
+    without: Option<Guard>,
+}
+
+impl<'a> Symmetry<'a> {
+    /// Keeps those of the pairs whose exchange leaves the initial state as it is. A path is replayed with the names of its
+    /// last state, so it must start in the same state with any names.
+    pub(super) fn new(ledger: &Ledger<'a>, nodes: &dyn NodeSystem, pairs: Vec<[usize; 2]>, without: Option<Guard>) -> Self {
+        let mut start = nodes.start().0.into_vec();
+        let history = start[nodes.node_count()];
+        start.truncate(nodes.node_count());
+        let keeps_start = |pair: &[usize; 2]| {
+            let mut image: Vec<_> = (0..start.len()).map(|node| nodes.exchanged_word(node, start[node], *pair)).collect();
+            image.swap(pair[0], pair[1]);
+            image == start && nodes.exchanged_history(history, *pair) == history
+        };
+        Self {
+            exchanges: pairs.into_iter().filter(keeps_start).map(|pair| (pair, PropertySet::EMPTY)).collect(),
+            verifier: ledger.system().symmetry_verifier(Preserved::NodeSteps).expect("the system has nodes"),
+            without,
+        }
+    }
+
+    /// The nodes of each exchange.
+    pub(super) fn pairs(&self) -> Vec<[usize; 2]> {
+        self.exchanges.iter().map(|(pair, _)| *pair).collect()
+    }
+
+    /// The exchanges that none of these properties is known to tell apart.
+    pub(super) fn exchanges_for(&self, properties: PropertySet) -> Vec<Exchange> {
+        let all = (0..).zip(&self.exchanges);
+        all.filter(|(_, (_, apart))| apart.intersection(properties).is_empty()).map(|(exchange, _)| exchange).collect()
+    }
+
+    /// Verifies all steps of nodes so far.
+    pub(super) fn verify_steps(&mut self, ledger: &mut Ledger<'_>) -> Result<(), Stop> {
+        let pairs = if self.without == Some(Guard::SymmetricSteps) { Vec::new() } else { self.pairs() };
+        let Some(refuted) = ledger.verify(&mut *self.verifier, &pairs)? else { return Ok(()) };
+        self.exchanges.retain(|(pair, _)| *pair != refuted);
+        Err(Stop::Asymmetry)
+    }
+
+    /// Verifies all that a round with these properties has used. Returns those for which it was not sound.
+    pub(super) fn verify_round(&mut self, ledger: &mut Ledger<'_>, premises: &mut Premises<'_>, judged: PropertySet) -> Result<PropertySet, Stop> {
+        if premises.conditions.is_some() && self.without != Some(Guard::SymmetricRecords) {
+            let mut records: Vec<_> = premises.records.keys().copied().collect();
+            records.sort_unstable();
+            records.into_iter().for_each(|(history, facts)| self.verifier.add_record(history, facts));
+        }
+        // Even a round without exchanges has used renamed classes.
+        self.verify_steps(ledger)?;
+        let mut unsound = PropertySet::EMPTY;
+        let conditions = premises.conditions.as_mut().filter(|_| self.without != Some(Guard::SymmetricConditions));
+        let Some(conditions) = conditions else { return Ok(unsound) };
+        let used: Vec<_> = self.exchanges_for(judged).into_iter().map(|it| self.exchanges[usize::from(it)].0).collect();
+        if ledger.exchange_seen_by_conditions(&mut **conditions, judged, &used)?.is_none() {
+            return Ok(unsound);
+        }
+        for property in judged.intersection(ledger.open()).iter().map(|ix| PropertySet::EMPTY.with(ix)) {
+            let mut pairs = used.clone();
+            while let Some(refuted) = ledger.exchange_seen_by_conditions(&mut **conditions, property, &pairs)? {
+                pairs.retain(|pair| *pair != refuted);
+                let (_, apart) = self.exchanges.iter_mut().find(|(pair, _)| *pair == refuted).expect("it was used");
+                *apart = apart.union(property);
+                unsound = unsound.union(property);
+            }
+        }
+        Ok(unsound)
+    }
+}
