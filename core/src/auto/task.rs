@@ -27,7 +27,6 @@ const WITNESS_TRIES: i32 = 1_000;
 pub(super) struct Subject<'a> {
     pub(super) entry: &'a dyn Entry,
     pub(super) instance: &'a Instance,
-    pub(super) reductions: Reductions,
     /// Whether the result needs a [fingerprint](Coverage::fingerprint).
     pub(super) is_compared: bool,
 }
@@ -137,12 +136,10 @@ impl<'a> Task<'a> {
 
     /// A new system with these properties for a search.
     pub(super) fn part(&self, properties: PropertySet, method: Method) -> Part {
-        let Subject { entry, reductions, .. } = self.subject;
+        let entry = self.subject.entry;
         let names: Vec<String> = properties.iter().map(|ix| self.cards()[ix].name.clone()).collect();
-        let takes_symmetry = <dyn Reduction>::named(method).is_some_and(|it| it.card().takes_symmetry);
-        let reductions = Reductions { symmetry: takes_symmetry && reductions.symmetry, stale_messages: false };
         let system =
-            entry.build_for(&names, self.instance_of(method).0, reductions).expect("the instance was built before");
+            entry.build_for(&names, self.instance_of(method).0, Reductions::NONE).expect("the instance was built before");
         let index =
             |card: &PropertyCard| self.cards().iter().position(|other| other.name == card.name).unwrap_or(usize::MAX);
         Part { indices: system.properties().iter().map(index).collect(), system, method }

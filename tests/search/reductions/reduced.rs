@@ -1,14 +1,14 @@
 //! The reduced search against the full search, for each group of safety properties.
 
 use std::borrow::Cow;
-use std::convert::Infallible as Guard;
 use std::time::Duration;
 
 use quorate::cluster::Cluster;
-use quorate::engine::{Method, Path};
+use quorate::engine::Method;
 use quorate::model::{Deviations, Environment, NoDeviation, Node, Property, Protocol, ProtocolInfo, Roster};
-use quorate::proof::{Ledger, WorkLimit, decidable};
-use quorate::system::{Explain, FairnessOverride, PropertySet};
+use quorate::proof::decidable;
+use quorate::proof::reduced::{Guard, inspect};
+use quorate::system::{FairnessOverride, PropertySet};
 use quorate::{Actor, Id, Out};
 
 use super::case::{Case, Mistake, Tally};
@@ -24,18 +24,18 @@ tests_of!(Reduced);
 impl Inspected for Reduced {
     type Guard = Guard;
     const METHOD: Method = Method::Reduced;
-    const GUARDS: &[Guard] = &[];
+    const GUARDS: &[Guard] = &Guard::ALL;
     const WITNESSES: &[(Guard, Family, u64)] = &[];
 
     fn case_count(family: Family) -> u32 {
         if matches!(family, Family::TwistedPeers | Family::TwistedTables) { 100 } else { 40 }
     }
 
-    fn compare(case: &Case, _without: Option<Guard>, tally: &mut Tally) -> Result<(), Mistake> {
+    fn compare(case: &Case, without: Option<Guard>, tally: &mut Tally) -> Result<(), Mistake> {
         let accepted = decidable(Self::reduction(), &*case.system, FairnessOverride::default()).unwrap();
         for open in case.selections().into_iter().map(|open| open.intersection(accepted)).filter(|it| !it.is_empty()) {
-            let result = search(&*case.system, open).unwrap_or_default();
-            case.judge(open, result.cleared, &result.found, tally)?;
+            let (proof, found) = inspect(&*case.system, open, without, WORK_MAX).unwrap();
+            case.judge(open, proof.cleared, &found, tally)?;
         }
         Ok(())
     }
@@ -44,19 +44,6 @@ impl Inspected for Reduced {
         assert!(tally.of("cleared") > tally.of("cases") && tally.of("found") > 0);
         assert!(tally.of("undecided") * 3 < tally.of("cleared") + tally.of("found"), "too much is undecided");
     }
-}
-
-#[derive(Default)]
-struct Searched {
-    cleared: PropertySet,
-    found: Vec<(usize, Path)>,
-}
-
-fn search(system: &dyn Explain, open: PropertySet) -> Option<Searched> {
-    let mut limit = WorkLimit::new(WORK_MAX);
-    let ledger = Ledger::new(system, open, FairnessOverride::default(), &mut limit);
-    let proof = ledger.run(|ledger| Reduced::reduction().prove(ledger));
-    proof.cut.is_none().then(|| Searched { cleared: proof.cleared, found: limit.into_found() })
 }
 
 /// Counts by its timer, and at each hundred needs another of the messages that it has sent itself at the start.
@@ -118,6 +105,6 @@ impl Protocol for Stairs {
 #[test]
 fn rounds_repeat_until_their_classes_were_right() {
     let system = Cluster::new(Stairs, &Environment::default()).unwrap();
-    let result = search(&system, PropertySet::EMPTY.with(0)).unwrap();
-    assert_eq!(Vec::from_iter(result.found.iter().map(|(_, path)| path.steps.len())), [usize::from(FLOORS) * 100]);
+    let (_, found) = inspect(&system, PropertySet::EMPTY.with(0), None, WORK_MAX).unwrap();
+    assert_eq!(Vec::from_iter(found.iter().map(|(_, path)| path.steps.len())), [usize::from(FLOORS) * 100]);
 }
