@@ -138,8 +138,9 @@ impl<'a> Task<'a> {
     pub(super) fn part(&self, properties: PropertySet, method: Method) -> Part {
         let entry = self.subject.entry;
         let names: Vec<String> = properties.iter().map(|ix| self.cards()[ix].name.clone()).collect();
-        let system =
-            entry.build_for(&names, self.instance_of(method).0, Reductions::NONE).expect("the instance was built before");
+        let system = entry
+            .build_for(&names, self.instance_of(method).0, Reductions::NONE)
+            .expect("the instance was built before");
         let index =
             |card: &PropertyCard| self.cards().iter().position(|other| other.name == card.name).unwrap_or(usize::MAX);
         Part { indices: system.properties().iter().map(index).collect(), system, method }

@@ -71,7 +71,7 @@ impl TransitionSystem for AnyCluster {
     }
 
     fn symmetry_verifier(&self, preserved: Preserved) -> Option<Box<dyn SymmetryVerifier + '_>> {
-        Some(Box::new(Verifier::new(self.steps.graphs(), preserved)))
+        Some(Box::new(Verifier::new(self.steps.words(), preserved)))
     }
 
     fn properties(&self) -> &[PropertyCard] {

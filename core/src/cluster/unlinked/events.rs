@@ -5,9 +5,7 @@ use crate::behaviour::{Input, Kind, Mark, Reads};
 use crate::cluster::nodes::{NodeEvent, Pace};
 use crate::cluster::steps::{Delivery, Move, Step, read_moves};
 use crate::model::NetworkKind;
-use crate::system::{
-    Cause, EventSystem, Faults, Handling, NodeStep, PropertySet, StepKind, Successors, Word,
-};
+use crate::system::{Cause, EventSystem, Faults, Handling, NodeStep, PropertySet, StepKind, Successors, Word};
 
 impl Unlinked<'_> {
     fn cause(&self, node: usize, word: Word, step: &Move<'_>) -> Option<Cause> {

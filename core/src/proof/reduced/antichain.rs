@@ -32,7 +32,16 @@ pub(super) struct Antichain {
 impl Antichain {
     pub(super) fn new(node_count: usize, word_count: usize, compares_budgets: bool) -> Self {
         let (records, maxima, is_covered) = (Vec::new(), HashTable::new(), Vec::new());
-        Self { node_count, word_count, records, maxima, is_covered, queue: BinaryHeap::new(), compares_budgets, covered: Vec::new() }
+        Self {
+            node_count,
+            word_count,
+            records,
+            maxima,
+            is_covered,
+            queue: BinaryHeap::new(),
+            compares_budgets,
+            covered: Vec::new(),
+        }
     }
 
     /// Stores a state instead of those that it covers, and returns its number. `None` if it is covered.
@@ -47,7 +56,8 @@ impl Antichain {
             hasher.finish()
         };
         let (hash, (nodes, rest)) = (hash_of(state), state.split_at(node_count));
-        let affords = |rich: &[Word], poor: &[Word]| rich.iter().zip(poor).all(|(rich, poor)| rich >= poor) || !*compares_budgets;
+        let affords =
+            |rich: &[Word], poor: &[Word]| rich.iter().zip(poor).all(|(rich, poor)| rich >= poor) || !*compares_budgets;
         covered.clear();
         for number in maxima.iter_hash(hash) {
             let (others, other_rest) = stored(number).split_at(node_count);

@@ -7,6 +7,10 @@
 //! Under symmetry the graphs have all images of their edges. Messages are tried at one slot of each orbit, and its
 //! classes are renamed for the others. That is right if the calls which it saves give the renamed results. They are the
 //! images of calls that were made, so the verifier of symmetry makes and compares them before any proof counts.
+//!
+//! A call that differs from its images is *irregular*. That is common where a message never arrives: a proposer may
+//! prefer the first acceptor between two votes that exclude each other. Such a message gets a class of its own in the
+//! whole orbit, so nothing is assumed about it. It refutes the symmetry only if a round has it in an inbox there.
 
 use rustc_hash::FxHashMap;
 
@@ -14,7 +18,7 @@ use super::guards::Guard;
 use super::images::Exchange;
 use super::tables::{MessageId, NO_STEPS, Tables};
 use crate::store::{Numbered, grown};
-use crate::system::Word;
+use crate::system::{Irregular, Receipt, Word};
 
 /// In a filter: the message has no effect any more.
 const DEAD: u32 = u32::MAX;
@@ -30,9 +34,11 @@ struct Slot {
     rank: Option<u32>,
     /// By sender: the filter in use. Empty if nothing is known.
     filters: Box<[u32]>,
+    /// By sender: the filter of the last inference, until the next round takes it.
+    inferred: Option<Box<[u32]>>,
     /// By sender: the filter by the steps of this slot alone.
     own_filters: Box<[u32]>,
-    /// A bit for each column: whether the filters have replaced or dropped that message since the last inference.
+    /// A bit for each column: whether the filters have replaced or dropped that message in this round.
     filtered: Vec<u64>,
 }
 
@@ -46,9 +52,13 @@ pub(super) struct Classes {
     meets: FxHashMap<(u32, u32), u32>,
     /// ([sender, receiver], exchange, filter) -> the filter of the channel's image.
     renamed: FxHashMap<([usize; 2], Exchange, u32), u32>,
+    /// (slot, message) -> the nodes whose exchange does not preserve its delivery.
+    irregular: FxHashMap<(Word, Receipt), [usize; 2]>,
     edge_count: usize,
     /// The numbers of edges and messages at the last inference.
     inferred_counts: Option<[usize; 2]>,
+    /// Its result.
+    were_right: bool,
     work: u64,
 }
 
@@ -60,7 +70,18 @@ impl Classes {
             grown(slots, *start as usize, Slot::default).rank = Some(0);
         }
         let (filters, meets) = (Numbered::from_iter([Box::default()]), FxHashMap::default());
-        Self { slots, starts: starts.into(), filters, meets, renamed: FxHashMap::default(), edge_count: 0, inferred_counts: None, work: 0 }
+        Self {
+            slots,
+            starts: starts.into(),
+            filters,
+            meets,
+            renamed: FxHashMap::default(),
+            irregular: FxHashMap::default(),
+            edge_count: 0,
+            inferred_counts: None,
+            were_right: true,
+            work: 0,
+        }
     }
 
     pub(super) fn edge_count(&self) -> usize {
@@ -105,6 +126,18 @@ impl Classes {
         }
     }
 
+    /// Gives a message a class of its own at a slot, from the next inference on.
+    pub(super) fn add_irregular(&mut self, Irregular { receipt, word, pair }: Irregular) {
+        self.irregular.insert((word, receipt), pair);
+        grown(&mut self.slots[receipt.0 as usize], word as usize, Slot::default).own_filters = Box::default();
+        self.inferred_counts = None;
+    }
+
+    /// The nodes whose exchange does not preserve a delivery, if it is irregular.
+    pub(super) fn irregularity(&self, slot: Word, receipt: Receipt) -> Option<[usize; 2]> {
+        self.irregular.get(&(slot, receipt)).copied()
+    }
+
     /// The place of a slot in an order that most edges follow.
     pub(super) fn rank(&self, node: usize, slot: Word) -> u32 {
         self.slots[node].get(slot as usize).and_then(|slot| slot.rank).unwrap_or(0)
@@ -123,7 +156,18 @@ impl Classes {
         (first != DEAD).then(|| tables.channel(address.sender as usize, address.receiver as usize)[first as usize])
     }
 
-    /// Computes ranks and filters from the graphs. Returns whether all uses of the earlier filters were right.
+    /// Puts the inferred filters to use.
+    pub(super) fn begin_round(&mut self) {
+        for slot in self.slots.iter_mut().flatten() {
+            slot.filtered.clear();
+            if let Some(inferred) = slot.inferred.take() {
+                slot.filters = inferred;
+            }
+        }
+        self.were_right = true;
+    }
+
+    /// Computes ranks and filters from the graphs. Returns whether the last round has filtered only what they allow.
     ///
     /// # Errors
     /// The first of `poll`.
@@ -134,7 +178,7 @@ impl Classes {
     ) -> Result<bool, E> {
         let counts = Some([self.edge_count, tables.message_count()]);
         if self.inferred_counts == counts {
-            return Ok(true);
+            return Ok(self.were_right);
         }
         let node_count = self.slots.len();
         let orders: Vec<_> = (0..node_count).map(|node| self.post_order(node)).collect();
@@ -154,18 +198,22 @@ impl Classes {
                 let filters = &filters[slot * node_count..][..node_count];
                 were_right &= self.was_right(tables, node, slot, filters);
                 let slot = &mut self.slots[node][slot];
-                (slot.rank, slot.filters, slot.filtered) = (Some(rank * RANK_GAP), filters.into(), Vec::new());
+                slot.rank = Some(rank * RANK_GAP);
+                slot.inferred = Some(filters.into());
             }
         }
         self.rank_orbits(tables, &orders);
         debug_assert_eq!(counts, Some([self.edge_count, tables.message_count()]), "trying a message sends nothing");
         self.inferred_counts = counts;
-        Ok(were_right || tables.lacks(Guard::ExactClasses))
+        self.were_right = were_right || tables.lacks(Guard::ExactClasses);
+        Ok(self.were_right)
     }
 
     /// Gives all slots of an orbit the least of their ranks, which most edges still follow.
     fn rank_orbits(&mut self, tables: &mut Tables<'_>, orders: &[Vec<usize>]) {
-        for (node, slot) in orders.iter().enumerate().flat_map(|(node, it)| it.iter().map(move |it| (node, *it as Word))) {
+        for (node, slot) in
+            orders.iter().enumerate().flat_map(|(node, it)| it.iter().map(move |it| (node, *it as Word)))
+        {
             let orbit = tables.images().orbit(node, slot);
             if orbit[0] == (node, slot) {
                 let least = orbit.iter().map(|(node, slot)| self.rank(*node, *slot)).min();
@@ -246,11 +294,15 @@ impl Classes {
         for (sender, filter) in own.iter_mut().enumerate() {
             let count = tables.channel(sender, node).len();
             if self.filters[*filter as usize].len() != count {
-                let mut key =
-                    |place: usize| match tables.list(node, slot as Word, Some(tables.channel(sender, node)[place])) {
+                let mut key = |place: usize| {
+                    let message_id = tables.channel(sender, node)[place];
+                    let is_irregular = self.irregularity(slot as Word, tables.receipt(message_id)).is_some();
+                    match tables.list(node, slot as Word, Some(message_id)) {
+                        _ if is_irregular && !tables.lacks(Guard::IrregularClasses) => (message_id, 1),
                         NO_STEPS => (DEAD, DEAD),
                         list => (list, 0),
-                    };
+                    }
+                };
                 let keys: Vec<_> = (0..count).map(&mut key).collect();
                 *filter = self.by_keys(&keys);
             }

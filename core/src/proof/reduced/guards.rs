@@ -18,6 +18,10 @@ pub enum Guard {
     GroupReadings,
     /// The classes of messages are renamed for the images of the slot at which they were learned.
     RenamedClasses,
+    /// A message whose delivery differs from its images is neither merged nor dropped.
+    IrregularClasses,
+    /// No inbox of a round has such a message.
+    IrregularDeliveries,
     /// The history is renamed with the nodes.
     RenamedHistory,
     /// An exchange maps each step of a node to a step.
@@ -30,7 +34,7 @@ pub enum Guard {
 
 impl Guard {
     /// Every guard.
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 13] = [
         Self::ExactClasses,
         Self::CoveredBudgets,
         Self::SeenFaults,
@@ -38,6 +42,8 @@ impl Guard {
         Self::GroupFacts,
         Self::GroupReadings,
         Self::RenamedClasses,
+        Self::IrregularClasses,
+        Self::IrregularDeliveries,
         Self::RenamedHistory,
         Self::SymmetricSteps,
         Self::SymmetricRecords,

@@ -129,7 +129,8 @@ impl<'a> Images<'a> {
         let mut end = first;
         while let Some(&(node, slot)) = self.slots.get(end) {
             for exchange in self.exchanges() {
-                let image = self.add(self.node(node, exchange), self.system.exchanged_word(node, slot, self.pair(exchange)));
+                let image =
+                    self.add(self.node(node, exchange), self.system.exchanged_word(node, slot, self.pair(exchange)));
                 self.images.push(image);
                 self.renamed_count += 1;
             }

@@ -33,7 +33,12 @@ pub(super) fn probe(ledger: &mut Ledger<'_>, nodes: &dyn NodeSystem) -> Result<(
 }
 
 /// Learns most of the graphs from walks. It reports all work on the tables and the classes.
-pub(super) fn learn(ledger: &mut Ledger<'_>, tables: &mut Tables<'_>, classes: &mut Classes, walks_max: u64) -> Result<(), StopReason> {
+pub(super) fn learn(
+    ledger: &mut Ledger<'_>,
+    tables: &mut Tables<'_>,
+    classes: &mut Classes,
+    walks_max: u64,
+) -> Result<(), StopReason> {
     ledger.enter(Stage::Learning);
     let nodes = tables.system();
     let kind = (WALK_STEPS * nodes.node_count(), nodes.has_assumptions());
@@ -62,7 +67,12 @@ pub(super) fn learn(ledger: &mut Ledger<'_>, tables: &mut Tables<'_>, classes: &
 }
 
 /// Ends the search if the last walk shows that it would have no end.
-fn check_growth(ledger: &mut Ledger<'_>, growth: &mut Growth, tables: &mut Tables<'_>, walker: &Walker) -> Result<(), StopReason> {
+fn check_growth(
+    ledger: &mut Ledger<'_>,
+    growth: &mut Growth,
+    tables: &mut Tables<'_>,
+    walker: &Walker,
+) -> Result<(), StopReason> {
     let change = growth.endless_change(tables, walker.last_walk());
     change.map_or(Ok(()), |change| Err(ledger.obstruct(Obstacle::Handler(change))))
 }

@@ -55,8 +55,8 @@ mod symmetry;
 mod tables;
 mod words;
 
-pub use guards::Guard;
-pub use scope::inspect;
 pub(crate) use bursts::Bursts;
+pub use guards::Guard;
 pub(crate) use scope::Reduced;
+pub use scope::inspect;
 pub(crate) use tables::Cache;

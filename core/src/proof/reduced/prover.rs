@@ -46,12 +46,17 @@ pub(super) fn prove(ledger: &mut Ledger<'_>) -> Result<(), StopReason> {
 }
 
 /// Runs the search, in which these pairs of nodes may be interchangeable.
-pub(super) fn prove_with(ledger: &mut Ledger<'_>, nodes: &dyn NodeSystem, pairs: Vec<[usize; 2]>, tuning: Tuning) -> Result<(), StopReason> {
+pub(super) fn prove_with(
+    ledger: &mut Ledger<'_>,
+    nodes: &dyn NodeSystem,
+    pairs: Vec<[usize; 2]>,
+    tuning: Tuning,
+) -> Result<(), StopReason> {
     // The initial state.
     ledger.statistics().distinct = 1;
     probe(ledger, nodes)?;
     let property_count = ledger.system().properties().len();
-    let mut symmetry = Symmetry::new(ledger, nodes, pairs, tuning.without);
+    let mut symmetry = Symmetry::new(ledger, nodes, pairs, tuning.without)?;
     loop {
         let mut prover = Prover {
             ledger,
@@ -95,13 +100,11 @@ struct Prover<'p, 'a> {
 
 impl<'a> Prover<'_, 'a> {
     fn run(&mut self, nodes: &dyn NodeSystem, tuning: Tuning) -> Result<(), Stop> {
-        // Most wrong exchanges show in the first calls.
-        self.symmetry.verify_steps(self.ledger)?;
         let tables = &mut Tables::with_exchanges(nodes, self.symmetry.pairs(), tuning.without);
         let classes = &mut Classes::new(&nodes.start().0[..nodes.node_count()]);
         learn(self.ledger, tables, classes, tuning.walks_max)?;
         self.reported_work = tables.work() + classes.work();
-        self.infer(tables, classes)?;
+        self.infer((tables, classes))?;
         // Without its assumptions a system may be infinite.
         let plain_work = if nodes.has_assumptions() { 0 } else { self.complete_graphs(tables, classes)? };
 
@@ -110,7 +113,9 @@ impl<'a> Prover<'_, 'a> {
         while !self.declared().is_empty() {
             let mut put_off: Vec<Group> = Vec::new();
             for group in groups(tables, classes, self.declared()) {
-                if !put_off.iter().any(|it| group.includes(it)) && !self.decide(tables, classes, group.properties, work_max)? {
+                if !put_off.iter().any(|it| group.includes(it))
+                    && !self.decide(tables, classes, group.properties, work_max)?
+                {
                     put_off.push(group);
                 }
             }
@@ -128,34 +133,47 @@ impl<'a> Prover<'_, 'a> {
     }
 
     /// Runs rounds without properties until one confirms its classes, and returns the work of that one.
-    fn complete_graphs<'t>(&mut self, tables: &mut Tables<'t>, classes: &mut Classes) -> Result<u64, Stop> where 'a: 't {
+    fn complete_graphs<'t>(&mut self, tables: &mut Tables<'t>, classes: &mut Classes) -> Result<u64, Stop>
+    where
+        'a: 't,
+    {
         loop {
             let mut round = self.round(tables, classes, PropertySet::EMPTY);
             self.search(&mut round, PropertySet::EMPTY, u64::MAX)?;
             let work = round.work();
             drop(round);
-            if self.ledger.open().is_empty() || self.infer(tables, classes)? {
+            if self.ledger.open().is_empty() || self.infer((tables, classes))? {
                 return Ok(work);
             }
         }
     }
 
     /// Runs rounds until these properties are closed. Returns `false` if one was put off.
-    fn decide<'t>(&mut self, tables: &mut Tables<'t>, classes: &mut Classes, group: PropertySet, work_max: u64) -> Result<bool, Stop> where 'a: 't {
+    fn decide<'t>(
+        &mut self,
+        tables: &mut Tables<'t>,
+        classes: &mut Classes,
+        group: PropertySet,
+        work_max: u64,
+    ) -> Result<bool, Stop>
+    where
+        'a: 't,
+    {
         while !group.intersection(self.ledger.open()).is_empty() {
             let judged = group.union(self.built_in).intersection(self.ledger.open());
             let mut round = self.round(tables, classes, judged);
             let ending = self.search(&mut round, judged, work_max)?;
-            let mut premises = round.into_premises();
-            let was_exact = !self.ledger.open().is_empty() && self.infer(tables, classes)?;
+            let was_exact = !self.ledger.open().is_empty() && self.infer(round.words().shared())?;
             match ending {
                 Ending::Complete(unexplained) if was_exact => {
-                    let sound = judged.without(self.symmetry.verify_round(self.ledger, &mut premises, judged)?);
+                    let sound = judged.without(self.symmetry.verify_round(self.ledger, &mut round, judged)?);
                     eprintln!("DBG {:?} verified", dbg_time());
-                    self.has_judged_built_in |= self.built_in.without(sound).is_empty();
-                    self.ledger.note_skipped_facts(tables.system().has_skipped_facts());
-                    self.ledger.give_up(unexplained.intersection(sound));
-                    self.ledger.clear(group.intersection(sound))?;
+                    if self.infer(round.words().shared())? {
+                        self.has_judged_built_in |= self.built_in.without(sound).is_empty();
+                        self.ledger.note_skipped_facts(round.tables().system().has_skipped_facts());
+                        self.ledger.give_up(unexplained.intersection(sound));
+                        self.ledger.clear(group.intersection(sound))?;
+                    }
                 }
                 Ending::Complete(_) | Ending::Outdated => {}
                 Ending::PutOff => return Ok(false),
@@ -164,15 +182,28 @@ impl<'a> Prover<'_, 'a> {
         Ok(true)
     }
 
-    fn round<'r, 't>(&self, tables: &'r mut Tables<'t>, classes: &'r mut Classes, judged: PropertySet) -> Round<'r, 't> where 'a: 't {
+    fn round<'r, 't>(&self, tables: &'r mut Tables<'t>, classes: &'r mut Classes, judged: PropertySet) -> Round<'r, 't>
+    where
+        'a: 't,
+    {
+        classes.begin_round();
         Round::new(self.ledger.system(), Words::new(tables, classes, judged), self.symmetry.exchanges_for(judged))
     }
 
     /// Returns whether the last round has used the right classes.
-    fn infer(&mut self, tables: &mut Tables<'_>, classes: &mut Classes) -> Result<bool, StopReason> {
+    fn infer(&mut self, (tables, classes): (&mut Tables<'_>, &mut Classes)) -> Result<bool, StopReason> {
         self.ledger.enter(Stage::Learning);
-        eprintln!("DBG {:?} infer edges {} msgs {} tables {} classes {}", dbg_time(), classes.edge_count(), tables.message_count(), tables.work(), classes.work());
-        classes.infer(tables, &mut |tables, classes| self.report(tables.work() + classes.work(), 0, || tables.bytes() + classes.bytes()))
+        eprintln!(
+            "DBG {:?} infer edges {} msgs {} tables {} classes {}",
+            dbg_time(),
+            classes.edge_count(),
+            tables.message_count(),
+            tables.work(),
+            classes.work()
+        );
+        classes.infer(tables, &mut |tables, classes| {
+            self.report(tables.work() + classes.work(), 0, || tables.bytes() + classes.bytes())
+        })
     }
 
     fn search(&mut self, round: &mut Round<'_, '_>, judged: PropertySet, mut work_max: u64) -> Result<Ending, Stop> {
@@ -185,7 +216,8 @@ impl<'a> Prover<'_, 'a> {
         let mut candidates = vec![round.begin(judged)];
         let ending = 'round: loop {
             for candidate in candidates.drain(..) {
-                for property_ix in candidate.properties.intersection(self.ledger.open()).intersection(evaluated).iter() {
+                for property_ix in candidate.properties.intersection(self.ledger.open()).intersection(evaluated).iter()
+                {
                     let property = PropertySet::EMPTY.with(property_ix);
                     tries[property_ix] += 1;
                     // Wrong classes can cause any number of findings.
@@ -196,7 +228,9 @@ impl<'a> Prover<'_, 'a> {
                     if self.failed_counts[property_ix] == REPLAYS_MAX {
                         self.failed_counts[property_ix] = 0;
                         // Only an assumption can block the image of a run that the nodes allow.
-                        if round.tables().system().has_assumptions() && !self.symmetry.verify_round(self.ledger, round.premises(), judged)?.is_empty() {
+                        if round.tables().system().has_assumptions()
+                            && !self.symmetry.verify_round(self.ledger, round, judged)?.is_empty()
+                        {
                             break 'round Ending::Outdated;
                         }
                         self.ledger.give_up(property);
@@ -209,7 +243,7 @@ impl<'a> Prover<'_, 'a> {
             self.ledger.statistics().generated = generated;
             self.report(work + round.words().shared_work(), queued, || round.bytes())?;
             if work > unverified_work_max || round.words().is_endless() {
-                self.symmetry.verify_steps(self.ledger)?;
+                self.symmetry.verify_steps(self.ledger, round)?;
                 unverified_work_max = 2 * work;
             }
             if round.words().is_endless() {
@@ -228,14 +262,26 @@ impl<'a> Prover<'_, 'a> {
                 break Ending::Complete(judged.filter(|ix| tries[ix] > 0));
             }
         };
-        eprintln!("DBG {:?} round {:?} work {} {:?}", dbg_time(), round.counts(), round.work(), judged.without(self.built_in).iter().take(4).map(|ix| &self.ledger.system().properties()[ix].name).collect::<Vec<_>>());
+        eprintln!(
+            "DBG {:?} round {:?} work {} {:?}",
+            dbg_time(),
+            round.counts(),
+            round.work(),
+            judged
+                .without(self.built_in)
+                .iter()
+                .take(4)
+                .map(|ix| &self.ledger.system().properties()[ix].name)
+                .collect::<Vec<_>>()
+        );
         self.work += round.work();
         Ok(ending)
     }
 
     /// Whether an open property does not see all that this round does.
     fn may_have_cheaper_round(&self, round: &mut Round<'_, '_>, judged: PropertySet) -> bool {
-        let groups = round.words().groups(self.declared().union(judged).without(self.built_in));
+        let (tables, classes) = round.words().shared();
+        let groups = groups(tables, classes, self.declared().union(judged).without(self.built_in));
         let mut own = groups.iter().filter(|group| !group.properties.intersection(judged).is_empty());
         own.any(|own| groups.iter().any(|other| !other.includes(own)))
     }
@@ -263,4 +309,9 @@ impl<'a> Prover<'_, 'a> {
 }
 
 // DBG
-fn dbg_time() -> f64 { std::fs::read_to_string("/proc/thread-self/schedstat").ok().and_then(|s| s.split(' ').next()?.parse::<u64>().ok()).map_or(0., |n| (n / 10_000_000) as f64 / 100.) }
+fn dbg_time() -> f64 {
+    std::fs::read_to_string("/proc/thread-self/schedstat")
+        .ok()
+        .and_then(|s| s.split(' ').next()?.parse::<u64>().ok())
+        .map_or(0., |n| (n / 10_000_000) as f64 / 100.)
+}

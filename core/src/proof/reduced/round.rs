@@ -73,7 +73,11 @@ impl<'r, 'a> Round<'r, 'a> {
             node_count: nodes.node_count(),
             has_assumptions: nodes.has_assumptions(),
             of_steps: PropertySet::of(cards.len(), |ix| cards[ix].kind.shows_in() == ShowsIn::Step),
-            states: Antichain::new(nodes.node_count(), system.word_count(), !words.tables().lacks(Guard::CoveredBudgets)),
+            states: Antichain::new(
+                nodes.node_count(),
+                system.word_count(),
+                !words.tables().lacks(Guard::CoveredBudgets),
+            ),
             words,
             orbits: Orbits::new(exchanges),
             premises: Premises { records: FxHashMap::default(), conditions },
@@ -158,7 +162,12 @@ impl<'r, 'a> Round<'r, 'a> {
                 let changed = self.words.send(&mut after, &step.sends);
                 let has_answers = self.words.answer(&mut after, changed | 1 << node);
                 if !(step.may_wait && changed == 0 && !has_answers && self.wait(&after, node, (from, step.step))) {
-                    self.successors.push(Successor { state: after, from, step: step.step, is_visible: step.is_visible });
+                    self.successors.push(Successor {
+                        state: after,
+                        from,
+                        step: step.step,
+                        is_visible: step.is_visible,
+                    });
                 }
             }
             from += 1;
@@ -179,7 +188,8 @@ impl<'r, 'a> Round<'r, 'a> {
         self.generated += 1;
         if let Some(facts) = step.facts {
             let history = state[self.node_count];
-            state[self.node_count] = *self.premises.records.entry((history, facts)).or_insert_with(|| self.nodes.record(history, facts));
+            state[self.node_count] =
+                *self.premises.records.entry((history, facts)).or_insert_with(|| self.nodes.record(history, facts));
         }
         if !(step.is_visible && self.has_assumptions) {
             return true;
@@ -215,8 +225,7 @@ impl<'r, 'a> Round<'r, 'a> {
         let (path, mut steps) = (self.states.path_to(*last), Vec::new());
         for pair in path.windows(2) {
             let [before, after] = [pair[0], pair[1]].map(|number| State::from_slice(self.states.state(number)));
-            (0..self.node_count)
-                .find_map(|node| self.add_steps(&before, node, &after, true, &mut steps))?;
+            (0..self.node_count).find_map(|node| self.add_steps(&before, node, &after, true, &mut steps))?;
         }
         self.add_steps(&State::from_slice(self.states.state(*last)), *node, end, false, &mut steps)?;
         Some(steps)
@@ -234,7 +243,8 @@ impl<'r, 'a> Round<'r, 'a> {
     ) -> Option<()> {
         self.list_successors(before, node);
         let (Successor { mut from, step, .. }, renaming) = self.successors.drain(..).find_map(|mut it| {
-            let renaming = if is_represented { self.orbits.represent(&mut self.words, &mut it.state) } else { Renaming::new() };
+            let renaming =
+                if is_represented { self.orbits.represent(&mut self.words, &mut it.state) } else { Renaming::new() };
             (it.state == *after).then_some((it, renaming))
         })?;
         let mut backwards = vec![step];
@@ -255,10 +265,6 @@ impl<'r, 'a> Round<'r, 'a> {
 
     pub(super) fn premises(&mut self) -> &mut Premises<'a> {
         &mut self.premises
-    }
-
-    pub(super) fn into_premises(self) -> Premises<'a> {
-        self.premises
     }
 
     pub(super) fn tables(&mut self) -> &mut Tables<'a> {

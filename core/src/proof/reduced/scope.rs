@@ -2,8 +2,8 @@
 
 use super::guards::Guard;
 use super::prover::{Tuning, prove_with};
-use crate::engine::{Path, Method, StopReason};
-use crate::proof::{Proof, WorkLimit, decidable, Ledger, Obstacle, Reduction, ReductionCard};
+use crate::engine::{Method, Path, StopReason};
+use crate::proof::{Ledger, Obstacle, Proof, Reduction, ReductionCard, WorkLimit, decidable};
 use crate::system::{Explain, FairnessOverride, Feature, PropertySet};
 
 pub(crate) struct Reduced;
@@ -45,7 +45,12 @@ impl Reduction for Reduced {
 /// For tests: runs the search without a guard, and returns its result and its findings. `None` if it does not apply.
 ///
 /// It learns from one walk and puts off even small rounds, so that small systems take the paths of large ones.
-pub fn inspect(system: &dyn Explain, open: PropertySet, without: Option<Guard>, work_max: u64) -> Option<(Proof, Vec<(usize, Path)>)> {
+pub fn inspect(
+    system: &dyn Explain,
+    open: PropertySet,
+    without: Option<Guard>,
+    work_max: u64,
+) -> Option<(Proof, Vec<(usize, Path)>)> {
     let fairness = FairnessOverride::default();
     let open = open.intersection(decidable(&Reduced, system, fairness).ok()?);
     let nodes = system.nodes()?;

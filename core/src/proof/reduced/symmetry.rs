@@ -5,7 +5,7 @@
 
 use super::guards::Guard;
 use super::images::Exchange;
-use super::round::Premises;
+use super::round::Round;
 use crate::engine::StopReason;
 use crate::proof::Ledger;
 use crate::system::{NodeSystem, Preserved, PropertySet, SymmetryVerifier};
@@ -33,20 +33,31 @@ pub(super) struct Symmetry<'a> {
 impl<'a> Symmetry<'a> {
     /// Keeps those of the pairs whose exchange leaves the initial state as it is. A path is replayed with the names of its
     /// last state, so it must start in the same state with any names.
-    pub(super) fn new(ledger: &Ledger<'a>, nodes: &dyn NodeSystem, pairs: Vec<[usize; 2]>, without: Option<Guard>) -> Self {
+    ///
+    /// It must also preserve the calls so far, which is where most wrong guesses show.
+    pub(super) fn new(
+        ledger: &mut Ledger<'a>,
+        nodes: &dyn NodeSystem,
+        mut pairs: Vec<[usize; 2]>,
+        without: Option<Guard>,
+    ) -> Result<Self, StopReason> {
         let mut start = nodes.start().0.into_vec();
         let history = start[nodes.node_count()];
         start.truncate(nodes.node_count());
         let keeps_start = |pair: &[usize; 2]| {
-            let mut image: Vec<_> = (0..start.len()).map(|node| nodes.exchanged_word(node, start[node], *pair)).collect();
+            let mut image: Vec<_> =
+                (0..start.len()).map(|node| nodes.exchanged_word(node, start[node], *pair)).collect();
             image.swap(pair[0], pair[1]);
             image == start && nodes.exchanged_history(history, *pair) == history
         };
-        Self {
-            exchanges: pairs.into_iter().filter(keeps_start).map(|pair| (pair, PropertySet::EMPTY)).collect(),
-            verifier: ledger.system().symmetry_verifier(Preserved::NodeSteps).expect("the system has nodes"),
-            without,
+        pairs.retain(keeps_start);
+        while without != Some(Guard::SymmetricSteps)
+            && let Some(refuted) = ledger.verify(&mut *verifier(ledger, Preserved::Steps), &pairs)?
+        {
+            pairs.retain(|pair| *pair != refuted);
         }
+        let exchanges = pairs.into_iter().map(|pair| (pair, PropertySet::EMPTY)).collect();
+        Ok(Self { exchanges, verifier: verifier(ledger, Preserved::NodeSteps), without })
     }
 
     /// The nodes of each exchange.
@@ -60,25 +71,41 @@ impl<'a> Symmetry<'a> {
         all.filter(|(_, (_, apart))| apart.intersection(properties).is_empty()).map(|(exchange, _)| exchange).collect()
     }
 
-    /// Verifies all steps of nodes so far.
-    pub(super) fn verify_steps(&mut self, ledger: &mut Ledger<'_>) -> Result<(), Stop> {
-        let pairs = if self.without == Some(Guard::SymmetricSteps) { Vec::new() } else { self.pairs() };
-        let Some(refuted) = ledger.verify(&mut *self.verifier, &pairs)? else { return Ok(()) };
+    /// Verifies the steps that a round has used so far. Even one without exchanges has used renamed classes.
+    ///
+    /// This may find irregular deliveries, so the classes must be inferred again before the round counts.
+    pub(super) fn verify_steps(&mut self, ledger: &mut Ledger<'a>, round: &mut Round<'_, '_>) -> Result<(), Stop> {
+        if self.exchanges.is_empty() || self.without == Some(Guard::SymmetricSteps) {
+            return Ok(());
+        }
+        let pairs = self.pairs();
+        let refuted = ledger.verify(&mut *self.verifier, &pairs)?;
+        let (_, classes) = round.words().shared();
+        self.verifier.take_irregular().into_iter().for_each(|irregular| classes.add_irregular(irregular));
+        let delivered = || round.words().irregularity().filter(|_| self.without != Some(Guard::IrregularDeliveries));
+        let Some(refuted) = refuted.or_else(delivered) else { return Ok(()) };
         self.exchanges.retain(|(pair, _)| *pair != refuted);
+        // The next classes need the irregular deliveries under the remaining exchanges.
+        self.verifier = verifier(ledger, Preserved::NodeSteps);
         Err(Stop::Asymmetry)
     }
 
-    /// Verifies all that a round with these properties has used. Returns those for which it was not sound.
-    pub(super) fn verify_round(&mut self, ledger: &mut Ledger<'_>, premises: &mut Premises<'_>, judged: PropertySet) -> Result<PropertySet, Stop> {
-        if premises.conditions.is_some() && self.without != Some(Guard::SymmetricRecords) {
-            let mut records: Vec<_> = premises.records.keys().copied().collect();
+    /// Also verifies the history and the conditions. Returns the properties for which the round was not sound.
+    pub(super) fn verify_round(
+        &mut self,
+        ledger: &mut Ledger<'a>,
+        round: &mut Round<'_, '_>,
+        judged: PropertySet,
+    ) -> Result<PropertySet, Stop> {
+        if round.premises().conditions.is_some() && self.without != Some(Guard::SymmetricRecords) {
+            let mut records: Vec<_> = round.premises().records.keys().copied().collect();
             records.sort_unstable();
             records.into_iter().for_each(|(history, facts)| self.verifier.add_record(history, facts));
         }
-        // Even a round without exchanges has used renamed classes.
-        self.verify_steps(ledger)?;
+        self.verify_steps(ledger, round)?;
         let mut unsound = PropertySet::EMPTY;
-        let conditions = premises.conditions.as_mut().filter(|_| self.without != Some(Guard::SymmetricConditions));
+        let conditions =
+            round.premises().conditions.as_mut().filter(|_| self.without != Some(Guard::SymmetricConditions));
         let Some(conditions) = conditions else { return Ok(unsound) };
         let used: Vec<_> = self.exchanges_for(judged).into_iter().map(|it| self.exchanges[usize::from(it)].0).collect();
         if ledger.exchange_seen_by_conditions(&mut **conditions, judged, &used)?.is_none() {
@@ -95,4 +122,8 @@ impl<'a> Symmetry<'a> {
         }
         Ok(unsound)
     }
+}
+
+fn verifier<'a>(ledger: &Ledger<'a>, preserved: Preserved) -> Box<dyn SymmetryVerifier + 'a> {
+    ledger.system().symmetry_verifier(preserved).expect("the system has nodes")
 }

@@ -69,7 +69,15 @@ impl<'a> Tables<'a> {
         cache.channels.resize(node_count * node_count, Vec::new());
         cache.column_counts.resize(node_count, 0);
         let images = Images::new(system, Vec::new());
-        Self { system, node_count, cache, images, message_images: Vec::new(), taken_facts: Numbered::default(), without: None }
+        Self {
+            system,
+            node_count,
+            cache,
+            images,
+            message_images: Vec::new(),
+            taken_facts: Numbered::default(),
+            without: None,
+        }
     }
 
     /// Empty tables in which each of these pairs of nodes may change places.
@@ -212,7 +220,8 @@ impl<'a> Tables<'a> {
             sender: sender as u32,
             message,
             column,
-            place: channel.len() as u32, orbit
+            place: channel.len() as u32,
+            orbit,
         });
         channel.push(message_id);
         self.cache.column_counts[node] += 1;
@@ -254,7 +263,8 @@ impl<'a> Tables<'a> {
     pub(super) fn bytes(&self) -> usize {
         self.cache.computed_count as usize * 2 * size_of::<u32>()
             + self.cache.steps.len() * 128
-            + self.cache.lists.len() * 64 + self.images.bytes()
+            + self.cache.lists.len() * 64
+            + self.images.bytes()
     }
 }
 

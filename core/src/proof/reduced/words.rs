@@ -6,7 +6,6 @@ use rustc_hash::FxHashMap;
 use smallvec::SmallVec;
 
 use super::classes::Classes;
-use super::groups::{Group, groups};
 use super::guards::Guard;
 use super::images::{Exchange, mixed};
 use super::tables::{MessageId, Tables, is_answer};
@@ -87,8 +86,10 @@ impl<'r, 'a> Words<'r, 'a> {
             bundles: Numbered::default(),
             added: FxHashMap::default(),
             paid: FxHashMap::default(),
-            judged, recorded_facts: FxHashMap::default(),
-            heap_bytes: 0, work: 0,
+            judged,
+            recorded_facts: FxHashMap::default(),
+            heap_bytes: 0,
+            work: 0,
             is_endless: false,
         }
     }
@@ -97,9 +98,16 @@ impl<'r, 'a> Words<'r, 'a> {
         self.tables
     }
 
-    /// See [`groups`].
-    pub(super) fn groups(&mut self, properties: PropertySet) -> Vec<Group> {
-        groups(self.tables, self.classes, properties)
+    /// What outlives the round.
+    pub(super) fn shared(&mut self) -> (&mut Tables<'a>, &mut Classes) {
+        (self.tables, self.classes)
+    }
+
+    /// Two nodes whose exchange does not preserve the delivery of a message in some inbox.
+    pub(super) fn irregularity(&self) -> Option<[usize; 2]> {
+        self.all.iter().find_map(|(_, slot, inbox)| {
+            inbox.iter().find_map(|it| self.classes.irregularity(*slot, self.tables.receipt(*it)))
+        })
     }
 
     /// Whether [`answer`](Self::answer) has given up.
@@ -241,7 +249,8 @@ impl<'r, 'a> Words<'r, 'a> {
         let (node, slot, _) = self.all[word as usize];
         let facts = self.tables.step(step).facts.and_then(|facts| self.recorded(facts));
         let taken = self.tables.step(step);
-        let is_seen = || self.tables.system().is_seen_by(self.readers(Guard::GroupReadings), node as usize, [slot, taken.word]);
+        let is_seen =
+            || self.tables.system().is_seen_by(self.readers(Guard::GroupReadings), node as usize, [slot, taken.word]);
         let is_visible = facts.is_some() || taken.is_visible && !self.judged.is_empty() && is_seen();
         // Another node may need the budget before this one takes its next step.
         let refunds = taken.costs.iter().any(|(_, change)| *change > 0) && !self.tables.lacks(Guard::Refunds);

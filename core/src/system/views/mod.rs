@@ -10,4 +10,4 @@ pub use conditions::{ConditionVerifier, Verification};
 pub use feature::Feature;
 pub use nodes::{Cause, Delivery, EventSystem, Faults, Handling, NodeLife, NodeStep, NodeSystem, Receipt};
 pub use star::{Budgets, Centre, Echo, Forgetting, FreeTimeouts, Owed, Part, StarMove, StarRow, StarSystem};
-pub use symmetry::{Preserved, SymmetryVerifier, Unverified, VerifierPoll};
+pub use symmetry::{Irregular, Preserved, SymmetryVerifier, Unverified, VerifierPoll};

@@ -22,7 +22,7 @@ pub(in crate::cluster::verify) fn not_symmetric(
     should_continue: GoOn<'_>,
 ) -> Option<String> {
     let pairs: Vec<_> = group.groups.iter().flat_map(|it| it.windows(2)).map(|pair| [pair[0], pair[1]]).collect();
-    let mut verifier = Verifier::new(judge.graphs(), Preserved::Steps);
+    let mut verifier = Verifier::new(judge.words(), Preserved::Steps);
     let wrong = match verifier.verify(&pairs, &mut |_, _| should_continue()) {
         Ok(()) => misnamed(&mut verifier.names, group, log),
         Err(Unverified::Refuted { sentence, .. }) => Some(sentence),

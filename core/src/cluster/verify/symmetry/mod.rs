@@ -12,16 +12,19 @@ mod calls;
 mod declared;
 mod names;
 
+use std::ops::Range;
+
 use rustc_hash::FxHashMap;
 
 use self::calls::Call;
 pub(super) use self::calls::run;
 pub(super) use self::declared::{described, not_symmetric};
-use self::names::Names;
+use self::names::{Exchange, Names};
 use crate::cluster::nodes::{Logged, NodeGraphs, entries};
+use crate::cluster::words::Words;
 use crate::parallel;
 use crate::store::Numbered;
-use crate::system::{Preserved, SymmetryVerifier, Unverified, VerifierPoll, Word};
+use crate::system::{Irregular, Preserved, SymmetryVerifier, Unverified, VerifierPoll, Word};
 
 /// The most calls whose values are renamed together. The first batches are smaller, because most differences show early.
 const BATCH_MAX: usize = 1 << 10;
@@ -29,8 +32,11 @@ const BATCH_MAX: usize = 1 << 10;
 const POLL_WORK: u64 = 1 << 16;
 /// The calls that a thread takes at once.
 const CHUNK: usize = 16;
+/// Bounds the memory of the list of irregular deliveries.
+const IRREGULAR_MAX: usize = 1 << 20;
 
 pub(crate) struct Verifier<'a> {
+    words: &'a Words,
     graphs: &'a NodeGraphs,
     preserved: Preserved,
     names: Names<'a>,
@@ -41,6 +47,7 @@ pub(crate) struct Verifier<'a> {
     records: Vec<(Word, u32)>,
     /// The calls that have passed, [as bits](Call::as_bit).
     passed: FxHashMap<Call, u64>,
+    irregular: Vec<Irregular>,
 }
 
 /// Whole orbits of calls.
@@ -49,11 +56,15 @@ struct CallOrbits {
     calls: Numbered<Call>,
     /// By call and exchange: the index of the image.
     images: Vec<u32>,
+    /// By orbit: the indices of its calls.
+    ranges: Vec<Range<usize>>,
 }
 
 impl<'a> Verifier<'a> {
-    pub(crate) fn new(graphs: &'a NodeGraphs, preserved: Preserved) -> Self {
+    pub(crate) fn new(words: &'a Words, preserved: Preserved) -> Self {
+        let graphs = words.graphs();
         Self {
+            words,
             graphs,
             preserved,
             names: Names::new(graphs, &[]),
@@ -61,6 +72,7 @@ impl<'a> Verifier<'a> {
             query_count: 0,
             records: Vec::new(),
             passed: FxHashMap::default(),
+            irregular: Vec::new(),
         }
     }
 
@@ -117,7 +129,8 @@ impl<'a> Verifier<'a> {
         if self.passed.get(&key).is_some_and(|bits| bits & bit != 0) {
             return Ok(());
         }
-        let mut done = orbits.calls.len();
+        let start = orbits.calls.len();
+        let mut done = start;
         orbits.calls.insert(call);
         while let Some(&call) = orbits.calls.get_index(done) {
             for exchange in self.names.exchanges() {
@@ -129,6 +142,7 @@ impl<'a> Verifier<'a> {
                 self.report(0, orbits, poll)?;
             }
         }
+        orbits.ranges.push(start..done);
         Ok(())
     }
 
@@ -144,18 +158,37 @@ impl<'a> Verifier<'a> {
             answers.extend(parallel::map(calls.chunks(CHUNK), run).into_iter().flatten());
             self.report(calls.len() as u64 * self.graphs.call_work(), orbits, poll)?;
         }
-        for ((call, answer), images) in calls.iter().zip(&answers).zip(orbits.images.chunks(exchanges.len())) {
-            for (exchange, image) in exchanges.iter().zip(images) {
-                if !answer.is_renamed_to(&answers[*image as usize], self.graphs, exchange.images()) {
-                    return Err(call.refutation(names, exchange));
-                }
-            }
+        let difference = |ix: usize| {
+            let mut images = exchanges.iter().zip(&orbits.images[ix * exchanges.len()..]);
+            let differing = images
+                .find(|(it, image)| !answers[ix].is_renamed_to(&answers[**image as usize], self.graphs, it.images()));
+            differing.map(|(exchange, _)| (calls[ix], exchange))
+        };
+        for orbit in orbits.ranges.drain(..) {
+            let Some((call, exchange)) = orbit.clone().find_map(difference) else { continue };
+            let listed: Option<Vec<_>> = calls[orbit].iter().map(|call| self.as_irregular(*call, exchange)).collect();
+            self.irregular.extend(listed.ok_or_else(|| call.refutation(names, exchange))?);
+        }
+        for call in calls {
             let (key, bit) = call.as_bit();
             *self.passed.entry(key).or_default() |= bit;
         }
         orbits.calls.clear();
         orbits.images.clear();
         Ok(())
+    }
+
+    /// `None` if a difference in this call refutes the exchange.
+    fn as_irregular(&self, call: Call, exchange: &Exchange) -> Option<Irregular> {
+        let (Call::Deliver { state, message }, Preserved::NodeSteps) = (call, self.preserved) else { return None };
+        let (node, state) = self.names.value(state).at_node();
+        // A search does not know which corrupted payloads it has delivered.
+        let is_listed = !self.graphs.rules().targets().corrupting[node] && self.irregular.len() < IRREGULAR_MAX;
+        is_listed.then(|| Irregular {
+            receipt: (node as u32, self.names.value(message).number()),
+            word: self.words.intern(node, state, Box::default()),
+            pair: exchange.pair(),
+        })
     }
 
     fn calls_per_poll(&self) -> usize {
@@ -173,17 +206,21 @@ impl SymmetryVerifier for Verifier<'_> {
         self.records.push((history, facts));
     }
 
+    fn take_irregular(&mut self) -> Vec<Irregular> {
+        std::mem::take(&mut self.irregular)
+    }
+
     fn verify(&mut self, pairs: &[[usize; 2]], poll: VerifierPoll<'_>) -> Result<(), Unverified> {
         if pairs.is_empty() {
             self.records.clear();
             return Ok(());
         }
         // Only a verification that has passed is put back, so a failed or cancelled one leaves nothing half done.
-        let mut verifier = std::mem::replace(self, Self::new(self.graphs, self.preserved));
+        let mut verifier = std::mem::replace(self, Self::new(self.words, self.preserved));
         if !verifier.names.narrow(pairs) {
             let names = Names::new(self.graphs, pairs);
             names.compare_channels()?;
-            verifier = Self { names, records: verifier.records, ..Self::new(self.graphs, self.preserved) };
+            verifier = Self { names, records: verifier.records, ..Self::new(self.words, self.preserved) };
         }
         verifier.verify_new_calls(poll)?;
         *self = verifier;

@@ -40,6 +40,10 @@ pub(super) struct Exchange {
 }
 
 impl Exchange {
+    pub(super) fn pair(&self) -> [usize; 2] {
+        self.pair
+    }
+
     /// The new id of each node.
     pub(super) fn images(&self) -> &[u8] {
         &self.images
