@@ -6,9 +6,8 @@ use serde::Deserialize;
 
 use super::surroundings::{Connection, DefaultTiming, RolePair};
 use super::{Term, name};
-use crate::behaviour::Mark;
 use crate::model::{Budget, Defaults, DeviationCard, Domain, NetworkKind, ParamValue, Parameter, Time};
-use crate::system::{FairClass, Fairness, Lane, LaneKind, Level, PropertyCard, PropertyKind, PropertySet};
+use crate::system::{FairClass, Fairness, Lane, LaneKind, Level, Mark, PropertyCard, PropertyKind, PropertySet};
 
 /// Symmetry stores the number of a node in a byte.
 const NODES_MAX: usize = 255;
@@ -49,6 +48,8 @@ pub(crate) struct Declared {
     pub(crate) faults: Option<serde_json::Value>,
     /// Phrases for the bounds that the model itself sets.
     pub(crate) not_explored: Vec<String>,
+    /// What its parameters assume away, each with the options of a check that shows the failure.
+    pub(crate) idealises: Vec<[String; 2]>,
     /// Code that treats symmetric nodes in an order. A symmetry that does not hold is reported with it.
     pub(crate) asymmetries: Vec<String>,
     pub(crate) properties: Vec<Condition>,
@@ -229,6 +230,10 @@ impl Declared {
     /// The length of a tick in milliseconds and the last tick, if nodes read their clocks.
     pub(crate) fn clock(&self) -> Option<(u32, u32)> {
         self.timing.as_ref().filter(|timing| timing.last_tick > 0).map(|timing| (timing.tick_ms, timing.last_tick))
+    }
+
+    pub(crate) fn finer_ticks_ms(&self) -> &[u32] {
+        self.timing.as_ref().map_or(&[], |timing| &timing.finer_ticks_ms)
     }
 
     pub(crate) fn has_pool(&self, one: &str, other: &str) -> bool {

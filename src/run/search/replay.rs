@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::context::Context;
+use super::settle::Settled;
 use crate::cluster::Instance;
 use crate::engine::{Method, Path};
 use crate::model::{Environment, NoOpDelivery, Refusal};
@@ -26,6 +27,7 @@ pub(super) struct ReplayedRun {
 pub(super) fn replay(
     context: &Context<'_>,
     searched: Box<dyn Explain>,
+    settled: &Settled,
     outcome: &mut CheckOutcome,
 ) -> Result<Vec<ReplayedRun>, CheckConclusion> {
     let Context { check, entry, .. } = *context;
@@ -42,7 +44,7 @@ pub(super) fn replay(
             return ReplayedRun {
                 system: Arc::clone(own),
                 path,
-                instance: instance_of(search.method, &check.instance),
+                instance: instance_of(search.method, settled.instance_of(property_ix).unwrap_or(&check.instance)),
             };
         }
         if !Arc::ptr_eq(&searched, &whole) {

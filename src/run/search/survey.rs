@@ -8,9 +8,9 @@ use crate::run::checked::CheckOutcome;
 use crate::run::confirm::faults::TakenSteps;
 use crate::run::confirm::invariants::falsified;
 use crate::run::interrupt::Until;
-use crate::run::warning::{Warning, cut_runs, is_proved, warnings_of};
+use crate::run::warning::{Warning, is_proved, warnings_of};
 use crate::running::attempt;
-use crate::system::{Breakdown, Caveat, Omissions};
+use crate::system::{Breakdown, Caveat, CaveatKind, Omissions};
 
 /// What the system says, and a later step must weigh.
 pub(super) struct Remarks {
@@ -29,8 +29,9 @@ pub(super) fn survey(context: &Context<'_>, built: &Built<'_>, decided: Decided)
     let progress_in_time = Until::new(progress, context.deadline());
 
     let mut warnings = warnings_of(check, entry, system, &decided, &progress_in_time);
-    let Omissions { not_explored, notes, raised, cutting } = decided.omissions(system);
-    warnings.extend(cut_runs(&cutting, properties, decided.decisions()));
+    let Omissions { not_explored, notes, mut raised } = decided.omissions(system);
+    // `settle` has confirmed these.
+    raised.retain(|caveat| caveat.kind() != CaveatKind::BoundReached);
     let mut outcome = CheckOutcome::new(properties.to_vec(), built.expected.clone(), decided.into_decisions());
     let decisions = &outcome.decisions;
 

@@ -25,6 +25,8 @@ struct Analysis {
     /// Where time stands still, if it does.
     standstill: Option<String>,
     second: Option<SearchRun>,
+    /// See [`SearchRun::starved`].
+    starved: PropertySet,
 }
 
 impl<'a> Search<'a> {
@@ -78,7 +80,7 @@ impl<'a> Search<'a> {
             }
             Ended::Stopped | Ended::Cut(_) => None,
         };
-        let Analysis { mut pending, skipped, standstill, second } = analysis;
+        let Analysis { mut pending, skipped, standstill, second, starved } = analysis;
         if second.is_none() {
             // A limit may have ended the analysis just after a finding.
             pending = pending.filter(|ix| findings[ix].is_none());
@@ -91,6 +93,7 @@ impl<'a> Search<'a> {
         self.statistics.elapsed_us = self.elapsed_us();
         let first = SearchRun {
             graph_cut,
+            starved,
             unsound: refused,
             ..self.into_run(ended, preserved.without(pending).without(skipped))
         };
@@ -116,7 +119,13 @@ impl<'a> Search<'a> {
 
     fn into_run(self, ended: Ended, answers: PropertySet) -> SearchRun {
         let effort = Effort { calls: self.system.calls(), ..self.effort };
-        SearchRun { subtotals: self.subtotals, effort, ..SearchRun::new(Method::Full, ended, answers, self.statistics) }
+        let has_presumed_answer = self.system.shortcuts().has_presumed_answer;
+        SearchRun {
+            subtotals: self.subtotals,
+            effort,
+            has_presumed_answer,
+            ..SearchRun::new(Method::Full, ended, answers, self.statistics)
+        }
     }
 
     /// What the search has found so far, with these paths.
@@ -211,6 +220,9 @@ impl<'a> Search<'a> {
             };
             for property_ix in live.iter() {
                 let finding = liveness::decide(&graph, property_ix, self.fairness(property_ix), &watch)?;
+                if graph.take_starved_run() {
+                    analysis.starved = analysis.starved.with(property_ix);
+                }
                 let is_wanted = self.settings.paths != Paths::None;
                 findings[property_ix] =
                     finding.map(|Finding { depth, path }| Finding { depth, path: path.filter(|_| is_wanted) });
