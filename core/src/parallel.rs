@@ -21,12 +21,6 @@ thread_local! {
 /// # Panics
 /// If the threads cannot be started.
 pub(crate) fn with_threads<T: Send>(count: usize, work: impl FnOnce() -> T + Send) -> T {
-    struct Restore(bool);
-    impl Drop for Restore {
-        fn drop(&mut self) {
-            IS_ALONE.set(self.0);
-        }
-    }
     if count > 1 {
         let region = Region::current();
         return rayon::ThreadPoolBuilder::new()
@@ -34,6 +28,17 @@ pub(crate) fn with_threads<T: Send>(count: usize, work: impl FnOnce() -> T + Sen
             .build()
             .expect("threads can be started")
             .install(|| region.enter(work));
+    }
+    alone(work)
+}
+
+/// Runs `work`, whose loops stay on this thread.
+pub(crate) fn alone<T>(work: impl FnOnce() -> T) -> T {
+    struct Restore(bool);
+    impl Drop for Restore {
+        fn drop(&mut self) {
+            IS_ALONE.set(self.0);
+        }
     }
     let _restore = Restore(IS_ALONE.replace(true));
     work()

@@ -66,7 +66,8 @@ impl<'a> Ledger<'a> {
 
     /// Runs a search until it ends, or until a limit cancels it between two calls of the model.
     pub fn run(mut self, search: impl FnOnce(&mut Self) -> Result<(), StopReason>) -> Proof {
-        let ended = crate::cancel::within(None, || search(&mut self));
+        // The numbers of values must not depend on threads, because the work of a reduction depends on them.
+        let ended = crate::cancel::within(None, || crate::parallel::alone(|| search(&mut self)));
         Proof { cut: ended.map_or_else(|cancelled| Some(cancelled.into()), Result::err), ..self.proof }
     }
 

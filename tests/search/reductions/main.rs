@@ -7,6 +7,7 @@
 //! | `verdicts` | each search as a check runs it: its verdicts must agree, and its findings must replay |
 //! | `inspected` | the closer comparison of one reduction, which must fail without any one of its guards |
 //! | `reduced`, `commuting`, `decoupled` | what that comparison is for each |
+//! | `lopsided` | an election whose symmetry has one small flaw |
 //! | `manual` | the table of features against searches |
 //! | `asserted` | the same tests as a module of `quorate-core`, whose unit tests have debug assertions |
 //!
@@ -19,6 +20,7 @@ mod commuting;
 mod decoupled;
 mod generators;
 mod inspected;
+mod lopsided;
 mod manual;
 mod reduced;
 mod verdicts;

@@ -16,6 +16,9 @@ use crate::cluster::nodes::NodeState;
 use crate::model::judged_answers;
 use crate::system::{PropertyKind, Vacuity, Word};
 
+/// A condition about linearizability shows that within so many histories.
+const EARLY_HISTORIES: usize = 1 << 12;
+
 /// See [`TransitionSystem::vacuity`](crate::system::TransitionSystem::vacuity).
 pub(crate) fn vacuity(judge: &Judge, property_ix: usize) -> Option<Vacuity> {
     let conditions = &judge.conditions;
@@ -76,6 +79,7 @@ fn is_constant(judge: &Judge, condition: &CachedCondition, start: &[Word]) -> bo
 /// such as those without calls.
 fn has_no_answer(judge: &Judge, condition: &CachedCondition) -> bool {
     let answers = |history| judged_answers(|| drop(judge.evaluate(condition.ix, View::History(history))));
-    let mut counts = judge.graphs().histories().filter_map(answers).peekable();
-    counts.peek().is_some() && counts.all(|count| count == 0)
+    // Most conditions never look for one, and evaluating them all again can take longer than the search.
+    judge.graphs().histories().take(EARLY_HISTORIES).any(|history| answers(history).is_some())
+        && judge.graphs().histories().filter_map(answers).all(|count| count == 0)
 }

@@ -5,6 +5,8 @@
 //!
 //! An import from other graphs of the same instance translates a state as a renaming does, so it is here too.
 
+use std::sync::atomic::Ordering;
+
 use super::NodeGraphs;
 use super::graph::Sent;
 use super::journal::{Logged, Renamed};
@@ -13,6 +15,13 @@ use super::state::{Life, NodeState, OpenChoice, SetTimer, Timers, set_timer};
 use crate::behaviour::Kind;
 use crate::cluster::rules::{Group, IDENTITY};
 use crate::system::Word;
+
+/// The two members that get new ids, if no others do.
+fn exchanged_pair(images: &[u8]) -> Option<[u32; 2]> {
+    let mut moved = (0..).zip(images).filter(|(node, image)| *node != u32::from(**image)).map(|(node, _)| node);
+    let pair = [moved.next()?, moved.next()?];
+    moved.next().is_none().then_some(pair)
+}
 
 impl NodeGraphs {
     /// The new id of each member after two have changed places.
@@ -25,8 +34,7 @@ impl NodeGraphs {
     /// A renamed value of the behaviour. The results of exchanges are kept, because verification needs each many times.
     pub(crate) fn rename(&self, kind: Kind, number: u32, images: &[u8]) -> u32 {
         let rename = || self.behaviour.rename(kind, number, images);
-        let mut moved = (0..).zip(images).filter(|(node, image)| *node != u32::from(**image)).map(|(node, _)| node);
-        let [Some(one), Some(other), None] = [moved.next(), moved.next(), moved.next()] else { return rename() };
+        let Some([one, other]) = exchanged_pair(images) else { return rename() };
         let pair = one * images.len() as u32 + other;
         self.exchanged.get_or_compute(number, pair * Kind::ALL.len() as u32 + kind as u32, rename)
     }
@@ -132,7 +140,14 @@ impl NodeGraphs {
 
     /// The same for a history.
     pub(crate) fn history_under(&self, images: &[u8], history: Word) -> Word {
-        self.histories.intern(self.rename(Kind::History, self.history(history), images))
+        let rename = || self.histories.intern(self.rename(Kind::History, self.history(history), images));
+        // Each condition asks for all images of all histories, so those of one history share a line of the cache.
+        let Some([node, _]) = exchanged_pair(images).filter(|[one, other]| one + 1 == *other) else { return rename() };
+        let cell = self.exchanged_histories.cell(history as usize * images.len() + node as usize);
+        if cell.load(Ordering::Acquire) == 0 {
+            cell.store(rename() + 1, Ordering::Release);
+        }
+        cell.load(Ordering::Relaxed) - 1
     }
 
     /// The same for the facts of an effect.

@@ -18,7 +18,7 @@ mod queries;
 mod saved;
 mod state;
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use hashbrown::HashMap;
@@ -41,7 +41,7 @@ use super::rules::{Channel, Rules};
 use crate::behaviour::{Behaviour, Input, Reaction};
 use crate::refusal::{Breakdown, Refusal};
 use crate::running;
-use crate::store::Interner;
+use crate::store::{Chunks, Interner};
 use crate::store::memo::PairMemo;
 use crate::system::Word;
 
@@ -69,6 +69,8 @@ pub(crate) struct NodeGraphs {
     recorded: PairMemo,
     /// (value, its kind and two nodes) -> the value after these have changed places, by numbers in the behaviour.
     exchanged: PairMemo,
+    /// By history and node: 1 more than the history after the node has changed places with the next one, or 0.
+    exchanged_histories: Chunks<AtomicU32>,
     journal: Journal,
     queries: Queries,
     /// Number of calls of handlers.
@@ -97,7 +99,7 @@ impl NodeGraphs {
             histories: Interner::default(),
             facts: Interner::default(),
             recorded: PairMemo::default(),
-            exchanged: PairMemo::default(),
+            exchanged: PairMemo::default(), exchanged_histories: Chunks::default(),
             journal: Journal::default(),
             queries: Queries::default(),
             calls: AtomicU64::new(0),
@@ -264,7 +266,7 @@ impl NodeGraphs {
     /// Size of the tables in bytes, excluding heap memory owned by the values.
     pub(crate) fn bytes(&self) -> usize {
         let nodes: usize = self.nodes.iter().map(NodeGraph::bytes).sum();
-        let histories = self.histories.bytes() + self.facts.bytes() + self.recorded.bytes();
+        let histories = self.histories.bytes() + self.facts.bytes() + self.recorded.bytes() + self.exchanged_histories.bytes();
         let values = self.behaviour.data().bytes() + self.lists.bytes() + self.journal.bytes() + self.exchanged.bytes();
         nodes + histories + values + self.real_reactions().allocation_size()
     }

@@ -15,7 +15,7 @@ pub(super) type Exchange = u8;
 /// A wrong `Rename` may have images without end.
 const ORBIT_MAX: usize = 1 << 16;
 /// The work of renaming one value, in steps of the full search.
-const RENAME_WORK: u64 = 40;
+const RENAME_WORK: u64 = 20;
 const UNKNOWN: u32 = u32::MAX;
 
 /// Ends the use of symmetry at an orbit that is too large.

@@ -28,6 +28,7 @@
 //! |---|---|
 //! | `tables` | the steps of each slot, and the messages |
 //! | `bursts`, `learning` | random walks on these tables; those before the first round |
+//! | `novelty` | rounds that only scout the graphs |
 //! | `growth` | handlers that count duplicates, with which the search would never end |
 //! | `classes` | the graph of each node, and the classes of messages that follow from it |
 //! | `words` | slots with inboxes, and their steps |
@@ -46,6 +47,7 @@ mod growth;
 mod guards;
 mod images;
 mod learning;
+mod novelty;
 mod orbits;
 mod prover;
 mod replay;

@@ -6,7 +6,7 @@ use super::guards::Guard;
 use super::learning::{learn, probe};
 use super::replay::{events, replay};
 use super::round::{Round, Unconfirmed};
-use super::symmetry::{Stop, Symmetry};
+use super::symmetry::{Stop, Symmetry, likely_pairs};
 use super::tables::Tables;
 use super::words::Words;
 use crate::engine::StopReason;
@@ -29,16 +29,24 @@ const UNVERIFIED_FACTOR: u64 = 64;
 pub(super) struct Tuning {
     pub(super) without: Option<Guard>,
     pub(super) walks_max: u64,
+    pub(super) scouts_max: usize,
     /// The work that a round may always take.
     pub(super) round_work_min: u64,
 }
 
 pub(super) fn prove(ledger: &mut Ledger<'_>) -> Result<(), StopReason> {
-    let tuning = Tuning { without: None, walks_max: 2_000, round_work_min: 1 << 22 };
+    let tuning = Tuning { without: None, walks_max: 2_000, scouts_max: 2, round_work_min: 1 << 22 };
     let nodes = ledger.system().nodes().expect("the search applies");
+    // The initial state.
+    ledger.statistics().distinct = 1;
+    probe(ledger, &*nodes)?;
+    let with_symmetry = || {
+        let pairs = likely_pairs(ledger, &*nodes)?;
+        prove_with(ledger, &*nodes, pairs, tuning)
+    };
     // The user has not asked for symmetry, so a renaming that panics or has no end must not cost the proof.
     if !nodes.exchanges().is_empty()
-        && let Ok(ended) = running::attempt(|| prove_with(ledger, &*nodes, nodes.exchanges(), tuning))
+        && let Ok(ended) = running::attempt(with_symmetry)
     {
         return ended;
     }
@@ -52,11 +60,8 @@ pub(super) fn prove_with(
     pairs: Vec<[usize; 2]>,
     tuning: Tuning,
 ) -> Result<(), StopReason> {
-    // The initial state.
-    ledger.statistics().distinct = 1;
-    probe(ledger, nodes)?;
     let property_count = ledger.system().properties().len();
-    let mut symmetry = Symmetry::new(ledger, nodes, pairs, tuning.without)?;
+    let mut symmetry = Symmetry::new(ledger, nodes, pairs, tuning.without);
     loop {
         let mut prover = Prover {
             ledger,
@@ -106,7 +111,7 @@ impl<'a> Prover<'_, 'a> {
         self.reported_work = tables.work() + classes.work();
         self.infer((tables, classes))?;
         // Without its assumptions a system may be infinite.
-        let plain_work = if nodes.has_assumptions() { 0 } else { self.complete_graphs(tables, classes)? };
+        let plain_work = if nodes.has_assumptions() { 0 } else { self.learn_from_rounds(tables, classes, tuning)? };
 
         let mut work_max = tuning.round_work_min.max(PATIENCE * plain_work);
         self.decide(tables, classes, self.declared(), work_max)?;
@@ -132,11 +137,26 @@ impl<'a> Prover<'_, 'a> {
         self.ledger.open().without(self.built_in)
     }
 
-    /// Runs rounds without properties until one confirms its classes, and returns the work of that one.
-    fn complete_graphs<'t>(&mut self, tables: &mut Tables<'t>, classes: &mut Classes) -> Result<u64, Stop>
+    /// Runs rounds without properties. If there are groups to choose among, the last is complete, and this returns its work.
+    fn learn_from_rounds<'t>(
+        &mut self,
+        tables: &mut Tables<'t>,
+        classes: &mut Classes,
+        tuning: Tuning,
+    ) -> Result<u64, Stop>
     where
         'a: 't,
     {
+        for _ in 0..tuning.scouts_max {
+            let mut round = self.round(tables, classes, PropertySet::EMPTY).scouting();
+            self.search(&mut round, PropertySet::EMPTY, u64::MAX)?;
+            if self.infer(round.words().shared())? {
+                break;
+            }
+        }
+        if groups(tables, classes, self.declared()).len() <= 1 {
+            return Ok(0);
+        }
         loop {
             let mut round = self.round(tables, classes, PropertySet::EMPTY);
             self.search(&mut round, PropertySet::EMPTY, u64::MAX)?;
@@ -167,7 +187,6 @@ impl<'a> Prover<'_, 'a> {
             match ending {
                 Ending::Complete(unexplained) if was_exact => {
                     let sound = judged.without(self.symmetry.verify_round(self.ledger, &mut round, judged)?);
-                    eprintln!("DBG {:?} verified", dbg_time());
                     if self.infer(round.words().shared())? {
                         self.has_judged_built_in |= self.built_in.without(sound).is_empty();
                         self.ledger.note_skipped_facts(round.tables().system().has_skipped_facts());
@@ -193,14 +212,6 @@ impl<'a> Prover<'_, 'a> {
     /// Returns whether the last round has used the right classes.
     fn infer(&mut self, (tables, classes): (&mut Tables<'_>, &mut Classes)) -> Result<bool, StopReason> {
         self.ledger.enter(Stage::Learning);
-        eprintln!(
-            "DBG {:?} infer edges {} msgs {} tables {} classes {}",
-            dbg_time(),
-            classes.edge_count(),
-            tables.message_count(),
-            tables.work(),
-            classes.work()
-        );
         classes.infer(tables, &mut |tables, classes| {
             self.report(tables.work() + classes.work(), 0, || tables.bytes() + classes.bytes())
         })
@@ -208,7 +219,6 @@ impl<'a> Prover<'_, 'a> {
 
     fn search(&mut self, round: &mut Round<'_, '_>, judged: PropertySet, mut work_max: u64) -> Result<Ending, Stop> {
         self.ledger.enter(Stage::Searching);
-        eprintln!("DBG {:?} begin tables {}", dbg_time(), round.tables().work());
         let purpose = Some(judged.without(self.built_in)).filter(|it| !it.is_empty()).unwrap_or(PropertySet::ALL);
         let mut tries = vec![0; self.failed_counts.len()];
         let mut evaluated = judged;
@@ -262,18 +272,6 @@ impl<'a> Prover<'_, 'a> {
                 break Ending::Complete(judged.filter(|ix| tries[ix] > 0));
             }
         };
-        eprintln!(
-            "DBG {:?} round {:?} work {} {:?}",
-            dbg_time(),
-            round.counts(),
-            round.work(),
-            judged
-                .without(self.built_in)
-                .iter()
-                .take(4)
-                .map(|ix| &self.ledger.system().properties()[ix].name)
-                .collect::<Vec<_>>()
-        );
         self.work += round.work();
         Ok(ending)
     }
@@ -306,12 +304,4 @@ impl<'a> Prover<'_, 'a> {
         }
         Ok(())
     }
-}
-
-// DBG
-fn dbg_time() -> f64 {
-    std::fs::read_to_string("/proc/thread-self/schedstat")
-        .ok()
-        .and_then(|s| s.split(' ').next()?.parse::<u64>().ok())
-        .map_or(0., |n| (n / 10_000_000) as f64 / 100.)
 }

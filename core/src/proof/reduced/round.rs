@@ -1,10 +1,11 @@
 //! One search with fixed classes.
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::antichain::Antichain;
 use super::guards::Guard;
 use super::images::Exchange;
+use super::novelty::Novelty;
 use super::orbits::{Orbits, Renaming};
 use super::replay::Wanted;
 use super::tables::{Tables, is_affordable, pay};
@@ -50,6 +51,8 @@ pub(super) struct Round<'r, 'a> {
     words: Words<'r, 'a>,
     states: Antichain,
     orbits: Orbits,
+    /// Set if the round only scouts.
+    novelty: Option<Novelty>,
     premises: Premises<'a>,
     /// What the expanded node reaches by steps that wait, beginning with its own word: (word, index in `budgets`).
     waiting: Numbered<(Word, u32)>,
@@ -57,6 +60,8 @@ pub(super) struct Round<'r, 'a> {
     budgets: Vec<State>,
     /// For each waiting word but the first: the index of the one before it, and the step from there.
     ways: Vec<(usize, u32)>,
+    /// The steps from waiting words so far: (step, the word after it, index of the budgets before it).
+    taken: FxHashSet<(u32, Word, u32)>,
     successors: Vec<Successor>,
     generated: u64,
     work: u64,
@@ -80,14 +85,21 @@ impl<'r, 'a> Round<'r, 'a> {
             ),
             words,
             orbits: Orbits::new(exchanges),
+            novelty: None,
             premises: Premises { records: FxHashMap::default(), conditions },
             waiting: Numbered::default(),
             budgets: Vec::new(),
             ways: Vec::new(),
+            taken: FxHashSet::default(),
             successors: Vec::new(),
             generated: 0,
             work: 0,
         }
+    }
+
+    /// Makes it a [scouting](super::novelty) round.
+    pub(super) fn scouting(self) -> Self {
+        Self { novelty: Some(Novelty::default()), ..self }
     }
 
     /// Stores the initial state.
@@ -116,7 +128,8 @@ impl<'r, 'a> Round<'r, 'a> {
             for Successor { state, is_visible, .. } in successors.drain(..) {
                 let mut image = State::from_slice(&state);
                 self.orbits.represent(&mut self.words, &mut image);
-                let is_new = self.states.insert(&self.words, &image, Some(number)).is_some();
+                let is_new = self.novelty.as_mut().is_none_or(|it| it.add(&self.words, &image, self.node_count))
+                    && self.states.insert(&self.words, &image, Some(number)).is_some();
                 self.work += if is_new { 16 } else { 4 };
                 // The state that covers this one has its slots and its history, and so its findings.
                 let open = if is_new { open } else { open.intersection(self.of_steps) };
@@ -152,9 +165,15 @@ impl<'r, 'a> Round<'r, 'a> {
         self.budgets.clear();
         self.budgets.push(State::from_slice(state));
         self.ways.clear();
+        self.taken.clear();
         let mut from = 0;
         while let Some(&(word, budgets_ix)) = self.waiting.get_index(from) {
             for step in &self.words.row(word).moves {
+                // Many waiting words lead to one word by one step, such as the last vote that is needed.
+                if from > 0 && step.word.is_some_and(|word| !self.taken.insert((step.step, word, budgets_ix))) {
+                    self.work += 1;
+                    continue;
+                }
                 let mut after = State::from_slice(&self.budgets[budgets_ix as usize]);
                 if !self.take(&mut after, node, word, step) {
                     continue;
@@ -285,6 +304,10 @@ impl<'r, 'a> Round<'r, 'a> {
     pub(super) fn bytes(&self) -> usize {
         // The tables of the system do not see the heap behind a history.
         let premises = 128 * self.premises.records.len() + self.premises.conditions.as_ref().map_or(0, |it| it.bytes());
-        self.states.bytes() + self.words.bytes() + self.orbits.bytes() + premises
+        self.states.bytes()
+            + self.words.bytes()
+            + self.orbits.bytes()
+            + premises
+            + self.novelty.as_ref().map_or(0, Novelty::bytes)
     }
 }

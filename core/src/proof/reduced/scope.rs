@@ -44,7 +44,8 @@ impl Reduction for Reduced {
 
 /// For tests: runs the search without a guard, and returns its result and its findings. `None` if it does not apply.
 ///
-/// It learns from one walk and puts off even small rounds, so that small systems take the paths of large ones.
+/// It learns from one walk, verifies nothing in advance, and puts off even small rounds. So small systems take
+/// the paths of large ones.
 pub fn inspect(
     system: &dyn Explain,
     open: PropertySet,
@@ -54,7 +55,7 @@ pub fn inspect(
     let fairness = FairnessOverride::default();
     let open = open.intersection(decidable(&Reduced, system, fairness).ok()?);
     let nodes = system.nodes()?;
-    let tuning = Tuning { without, walks_max: 1, round_work_min: 1 << 10 };
+    let tuning = Tuning { without, walks_max: 1, scouts_max: 0, round_work_min: 1 << 10 };
     let mut limit = WorkLimit::new(work_max);
     let ledger = Ledger::new(system, open, fairness, &mut limit);
     let proof = ledger.run(|ledger| prove_with(ledger, &*nodes, nodes.exchanges(), tuning));

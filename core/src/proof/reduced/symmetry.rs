@@ -33,14 +33,12 @@ pub(super) struct Symmetry<'a> {
 impl<'a> Symmetry<'a> {
     /// Keeps those of the pairs whose exchange leaves the initial state as it is. A path is replayed with the names of its
     /// last state, so it must start in the same state with any names.
-    ///
-    /// It must also preserve the calls so far, which is where most wrong guesses show.
     pub(super) fn new(
-        ledger: &mut Ledger<'a>,
+        ledger: &Ledger<'a>,
         nodes: &dyn NodeSystem,
         mut pairs: Vec<[usize; 2]>,
         without: Option<Guard>,
-    ) -> Result<Self, StopReason> {
+    ) -> Self {
         let mut start = nodes.start().0.into_vec();
         let history = start[nodes.node_count()];
         start.truncate(nodes.node_count());
@@ -51,13 +49,8 @@ impl<'a> Symmetry<'a> {
             image == start && nodes.exchanged_history(history, *pair) == history
         };
         pairs.retain(keeps_start);
-        while without != Some(Guard::SymmetricSteps)
-            && let Some(refuted) = ledger.verify(&mut *verifier(ledger, Preserved::Steps), &pairs)?
-        {
-            pairs.retain(|pair| *pair != refuted);
-        }
         let exchanges = pairs.into_iter().map(|pair| (pair, PropertySet::EMPTY)).collect();
-        Ok(Self { exchanges, verifier: verifier(ledger, Preserved::NodeSteps), without })
+        Self { exchanges, verifier: verifier(ledger, Preserved::NodeSteps), without }
     }
 
     /// The nodes of each exchange.
@@ -122,6 +115,15 @@ impl<'a> Symmetry<'a> {
         }
         Ok(unsound)
     }
+}
+
+/// The pairs of nodes whose exchange preserves the calls so far. Most wrong guesses show in the first few.
+pub(super) fn likely_pairs(ledger: &mut Ledger<'_>, nodes: &dyn NodeSystem) -> Result<Vec<[usize; 2]>, StopReason> {
+    let mut pairs = nodes.exchanges();
+    while let Some(refuted) = ledger.verify(&mut *verifier(ledger, Preserved::Steps), &pairs)? {
+        pairs.retain(|pair| *pair != refuted);
+    }
+    Ok(pairs)
 }
 
 fn verifier<'a>(ledger: &Ledger<'a>, preserved: Preserved) -> Box<dyn SymmetryVerifier + 'a> {

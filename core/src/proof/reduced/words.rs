@@ -142,6 +142,10 @@ impl<'r, 'a> Words<'r, 'a> {
         self.briefs[word as usize].slot
     }
 
+    pub(super) fn inbox(&self, word: Word) -> &[MessageId] {
+        &self.all[word as usize].2
+    }
+
     /// A state without its inboxes, which is one of the system.
     #[inline]
     pub(super) fn slots(&self, state: &[Word]) -> State {

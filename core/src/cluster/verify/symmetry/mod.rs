@@ -156,7 +156,7 @@ impl<'a> Verifier<'a> {
         for calls in calls.chunks(self.calls_per_poll()) {
             let run = |calls: &[Call]| calls.iter().map(|call| call.run(names, self.preserved)).collect::<Vec<_>>();
             answers.extend(parallel::map(calls.chunks(CHUNK), run).into_iter().flatten());
-            self.report(calls.len() as u64 * self.graphs.call_work(), orbits, poll)?;
+            self.report(calls.len() as u64 * self.call_work(), orbits, poll)?;
         }
         let difference = |ix: usize| {
             let mut images = exchanges.iter().zip(&orbits.images[ix * exchanges.len()..]);
@@ -191,8 +191,13 @@ impl<'a> Verifier<'a> {
         })
     }
 
+    /// A search runs compiled code twice, and stores its result.
+    fn call_work(&self) -> u64 {
+        self.graphs.call_work() / if self.graphs.behaviour().is_dynamic() { 1 } else { 3 }
+    }
+
     fn calls_per_poll(&self) -> usize {
-        (POLL_WORK / self.graphs.call_work()) as usize * parallel::thread_count()
+        (POLL_WORK / self.call_work()) as usize * parallel::thread_count()
     }
 
     fn report(&self, work: u64, orbits: &CallOrbits, poll: VerifierPoll<'_>) -> Result<(), Unverified> {

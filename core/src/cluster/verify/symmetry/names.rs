@@ -10,7 +10,7 @@ use crate::store::Numbered;
 use crate::system::{Unverified, VerifierPoll, Word};
 
 /// The work of renaming one value, in steps of the full search.
-const RENAME_WORK: u64 = 40;
+const RENAME_WORK: u64 = 20;
 /// The values that each thread renames between two polls.
 const POLL_VALUES: usize = 256;
 
