@@ -3,12 +3,22 @@
 //! Two messages of a channel are in one class at a slot if they have the same steps there and at every later slot. Only
 //! steps that were taken are edges, because giving every message to every slot does not end. But every message is *tried*
 //! at every slot of the graph, also where it never arrives.
+//!
+//! Under symmetry the graphs have all images of their edges. Messages are tried at one slot of each orbit, and its
+//! classes are renamed for the others. That is right if the calls which it saves give the renamed results. They are the
+//! images of calls that were made, so the verifier of symmetry makes and compares them before any proof counts.
+//!
+//! A call that differs from its images is *irregular*. That is common where a message never arrives: a proposer may
+//! prefer the first acceptor between two votes that exclude each other. Such a message gets a class of its own in the
+//! whole orbit, so nothing is assumed about it. It refutes the symmetry only if a round has it in an inbox there.
 
 use rustc_hash::FxHashMap;
 
+use super::guards::Guard;
+use super::images::Exchange;
 use super::tables::{MessageId, NO_STEPS, Tables};
 use crate::store::{Numbered, grown};
-use crate::system::Word;
+use crate::system::{Irregular, Receipt, Word};
 
 /// In a filter: the message has no effect any more.
 const DEAD: u32 = u32::MAX;
@@ -24,9 +34,11 @@ struct Slot {
     rank: Option<u32>,
     /// By sender: the filter in use. Empty if nothing is known.
     filters: Box<[u32]>,
+    /// By sender: the filter of the last inference, until the next round takes it.
+    inferred: Option<Box<[u32]>>,
     /// By sender: the filter by the steps of this slot alone.
     own_filters: Box<[u32]>,
-    /// A bit for each column: whether the filters have replaced or dropped that message since the last inference.
+    /// A bit for each column: whether the filters have replaced or dropped that message in this round.
     filtered: Vec<u64>,
 }
 
@@ -38,9 +50,16 @@ pub(super) struct Classes {
     /// A filter maps each place of a channel to the first place of its class, or to [`DEAD`].
     filters: Numbered<Box<[u32]>>,
     meets: FxHashMap<(u32, u32), u32>,
-    /// (node, slot, next slot), for edges whose symmetric images are not added yet.
-    new_edges: Vec<(usize, Word, Word)>,
+    /// ([sender, receiver], exchange, filter) -> the filter of the channel's image.
+    renamed: FxHashMap<([usize; 2], Exchange, u32), u32>,
+    /// (slot, message) -> the nodes whose exchange does not preserve its delivery.
+    irregular: FxHashMap<(Word, Receipt), [usize; 2]>,
     edge_count: usize,
+    /// The numbers of edges and messages at the last inference.
+    inferred_counts: Option<[usize; 2]>,
+    /// Its result.
+    were_right: bool,
+    work: u64,
 }
 
 impl Classes {
@@ -51,32 +70,72 @@ impl Classes {
             grown(slots, *start as usize, Slot::default).rank = Some(0);
         }
         let (filters, meets) = (Numbered::from_iter([Box::default()]), FxHashMap::default());
-        Self { slots, starts: starts.into(), filters, meets, new_edges: Vec::new(), edge_count: 0 }
+        Self {
+            slots,
+            starts: starts.into(),
+            filters,
+            meets,
+            renamed: FxHashMap::default(),
+            irregular: FxHashMap::default(),
+            edge_count: 0,
+            inferred_counts: None,
+            were_right: true,
+            work: 0,
+        }
     }
 
     pub(super) fn edge_count(&self) -> usize {
         self.edge_count
     }
 
-    /// Adds a step that was taken.
-    pub(super) fn add_edge(&mut self, node: usize, from: Word, to: Word) {
-        self.guess(node, from, to);
-        let next = &mut self.slots[node][from as usize].next;
-        if from != to && !next.contains(&to) {
-            next.push(to);
-            self.new_edges.push((node, from, to));
-            self.edge_count += 1;
+    /// Each edge: its node, and the slots before and after it.
+    pub(super) fn edges(&self) -> impl Iterator<Item = (usize, [Word; 2])> {
+        self.slots.iter().enumerate().flat_map(|(node, slots)| {
+            (0..).zip(slots).flat_map(move |(from, slot)| slot.next.iter().map(move |to| (node, [from, *to])))
+        })
+    }
+
+    /// Adds a step that was taken, and its images, which a search under symmetry leaves out.
+    pub(super) fn add_edge(&mut self, tables: &mut Tables<'_>, node: usize, from: Word, to: Word) {
+        let images = tables.images();
+        let mut ahead = Vec::new();
+        let mut edge = Some((node, from, to));
+        while let Some((node, from, to)) = edge {
+            self.guess(node, from, to);
+            let next = &mut self.slots[node][from as usize].next;
+            if from != to && !next.contains(&to) {
+                next.push(to);
+                self.edge_count += 1;
+                for exchange in images.exchanges() {
+                    let [(image, from), (_, to)] = [from, to].map(|slot| images.slot(node, slot, exchange));
+                    ahead.push((image, from, to));
+                    self.work += 1;
+                }
+            }
+            edge = ahead.pop();
         }
     }
 
     /// A slot that is new borrows the filters of the one before it, until [`infer`](Self::infer) has seen it.
-    pub(super) fn guess(&mut self, node: usize, from: Word, to: Word) {
+    fn guess(&mut self, node: usize, from: Word, to: Word) {
         let slots = &mut self.slots[node];
         grown(slots, from.max(to) as usize, Slot::default);
         if slots[to as usize].rank.is_none() {
             let Slot { rank, filters, .. } = &slots[from as usize];
             (slots[to as usize].rank, slots[to as usize].filters) = (Some(rank.unwrap_or(0) + 1), filters.clone());
         }
+    }
+
+    /// Gives a message a class of its own at a slot, from the next inference on.
+    pub(super) fn add_irregular(&mut self, Irregular { receipt, word, pair }: Irregular) {
+        self.irregular.insert((word, receipt), pair);
+        grown(&mut self.slots[receipt.0 as usize], word as usize, Slot::default).own_filters = Box::default();
+        self.inferred_counts = None;
+    }
+
+    /// The nodes whose exchange does not preserve a delivery, if it is irregular.
+    pub(super) fn irregularity(&self, slot: Word, receipt: Receipt) -> Option<[usize; 2]> {
+        self.irregular.get(&(slot, receipt)).copied()
     }
 
     /// The place of a slot in an order that most edges follow.
@@ -97,51 +156,69 @@ impl Classes {
         (first != DEAD).then(|| tables.channel(address.sender as usize, address.receiver as usize)[first as usize])
     }
 
-    /// Computes ranks and filters from the graphs. Returns whether all uses of the earlier filters were right, or
-    /// `None` as soon as `continues` returns `false`.
-    pub(super) fn infer(
+    /// Puts the inferred filters to use.
+    pub(super) fn begin_round(&mut self) {
+        for slot in self.slots.iter_mut().flatten() {
+            slot.filtered.clear();
+            if let Some(inferred) = slot.inferred.take() {
+                slot.filters = inferred;
+            }
+        }
+        self.were_right = true;
+    }
+
+    /// Computes ranks and filters from the graphs. Returns whether the last round has filtered only what they allow.
+    ///
+    /// # Errors
+    /// The first of `poll`.
+    pub(super) fn infer<E>(
         &mut self,
         tables: &mut Tables<'_>,
-        continues: &mut dyn FnMut(&Tables<'_>) -> bool,
-    ) -> Option<bool> {
-        self.add_images(tables);
+        poll: &mut dyn FnMut(&Tables<'_>, &Self) -> Result<(), E>,
+    ) -> Result<bool, E> {
+        let counts = Some([self.edge_count, tables.message_count()]);
+        if self.inferred_counts == counts {
+            return Ok(self.were_right);
+        }
+        let node_count = self.slots.len();
+        let orders: Vec<_> = (0..node_count).map(|node| self.post_order(node)).collect();
         let mut were_right = true;
-        for node in 0..self.slots.len() {
-            let order = self.post_order(node);
+        self.renamed.clear();
+        for (node, order) in orders.iter().enumerate() {
             // By slot, then sender.
-            let (node_count, mut filters) =
-                (self.slots.len(), vec![IDENTITY; self.slots[node].len() * self.slots.len()]);
-            for &slot in &order {
-                self.try_messages(tables, node, slot);
+            let mut filters = vec![IDENTITY; self.slots[node].len() * node_count];
+            for &slot in order {
+                self.try_orbit(tables, node, slot);
                 filters[slot * node_count..][..node_count].copy_from_slice(&self.slots[node][slot].own_filters);
-                continues(tables).then_some(())?;
+                self.work += (node_count * (1 + self.slots[node][slot].next.len())) as u64;
+                poll(tables, self)?;
             }
-            self.spread(node, &order, &mut filters);
+            self.spread(node, order, &mut filters);
             for (rank, &slot) in (0..).zip(order.iter().rev()) {
                 let filters = &filters[slot * node_count..][..node_count];
                 were_right &= self.was_right(tables, node, slot, filters);
                 let slot = &mut self.slots[node][slot];
-                (slot.rank, slot.filters, slot.filtered) = (Some(rank * RANK_GAP), filters.into(), Vec::new());
+                slot.rank = Some(rank * RANK_GAP);
+                slot.inferred = Some(filters.into());
             }
         }
-        Some(were_right)
+        self.rank_orbits(tables, &orders);
+        debug_assert_eq!(counts, Some([self.edge_count, tables.message_count()]), "trying a message sends nothing");
+        self.inferred_counts = counts;
+        self.were_right = were_right || tables.lacks(Guard::ExactClasses);
+        Ok(self.were_right)
     }
 
-    /// Under symmetry, a search takes each step for only one of the interchangeable nodes. This adds it for the others.
-    fn add_images(&mut self, tables: &mut Tables<'_>) {
-        let (system, generators) = (tables.system(), tables.system().generators());
-        while let Some((node, from, to)) = self.new_edges.pop() {
-            for &permutation in &generators {
-                let [(image, from), (_, to)] = [from, to].map(|slot| system.image(node, slot, permutation));
-                self.add_edge(image, from, to);
+    /// Gives all slots of an orbit the least of their ranks, which most edges still follow.
+    fn rank_orbits(&mut self, tables: &mut Tables<'_>, orders: &[Vec<usize>]) {
+        for (node, slot) in
+            orders.iter().enumerate().flat_map(|(node, it)| it.iter().map(move |it| (node, *it as Word)))
+        {
+            let orbit = tables.images().orbit(node, slot);
+            if orbit[0] == (node, slot) {
+                let least = orbit.iter().map(|(node, slot)| self.rank(*node, *slot)).min();
+                orbit.iter().for_each(|(node, slot)| self.slots[*node][*slot as usize].rank = least);
             }
-        }
-        let mut message_id = 0;
-        while (message_id as usize) < tables.message_count() {
-            for &permutation in &generators {
-                tables.message_id(system.image_of_message(tables.receipt(message_id), permutation));
-            }
-            message_id += 1;
         }
     }
 
@@ -163,6 +240,53 @@ impl Classes {
         order
     }
 
+    /// Whether the slot's own filters know all messages.
+    fn is_tried(&self, tables: &Tables<'_>, node: usize, slot: usize) -> bool {
+        let own = &self.slots[node][slot].own_filters;
+        let is_whole = |sender: usize| self.filters[own[sender] as usize].len() == tables.channel(sender, node).len();
+        !own.is_empty() && (0..own.len()).all(is_whole)
+    }
+
+    /// Brings the own filters of a slot and of its images up to date with the messages.
+    fn try_orbit(&mut self, tables: &mut Tables<'_>, node: usize, slot: usize) {
+        if self.is_tried(tables, node, slot) {
+            return;
+        }
+        let orbit = tables.images().orbit(node, slot as Word).to_vec();
+        self.try_messages(tables, orbit[0].0, orbit[0].1 as usize);
+        for (node, slot) in orbit {
+            for exchange in tables.images().exchanges() {
+                let (image, there) = tables.images().slot(node, slot, exchange);
+                if !self.is_tried(tables, image, there as usize) {
+                    let own = self.slots[node][slot as usize].own_filters.clone();
+                    let renamed = |sender| {
+                        let filter = own[tables.images().node(sender, exchange)];
+                        self.renamed_filter(tables, [sender, image], exchange, filter)
+                    };
+                    self.slots[image][there as usize].own_filters = (0..own.len()).map(renamed).collect();
+                }
+            }
+        }
+    }
+
+    /// The filter of a channel, from that of its image.
+    fn renamed_filter(&mut self, tables: &Tables<'_>, channel: [usize; 2], exchange: Exchange, filter: u32) -> u32 {
+        if tables.lacks(Guard::RenamedClasses) {
+            return filter;
+        } else if let Some(renamed) = self.renamed.get(&(channel, exchange, filter)) {
+            return *renamed;
+        }
+        let key = |message_id: &MessageId| {
+            let place = tables.address(tables.image_of_message(*message_id, exchange)).place;
+            let class = self.filters[filter as usize][place as usize];
+            (class, class)
+        };
+        let keys: Vec<_> = tables.channel(channel[0], channel[1]).iter().map(key).collect();
+        let renamed = self.by_keys(&keys);
+        self.renamed.insert((channel, exchange, filter), renamed);
+        renamed
+    }
+
     /// Brings the slot's own filters up to date with the messages.
     fn try_messages(&mut self, tables: &mut Tables<'_>, node: usize, slot: usize) {
         let mut own = std::mem::take(&mut self.slots[node][slot].own_filters).into_vec();
@@ -170,11 +294,15 @@ impl Classes {
         for (sender, filter) in own.iter_mut().enumerate() {
             let count = tables.channel(sender, node).len();
             if self.filters[*filter as usize].len() != count {
-                let mut key =
-                    |place: usize| match tables.list(node, slot as Word, Some(tables.channel(sender, node)[place])) {
+                let mut key = |place: usize| {
+                    let message_id = tables.channel(sender, node)[place];
+                    let is_irregular = self.irregularity(slot as Word, tables.receipt(message_id)).is_some();
+                    match tables.list(node, slot as Word, Some(message_id)) {
+                        _ if is_irregular && !tables.lacks(Guard::IrregularClasses) => (message_id, 1),
                         NO_STEPS => (DEAD, DEAD),
                         list => (list, 0),
-                    };
+                    }
+                };
                 let keys: Vec<_> = (0..count).map(&mut key).collect();
                 *filter = self.by_keys(&keys);
             }
@@ -184,6 +312,7 @@ impl Classes {
 
     /// The filter in which places with equal keys are one class.
     fn by_keys(&mut self, keys: &[(u32, u32)]) -> u32 {
+        self.work += keys.len() as u64 / 2;
         let mut firsts = FxHashMap::default();
         let first = |(place, key): (u32, &(u32, u32))| {
             if *key == (DEAD, DEAD) { DEAD } else { *firsts.entry(*key).or_insert(place) }
@@ -245,6 +374,11 @@ impl Classes {
                 .filter(|(_, message_id)| was_filtered(tables.address(**message_id).column))
                 .all(|((first, new), _)| class(*first) == *new)
         })
+    }
+
+    /// The work so far, without calls of the model.
+    pub(super) fn work(&self) -> u64 {
+        self.work
     }
 
     /// An estimate of the bytes in use.
