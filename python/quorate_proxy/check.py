@@ -15,7 +15,7 @@ class Mistake(Refused):
 
 
 class Caveat(NamedTuple):
-    kind: Literal["bound-reached", "assumes", "not-explored", "warning"]
+    kind: Literal["bound-reached", "assumes", "not-explored", "setup-failed", "warning"]
     text: str
     run: tuple[str, ...] = ()
 

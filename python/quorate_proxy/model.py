@@ -1,10 +1,12 @@
 """One check as a model. Its only node is the first store, and each step is one of that node's choices."""
 
+import contextlib
 import functools
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from .check import Caveat, Check, Refused
+from .check import Caveat, Check, Mistake, Refused
 from .search.moves import Moves
 from .search.outcomes import Outcomes
 from .search.state import Kind, Move, State, is_fault, name
@@ -48,6 +50,11 @@ def _setting(check: Check) -> str:
     return (f"at most {faults}" if faults else "no faults") + (f"; {ticks} may pass" if ticks else "")
 
 
+def _option_of(move: Move | Tick, label: str) -> str | Json:
+    """Saved runs have these values."""
+    return {"Fault": {"step": label}} if is_fault(move) else label
+
+
 def label_of(option: str | Json) -> str:
     return option if isinstance(option, str) else str(option["Fault"]["step"])
 
@@ -57,13 +64,32 @@ class Model:
         self.world = World(set_up(check, folder, library_source))
         self._moves = Moves(self.world)
         self._wording = Wording(self.world)
-        self._outcomes = Outcomes(self.world, self._moves)
+        with self._blaming_setup():
+            self._outcomes = Outcomes(self.world, self._moves)
+            if self.world.site.setup_error:
+                self._outcomes.require_work()
         self._first_rows = self._wording.rows(self.world.start())
         self._states: dict[str, State] = {}
         self._has_paused = False
         #: What each label of an option stands for.
         self.meanings: dict[str, Json] = {}
+        #: A step with each label.
+        self._steps: dict[str, tuple[State, Move | Tick]] = {}
         self.judge = functools.cache(self._judge)
+
+    @contextlib.contextmanager
+    def _blaming_setup(self) -> Iterator[None]:
+        try:
+            yield
+        except Mistake as mistake:
+            if error := self.world.site.setup_error:
+                raise Mistake(f"`setup` has an error: {error}; after that, {mistake}") from None
+            raise
+
+    def former(self, label: str) -> str | Json:
+        """An option as version 0.3 saved it."""
+        state, move = self._steps[label]
+        return _option_of(move, self._wording.former_label(state, move))
 
     def start(self) -> Json:
         return self._answer(self.world.start(), [])
@@ -87,7 +113,22 @@ class Model:
         if unseeded := sorted({name(ix) for (ix, _), program in self.world.programs.items() if program.unseeded}):
             text = f"the random tokens of {' and '.join(unseeded)} are only stored and tested for equality"
             caveats.append(Caveat("assumes", f"{text}: they cannot be seeded, and were renamed between processes"))
-        return [*self._outcomes.caveats(), *caveats]
+        if error := self.world.site.setup_error:
+            caveats.append(Caveat("setup-failed", f"`setup` has continued after an error: {error}"))
+        return [*self._outcomes.caveats(), *self._time_caveats(), *caveats]
+
+    def _time_caveats(self) -> Iterator[Caveat]:
+        """At most one, for all clients."""
+        uses = {ix: it.use_of_time for (ix, _), it in self.world.programs.items() if it.use_of_time}
+        if not uses:
+            return
+        who = " and ".join(map(name, uses))
+        how = f"{name(min(uses))}: {uses[min(uses)]}"
+        if self.world.check.ticks_ms:
+            text = f"`ticks` do not move the clock of {who}, although it matters ({how})"
+            yield Caveat("warning", f'{text}; move it with `client_time = "ticks"`, or accept that with "ignored"')
+        else:
+            yield Caveat("assumes", f"no time passes for {who}, although it matters ({how})")
 
     def _state(self, key: str) -> State:
         if key not in self._states:
@@ -98,7 +139,7 @@ class Model:
         label = self._wording.label(state, move)
         # A label must determine its lanes.
         call = state.clients[move.client].call() if isinstance(move, Move) else None
-        return f"{label} ({call.store})" if call and len(state.servers) > 1 else label
+        return f"{label} ({call.store})" if call and [call.store] != self.world.check.stores else label
 
     def _meaning(self, state: State, move: Move | Tick) -> Json:
         label = self._wording.action(state, move)
@@ -106,15 +147,16 @@ class Model:
             return {"label": label, "kind": "time"}
         meaning = {"label": label, "kind": "fault" if is_fault(move) else "action", "actor": name(move.client)}
         call = state.clients[move.client].call()
-        if call and move.kind in (Kind.RUN, Kind.PERSIST):
+        # A server that the check lacks has no lane.
+        if call and call.store in self.world.check.stores and move.kind in (Kind.RUN, Kind.OVERLAP, Kind.PERSIST):
             meaning |= {"kind": "request", "target": call.store}
         return meaning
 
     def _option(self, state: State, move: Move | Tick) -> str | Json:
-        """Saved runs have these values."""
         label = self._label(state, move)
         self.meanings[label] = self._meaning(state, move)
-        return {"Fault": {"step": label}} if is_fault(move) else label
+        self._steps[label] = state, move
+        return _option_of(move, label)
 
     def _answer(self, state: State, notes: list[str]) -> Json:
         state = self._states.setdefault(state.key, state)

@@ -43,6 +43,8 @@ class Service:
             model = self._started()
             if request["op"] == "choice":
                 return model.choose(request["state"]["~key"], label_of(request["value"]))
+            if request["op"] == "former":
+                return {"value": model.former(label_of(request["value"]))}
             return model.start()
         except Refused as refusal:
             return {"error": str(refusal), "refused": True, "mistake": isinstance(refusal, Mistake)}
@@ -62,7 +64,7 @@ class Service:
     def _describe(self, params: Json) -> Json:
         names = list(self._checks)
         self._check = self._checks[params.get("check", names[0])]
-        abilities = dict.fromkeys(["repeats", "labels", "shows", "caveats"], True)
+        abilities = dict.fromkeys(["repeats", "labels", "shows", "caveats", "formers"], True)
         return {"version": 1, "interpreter": sys.executable, "model": describe(self._check, names), **abilities}
 
     def rest(self) -> None:

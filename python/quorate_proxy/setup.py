@@ -2,7 +2,9 @@
 
 import contextlib
 import select
+import shlex
 import shutil
+import signal
 import socket
 import subprocess
 import threading
@@ -16,23 +18,26 @@ from .text import shortened
 
 #: No client has it.
 _SEED = 999
-#: `sh` may lack `pipefail`. 141 is SIGPIPE, which ends the first command of `yes | migrate`.
-_BASH = ["--posix", "-O", "xpg_echo", "-E", "-o", "pipefail"]
-_TRAP = "trap 'quorate_status=$?; [ $quorate_status = 141 ] || exit $quorate_status' ERR; "
+#: Unlike `sh`, it shows the failures within a line and within a pipeline.
+_BASH = ["--posix", "-O", "xpg_echo", "-E"]
+#: SIGPIPE ends the first command of `yes | migrate`.
+_HARMLESS_CODES = {0, 128 + signal.SIGPIPE}
 
 
 def set_up(check: Check, folder: Path, library_source: str) -> Site:
     library = build_library(folder, library_source)
     site = Site(check, {name: STORES[name](check, folder, Clock(library)) for name in check.stores}, library)
+    failed_line = None
     if check.setup is not None:
         try:
-            _run(check.setup, site)
+            failed_line = _run(check.setup, site)
         except Mistake as mistake:
             lines = "; ".join(check.setup.strip().splitlines())
             raise Mistake(f"`setup` (`{shortened(lines, 80)}`) fails: {mistake}") from None
     for store in site.stores.values():
         store.remember()
-    return site
+    errors = (error for store in site.stores.values() for error in store.setup_errors)
+    return site._replace(is_set_up=True, setup_error=next(errors, failed_line))
 
 
 def _is_complete(script: str) -> bool:
@@ -44,15 +49,36 @@ def _is_complete(script: str) -> bool:
     return not script.endswith("\\\n") and parses(script) and not parses(script + ")")
 
 
-def _strict(script: str) -> list[str]:
-    """A shell that stops at the first line that fails. `-e` alone continues after the first half of `a && b`."""
-    checked = ""
-    for line in script.split("\n"):
-        checked += line + "\n"
-        checked += "(exit $?); " if _is_complete(checked) else ""
-    if "|" in script and (bash := shutil.which("bash")):
-        return [bash, *_BASH, "-c", _TRAP + checked + ("exit 0" if checked.endswith("; ") else ""), "sh"]
-    return ["/bin/sh", "-ec", checked]
+def _recording(script: str, record: Path) -> list[str]:
+    """A shell that runs the script as it is, and writes a line for each command.
+
+    That has the index of the command's first line, its exit code, and those of its pipeline.
+    """
+    bash = shutil.which("bash")
+    pipeline = "${PIPESTATUS[*]}" if bash else ""
+    # `&& :` keeps `$?`, and does not end a script that has `set -e`.
+    note = f'quorate_note $? "{pipeline}"'
+    head = (
+        f'quorate_note() {{ echo "$quorate_line $1 $2" >> {shlex.quote(str(record))}; quorate_line=$3; return $1; }}; '
+        "quorate_line=0; "
+    )
+    body = ""
+    for next_ix, line in enumerate(script.split("\n"), 1):
+        body += line + "\n"
+        body += f"{note} {next_ix} && :; " if _is_complete(body) else ""
+    if bash:
+        return [bash, *_BASH, "-c", f"{head}trap '{note} $quorate_line && :' ERR; {body}", "sh"]
+    return ["/bin/sh", "-c", head + body]
+
+
+def _first_failure(script: str, record: Path) -> str | None:
+    lines = script.split("\n")
+    for entry in record.read_text().splitlines():
+        line_ix, own, *pipeline = map(int, entry.split())
+        # The last command of a pipeline may be a test that `if` or `!` has used.
+        if codes := {own, *pipeline[:-1]} - _HARMLESS_CODES:
+            return f"`{shortened(lines[line_ix], 80)}` exits with {max(codes)}"
+    return None
 
 
 class _Relay:
@@ -86,10 +112,13 @@ class _Relay:
         return self.store.review_setup(*map(bytes, self._data))
 
 
-def _run(script: str, site: Site) -> None:
+def _run(script: str, site: Site) -> str | None:
+    """Returns the first command that has failed without ending the script."""
+    record = site.library.with_name("setup-codes")
+    record.touch()
     clock = Clock(site.library, _SEED)
     clock.run()
-    command = Command(_strict(script), site, clock)
+    command = Command(_recording(script, record), site, clock)
     names = {door.listener.fileno(): name for name, door in command.doors.items()}
     relays = []
     try:
@@ -109,5 +138,9 @@ def _run(script: str, site: Site) -> None:
         for error in relay.errors():
             # psql and redis-cli print an error and exit with 0. A migration that probes for a table handles its error.
             if line := next((line for line in printed if error.partition("\n")[0].strip() in line), None):
-                raise Mistake(shortened(line))
-            relay.store.caveats.add(Caveat("warning", f"`setup` has continued after an error: {shortened(error, 200)}"))
+                relay.store.setup_errors.append(shortened(line))
+            else:
+                text = f"`setup` has continued after an error: {shortened(error, 200)}"
+                relay.store.caveats.add(Caveat("warning", text))
+    failure = _first_failure(script, record)
+    return f"{failure}: {end.error}" if failure and end.error else failure

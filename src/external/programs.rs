@@ -40,6 +40,7 @@ const PROXY: &[(&str, &str)] = &modules![
     "stores/sql",
     "stores/pgtables",
     "stores/pgcatalog",
+    "stores/pggate",
     "stores/postgres",
     "clients/__init__",
     "clients/command",

@@ -8,11 +8,11 @@ import shutil
 import signal
 import subprocess
 import tempfile
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import IO, NamedTuple
 
-from ..check import Check, Mistake, StoreName
+from ..check import Caveat, Check, StoreName
 from ..host import keeper
 from ..host.clock import Clock
 from ..host.door import Door
@@ -34,14 +34,20 @@ class Site(NamedTuple):
     stores: dict[StoreName, Store]
     #: It is preloaded.
     library: Path
+    is_set_up: bool = False
+    #: The first error after which the set-up has continued.
+    setup_error: str | None = None
 
     def store(self, name: StoreName) -> Store:
-        """The one behind a port to which a command has connected."""
+        """The one behind a port to which a command has connected. It starts now if the check lacks it."""
         if name not in self.stores:
-            raise Mistake(
-                f"it connects to {STORES[name].variable}, and this check has no such server; write "
-                '`store = ["postgres", "redis"]`'
-            )
+            # The spec does not expect this server, so it cannot have `ticks` for its expiries.
+            check = replace(self.check, ticks_ms=self.check.ticks_ms or [])
+            store = self.stores[name] = STORES[name](check, self.library.parent, Clock(self.library))
+            text = f"{store.variable} leads to a new, empty server: a command uses it, although `store` lacks it"
+            store.caveats.add(Caveat("assumes", text))
+            if self.is_set_up:
+                store.remember()
         return self.stores[name]
 
     def variables(self) -> str:

@@ -4,8 +4,9 @@ With the same seed it sends the same bytes. A runtime that bypasses the C librar
 The servers get those of the first process, and a later one has its own translated.
 """
 
+import contextlib
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 
 from ..check import Refused
@@ -20,10 +21,14 @@ from .tokens import Pairs, differing_words, parts, renamed, replaced, translatio
 LATE_MS = 60_000
 
 
+class DependsOnTime(Exception):
+    """A late copy behaves differently. The message says how."""
+
+
 class Copy:
     def __init__(self, command: str, site: Site, clock: Clock, now_ms: int, is_late: bool) -> None:
         self._site = site
-        self._is_late = is_late
+        self.is_late = is_late
         self._clock = clock
         # A client may also start after the ticks.
         self._late_ms = sum(site.check.ticks_ms or ()) if is_late else 0
@@ -36,11 +41,22 @@ class Copy:
         self._act: Call | End | None = None
         self._asked_at = time.monotonic()
 
+    @contextlib.contextmanager
+    def _blaming_time(self) -> Iterator[None]:
+        """What only a late copy does is no reason to refuse the client."""
+        try:
+            yield
+        except Refused as refusal:
+            if self.is_late:
+                raise DependsOnTime("if it is late, it does what cannot be explored") from refusal
+            raise
+
     def act(self) -> Call | End:
         """What it does next."""
         if self._act is None:
             before = self._clock.stopped_seconds()
-            self._act = self._process.next()
+            with self._blaming_time():
+                self._act = self._process.next()
             self.slept_seconds = max(self._clock.stopped_seconds() - before, 0)
             self._asked_at = time.monotonic()
         act = self._act
@@ -76,12 +92,14 @@ class Copy:
         assert isinstance(call, Call)
         # A client does not wait for the end of a connection, so it has moved on.
         if call.action is not Signal.CLOSE:
-            self._late_ms += LATE_MS if self._is_late else 0
-            if not self._process.let_pass(now_ms + self._late_ms):
-                raise Refused(
-                    f"a timer acts while it waits for the reply to {_described(self._site, call)}; turn the timer "
-                    'off, or leave it out with `client_time = "ignored"`'
-                )
+            self._late_ms += LATE_MS if self.is_late else 0
+            with self._blaming_time():
+                keeps_waiting = self._process.let_pass(now_ms + self._late_ms)
+            if not keeps_waiting:
+                how = f"a timer acts while it waits for the reply to {_described(self._site, call)}"
+                if self.is_late:
+                    raise DependsOnTime(how)
+                raise Refused(f'{how}; turn the timer off, or remove `client_time = "ticks"`')
         self._process.answer(call.connection, reply and replaced(reply, [(new, old) for old, new in self._tokens]))
         self._act = None
 

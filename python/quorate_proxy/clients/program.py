@@ -1,7 +1,8 @@
 """A client's command and seed as a function from its replies to what it does next.
 
 Two copies get the same replies, which shows whether it is deterministic. Unless the check says what the clocks of
-clients do, the second copy is late, which shows whether it depends on time.
+clients do, the second copy is late, which shows whether it depends on time. If it does, the verdict says so, and the
+check continues without late copies.
 """
 
 import contextlib
@@ -10,12 +11,11 @@ from dataclasses import dataclass, field
 
 from ..check import Refused
 from ..host.clock import Clock
-from ..stores.store import TICKS_REMEDY
 from ..text import digest
 from .command import End, Site
-from .copy import Copy, difference
+from .copy import Copy, DependsOnTime, difference
 from .process import Call
-from .tokens import spellings
+from .tokens import Pairs, former_names, parts, spellings
 
 REQUESTS_MAX = 1000
 #: The pairs of processes that are kept, because their next reply may come soon.
@@ -24,9 +24,6 @@ WAITING_MAX = 6
 _OTHER_SEED = 1000
 #: An id that has a time and a random part, such as a UUID of version 7, is no longer than this.
 _ID_BYTES_MAX = 64
-_TIME_REMEDY = (
-    'let its clock follow `ticks` with `client_time = "ticks"`, or leave it out with `client_time = "ignored"`'
-)
 _CHANCE_REMEDY = (
     "it must not keep anything in files, or depend on the order of its threads; if a library draws this value, pass it "
     "a fixed one, such as a name for each client"
@@ -67,6 +64,8 @@ class Program:
         self._site = site
         self._seed = seed
         self._tests_time = site.check.client_time == "unused" and site.check.ticks_ms != []
+        #: How a late copy has differed.
+        self.use_of_time: str | None = None
         #: A process with another id than the kernel's cannot find itself in /proc, so this is set only if needed.
         self._fixes_pid = False
         self._histories: dict[str, History | Refused] = {}
@@ -83,6 +82,10 @@ class Program:
         while key not in self._histories:
             try:
                 self._explore(key, parent, reply, now_ms)
+            except DependsOnTime as how:
+                self.use_of_time = str(how)
+                self._tests_time = False
+                self.rest()
             except Refused as refusal:
                 self._histories[key] = refusal
         if isinstance(history := self._histories[key], Refused):
@@ -143,7 +146,9 @@ class Program:
         for history, answer in zip(past, answers[1:], strict=True):
             for copy in copies:
                 copy.adopt(history.act, history.has_token)
-                if copy.act() != history.act:
+                if copy.is_late:
+                    self._require_same(history, copy)
+                elif copy.act() != history.act:
                     first, second = difference(self._site, history.act, copy.act())
                     raise Refused(
                         f"it is not deterministic: with the same replies its next step was {first}, and is now "
@@ -173,7 +178,8 @@ class Program:
         for token in tokens:
             self.unseeded.setdefault(token, sum(len(it.tokens) for it in history.past()))
             history.tokens.append(token)
-        self._confirm_late(history, second)
+        if second.is_late:
+            self._confirm_late(history, second)
         return True
 
     def _confirm_late(self, history: History, late: Copy) -> None:
@@ -183,10 +189,12 @@ class Program:
 
         late.adopt(history.act, history.has_token)
         history.tokens.extend(late.adopt(history.act, is_id))
+        self._require_same(history, late)
+
+    def _require_same(self, history: History, late: Copy) -> None:
         if late.act() != history.act:
             one, other = difference(self._site, history.act, late.act())
-            remedy = _TIME_REMEDY if self._site.check.ticks_ms else TICKS_REMEDY
-            raise Refused(f"it depends on its own clock: its next step is {one}, and {other} if it is late; {remedy}")
+            raise DependsOnTime(f"its next step is {one}, and {other} if it is late")
 
     def random_words(self, history: History) -> list[bytes]:
         """The long words in its steps that another seed changes, as far as that seed leads to the same steps."""
@@ -202,6 +210,12 @@ class Program:
                     if copy.act() != step.act:
                         break
         return self._random_words[history]
+
+    def former_names(self, history: History) -> Pairs:
+        """Its random words so far, with the names that they have in saved runs of version 0.3."""
+        sent = b" ".join(part for step in history.past() for part in parts(step.act))
+        words = enumerate(self.random_words(history))
+        return [pair for number, word in words for pair in former_names(word, sent, self._seed, number)]
 
     def rest(self, kept: int = 0) -> None:
         """Ends the processes that have waited longest."""

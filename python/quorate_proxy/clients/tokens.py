@@ -50,6 +50,15 @@ def translation(one: bytes, other: bytes) -> Pairs:
     return [(one[start:end], other[start:end])] if end - start >= LENGTH_MIN - 2 else [(one, other)]
 
 
+def former_names(word: bytes, sent: bytes, owner: int, number: int) -> Pairs:
+    """What version 0.3 sent for a client's token. Unless that is hexadecimal, it included a prefix such as `job_`."""
+    if not _HEXADECIMAL.fullmatch(word):
+        word = next((it for it in LONG_WORD.findall(sent) if word in it), word)
+    if len(forms := spellings(word)) > 1:
+        return list(zip(forms, spellings(b"00000000-0000-4000-8000-%08d%04d" % (owner, number)), strict=True))
+    return [(word, b"1" + (b"77%03d%04d" % (owner, number)).rjust(len(word) - 1, b"0"))]
+
+
 def replaced(data: bytes, pairs: Pairs) -> bytes:
     for old, new in pairs:
         data = data.replace(old, new)

@@ -61,7 +61,7 @@ class Outcome:
         self.facts = self._facts(state)
 
     def _facts(self, state: State) -> list[Fact]:
-        facts = [it for store in self._world.site.stores.values() for it in store.facts(state.servers[store.name].view)]
+        facts = [it for store, view in self._world.views(state) for it in store.facts(view)]
         for ix, client in enumerate(state.clients):
             if end := client.end():
                 output = end.output.decode(errors="backslashreplace").removesuffix("\n")
@@ -100,7 +100,7 @@ class Outcome:
         """The end of the same steps, if they draw ids and do not depend on their values."""
         steps = self._state.steps()
         start = steps[0].before if steps else self._state
-        if all(it.view.sequences == start.servers[store].view.sequences for store, it in self._state.servers.items()):
+        if all(it.view.sequences == self._state.servers[store].view.sequences for store, it in start.servers.items()):
             return None
         with contextlib.suppress(Refused):
             state = self._world.everywhere(start, ShiftIds())
@@ -113,14 +113,15 @@ class Outcome:
 
     def _is_possible(self, state: State, move: Move) -> bool:
         ix, kind = move
+        if kind is Kind.OVERLAP:
+            return self._moves.can_overlap(state, ix)
         return self._world.can_run(state, ix) if kind is Kind.RUN else move in self._moves.of(state, ix)
 
     @functools.cached_property
     def _with_ids(self) -> list[Marked]:
         if not (shifted := self._with_shifted_ids()):
             return list(map(_line, self.facts))
-        stores = self._world.site.stores.values()
-        sequences = [ids for store in stores for ids in store.shifted_ids(shifted.servers[store.name].view)]
+        sequences = [ids for store, view in self._world.views(shifted) for ids in store.shifted_ids(view)]
 
         def id_of(digits: str) -> Generated | None:
             sources = ((ix, ids) for ix, ids in enumerate(sequences) if int(digits) in ids.values)
@@ -142,8 +143,7 @@ class Outcome:
 
     def marked(self, random_words: set[bytes]) -> list[Marked]:
         """In the order of `facts`."""
-        stores = self._world.site.stores.values()
-        uuids = [it for store in stores for it in store.uuids(self._state.servers[store.name].view)]
+        uuids = [it for store, view in self._world.views(self._state) for it in store.uuids(view)]
         words = sorted({*random_words, *uuids, *self._wording.aliases().values()})
         values = {text: Generated("random", word) for word in words for text in texts_of(word)}
         if not values:

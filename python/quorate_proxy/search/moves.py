@@ -26,9 +26,11 @@ class Moves:
 
     def all(self, state: State) -> list[Move | Tick]:
         moves: list[Move | Tick] = [it for ix in range(len(state.clients)) for it in self.of(state, ix)]
+        moves += [Move(ix, Kind.OVERLAP) for ix in range(len(state.clients)) if self.can_overlap(state, ix)]
         return moves + [Tick(ms) for ms in state.ticks_ms[:1]]
 
     def of(self, state: State, ix: int) -> list[Move]:
+        """Its steps, but for an overlap, which means nothing for a client that runs alone."""
         return [Move(ix, kind) for kind in self._kinds(state, ix)]
 
     def _kinds(self, state: State, ix: int) -> list[Kind]:
@@ -51,6 +53,24 @@ class Moves:
             kinds.append(Kind.SEE_TIME)
         return kinds
 
+    def can_overlap(self, state: State, ix: int) -> bool:
+        """Whether the client's write can pause before its commit.
+
+        It does so only while no other request is under way. A chain of writes, each of which overlaps with the next,
+        would keep all its schedules apart, and their number is exponential.
+        """
+        call = state.clients[ix].call()
+        if not call or not isinstance(call.action, Request) or state.servers[call.store].view.waits:
+            return False
+        if sum(not client.is_done() for client in state.clients) < 2 or self.loops.of(state, ix):
+            return False
+        # The plain step reports a refusal, with the run that leads to it.
+        with contextlib.suppress(Refused):
+            _, reply = self._world.serve(state, ix)
+            if reply and self._world.site.stores[call.store].may_pause(call.action, reply):
+                return self._world.serve(state, ix, pauses=True)[0].blockers(ix) == ()
+        return False
+
     def necessary(self, state: State) -> list[Move | Tick]:
         """If a client's next request commutes with all that others can do, only its steps. No outcome is lost."""
         if not (state.clocks_follow and self._world.check.ticks_ms):
@@ -64,7 +84,7 @@ class Moves:
         if not call or state.blockers(ix) is not None or self.loops.of(state, ix):
             return False
         store = self._world.site.stores[call.store]
-        if state.ticks_ms and store.harmless_reads_clock:
+        if state.ticks_ms and store.sessions_keep_time:
             return False
         # A fault in its place would release what the client holds.
         if (state.crashes or state.reruns or state.lost_replies) and state.held(ix):

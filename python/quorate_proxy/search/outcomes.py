@@ -57,7 +57,7 @@ class Outcomes:
         if self._cut and not self._has_ended:
             text = "no run lets all clients end, so no outcome was judged; add a tick that is longer than the wait"
             yield Caveat("warning", text, self._wording.run(self._cut))
-        if self._has_ended and not any(server.was_written for server in self._world.servers.values()):
+        if self._has_ended and not self._has_written():
             yield Caveat("warning", "no client writes anything in any run; check that `setup` makes the data they need")
 
     def endless_wait(self, state: State) -> str | None:
@@ -84,6 +84,18 @@ class Outcomes:
                 self._require_success(ix)
         found = self._found_finally(state) if self._world.check.conditions else self._unlike_serial_runs(state)
         return found or self._race_failure(state)
+
+    def require_work(self) -> None:
+        """Demands that the clients succeed and write when they run one after the other."""
+        for ix in self._serial.hopeless:
+            self._require_success(ix)
+        # Finding the runs executes their requests.
+        self._serial.all()
+        if not self._has_written():
+            raise Mistake("no client writes anything")
+
+    def _has_written(self) -> bool:
+        return any(server.was_written for server in self._world.servers.values())
 
     def _require_success(self, ix: int) -> None:
         """A client with a typo would fail in every run, and make any condition hold."""

@@ -29,6 +29,17 @@ def _begins_stale(state: State, move: Move | Tick) -> bool:
     return bool(own and not own.parent and own.now_ms < latest_ms)
 
 
+def _whole_steps(final: State, ix: int) -> Iterator[tuple[int, Move]]:
+    """A client's steps with their times, and one for each request. The server's `now()` is the time of its arrival."""
+    sent_ms = 0
+    for before, move, reply in final.steps():
+        if isinstance(move, Move) and move.client == ix:
+            if before.blockers(ix) is None:
+                sent_ms = before.now_ms()
+            if move.kind is Kind.SEE_TIME or move.kind is Kind.RUN and reply is not None:
+                yield sent_ms, move
+
+
 class SerialRuns:
     def __init__(self, world: World, moves: Moves) -> None:
         self._world = world
@@ -99,10 +110,9 @@ class SerialRuns:
 
         state = self._world.start()
         for ix in order:
-            for before, move, reply in final.steps():
-                if move == Move(ix, Kind.SEE_TIME) or move == Move(ix, Kind.RUN) and reply is not None:
-                    state = at(state, before.now_ms())
-                    if reply is not None and not self._world.can_run(state, ix):
-                        return None
-                    state = self._world.step(state, move)
+            for now_ms, move in _whole_steps(final, ix):
+                state = at(state, now_ms)
+                if move.kind is Kind.RUN and not self._world.can_run(state, ix):
+                    return None
+                state = self._world.step(state, move)
         return at(state, final.now_ms()) if state.is_final() else None

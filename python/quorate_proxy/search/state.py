@@ -18,6 +18,8 @@ from ..text import digest
 class Kind(enum.Enum):
     #: The client's request runs, or continues after it has waited.
     RUN = enum.auto()
+    #: Its write runs up to its commit, so that other requests overlap with it.
+    OVERLAP = enum.auto()
     #: It repeats its attempts until it gives up.
     PERSIST = enum.auto()
     #: Its request is in a deadlock, and fails.
@@ -130,7 +132,8 @@ class State:
         return sum(1 + locks for session, locks in holders if session.client == ix)
 
     def has_contents_of(self, other: "State") -> bool:
-        return all(it.view.tables == other.servers[store].view.tables for store, it in self.servers.items())
+        """`other` is an earlier state, which may lack a server."""
+        return all(it.view.tables == self.servers[store].view.tables for store, it in other.servers.items())
 
     def with_client(self, ix: int, client: Client) -> "State":
         return replace(self, clients=(*self.clients[:ix], client, *self.clients[ix + 1 :]))

@@ -9,6 +9,7 @@ from .world import World
 
 _PHRASES = {
     Kind.RUN: "{}",
+    Kind.OVERLAP: "begins {}",
     Kind.PERSIST: "repeats {} until it gives up",
     Kind.VICTIM: "is the victim of a deadlock in {}",
     Kind.LOSE_REQUEST: "loses its connection before {}",
@@ -60,11 +61,23 @@ class Wording:
         if isinstance(move, Tick):
             return action
         call = state.clients[move.client].call()
-        is_request = move.kind is Kind.RUN and call and isinstance(call.action, Request)
+        is_request = move.kind in (Kind.RUN, Kind.OVERLAP) and call and isinstance(call.action, Request)
         return f"{name(move.client)}{':' if is_request else ''} {action}"
 
+    def former_label(self, state: State, move: Move | Tick) -> str:
+        """As version 0.3 saved it. That had no seeds, and numbered the random words of each client."""
+        label = self.label(state, move)
+        call = state.clients[move.client].call() if isinstance(move, Move) else None
+        if isinstance(move, Tick) or not (call and isinstance(call.action, Request)):
+            return label
+        states = [*(step.before for step in state.steps()), state]
+        histories = {(ix, it.life): it.history for each in states for ix, it in enumerate(each.clients) if it.history}
+        pairs = [pair for key, history in histories.items() for pair in self._world.programs[key].former_names(history)]
+        former = self._stores[call.store].request_text(renamed_request(call.action, pairs))
+        return label.replace(self.request(state, move.client), former)
+
     def rows(self, state: State) -> dict[str, Row]:
-        named = (store.named_rows(state.servers[store.name].view) for store in self._stores.values())
+        named = (store.named_rows(view) for store, view in self._world.views(state))
         return {label: row for rows in named for label, row in rows.items()}
 
     def notes(self, new: State) -> list[str]:
@@ -81,6 +94,8 @@ class Wording:
     def _result(self, old: State, move: Move, reply: bytes | None, new: State) -> list[str]:
         if blockers := new.blockers(move.client):
             return [f"waits for {' and '.join(sorted({name(session.client) for session in blockers}))}"]
+        if move.kind is Kind.OVERLAP:
+            return ["not yet committed"]
         if not (reply and (call := old.clients[move.client].call())):
             return []
         if self._world.blocking(old, move.client) is Blocking.UNTIL_TIMEOUT:

@@ -8,7 +8,7 @@ from ..check import Mistake, Refused, StoreName
 from ..clients.command import Site
 from ..clients.program import History, Program
 from ..stores.server import Act, Event, Server, Tick
-from ..stores.store import Blocking, Request, Signal
+from ..stores.store import Blocking, Request, Signal, Store, View
 from ..text import shortened
 from .state import Client, Kind, Move, State, Step, name
 
@@ -18,6 +18,7 @@ class World:
         self.site = site
         self.check = site.check
         self.servers = {name: Server(store) for name, store in site.stores.items()}
+        self._first_servers = {name: server.start for name, server in self.servers.items()}
         #: By the client and its life. Each draws other random numbers.
         self.programs = {
             (ix, life): Program(command, site, seed=10 * life + ix + 1)
@@ -27,8 +28,8 @@ class World:
 
     def start(self, lives: Sequence[int] = ()) -> State:
         check = self.check
-        return State(
-            {name: server.start for name, server in self.servers.items()},
+        start = State(
+            self._first_servers,
             tuple(self._started(ix, life, 0) for ix, life in enumerate(lives or [0] * len(check.clients))),
             check.crashes,
             check.reruns,
@@ -36,6 +37,21 @@ class World:
             tuple(check.ticks_ms or ()),
             clocks_follow=check.client_time == "ticks",
         )
+        return self._with_called_servers(start)
+
+    def _with_called_servers(self, state: State) -> State:
+        """A server that the check lacks joins a run with the first request to it."""
+        for call in filter(None, map(Client.call, state.clients)):
+            if call.store not in self.servers:
+                self.servers[call.store] = Server(self.site.stores[call.store])
+            if call.store not in state.servers:
+                server = self.servers[call.store]
+                joined, _ = server.step(server.start, Tick(state.now_ms()))
+                state = replace(state, servers=state.servers | {call.store: joined})
+        return state
+
+    def views(self, state: State) -> list[tuple[Store, View]]:
+        return [(self.site.stores[store], server.view) for store, server in state.servers.items()]
 
     def title(self, ix: int) -> str:
         return f"{name(ix)} (`{shortened(self.check.clients[ix], 80)}`)"
@@ -69,17 +85,17 @@ class World:
 
     def everywhere(self, state: State, event: Event) -> State:
         """Performs an event in each server."""
-        for store in self.servers:
+        for store in state.servers:
             state, _ = self._perform(state, store, event)
         return state
 
-    def serve(self, state: State, ix: int, instead: Signal | None = None) -> tuple[State, bytes | None]:
+    def serve(self, state: State, ix: int, instead: Signal | None = None, pauses: bool = False) -> tuple[State, bytes | None]:
         """The server's half of a client's step."""
         call = state.clients[ix].call()
         assert call
         action = instead or (call.action if state.blockers(ix) is None else Signal.WAKE)
         with self._blaming(ix, state.clients[ix]):
-            return self._perform(state, call.store, Act(state.session(ix, call), action))
+            return self._perform(state, call.store, Act(state.session(ix, call), action, pauses))
 
     def blocking(self, state: State, ix: int) -> Blocking:
         """How long the client's request would wait for data."""
@@ -111,7 +127,7 @@ class World:
             new = self._killed(state, *move)
         else:
             new, reply = self._requested(state, *move)
-        return replace(new, last=Step(state, move, reply))
+        return replace(self._with_called_servers(new), last=Step(state, move, reply))
 
     def _requested(self, old: State, ix: int, kind: Kind) -> tuple[State, bytes | None]:
         history, life, idle = old.clients[ix]
@@ -120,7 +136,7 @@ class World:
         state = old
         reply = None
         if kind is not Kind.LOSE_REQUEST:
-            state, reply = self.serve(state, ix, Signal.VICTIM if kind is Kind.VICTIM else None)
+            state, reply = self.serve(state, ix, Signal.VICTIM if kind is Kind.VICTIM else None, kind is Kind.OVERLAP)
             if reply is None:
                 return state, None
         is_lost = kind in (Kind.LOSE_REQUEST, Kind.LOSE_REPLY)

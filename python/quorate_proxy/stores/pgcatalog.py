@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from ..check import Caveat
+from ..check import Caveat, Refused
 from ..text import shortened
 from . import sql
 from .pgtables import Ask
@@ -41,17 +41,18 @@ _HAS_UNNAMED_EFFECTS = f"""
         where p.oid >= {_FIRST_OID} and provolatile = 'v' and prosrc !~ 'quorate_uuids' and (
             classid::regclass::text in ('pg_operator', 'pg_cast', 'pg_proc', 'pg_type')
             or objid in (select oid from pg_constraint where contypid <> 0)))"""
+#: Families of the server's own functions that cannot be explored, and the remedy.
+_REFUSED_FUNCTIONS = [
+    ("pg_sleep.*|pg_terminate_backend|pg_cancel_backend|lo_.+|dblink.*", "leave it out"),
+    ("pg_backend_pid|txid_.+|pg_current_xact_id.*", "use a column instead"),
+]
+_OWN_FUNCTIONS = f"select proname from pg_proc where (oid < {_FIRST_OID} or probin is not null)"
 #: The volatile functions whose effects a `View` or the tail has.
 _PLAIN_FUNCTION = re.compile(r"nextval|gen_random_uuid|uuid_generate_v4|clock_timestamp|pg_(try_)?advisory_\w+")
 _DATA = re.compile(r"[( ]*(SELECT|WITH|VALUES|TABLE|INSERT|UPDATE|DELETE|MERGE)\b", re.I)
 _CONTROL = re.compile(r"(BEGIN|START|COMMIT|END|ROLLBACK|ABORT|SAVEPOINT|RELEASE|SET|RESET|LOCK|NOTIFY)\b", re.I)
 _SELECT_INTO = re.compile(r"(?<!INSERT )(?<!MERGE )\bINTO\b", re.I)
 _WRITE = re.compile(r"\b(insert|(?<!for )(?<!key )update|delete|merge)\b")
-_TARGET = re.compile(r'\b(?:insert into|update|delete from|merge into) (?:only )?(?:"?\w+"?\.)?"?(\w+)')
-_SOURCES = re.compile(
-    r"(?<!delete )(?<!is distinct )(?<!not distinct )\b(?:from|join|using) \(*(?:only )?"
-    r'((?:[\w".]+(?: as)?(?: [\w"]+)? ?, ?)*[\w".]+)'
-)
 _NOTIFY = re.compile(r'\bnotify [\w"]|\bpg_notify"?\s*\(')
 _NOW = re.compile(
     r"'(now|today)'\s*::\s*(time|date)|(\b(timestamp(tz)?|date|zone)|(?<![-<>=#@])[<>]=?)\s*'(now|today)'", re.I
@@ -67,8 +68,6 @@ class Reach(NamedTuple):
     reads_clock: bool
     #: The functions and batches with several statements, in words.
     compounds: list[str]
-    #: The statements that write a table and also read it without a lock.
-    self_reads: list[str]
     #: What a verdict cannot cover in the functions, triggers and views that it reaches.
     caveats: list[Caveat]
     sets_sequence: bool
@@ -88,14 +87,6 @@ def _code(text: str) -> str:
     """Its strings count if it may execute them."""
     code = "; ".join(sql.split(text, keeps_names=True)).lower() + " now()" * bool(_NOW.search(text))
     return f"{code} {text.lower()}" if re.search(r"\bexecute\b|(^|; )do\b", code) else code
-
-
-def _reads_its_target(code: str) -> bool:
-    # A row that does not exist cannot be locked.
-    if re.search(r"\bfor (no key )?update\b", code) and not re.search(r"\bnot \(?exists\b", code):
-        return False
-    sources = {name for tables in _SOURCES.findall(code) for name in _words(tables)}
-    return bool(sources & set(_TARGET.findall(code)))
 
 
 def _by_name(rows: list[list[str]]) -> dict[str, str]:
@@ -123,6 +114,15 @@ class Catalog:
             and _words(self._expanded(_code(body), False)) & {*self._on_read, "execute"}
         }
         self._reaches: dict[tuple[bytes, ...], Reach] = {}
+        self._remedies = {
+            name: remedy
+            for family, remedy in _REFUSED_FUNCTIONS
+            for (name,) in ask(f"{_OWN_FUNCTIONS} and proname ~ '^({family})$'")
+        }
+
+    def admit(self, statement: str) -> None:
+        if name := min(_calls(statement.lower()) & self._remedies.keys(), default=None):
+            raise Refused(f"{name} is not explored; {self._remedies[name]}")
 
     def _expanded(self, code: str, follows_writes: bool) -> str:
         """With the code of all that it names, directly or not."""
@@ -159,7 +159,6 @@ class Catalog:
             written=frozenset(_words(code) if _WRITE.search(code) else ()),
             reads_clock=bool(sql.CLOCK.search(re.sub(r'"\w+"', "?", self._expanded(own, False)))),
             compounds=compounds,
-            self_reads=[shortened(it, 100) for it in work if _reads_its_target(self._expanded(it.lower(), True))],
             caveats=list(self._caveats(code)),
             sets_sequence="setval" in _calls(code),
             is_discardable=footprint is not Footprint.UNKNOWN and not any(map(_CUSTOM_SETTING.search, texts)),

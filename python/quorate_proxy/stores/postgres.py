@@ -9,12 +9,14 @@ import signal
 import socket
 import time
 import uuid
+from contextlib import AbstractContextManager
 from pathlib import Path
 
 from ..check import Caveat, Check, Mistake, Refused
 from ..host.clock import EPOCH_MS, Clock
 from . import pgwire, sql
 from .pgcatalog import Catalog
+from .pggate import Gate
 from .pglink import Link
 from .pgtables import Tables
 from .pgwire import Frame, PgTalk, error_of, frames, query
@@ -115,7 +117,7 @@ class Postgres(Store):
     name = "postgres"
     variable = "DATABASE_URL"
     #: `BEGIN` fixes the value of `now()`.
-    harmless_reads_clock = True
+    sessions_keep_time = True
 
     def __init__(self, check: Check, folder: Path, clock: Clock) -> None:
         super().__init__(check, folder, clock)
@@ -187,6 +189,7 @@ class Postgres(Store):
         ask(_SESSIONS)
         self._last_table = int(ask("select max(oid) from pg_class")[0][0])
         self._catalog = Catalog(ask, has_ticks=self.check.ticks_ms is not None)
+        self._gate = Gate(ask)
         self._tables = Tables(ask)
 
     def reset(self) -> None:
@@ -210,6 +213,7 @@ class Postgres(Store):
     def admit(self, request: Request) -> None:
         for statement in sql.bare(request):
             sql.admit(statement, has_ticks=bool(self.check.ticks_ms))
+            self._catalog.admit(statement)
         reach = self._catalog.reach(request)
         if reach.reads_clock and self.check.ticks_ms is None:
             raise Refused(f"it reads the server's clock; {TICKS_REMEDY}")
@@ -229,22 +233,33 @@ class Postgres(Store):
             if len(self._idle) > IDLE_LINKS_MAX:
                 self._idle.pop(next(iter(self._idle))).close()
 
+    def _link(self, session: Session, request: Request) -> Link:
+        if session not in self._links:
+            idle = self._idle.pop((session, request.greeting), None)
+            self._links[session] = idle or Link(self.connect(), request.greeting)
+        return self._links[session]
+
+    def may_pause(self, request: Request, reply: bytes) -> bool:
+        is_outside_transaction = reply.endswith(Frame(b"Z", b"I").encoded())
+        return is_outside_transaction and pgwire.executes(request) and bool(self._catalog.reach(request).written)
+
+    def pausing(self, session: Session, request: Request) -> AbstractContextManager[None]:
+        return self._gate.closed(self._link(session, request).pid)
+
     def perform(self, session: Session, action: Request | Signal, is_answered: bool) -> bytes | None:
         if action is Signal.CLOSE:
             self._close(session)
             return b""
         if isinstance(action, Request):
-            if session not in self._links:
-                idle = self._idle.pop((session, action.greeting), None)
-                self._links[session] = idle or Link(self.connect(), action.greeting)
+            link = self._link(session, action)
             reach = self._catalog.reach(action)
             self._tables.expect_writes(reach.written)
             self._has_set_sequence |= reach.sets_sequence
-            self._links[session].is_reusable &= reach.is_discardable
-            self._links[session].send(action.data)
+            link.is_reusable &= reach.is_discardable
+            link.send(action.data)
         else:
+            link = self._links[session]
             self._stopped.remove(session)
-        link = self._links[session]
         if action is Signal.VICTIM:
             return self._find_deadlock(session)
         if action is Signal.WAKE:
@@ -258,17 +273,9 @@ class Postgres(Store):
                 return None
             if time.monotonic() > deadline:
                 raise Refused(f"the server neither answers within {PATIENCE_SECONDS} s nor waits for a lock")
-        if isinstance(action, Request) and reply.endswith(Frame(b"Z", b"I").encoded()):
-            self._note_autocommit(action)
         if (error := error_of(reply)) and error.get("C") in _INVALID_CODES:
             self.note_invalid(error.get("M", ""))
         return pgwire.repeatable(reply, self._last_table)
-
-    def _note_autocommit(self, request: Request) -> None:
-        if len(self.check.clients) > 1 and pgwire.executes(request):
-            for statement in self._catalog.reach(request).self_reads:
-                text = f"`{statement}` ran as one step, but two clients can both read before either commits"
-                self.caveats.add(Caveat("warning", f"{text}; to explore that, run it between BEGIN and COMMIT"))
 
     def _stop(self, session: Session) -> None:
         """Waits until it sleeps, so that it holds none of the server's internal locks, and until it has stopped."""

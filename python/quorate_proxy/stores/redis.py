@@ -117,7 +117,7 @@ class Redis(Store):
 
     def remember(self) -> None:
         if self._commands.has_written_another_database():
-            raise Refused("`setup` leaves keys outside database 0, which is not explored; use REDIS_URL as it is")
+            self.setup_errors.append("it leaves keys outside database 0, which the clients do not get")
         self._first_scripts = self._loaded_scripts()
         cached = re.search(rb"number_of_cached_scripts:(\d+)", self._admin.ask("INFO", "memory").raw())
         self._has_missed_scripts = cached is not None and int(cached[1]) > len(self._first_scripts)

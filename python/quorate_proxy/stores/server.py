@@ -11,6 +11,7 @@ Without the tail it would be unsound. A transaction can read a value that is lat
 ever seeing it. `_leaves_no_trace` has the steps that stay out of it.
 """
 
+from contextlib import nullcontext
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -22,6 +23,8 @@ from .store import Footprint, Request, Session, Signal, Store, View
 class Act(NamedTuple):
     session: Session
     action: Request | Signal
+    #: Whether the request stops before its commit.
+    pauses: bool = False
 
 
 class Tick(NamedTuple):
@@ -71,7 +74,9 @@ class Server:
         if isinstance(event, ShiftIds):
             self._store.shift_ids()
             return b""
-        return self._store.perform(event.session, event.action, is_answered)
+        session, action, pauses = event
+        with self._store.pausing(session, action) if pauses and isinstance(action, Request) else nullcontext():
+            return self._store.perform(session, action, is_answered)
 
     def _go_to(self, schedule: Schedule) -> None:
         at, self._at = self._at, None
@@ -98,7 +103,7 @@ class Server:
             self._at = None
             reply = self._perform(event, False)
             footprint = self._store.footprint(request, reply) if request else Footprint.PLAIN
-            new = _after(old, event, reply, self._store.look(), footprint)
+            new = _after(old, event, reply, self._store.look(), footprint, self._store.sessions_keep_time)
             self.was_written |= isinstance(event, Act) and new.view.tables != old.view.tables
             self._at = new.schedule
             old.successors[event] = self._states.setdefault(new.key, new), reply
@@ -118,7 +123,13 @@ def _leaves_no_trace(session: Session, footprint: Footprint, old: View, new: Vie
     return session not in old.holders and session not in new.holders
 
 
-def _after(old: ServerState, event: Event, reply: bytes | None, view: View, footprint: Footprint) -> ServerState:
+def _has_just_paused(state: ServerState) -> bool:
+    return any(isinstance(event, Act) and event.pauses for event, _ in state.schedule[-1:])
+
+
+def _after(
+    old: ServerState, event: Event, reply: bytes | None, view: View, footprint: Footprint, keeps_time: bool
+) -> ServerState:
     sessions = dict(old.sessions)
     opaque = old.opaque
     now_ms = old.now_ms + (event.ms if isinstance(event, Tick) else 0)
@@ -129,7 +140,12 @@ def _after(old: ServerState, event: Event, reply: bytes | None, view: View, foot
             opaque |= {session}
         # A session remembers the values that it has drawn from sequences.
         drawn = [new for new, before in zip(view.sequences, old.view.sequences, strict=True) if new != before]
-        sessions[session] = digest(sessions.get(session), event, reply, now_ms, drawn, session in opaque and old.tail)
+        seen = session in opaque and old.tail
+        # A session does not remember that it has waited. Otherwise each pause would double the later states.
+        if event.action is not Signal.WAKE or drawn or seen and not _has_just_paused(old):
+            sessions[session] = digest(sessions.get(session), event.action, keeps_time and now_ms, drawn, seen)
+        if reply is not None:
+            sessions[session] = digest(sessions[session], reply)
         if event.action is Signal.CLOSE:
             del sessions[session]
             opaque -= {session}

@@ -22,8 +22,7 @@ _REFUSED = [
     (r"^LOCK\b(?!.* IN (?!ACCESS EXCLUSIVE))", "name a mode that lets others read, such as IN EXCLUSIVE MODE"),
     (r"^(?:BEGIN|START|SET)\b.*(?<!NOT )\b(DEFERRABLE)\b", "leave it out"),
     (RANDOM, "let the client choose the value"),
-    (r"\b(pg_sleep\w*|pg_terminate_backend|pg_cancel_backend|lo_\w+|dblink\w*)\s*\(", "leave it out"),
-    (r"\b(pg_backend_pid|txid_\w+|pg_current_xact_id\w*|xmin|pg_stat_activity|pg_locks)\b", "use a column instead"),
+    (r"\b(xmin|pg_stat_activity|pg_locks)\b", "use a column instead"),
 ]
 CLOCK = re.compile(
     r"\b(now\s*\(|current_(timestamp|date|time)\b|localtime(stamp)?\b|(clock|statement|transaction)_timestamp\b)"

@@ -7,6 +7,7 @@ import subprocess
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import ClassVar, NamedTuple
@@ -146,14 +147,16 @@ class Store(ABC):
     name: ClassVar[StoreName]
     #: The variable with its URL.
     variable: ClassVar[str]
-    #: Whether a harmless request may read the server's clock.
-    harmless_reads_clock = False
+    #: Whether a session can remember when a request ran, even a harmless one.
+    sessions_keep_time = False
 
     def __init__(self, check: Check, folder: Path, clock: Clock) -> None:
         self.check = check
         self.clock = clock
         self.home = folder / self.name
         self.caveats: set[Caveat] = set()
+        #: What the set-up has done wrong in this server.
+        self.setup_errors: list[str] = []
         self.home.mkdir(0o700)
         self._user = UNPRIVILEGED if os.geteuid() == 0 else None
         if self._user is not None:
@@ -276,6 +279,14 @@ class Store(ABC):
     def blocking(self, request: Request, reply: bytes) -> Blocking:
         """`perform` answers a request that would wait for data as if its time were over."""
         return Blocking.NOT
+
+    def may_pause(self, request: Request, reply: bytes) -> bool:
+        """Whether it may have both written and committed, so that other requests can come in between."""
+        return False
+
+    def pausing(self, session: Session, request: Request) -> AbstractContextManager[None]:
+        """Meanwhile `perform` stops this request before its commit. It then waits, and nothing blocks it."""
+        return nullcontext()
 
     def shift_ids(self) -> None:
         """Moves each sequence to a range of its own."""

@@ -53,7 +53,7 @@ enum Store {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 enum ClientTime {
-    /// They stand still, and a copy with late replies shows that this makes no difference.
+    /// They stand still, and a copy with late replies shows whether this makes a difference.
     #[default]
     Unused,
     /// They follow the server's.
@@ -166,7 +166,7 @@ impl Programs {
         let within = self
             .stores
             .contains(&Store::Postgres)
-            .then_some("races within one request, except where it waits for a lock");
+            .then_some("races within one request, except where it waits for a lock, or one write at a time waits for its commit");
         within.map(str::to_owned).into_iter().chain([format!("{time}; {clients}"), faults.to_owned()]).collect()
     }
 }
