@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 
 _SCALARS = frozenset([type(None), bool, int, str])
 """Most fields are these. They are copied without a call."""
+BYTES_KEY = "~bytes"
+"""The hidden field of encoded bytes. Their tag is their literal, which reports show."""
 
 classes: dict[str, Any] = {}
 """The model's enums, dataclasses and named tuples, by name."""
@@ -138,7 +140,7 @@ def members(value: Any) -> Iterable[tuple[Any, Any]]:
 
 def has_mutable_part(value: Any) -> bool:
     kind = type(value)
-    if kind in _SCALARS or isinstance(value, NodeId) or id(value) in constant_numbers or hasattr(kind, "__members__"):
+    if kind in _SCALARS or isinstance(value, NodeId | bytes) or id(value) in constant_numbers or hasattr(kind, "__members__"):
         return False
     if isinstance(value, tuple | frozenset) or getattr(getattr(kind, "__dataclass_params__", None), "frozen", False):
         return any(has_mutable_part(part) for _, part in members(value))
@@ -211,6 +213,8 @@ def _encode_object(value: Any, seen: set[int] | None) -> Any:
     kind = type(value)
     if kind is Opaque:
         return {"~opaque": value.json}
+    if kind is bytes:
+        return {repr(value): {BYTES_KEY: value.hex()}}
     if id(value) in constant_numbers:
         number = constant_numbers[id(value)]
         return {constants[number][0]: {"~constant": number}}
@@ -313,6 +317,8 @@ def decode(value: Any) -> Any:
 def _decode_object(items: dict[str, Any]) -> Any:
     if "~constant" in items:
         return constants[items["~constant"]][1]
+    if BYTES_KEY in items:
+        return bytes.fromhex(items[BYTES_KEY])
     if "~name" in items:
         return find(items["~name"])
     if "~error" in items:

@@ -1,5 +1,7 @@
 """What a store does where its real client or server would: crashes, waiting, watches, refusals and caveats."""
 
+import re
+
 from support import StoreCase
 
 KINDER = "kinder than its server"
@@ -58,7 +60,8 @@ class Refusals(StoreCase):
             ("Redis", 'await store.set("k", 1, exat=5)', "`exat`"),
             ("Redis", "store.pipeline()", "use `watch` and `multi`"),
             ("Redis", 'await store.zadd("k", {"a": 1})', "no sorted sets"),
-            ("Redis", 'won = await store.set("k", 1, nx=True)\nassert won is not None', "test it with `not`"),
+            ("Redis", 'await store.set("k", b"1")', "only `ZooKeeper` takes bytes"),
+            ("ZooKeeper", "stores.NoAuthError", "lacks `NoAuthError`"),
             ("Sql", 'await store.delete("file", None)', "matches no row"),
             ("Sql", "async with store.transaction() as tx:\n    await tx.commit()", "lacks `commit`"),
             ("Sql", "async with store.transaction() as tx:\n    await tx.advisory_lock(12345)", "from 0 to 255"),
@@ -123,6 +126,26 @@ class Redis(StoreCase):
             """
         self.script("stores.Redis.one()", body)
         self.quorate("check model.py", 0)
+
+    def test_a_comparison_that_may_differ_with_redis_py_is_named(self):
+        differing = ["got is False", "got != False", "0 == got", "got in (False,)", "got is FAILED", "False in [got]"]
+        differing += ["[got] == [False]", "[got].count(False)", "got is None", "has is True", 'value == b"x"']
+        agreeing = ["got is True", "not got", "got is None or got is False", "got in (None, False)", "has == True"]
+        agreeing += ["got is None or not got", "bool(got) is False", "(1 if got else 0) == 0", "value is None"]
+        calls = 'got = await store.set("k", 1, xx=True)\nhas = await store.sismember("s", 1)\n'
+        tests = "".join(f"_ = {test}\n" for test in differing + agreeing)
+        self.script("stores.Redis.one()", f'{calls}value = await store.get("k")\n{tests}', "FAILED = False")
+        lines = (self.folder / "model.py").read_text().splitlines()
+        named = re.findall(r"comparison in model.py:(\d+)", str(self.report("check model.py")["caveats"]))
+        self.assertEqual({lines[int(it) - 1].partition("_ = ")[2] for it in named}, set(differing))
+
+    def test_a_model_that_compares_only_with_none_gets_none(self):
+        body = """
+            won = await store.set("k", 1, nx=True)
+            assert won is True and await store.set("k", 1, nx=True) is None
+            """
+        self.script("stores.Redis.one()", body)
+        self.assertNotIn("redis-py", self.quorate("check model.py", 0))
 
     def test_the_third_argument_of_set_is_a_time_to_live(self):
         body = """
@@ -212,7 +235,15 @@ class ZooKeeper(StoreCase):
             assert await store.get_children("/a/b") == [] and await store.ensure_path("/a")
             """
         self.script('stores.ZooKeeper.one(nodes={"/c/d": 1})', body)
-        self.quorate("check model.py", 0)
+        self.quorate("check model.py", 0, "a call after `stop`")
+
+    def test_an_expiry_fails_a_call_in_two_ways(self):
+        body = 'with suppress(stores.{}):\n    await store.create("/a", b"x")\n    await store.exists("/a")'
+        for caught, other in [("SessionExpiredError", "ConnectionLoss"), ("ConnectionLoss", "SessionExpiredError")]:
+            self.script("stores.ZooKeeper.one(expiries=1)", body.format(caught))
+            self.quorate("check model.py", 1, f"panicked: {other}")
+        self.script("stores.ZooKeeper.one(expiries=1)", body.format("ZookeeperError"))
+        self.quorate(crash("zookeeper"), 0)
 
     def test_a_lock_survives_the_crash_of_its_holder_and_not_its_pause(self):
         self.copy("examples/ephemeral.py")

@@ -71,6 +71,7 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "stores/_node",
     "stores/_queue",
     "stores/_redis",
+    "stores/_comparisons",
     "stores/_released",
     "stores/_session",
     "stores/_source",

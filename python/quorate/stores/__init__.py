@@ -6,6 +6,7 @@ Other nodes await a method. A property calls it without `await`, to read. A subc
 step, like a script, and calls the others without `await`.
 """
 
+from .. import _context
 from ._bucket import Bucket, NoSuchKey, Object, PreconditionFailed
 from ._etcd import Etcd, KeyValue, LeaseNotFound, RangeResponse
 from ._queue import Queue
@@ -17,7 +18,11 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from ._zookeeper import (
         BadVersionError,
+        ConnectionClosedError,
         ConnectionLoss,
+        EventType,
+        KazooException,
+        KazooState,
         NoChildrenForEphemeralsError,
         NodeExistsError,
         NoNodeError,
@@ -33,6 +38,8 @@ else:
     def __getattr__(name):
         """Each start compiles what it imports, so ZooKeeper waits for its first use."""
         if name not in __all__:
+            if _context.context.phase in (_context.HANDLER, _context.PROPERTY) and not name.startswith("_"):
+                _context.refuse(f"`stores` lacks `{name}`{_context.suggestion(name, __all__)}")
             raise AttributeError(f"module 'quorate.stores' has no attribute {name!r}")
         from . import _zookeeper
 
@@ -42,11 +49,15 @@ else:
 __all__ = [
     "BadVersionError",
     "Bucket",
+    "ConnectionClosedError",
     "ConnectionLoss",
     "DatabaseError",
     "Deadlock",
     "Etcd",
+    "EventType",
     "IntegrityError",
+    "KazooException",
+    "KazooState",
     "KeyValue",
     "LeaseNotFound",
     "LockNotAvailable",

@@ -13,7 +13,7 @@ from .._context import HANDLER, PROPERTY, context, emit, refuse, suggestion
 from .._environment import settings
 from .._nodes import Node, Ref, durable
 from .._tasks import answer, defer
-from .._values import Encoded, Opaque, decode, encode, known_classes
+from .._values import BYTES_KEY, Encoded, Opaque, decode, encode, known_classes
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -66,6 +66,9 @@ def number(reply: Any) -> int:
 
 def _ask(kind: str, action: str, fields: Json) -> Json:
     request = _to_json({"store": kind, "action": action, **fields})
+    # The other stores would take `b"1"` for an opaque value, which is no number and has no prefix.
+    if kind != "zookeeper" and f'"{BYTES_KEY}":' in request:
+        refuse("only `ZooKeeper` takes bytes; use a string")
     text = _answers.get(request) or context.ask(request)
     if len(_answers) >= _ANSWERS_MAX:
         _answers.clear()

@@ -8,8 +8,9 @@ from .._nodes import Local, label, local
 from .._order import items_of
 from .._tasks.waits import running
 from .._values import known
+from ._comparisons import BYTES, FLAG, NOT_SET, expects_none, warn_of
 from ._node import Queued, Store, as_is, as_list, caveat, command, flag, form, forms, number, only_remote
-from ._released import check_tests_for_none, formerly, with_nx_third
+from ._released import formerly, with_nx_third
 from ._session import Session, ignored, open_stream
 
 TYPE_CHECKING = False
@@ -52,6 +53,11 @@ class WatchError(Exception):
 @form
 def _is_set(reply: Any) -> bool:
     return reply is not None
+
+
+@form
+def _true_or_none(reply: Any) -> bool | None:
+    return reply is not None or None
 
 
 @form
@@ -154,6 +160,10 @@ class Redis(Store):
             first.append(("PEXPIRE", key, ms))
         return {"_first_commands": first, "_durability": durability}
 
+    def _name_assumptions(self, has_crashed: bool) -> None:
+        super()._name_assumptions(has_crashed)
+        warn_of(BYTES)
+
     @property
     def data(self) -> dict[Any, Any]:
         """The keys with their values. A hash is a dict."""
@@ -241,15 +251,20 @@ class Redis(Store):
     ) -> Reply[Any]:
         """Whether the key was set, or with `get` its old value. It lives `ex` seconds, or `px` milliseconds.
 
-        Where redis-py returns None for a key that it has not set, this returns False.
+        Where redis-py returns None for a key that it has not set, this returns False, as version 0.3 did. A model that
+        compares the result with None, and never with False, gets None.
         """
+        its_form: Any = as_is if get else _is_set
         if (nx or xx) and not get:
-            check_tests_for_none()
+            if expects_none():
+                its_form = _true_or_none
+            else:
+                warn_of(NOT_SET)
         flags = [word for word, is_given in (("NX", nx), ("XX", xx), ("KEEPTTL", keepttl), ("GET", get)) if is_given]
         times = [
             word for pair in (("PX", _whole(px, 1000)), ("EX", _whole(ex, 1))) if pair[1] is not None for word in pair
         ]
-        return command(self, as_is if get else _is_set, ("SET", name, value, *flags, *times))
+        return command(self, its_form, ("SET", name, value, *flags, *times))
 
     @local
     def setex(self, name: Any, time: Time, value: Any) -> Reply[bool]:
@@ -334,6 +349,7 @@ class Redis(Store):
     @local
     @formerly(key="name", field="key")
     def hsetnx(self, name: Any, key: Any, value: Any) -> Reply[bool]:
+        warn_of(FLAG)
         return command(self, flag, ("HSETNX", name, key, value))
 
     @local
@@ -419,6 +435,7 @@ class Redis(Store):
     @local
     @formerly(key="name", member="value")
     def sismember(self, name: Any, value: Any) -> Reply[bool]:
+        warn_of(FLAG)
         return command(self, flag, ("SISMEMBER", name, value))
 
     @local

@@ -15,7 +15,7 @@ from ._node import caveat
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
+    from collections.abc import Callable
     from typing import Any, TypeVar
 
     Method = TypeVar("Method", bound=Callable[..., Any])
@@ -82,76 +82,3 @@ def _uses_as_pairs() -> list[tuple[str, bool]]:
                 ):
                     found.append((f"{file}:{value.lineno}", not isinstance(node, ast.Subscript)))
     return found
-
-
-def check_tests_for_none() -> None:
-    """A `set` whose condition fails returns False, and None in redis-py. No value can notice `is None` by itself."""
-    for place, is_certain in _tests_for_none():
-        advice = "a `set` that sets nothing returns False here, and None in redis-py; test it with `not`"
-        if is_certain:
-            refuse(f"{place} compares the result of `set` with None: {advice}")
-        caveat("warning", f"{place} may compare the result of `set` with None: {advice}")
-
-
-@cache
-def _tests_for_none() -> list[tuple[str, bool]]:
-    """Follows the results through the names of variables, fields, parameters and functions."""
-    nodes = [(file, node) for file, text in context.texts.items() for node in ast.walk(ast.parse(text))]
-    functions = [node for _, node in nodes if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)]
-    flows = [flow for _, node in nodes for flow in _flows(node, functions)]
-    names: list[str] = []
-
-    def may_have(value: Any) -> bool:
-        return any(_is_conditional_set(part) or _name(part) in names for part in ast.walk(value))
-
-    while more := [name for name, value in flows if name not in names and may_have(value)]:
-        names += more
-    found = []
-    for file, node in nodes:
-        for tested in filter(may_have, _compared_with_none(node)):
-            sources = [value for name, value in flows if isinstance(tested, ast.Name) and name == tested.id] or [tested]
-            is_certain = all(isinstance(it, ast.Await) and _is_conditional_set(it.value) for it in sources)
-            found.append((f"{file}:{tested.lineno}", is_certain))
-    return found
-
-
-def _name(node: Any) -> str | None:
-    return node.id if isinstance(node, ast.Name) else node.attr if isinstance(node, ast.Attribute) else None
-
-
-def _is_conditional_set(node: Any) -> bool:
-    if not isinstance(node, ast.Call) or _name(node.func) != "set":
-        return False
-    keywords = [keyword.arg for keyword in node.keywords]
-    return "get" not in keywords and (len(node.args) > 2 or any(name in keywords for name in ("nx", "xx", None)))
-
-
-def _flows(node: Any, functions: list[Any]) -> Iterator[tuple[str, Any]]:
-    """Each name that gets a value here, with that value."""
-    if isinstance(node, ast.Assign | ast.AnnAssign | ast.AugAssign | ast.NamedExpr) and node.value:
-        targets = node.targets if isinstance(node, ast.Assign) else [node.target]
-        yield from ((name, node.value) for target in targets for name in _assigned(target))
-    elif isinstance(node, ast.For | ast.comprehension):
-        yield from ((name, node.iter) for name in _assigned(node.target))
-    elif node in functions:
-        yield from ((node.name, it.value) for it in ast.walk(node) if isinstance(it, ast.Return) and it.value)
-    elif isinstance(node, ast.Call):
-        if isinstance(node.func, ast.Attribute) and node.func.attr in ("add", "append", "extend"):
-            yield from ((name, value) for name in _assigned(node.func.value) for value in node.args)
-        for function in (it for it in functions if it.name == _name(node.func)):
-            yield from zip([it.arg for it in function.args.args if it.arg != "self"], node.args, strict=False)
-            yield from ((it.arg, it.value) for it in node.keywords if it.arg)
-
-
-def _assigned(target: Any) -> list[str]:
-    if isinstance(target, ast.Tuple | ast.List):
-        return [name for part in target.elts for name in _assigned(part)]
-    return _assigned(target.value) if isinstance(target, ast.Subscript) else [*filter(None, [_name(target)])]
-
-
-def _compared_with_none(node: Any) -> list[Any]:
-    if isinstance(node, ast.Match):
-        has_none = any(isinstance(it, ast.MatchSingleton) and it.value is None for it in ast.walk(node))
-        return [node.subject] if has_none else []
-    sides = [node.left, *node.comparators] if isinstance(node, ast.Compare) else []
-    return sides if any(isinstance(it, ast.Constant) and it.value is None for it in sides) else []

@@ -11,10 +11,12 @@ from typing import Any, NamedTuple
 
 from .._context import PROPERTY, context, emit, refuse
 from .._environment import NOTICE, milliseconds, note_duration
+from .._mentions import mentions
 from .._nodes import Ref, action, durable, label, local, message
-from .._tasks import send
-from .._tasks.waits import current_loop, running
+from .._tasks import send, spawn
+from .._tasks.waits import RETURN, current_loop, running
 from .._values import decode, encode, known
+from ._comparisons import has_bytes
 from ._node import Store, caveat, command, form, incomplete, only_remote
 
 TYPE_CHECKING = False
@@ -27,13 +29,47 @@ if TYPE_CHECKING:
     Json = dict[str, Any]
     Watcher = Callable[["WatchedEvent"], Any] | None
 
-ConnectionLoss = ConnectionError
-_NOTIFICATIONS = {"RECONNECT": "is reachable again", "CONNECTED": "session resumed", "LOST": "session expired"}
+_NOTIFICATIONS = {
+    "RECONNECT": "is reachable again",
+    "CONNECTED": "session resumed",
+    "SUSPENDED": "closes the connection",
+    "LOST": "session expired",
+}
+_STOPPED = "STOPPED"
+"""The state of a client between `stop` and `start`."""
+
+
+class KazooState:
+    """What a listener gets."""
+
+    CONNECTED = "CONNECTED"
+    SUSPENDED = "SUSPENDED"
+    LOST = "LOST"
+
+
+class EventType:
+    """The `type` of a `WatchedEvent`."""
+
+    CREATED = "CREATED"
+    DELETED = "DELETED"
+    CHANGED = "CHANGED"
+    CHILD = "CHILD"
+    NONE = "NONE"
 
 
 @known
-class ZookeeperError(Exception):
-    """ZooKeeper has replied with an error."""
+class KazooException(Exception):
+    """The base of all errors of the client."""
+
+
+@known
+class ZookeeperError(KazooException):
+    """A call has failed."""
+
+
+@known
+class ConnectionLoss(ZookeeperError, ConnectionError):
+    """The connection has closed during the call, which may have taken effect. kazoo's is no `ConnectionError`."""
 
 
 @known
@@ -67,6 +103,11 @@ class SessionExpiredError(ZookeeperError):
 
 
 @known
+class ConnectionClosedError(SessionExpiredError):
+    """The call comes after `stop`, and before `start`."""
+
+
+@known
 @incomplete
 class ZnodeStat(NamedTuple):
     """The metadata of a node. `ephemeralOwner` is the `session_id()` of its owner, or 0."""
@@ -88,13 +129,18 @@ class WatchedEvent(NamedTuple):
     path: str | None
 
 
+def _data(value: Any) -> Any:
+    """A node without data has "", which is b"" for a model that uses bytes, as kazoo does."""
+    return b"" if value == "" and has_bytes() else value
+
+
 @form
 def _znode(reply: Any, part: str, *_: Any) -> Any:
     """The further arguments are the session and the watch, for `_pass_on`."""
     if part == "done":
         return True
     value, stat = reply
-    return value if part == "value" else (value, ZnodeStat(*stat)) if part == "both" else ZnodeStat(*stat)
+    return value if part == "value" else (_data(value), ZnodeStat(*stat)) if part == "both" else ZnodeStat(*stat)
 
 
 class _Client:
@@ -112,6 +158,8 @@ class _Client:
 
     def enter(self, state: str) -> list[tuple[str, Any]]:
         """Returns the callbacks that are due, each with its argument, as the next methods do."""
+        if self.state == _STOPPED:
+            return []
         due = [(name, state) for name in self.listeners if state != self.state]
         self.state = state
         return due
@@ -124,6 +172,34 @@ class _Client:
     def expire(self) -> list[tuple[str, Any]]:
         self.session_number += 1
         return self.suspend() + self.enter("LOST") + self.enter("CONNECTED")
+
+    def stop(self) -> list[tuple[str, Any]]:
+        self.session_number += 1
+        self.watches = []
+        due = self.enter("LOST")
+        self.state = _STOPPED
+        return due
+
+    def start(self) -> list[tuple[str, Any]]:
+        if self.state != _STOPPED:
+            return []
+        self.state = "LOST"
+        return self.enter("CONNECTED")
+
+    def call_listeners(self, due: list[tuple[str, Any]]) -> list[tuple[str, Any]]:
+        """Calls those that are plain methods, and removes one that returns True. Returns the other callbacks."""
+        others = []
+        for name, argument in due:
+            if type(argument) is WatchedEvent or name in mentions.coroutines:
+                others.append((name, argument))
+            elif name in self.listeners and getattr(running.node, name)(argument) is True:
+                self.listeners.remove(name)
+        return others
+
+    def announce(self, due: list[tuple[str, Any]]) -> None:
+        """Calls listeners from a task."""
+        for name, state in self.call_listeners(due):
+            spawn(getattr(running.node, name)(state))
 
     def fire(self, kind: str, path: str) -> list[tuple[str, Any]]:
         fired = [it for it in self.watches if it[0] == path and (kind == "DELETED" or it[1] == (kind == "CHILD"))]
@@ -154,9 +230,30 @@ def _ancestors(path: str) -> list[str]:
     return [path[:place] for place, char in enumerate(path) if char == "/" and place]
 
 
+def _fail_open_calls(store: Any, are_answered: bool) -> None:
+    calls = current_loop().calls
+    for key in sorted((key for key in calls.open if key[0] is store), key=repr):
+        keeps_tag = are_answered and key not in calls.excess
+        calls.close(key, None, ConnectionLoss(f"the connection to {store} is lost"))
+        if keeps_tag:
+            calls.open[key] = None
+
+
+def _session_for(store: Any, name: str) -> Any:
+    client = _client(store, name)
+    if client.state == _STOPPED and name not in ("Close", "Ping"):
+        # Version 0.4 opened a new session here, and did not have this error.
+        if mentions.has_name("ConnectionClosedError"):
+            raise ConnectionClosedError("the client is stopped")
+        text = "a call after `stop` opens a new session, and raises `ConnectionClosedError` in kazoo"
+        caveat("kinder-store", f"{text}; await `start` first, or catch that error")
+        client.announce(client.start())
+    return client.session_id()
+
+
 def _request(store: Any, part: str, request: Any, watch: Any = None) -> Reply[Any]:
     is_remote = type(store) is Ref and context.phase is not PROPERTY
-    session = _client(store, request[0]).session_id() if is_remote else None
+    session = _session_for(store, request[0]) if is_remote else None
     return command(store, _znode, (session, request), part, session, watch)
 
 
@@ -209,7 +306,7 @@ class ZooKeeper(Store):
     @property
     def nodes(self) -> dict[str, Any]:
         """The data of each node but the root, by path."""
-        return {path: data for path, (data, _) in sorted(dict.items(self._contents["nodes"])) if path != "/"}
+        return {path: _data(data) for path, (data, _) in sorted(dict.items(self._contents["nodes"])) if path != "/"}
 
     if TYPE_CHECKING:
 
@@ -308,17 +405,24 @@ class ZooKeeper(Store):
         client.listeners = sorted({*client.listeners, _callback(listener)})
 
     @local
+    def remove_listener(self, listener: Callable[[str], Any]) -> None:
+        """A listener can also return True for that. No `await`."""
+        client = _client(self, "remove_listener")
+        client.listeners = [name for name in client.listeners if name != _callback(listener)]
+
+    @local
     def session_id(self) -> Any:
         """kazoo's `client_id[0]`. No `await`."""
         return _client(self, "session_id").session_id()
 
     @local
     async def stop(self) -> None:
-        """Ends the session, without callbacks. The next call opens a new one."""
+        """Ends the session and its watches. Listeners get "LOST". `await zk.start()` opens a new session."""
         closing = _request(self, "done", ("Close",))
-        _client(self, "stop").expire()
+        due = _client(self, "stop").stop()
         with suppress(ConnectionError, SessionExpiredError):
             await closing
+        _client(self, "stop").announce(due)
 
     def start(self) -> None:
         if self.sender is not None:  # kazoo's `start`
@@ -341,7 +445,23 @@ class ZooKeeper(Store):
     def miss_pings(self) -> None:
         self.expiries_left -= 1
         self._save()
-        self.choose(self.expiry, [("Session", session) for session in self._live_sessions()])
+        self.choose(self.expiry, [(how, it) for how in ("Session", "Connection") for it in self._live_sessions()])
+
+    def expiry(self, timer: Any) -> None:
+        """An expiry closes the connection. Open calls get `ConnectionLoss`, and later ones `SessionExpiredError`.
+
+        With "Connection" the client notices that in a step of its own. With "Session" all its calls count as later.
+        """
+        how, session = timer
+        if how == "Connection":
+            self._notify(self._contents["ids"][session], "SUSPENDED")
+        super().expiry(("Session", session))
+
+    @classmethod
+    def _text(cls, what: str, value: Any) -> str:
+        if what == "timer" and value[0] == "Connection":
+            return super()._text(what, ("Session", value[1])) + ", which closes its connection"
+        return super()._text(what, value)
 
     def _notify(self, session: Any, event: str, path: str | None = None) -> None:
         text = _NOTIFICATIONS.get(event) or f"watch event: {path} {event}"
@@ -373,8 +493,13 @@ class ZooKeeper(Store):
     def _receive(cls, client: _Client, node: Any, value: Json) -> list[Json]:
         """Runs in the client, before each message of the server. Returns the messages for its callbacks."""
         (fields,) = value.values()
-        due = client.suspend() if value == NOTICE else []
-        if "~watch" in fields:
+        due = []
+        if value == NOTICE:
+            _fail_open_calls(node.sender, are_answered=False)
+            due = client.suspend()
+        elif RETURN in value and fields["call"] == "Start":
+            due = client.start()
+        elif "~watch" in fields:
             session, watch = decode(fields["~watch"])
             if session == client.session_id():
                 client.watches = sorted({*client.watches, watch})
@@ -382,6 +507,9 @@ class ZooKeeper(Store):
             session, event, path = decode(fields["~for_client"])
             if event == "RECONNECT":
                 send(_request(node.sender, "resumed", ("Ping",)))
+            elif session == client.session_id() and event == "SUSPENDED":
+                _fail_open_calls(node.sender, are_answered=True)
+                due = client.suspend()
             elif session == client.session_id():
                 due = client.fire(event, path) if path else client.expire() if event == "LOST" else client.enter(event)
-        return [message(name, node._methods[name], (argument,), {}) for name, argument in due]
+        return [message(name, node._methods[name], (argument,), {}) for name, argument in client.call_listeners(due)]

@@ -4,7 +4,7 @@ Usage: enumeration.py postgres|redis FIRST_SEED COUNT [FLAW]
 
 The enumeration runs every schedule, and merges and skips nothing. The clients are lists of requests, and not processes,
 so it affords the locks, faults and third clients that `test_schedules.py` lacks.
-FLAW plants a mistake in the search, which the comparison must find: `tail` or `harmless`.
+FLAW plants a mistake in the search, which the comparison must find: `tail`, `harmless` or `overlap`.
 """
 
 import dataclasses
@@ -22,6 +22,7 @@ from quorate_proxy.clients.process import Call  # noqa: E402
 from quorate_proxy.clients.program import History  # noqa: E402
 from quorate_proxy.host.keeper import kept  # noqa: E402
 from quorate_proxy.search.moves import Moves  # noqa: E402
+from quorate_proxy.search.state import Kind  # noqa: E402
 from quorate_proxy.search.world import World  # noqa: E402
 from quorate_proxy.setup import set_up  # noqa: E402
 from quorate_proxy.stores import pgwire, resp, server  # noqa: E402
@@ -53,7 +54,7 @@ SQL = [
 ]
 COMMANDS = ["GET k{id}", "SET k{id} {value}", "SET k{id} {value} NX PX 1000", "INCR k{id}", "DEL k{id}", "PTTL k{id}"]
 #: The first seeds: a value that is changed and changed back, which only the order of the steps shows; a deadlock; a
-#: watched key; and a key that expires after the last request.
+#: race between single statements; a watched key; and a key that expires after the last request.
 KNOWN = {
     "postgres": [
         [
@@ -61,6 +62,7 @@ KNOWN = {
             ["update item set a = 1 where id = 2", "update item set a = 0 where id = 2"],
         ],
         [[f"begin; update item set a = 1 where id = {id}", f"update item set b = {id}; commit"] for id in (1, 2)],
+        [["insert into item (a) select count(*) from item"]] * 2,
     ],
     "redis": [[["WATCH k1", "GET k2", "MULTI", "SET k3 1", "EXEC"], ["SET k1 1", "SET k2 1"]], [["SET k1 1 PX 1000"]]],
 }
@@ -152,6 +154,9 @@ def plant(flaw, store):
             )
 
         server._after = without_tail
+    if flaw == "overlap":
+        necessary = Moves.necessary
+        Moves.necessary = lambda *args: [it for it in necessary(*args) if it.kind is not Kind.OVERLAP]
     if flaw == "harmless":
         store.is_harmless = lambda request, reply, holds: True
 

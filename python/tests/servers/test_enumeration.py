@@ -25,3 +25,4 @@ class Enumeration(unittest.TestCase):
         for store, flaw in [("postgres", "tail"), ("redis", "tail"), ("redis", "harmless")]:
             with self.subTest(store=store, flaw=flaw):
                 self.assertIn("1 programs, 1 differences", compare(store, 0, 1, flaw))
+        self.assertIn("1 programs, 1 differences", compare("postgres", 2, 1, "overlap"))

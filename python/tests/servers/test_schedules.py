@@ -8,7 +8,7 @@ import unittest
 
 from schedules import generate, plain, proxied
 
-SAMPLE = {"postgres": [7, 11, 16], "redis": [6, 8, 15]}
+SAMPLE = {"postgres": [7, 11, 16, 24, 26], "redis": [6, 8, 15]}
 
 
 class Schedules(unittest.TestCase):

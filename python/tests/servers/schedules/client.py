@@ -2,7 +2,10 @@
 
 In a request, `{new}` draws a UUID, `{own}` is the latest one, `{now}` is the time, and `{got}` is the latest value that
 it has read. ` | ` joins the requests of a pipeline, and ` & ` the statements before one `Sync`. A request that begins
-with `?` is sent only if that value is empty or 0. With GATED set, it waits for a byte before each request and its exit.
+with `?` is sent only if that value is empty or 0. One that begins with `*` is repeated until it reads something.
+
+With GATED set, it waits for a byte before each request and its exit. After `o`, it puts the request into a transaction,
+and waits again before the commit.
 """
 
 import _socket
@@ -16,6 +19,8 @@ def frame(kind, body):
 
 
 class Link:
+    is_autocommit = False
+
     def __init__(self, url):
         is_path = url.startswith("/")
         self.socket = _socket.socket(_socket.AF_UNIX if is_path else _socket.AF_INET)
@@ -51,6 +56,7 @@ class Postgres(Link):
             elif head[:1] == b"E":
                 values.append("E" + body.partition(b"\0C")[2][:5].decode())
             elif head[:1] == b"Z":
+                self.is_autocommit = body == b"I"
                 return values
         raise ConnectionError
 
@@ -82,7 +88,22 @@ def main(store, *requests):
     def gate(mark):
         if is_gated:
             posix.write(2, mark)
-            posix.read(0, 1)
+            return posix.read(0, 1)
+
+    def exchange(texts, is_repeated):
+        """The mark is `w` for a write in autocommit, or else `r`. It is a capital for a further attempt."""
+        statement = texts[0].rpartition(" & ")[2]
+        mark = b"w" if link.is_autocommit and statement.startswith(("insert", "update", "delete")) else b"r"
+        overlaps = gate(mark.upper() if is_repeated else mark) == b"o"
+        if overlaps:
+            link.ask("begin")
+        for text in texts:
+            link.send(text)
+        read = [value for _ in texts for value in link.read()]
+        if overlaps:
+            gate(b"c")
+            link.ask("commit")
+        return read
 
     kind, variable = (Postgres, b"DATABASE_URL") if store == "postgres" else (Redis, b"REDIS_URL")
     link = kind(posix.environ[variable].decode())
@@ -93,13 +114,13 @@ def main(store, *requests):
         if request[0] == "?" and got != "0":
             continue
         own = new_uuid() if "{new}" in request else own
-        pipeline = request.lstrip("?").format(new=own, own=own, got=got, now=f"at{time.time_ns()}").split(" | ")
+        pipeline = request.lstrip("?*").format(new=own, own=own, got=got, now=f"at{time.time_ns()}").split(" | ")
         # The network may delay each request of a pipeline. Here the gate does.
         for part in [[text] for text in pipeline] if is_gated else [pipeline]:
-            gate(b"r")
-            for text in part:
-                link.send(text)
-            values += [value for _ in part for value in link.read()]
+            read = exchange(part, False)
+            while request[0] == "*" and not read:
+                read = exchange(part, True)
+            values += read
     gate(b"x")
     posix.write(1, f"<{','.join(values)}>".encode())
     posix._exit(0)

@@ -43,6 +43,16 @@ PIECES = {
         [f"begin; {ADD}", "select count(*) from item", "commit"],
         ["begin isolation level repeatable read; select 2", READ, "commit"],
         ["begin isolation level serializable; select count(*) from log", "insert into log values ('@'); commit"],
+        ["insert into log select '@' where not exists (select from log)"],
+        ["update counter set n = (select n + 1 from counter)"],
+        [
+            "*insert into log select 'lock' where not exists (select from log where note = 'lock') returning 1",
+            "delete from log where note = 'lock' returning 2",
+        ],
+        [
+            "*insert into item values ('lock') on conflict do nothing returning 1",
+            "delete from item where id = 'lock' returning 2",
+        ],
     ],
     "redis": [
         ["INCR n"],
@@ -88,5 +98,7 @@ def generated(store, seed):
         ]
         sizes = [sum(1 + text.count(" | ") for text in client) for client in clients]
         if sum(sizes) <= 6:
+            # A client that is killed would keep its lock.
+            reruns *= not any(text[0] == "*" for client in clients for text in client)
             schema = SCHEMA + TRIGGER * (draw.random() < 0.3) if store == "postgres" else ""
             return Program(store, schema, clients[: 1 if reruns and sum(sizes) > 3 else 2], reruns)

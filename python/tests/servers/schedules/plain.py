@@ -80,6 +80,8 @@ class Run:
         self.processes = {}
         #: The gate at which each client is. A client that waits for a lock is at none.
         self.gates = {}
+        #: The clients since whose last request another has completed one, other than a failed attempt.
+        self.has_news = set()
         for ix in range(len(program.clients)):
             self.start(ix)
         self.settle()
@@ -107,22 +109,39 @@ class Run:
             time.sleep(0.003)
         return output
 
+    def can_run(self, ix):
+        """A client that polls tries again only after a step of another."""
+        if self.gates[ix].isupper():
+            return ix in self.has_news
+        return self.gates[ix] != b"x"
+
     def options(self):
-        options = [("run", ix) for ix in sorted(self.gates) if self.gates[ix] == b"r"] or [("end", None)]
+        ready = list(filter(self.can_run, sorted(self.gates)))
+        options = [("run", ix) for ix in ready] or [("end", None)]
+        # One write at a time waits for its commit, while the other client has a request to send.
+        if sum(gate not in b"cx" for gate in self.gates.values()) == 2:
+            options += [("overlap", ix) for ix in ready if self.gates[ix] in b"wW"]
         if sum(kind == "rerun" for kind, _ in self.steps) < self.program.reruns:
-            options += [("rerun", ix) for ix in sorted(self.gates) if ("run", ix) in self.steps]
+            begun = [ix for ix in sorted(self.gates) if ("run", ix) in self.steps]
+            options += [("rerun", ix) for ix in begun if self.gates[ix] != b"c"]
+        # A commit at once is the plain request.
+        if self.steps and self.steps[-1][0] == "overlap":
+            return [it for it in options if it[1] != self.steps[-1][1]] or options
         return options
 
     def take(self, kind, ix):
         self.steps.append((kind, ix))
-        del self.gates[ix]
-        if kind == "run":
-            self.processes[ix].stdin.write(b".")
+        if self.gates.pop(ix) != b"c":
+            self.has_news.discard(ix)
+        if kind != "rerun":
+            self.processes[ix].stdin.write(b"o" if kind == "overlap" else b".")
         else:
             self.processes[ix].kill()
             self.end(ix)
             self.start(ix)
         self.settle()
+        if self.gates.get(ix) not in (b"c", b"R", b"W"):
+            self.has_news |= set(self.processes) - {ix}
 
     def outcome(self):
         lines = [f"client{ix} {self.end(ix)}" for ix in list(self.processes)]

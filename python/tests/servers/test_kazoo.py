@@ -1,0 +1,253 @@
+"""`stores.ZooKeeper` against kazoo on a real server. The same text of a client runs on both."""
+
+import asyncio
+import contextlib
+import inspect
+import logging
+import os
+import random
+import select
+import socket
+import subprocess
+import sys
+import tempfile
+import textwrap
+import threading
+import types
+from pathlib import Path
+
+from kazoo import exceptions
+from kazoo.client import KazooClient
+from kazoo.protocol import states
+
+sys.path[:0] = [str(Path(__file__).resolve().parents[up]) for up in (1, 2)]
+
+from quorate import stores  # noqa: E402
+from quorate.stores import _zookeeper  # noqa: E402
+from support import Case  # noqa: E402
+
+JAVA = ["java", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"]
+SERVER = ["-cp", "/usr/share/java/zookeeper.jar", "org.apache.zookeeper.server.ZooKeeperServerMain", "zoo.cfg"]
+CONFIG = "dataDir=./data\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\nforceSync=no\npreAllocSize=1024\n"
+SECONDS = 60
+#: kazoo has a thread for each of these lists, so their order among each other means nothing.
+CLIENT = """
+def plain(value):
+    if type(value).__name__ == "ZnodeStat":
+        return value.version, value.cversion, value.numChildren, value.ephemeralOwner != 0
+    if isinstance(value, list):
+        return tuple(sorted(value))
+    return tuple(map(plain, value)) if isinstance(value, tuple) else value
+
+class Client(Node):
+    results = states = events = ()
+    done = False
+    def changed(self, state):
+        self.states += (state,)
+    def once(self, state):
+        self.states += (state,)
+        return True
+    def fired(self, event):
+        self.events += (tuple(event),)
+    async def run(self):
+{body}
+        self.done = True
+"""
+CALL = """try:
+    result = plain(await zk.{})
+except stores.ConnectionClosedError:
+    result = "closed"
+except stores.KazooException as error:
+    result = type(error).__name__
+self.results += (result,)"""
+MODEL = """
+zk = stores.ZooKeeper.one(expiries={expiries})
+client = Client.one()
+@{kind}
+def ends_like_kazoo():
+    return client.done and (client.results, client.states, client.events) == {seen!r}
+"""
+
+
+def call(text):
+    return CALL.format(text)
+
+
+class Relay:
+    """Stands between a client and the server. It can hold back what the client sends."""
+
+    def __init__(self, server):
+        self.server = server
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.passes = threading.Event()
+        self.passes.set()
+        self.link = None
+        threading.Thread(target=self.serve, daemon=True).start()
+
+    def serve(self):
+        with contextlib.suppress(OSError):
+            while True:
+                self.link = self.listener.accept()[0]
+                self.passes.wait()
+                with self.link, socket.create_connection(self.server) as server, contextlib.suppress(OSError):
+                    self.copy({self.link: server, server: self.link})
+
+    def copy(self, peers):
+        while data := (source := select.select(peers, [], [])[0][0]).recv(1 << 16):
+            if self.passes.is_set() or source is not self.link:
+                peers[source].sendall(data)
+
+
+class Awaited:
+    """kazoo behind `await`. `around` has a context manager for some paths, within which their call is sent."""
+
+    def __init__(self, client, around):
+        self.client = client
+        self.around = around
+        self.add_listener = client.add_listener
+        self.remove_listener = client.remove_listener
+
+    def __getattr__(self, name):
+        async def method(*args, **named):
+            if not args:
+                return getattr(self.client, name)()
+            with self.around.get(args[0], contextlib.nullcontext)():
+                result = getattr(self.client, f"{name}_async")(*args, **named)
+            return result.get(timeout=SECONDS)
+
+        return method
+
+
+class Kazoo(Case):
+    @classmethod
+    def setUpClass(cls):
+        logging.getLogger("kazoo").setLevel(logging.CRITICAL)
+        folder = tempfile.TemporaryDirectory()
+        cls.addClassCleanup(folder.cleanup)
+        with socket.create_server(("127.0.0.1", 0)) as free:
+            cls.address = free.getsockname()
+        Path(folder.name, "zoo.cfg").write_text(f"{CONFIG}clientPort={cls.address[1]}\n")
+        server = subprocess.Popen(JAVA + SERVER, cwd=folder.name, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        cls.addClassCleanup(server.wait)
+        cls.addClassCleanup(server.kill)
+
+    def connect(self, port, **options):
+        retry = {"max_tries": -1, "max_delay": 0.2}
+        client = KazooClient(f"127.0.0.1:{port}", timeout=SECONDS, connection_retry=retry, **options)
+        self.addCleanup(client.close)
+        self.addCleanup(client.stop)
+        client.start(SECONDS)
+        return client
+
+    def compare(self, lines, around=None, expiries=0, options=""):
+        """Without a fault the model must always end as kazoo does, and with one in some run. Returns that end."""
+        admin = self.connect(self.address[1])
+        for name in set(admin.get_children("/")) - {"zookeeper"}:
+            admin.delete(name, recursive=True)
+        admin.stop()
+        self.relay = Relay(self.address)
+        self.addCleanup(self.relay.listener.close)
+        self.client = self.connect(self.relay.listener.getsockname()[1])
+        text = CLIENT.format(body=textwrap.indent("\n".join(lines), " " * 8))
+        scope = {"Node": object, "stores": exceptions, "zk": Awaited(self.client, around or {})}
+        exec(text, scope)
+        real = scope["Client"]()
+        asyncio.run(real.run())
+        self.wait_until(lambda: self.client.connected)
+        self.client.exists("/")
+        delivered = threading.Event()
+        self.client.handler.dispatch_callback(types.SimpleNamespace(func=delivered.set, args=()))
+        self.assertTrue(delivered.wait(SECONDS))
+        seen = real.results, real.states, real.events
+        self.client.stop()
+        tail = MODEL.format(expiries=expiries, kind="sometimes" if around else "no_deadlock", seen=seen)
+        self.model(f"from quorate import stores\n{text}{tail}")
+        self.quorate(f"check model.py --search full --threads 1 {options}", 0)
+        return seen
+
+    def end_session(self):
+        """As at an expiry, the server ends the session and closes its connection."""
+        self.connect(self.address[1], client_id=self.client.client_id).stop()
+        self.wait_until(lambda: self.client.state == "SUSPENDED")
+
+    def test_errors_and_constants_are_those_of_kazoo(self):
+        errors = [it for it in vars(_zookeeper).values() if inspect.isclass(it) and issubclass(it, Exception)]
+        self.assertIn(stores.ConnectionLoss, errors)
+        for error in errors:
+            real = getattr(exceptions, error.__name__)
+            self.assertEqual(error.__bases__[0].__name__, real.__base__.__name__)
+        for kind in (stores.KazooState, stores.EventType):
+            own, real = (
+                {name: value for name, value in vars(it).items() if name.isupper()}
+                for it in (kind, getattr(states, kind.__name__))
+            )
+            self.assertEqual(own, real)
+
+    def test_random_calls_have_the_results_and_events_of_kazoo(self):
+        calls = ["create({path}, {data}, ephemeral={rare}, sequence={other}, makepath={flag})", "create({path})"]
+        calls += ["set({path}, {data}, {version})", "delete({path}, {version})", "ensure_path({path})"]
+        calls += [f"{name}({{path}}, watch={{watch}})" for name in ("exists", "get", "get_children")]
+        values = {
+            "path": ["'/a'", "'/a/b'", "'/c'"],
+            "data": [b"", b"x", b"\xff'\0"],
+            "version": [-1, -1, 0, 1],
+            "watch": [None, "self.fired"],
+            "flag": [False, True],
+            **dict.fromkeys(["rare", "other"], [False, False, False, True]),
+        }
+        for seed in range(int(os.environ.get("QUORATE_TEST_PROGRAMS", "3"))):
+            chance = random.Random(seed)
+            texts = [
+                chance.choice(calls).format(**{key: chance.choice(it) for key, it in values.items()}) for _ in range(25)
+            ]
+            # The root of the server counts the children of earlier runs.
+            texts = ["create('/top', b'')", *(text.replace("('/", "('/top/") for text in texts)]
+            with self.subTest(seed=seed):
+                self.compare(list(map(call, texts)))
+
+    def test_stop_tells_listeners_and_fails_calls_until_start(self):
+        texts = ["create('/a', b'x', ephemeral=True)", "stop()", "exists('/a')", "stop()", "start()", "exists('/a')"]
+        for first, heard in [
+            ("zk.add_listener(self.changed)", ("LOST", "CONNECTED")),
+            ("zk.add_listener(self.once)", ("LOST",)),
+            ("zk.add_listener(self.changed); zk.remove_listener(self.changed)", ()),
+        ]:
+            seen = self.compare([first, *map(call, texts)])
+            self.assertEqual(seen, (("/a", None, "closed", None, None, None), heard, ()))
+
+    def test_expiry_fails_the_open_call_and_then_the_next(self):
+        @contextlib.contextmanager
+        def expiring():
+            self.relay.passes.clear()
+            yield
+            self.end_session()
+
+        @contextlib.contextmanager
+        def reconnecting():
+            yield
+            self.relay.passes.set()
+
+        @contextlib.contextmanager
+        def connected():
+            self.wait_until(lambda: self.client.connected)
+            yield
+
+        texts = ["create('/a', ephemeral=True)", "exists('/b', watch=self.fired)", "get('/open')", "get('/next')"]
+        lines = ["zk.add_listener(self.changed)", *map(call, [*texts, "exists('/a')"])]
+        seen = self.compare(lines, {"/open": expiring, "/next": reconnecting, "/a": connected}, expiries=1)
+        self.assertEqual(seen[0][2:], ("ConnectionLoss", "SessionExpiredError", None))
+        self.assertEqual(seen[1:], (("SUSPENDED", "LOST", "CONNECTED"), (("NONE", "CONNECTING", None),)))
+
+    def test_session_survives_a_lost_connection(self):
+        @contextlib.contextmanager
+        def breaking():
+            self.relay.passes.clear()
+            yield
+            self.relay.link.shutdown(socket.SHUT_RDWR)
+            self.wait_until(lambda: self.client.state == "SUSPENDED")
+            self.relay.passes.set()
+
+        texts = ["create('/a', b'x', ephemeral=True)", "get('/a', watch=self.fired)", "get('/open')", "get('/a')"]
+        lines = ["zk.add_listener(self.changed)", *map(call, texts)]
+        results, heard, _ = self.compare(lines, {"/open": breaking}, options="--partitions 1")
+        self.assertEqual((results[2:], heard), (("ConnectionLoss", results[1]), ("SUSPENDED", "CONNECTED")))
