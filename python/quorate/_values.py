@@ -140,7 +140,12 @@ def members(value: Any) -> Iterable[tuple[Any, Any]]:
 
 def has_mutable_part(value: Any) -> bool:
     kind = type(value)
-    if kind in _SCALARS or isinstance(value, NodeId | bytes) or id(value) in constant_numbers or hasattr(kind, "__members__"):
+    if (
+        kind in _SCALARS
+        or isinstance(value, NodeId | bytes)
+        or id(value) in constant_numbers
+        or hasattr(kind, "__members__")
+    ):
         return False
     if isinstance(value, tuple | frozenset) or getattr(getattr(kind, "__dataclass_params__", None), "frozen", False):
         return any(has_mutable_part(part) for _, part in members(value))

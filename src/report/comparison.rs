@@ -2,7 +2,7 @@
 
 use super::style::{BAD, FAINT, GOOD, paint};
 use crate::cluster::Entry;
-use crate::text::subsequence::common;
+use crate::subsequence::common;
 use crate::trace::{Labels, Trace, setting};
 
 /// The steps of both, aligned by what they have in common: `-` only in the first, `+` only in the second.

@@ -28,7 +28,7 @@
 //! |---|---|
 //! | `search` | the search for a run that explains a log |
 //! | `breach` | logged states that violate a property by themselves |
-//! | `mismatch`, `misspelling`, `advice` | why a line is not explained; its unknown names; parameters that explain it |
+//! | `mismatch`, `misspelling`, `unseen`, `advice` | why a line is not explained; its unknown names and values; parameters that explain it |
 //! | `compare`, `coverage` | the search for a run of an implementation that a model cannot follow; what it leaves out |
 //! | `template`, `vocabulary`, `contents` | a mapping to begin with; the names that a protocol uses; its fields with nodes |
 //! | `history` | the linearizability of recorded calls |
@@ -61,6 +61,7 @@ mod search;
 mod spelling;
 mod template;
 mod text;
+mod unseen;
 mod vocabulary;
 
 pub use advice::advice;
@@ -78,4 +79,8 @@ pub use pattern::FieldPath;
 pub use place::Place;
 pub use reader::Skipped;
 pub use search::{Outcome, Verdict, check};
+#[doc(hidden)]
+pub use search::{Stall, check_watched};
 pub use template::template;
+#[doc(hidden)]
+pub use unseen::Unseen;

@@ -208,7 +208,7 @@ impl Pattern {
     }
 
     pub(super) fn matches(&self, value: &Value, names: &Names) -> bool {
-        self.0.iter().all(|one| names.matches_at(value, &one.path, &one.expected, one.extent))
+        self.0.iter().all(|one| one.is_met(value, names))
     }
 
     /// The requirements that `value` does not meet. `label` names the value, and may be empty.
@@ -236,6 +236,10 @@ impl FromIterator<Requirement> for Pattern {
 }
 
 impl Requirement {
+    pub(super) fn is_met(&self, value: &Value, names: &Names) -> bool {
+        names.matches_at(value, &self.path, &self.expected, self.extent)
+    }
+
     fn name(&self) -> Option<&str> {
         self.expected.as_str().filter(|_| self.path.0.is_empty())
     }

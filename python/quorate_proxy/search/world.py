@@ -89,7 +89,9 @@ class World:
             state, _ = self._perform(state, store, event)
         return state
 
-    def serve(self, state: State, ix: int, instead: Signal | None = None, pauses: bool = False) -> tuple[State, bytes | None]:
+    def serve(
+        self, state: State, ix: int, instead: Signal | None = None, pauses: bool = False
+    ) -> tuple[State, bytes | None]:
         """The server's half of a client's step."""
         call = state.clients[ix].call()
         assert call

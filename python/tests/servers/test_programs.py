@@ -187,7 +187,7 @@ class Verdicts(Programs):
                 sys.exit(1)
             add()"""
         self.spec([self.script(text)] * 2, COUNTED, 'ticks = ["40s"]')
-        self.check(2, "it depends on its own clock", 'client_time = "ticks"')
+        self.check(0, "`ticks` do not move the clock of client0 and client1", 'client_time = "ticks"')
         self.spec([self.script(text)] * 2, COUNTED, 'ticks = ["40s"]', 'client_time = "ticks"')
         self.check(1, "40 s pass")
 
@@ -309,14 +309,20 @@ class Refusals(Programs):
             time.sleep(0.01)
             if time.monotonic() - start < 30:
                 add()"""
-        self.refused(self.script(text), "if it is late", "`ticks = []`")
+        self.spec([self.script(text)] * 2)
+        self.assertIn("if it is late", str(self.report("check app.toml", 1)["caveats"]))
         self.spec([self.script(text)], 'client_time = "ignored"')
-        self.check(0, "the clocks of clients")
+        caveats = str(self.report("check app.toml")["caveats"])
+        self.assertIn("the clocks of clients", caveats)
+        self.assertNotIn("if it is late", caveats)
 
     def test_timer_that_acts_while_a_reply_is_late(self):
         text = """const timer = setTimeout(() => pool.query("update item set a = 1"), 20000);
             pool.query("select a from item").then(() => (clearTimeout(timer), pool.end()));"""
-        self.refused(self.node(text), "a timer acts while it waits for the reply to `select a from item`")
+        acts = "a timer acts while it waits for the reply to `select a from item`"
+        self.spec([self.node(text)])
+        self.check(0, "no time passes for client0", acts)
+        self.refused(self.node(text), acts, lines=['ticks = ["30s"]', 'client_time = "ticks"'])
 
     def test_concurrent_requests(self):
         text = """Promise.all([pool.connect(), pool.connect()]).then((links) =>
@@ -332,6 +338,24 @@ class Refusals(Programs):
             ("true", "has not connected"),
         ]:
             self.refused(redis("ping"), text, lines=[f'setup = "{setup}"'], store="redis")
+
+    def test_error_in_the_set_up_is_a_warning_if_the_clients_work(self):
+        ready = redis("set ready 1")
+        for setup, text in [
+            (f"true\nfalse\n{ready}", "`false` exits with 1"),
+            (f"cat missing.txt; {ready}", "missing.txt: No such file"),
+            (f"{redis('sett n 1')}\n{ready}", "unknown command 'sett'"),
+            (f"set -e\n! false\nif echo a | grep b; then exit 1; fi\nfalse || yes | head -1\n{ready}", None),
+        ]:
+            self.spec([redis("-e rename ready done")], f"setup = {json.dumps(setup)}", store="redis")
+            self.check(0, *["`setup` has continued after an error", text] if text else [])
+            self.quorate("check app.toml --deny setup-failed", 3 if text else 0)
+
+    def test_only_functions_of_the_server_are_refused(self):
+        schema = "create table lo_item (txid_hash text)"
+        self.spec([psql("insert into lo_item (txid_hash) values ('a')")], schema=schema)
+        self.check(0)
+        self.refused(psql("select TXID_CURRENT()"), "txid_current is not explored; use a column")
 
     def test_condition_with_a_mistake(self):
         self.refused(
@@ -370,12 +394,12 @@ class Refusals(Programs):
 
 
 class Processes(Programs):
-    def test_variable_of_an_unused_store_leads_to_a_port_that_explains(self):
+    def test_variable_of_an_unused_store_leads_to_a_new_server(self):
         own = f"postgresql:///own?host={self.folder}"
         self.env |= {"DATABASE_URL": own, "DATABASE_URL_REPLICA": own}
         for variable in ["DATABASE_URL", "DATABASE_URL_REPLICA"]:
-            self.spec([f'psql "${{{variable}:?}}" -c "select 1"; {redis("ping")}'], store="redis")
-            self.check(2, "it connects to DATABASE_URL", '`store = ["postgres", "redis"]`')
+            self.spec([f'psql "${{{variable}:?}}" -c "select 1" && {redis("ping")}'], store="redis")
+            self.check(0, "DATABASE_URL leads to a new, empty server")
 
     def test_temporary_folder_may_be_long_and_have_spaces(self):
         for name in ["a b", "long" * 30]:

@@ -23,6 +23,22 @@ class Races(Shells):
         spec.write_bytes(spec.read_bytes().replace(b"\n", b"\r\n"))
         self.check(1, "one key differs: n is 1 instead of 2")
 
+    def test_writes_in_autocommit_overlap(self):
+        claim = "update item set a = {} where id = (select id from item where a = 0 order by id limit 1 {})"
+        self.spec([psql(claim.format(owner, "")) for owner in "12"])
+        self.check(1, "begins update item", "not yet committed", "waits for client")
+        self.spec([psql(claim.format(owner, "for update skip locked")) for owner in "12"])
+        self.assertNotIn("warning", self.check(0))
+
+    def test_data_of_a_store_that_the_check_lacks_is_in_the_outcome(self):
+        self.spec([f"{psql('select 2')}; {CLI}{ADD}"] * 2)
+        self.check(1, "n is 1 instead of 2")
+
+    def test_time_of_a_command_makes_no_state(self):
+        self.shells(["r -r 6 incr n"], 'ticks = ["5s"]')
+        # Each of the client's eight states is before or after the tick.
+        self.assertEqual(self.report("check app.toml")["statistics"]["distinct"], 16)
+
     def test_check_without_writes_has_a_warning(self):
         self.shells(["r get n"])
         self.check(0, "no client writes")
@@ -75,7 +91,7 @@ class Races(Shells):
 
     def test_set_up_keeps_to_the_first_database(self):
         self.shells(["r incr n"], f'setup = "{redis("-n 1 set a 1")}"')
-        self.check(2, "outside database 0")
+        self.check(0, "outside database 0")
 
     def test_condition_has_the_settings_of_clients_and_restoring_fires_no_trigger(self):
         schema = """create schema own; create table log (day date); create table own.log (day date);
@@ -97,14 +113,16 @@ class Long(Shells):
         self.spec(["psql -c 'update item set b = 1' -c 'notify mail'"])
         self.check(0, "repeated messages", 'was not checked: column "b"')
 
-    def test_reads_through_views_and_of_missing_rows_are_named(self):
-        view = "create view pick as select id from item where random() < 2"
-        sources = ["pick", "item for update", "pg_am m, item"]
-        inserts = [f"insert into item select where not exists (select from {it})" for it in sources]
-        claim = "update item set a = 1 where id = (select id from item limit 1 for update)"
-        self.spec([psql(*inserts), psql(claim)], schema=f"{SCHEMA}; {view}")
-        printed = self.check(0, "`pick` calls random()", *(f"`{it}` ran as one step" for it in inserts))
-        self.assertNotIn("`update", printed)
+    def test_insert_of_a_missing_row_has_a_race_however_it_reads(self):
+        view = "create view pick as select * from item where random() < 2"
+        for source, texts in [("pick where a = 7", ["`pick` calls random()"]), ("item where a = 7 for update", [])]:
+            insert = f"insert into item (a) select 7 where not exists (select from {source})"
+            self.spec([psql(insert)] * 2, schema=f"{SCHEMA}; {view}")
+            self.check(1, "one row too many", *texts)
+
+    def test_overlaps_do_not_multiply_states(self):
+        self.spec([psql(*[f"update item set a = a + 1 where id = {id}"] * 4) for id in "12"])
+        self.assertLess(self.report("check app.toml")["statistics"]["distinct"], 300)
 
     def test_comparison_with_now_needs_ticks(self):
         self.spec([psql("select '{}'::json->>'now' <> 'now'", "select from item where until > 'now'")])
@@ -200,7 +218,7 @@ class Long(Shells):
         self.spec([psql("update item set a = 1")], condition, schema=f"{SCHEMA}; {policy}")
         self.check(0)
 
-    def test_error_that_psql_ignores_stops_the_set_up(self):
+    def test_error_that_psql_ignores_stops_clients_that_write_nothing(self):
         self.write("schema.sql", f"insert into nothing values (1);\n{SCHEMA}")
         self.spec([psql("select 2")], COUNTED, 'setup = "psql -f schema.sql"', schema=None)
         self.assertNotIn("as it is written", self.check(2, 'schema.sql:1: ERROR: relation "nothing" does not exist'))
@@ -216,13 +234,10 @@ class Long(Shells):
         self.spec([client.replace("@", id) for id in "12"])
         self.assertLess(self.report("check app.toml")["statistics"]["distinct"], 200)
 
-    def test_statement_that_reads_its_target_and_a_random_function_are_named(self):
+    def test_random_function_is_named(self):
         function = "create function coin() returns bool language sql as 'select random() < 2'"
-        insert = "insert into item (a) select 7 where not exists (select from item where a = 7)"
-        self.spec([psql(insert, "select coin()")] * 2, schema=f"{SCHEMA}; {function}")
-        self.check(0, f"`{insert}` ran as one step", "`coin` calls random()")
-        self.spec([psql("begin", insert, "commit")] * 2)
-        self.check(1, "one row too many")
+        self.spec([psql("update item set a = 1", "select coin()")] * 2, schema=f"{SCHEMA}; {function}")
+        self.check(0, "`coin` calls random()")
 
     def test_sequence_that_clients_set_is_data(self):
         client = (

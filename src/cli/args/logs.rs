@@ -69,9 +69,9 @@ pub(crate) struct SharedArgs {
 
 #[derive(Args, Debug, Default)]
 pub(crate) struct LimitArgs {
-    /// Stop after this many states; the result is then undecided
-    #[arg(long, value_name = "N", default_value_t = 2_000_000)]
-    pub(crate) max_states: usize,
+    /// Stop after this many states; the result is then undecided [default: 2000000]
+    #[arg(long, value_name = "N")]
+    max_states: Option<usize>,
     /// Time limit: `60s`, `5m`
     #[arg(long = "max-time", alias = "time", value_name = "DURATION", value_parser = expected(spec::duration))]
     pub(crate) time: Option<Duration>,
@@ -96,5 +96,16 @@ fn skew(text: &str) -> Result<Duration, String> {
         Some(Ok(micros)) => Ok(Duration::from_micros(micros)),
         _ if matches!(text, "0" | "0ms" | "0s") => Ok(Duration::ZERO),
         _ => expected(spec::duration)(text),
+    }
+}
+
+impl LimitArgs {
+    pub(crate) fn states_max(&self) -> usize {
+        self.max_states.unwrap_or(2_000_000)
+    }
+
+    /// Whether the user has said how long to search.
+    pub(crate) fn has_effort(&self) -> bool {
+        self.max_states.is_some() || self.time.is_some()
     }
 }

@@ -1,6 +1,7 @@
 //! `quorate trace check`, `trace template` and `trace compare`.
 
 use std::io::BufRead;
+use std::ops::ControlFlow;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -8,11 +9,12 @@ use super::explore;
 use crate::cli::args::logs::{CheckArgs, CompareArgs, Output, SharedArgs, TemplateArgs};
 use crate::cli::args::{ExploreArgs, InstanceArgs, WithInstance};
 use crate::cli::bounded::Bounded;
+use crate::cli::patience::Patience;
 use crate::cli::stream::{Readings, Stream};
 use crate::cli::{Error, Session, Streams};
 use crate::cluster::Entry;
 use crate::exit::Exit;
-use crate::logs::{self, Log, LogError, Mapping, Model, Place, Verdict};
+use crate::logs::{self, Log, LogError, Mapping, Model, Place, Stall, Verdict};
 use crate::report::style::{DOUBTFUL, FAINT, paint};
 use crate::report::{self, cut, visible};
 use crate::spec::{Source, named, read_mapping};
@@ -29,6 +31,8 @@ pub(super) fn check(
     let entry = session.workspace().protocol(protocol)?;
     let mapping = mapping(session, shared)?.unwrap_or_default();
     let needs_start = !args.own.midway && !mapping.complete.is_empty();
+    // With `complete` events, a search has a good chance to end by itself.
+    let mut patience = Patience::new(mapping.complete.is_empty() && !shared.limits.has_effort());
     let model = model(session, entry, &args.instance, mapping)?;
     let bounded = Bounded::new(session, &shared.limits);
     let (log, files) = match read(session, &model, &args.own, &bounded) {
@@ -42,8 +46,17 @@ pub(super) fn check(
         shared.strict,
         streams,
     )?;
-    let states_max = shared.limits.max_states;
-    let mut outcome = bounded.search(|bounds| logs::check(&model, &log, states_max, bounds));
+    let states_max = shared.limits.states_max();
+    let mut watcher = |stall: Stall| {
+        let place = at(&stall.place);
+        if let Some(note) = patience.hear(stall)? {
+            let note = format!("note: {place}: {note}");
+            // The verdict matters more than this note.
+            _ = writeln!(streams.err, "{}", paint(FAINT, cut(&visible(&note), ERROR_COLUMNS_MAX)));
+        }
+        ControlFlow::Continue(())
+    };
+    let mut outcome = bounded.search(|bounds| logs::check_watched(&model, &log, states_max, bounds, &mut watcher));
     if let (Verdict::Undecided(_), Some(refusal)) = (&outcome.verdict, model.refusal()) {
         return Err(usage(&format!("{} cannot be checked: {refusal}", entry.card().name)));
     }
@@ -71,6 +84,9 @@ pub(super) fn check(
             Some(format!("parameters and fault budgets bound the runs; see `quorate show {name}`{midway}"))
         }
         Verdict::Accepted | Verdict::Rejected => None,
+        Verdict::Undecided(_) if patience.has_given_up() => {
+            Some("correct the line or its mapping; with `--max-states` or `--max-time` the search continues".to_owned())
+        }
         Verdict::Undecided(_) => Some("`complete` in the mapping, and a smaller skew, shorten the search".to_owned()),
     };
     if let Some(note) = note {
@@ -126,7 +142,8 @@ pub(super) fn compare(
     let mapping = mapping(session, shared)?.unwrap_or_else(Mapping::complete);
     let model = model(session, entries[1], &options_of_model(args, entries[1]), mapping)?;
     let bounded = Bounded::new(session, &shared.limits);
-    let comparison = bounded.search(|bounds| logs::compare(&implementation, &model, shared.limits.max_states, bounds));
+    let comparison =
+        bounded.search(|bounds| logs::compare(&implementation, &model, shared.limits.states_max(), bounds));
     let mut comparison = comparison.map_err(|error| usage(&error.to_string()))?;
     bounded.explain(&mut comparison.verdict);
     if comparison.verdict == Verdict::Accepted {

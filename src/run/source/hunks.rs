@@ -3,10 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::model::Texts;
-use crate::text::subsequence::common;
-
-/// Beyond this many pairs of lines, all between the equal start and the equal end of a file is one hunk.
-const PAIRS_MAX: usize = 4_000_000;
+use crate::subsequence::common;
 
 /// Adjacent lines that differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,15 +32,11 @@ pub(crate) fn hunks(old: &Texts, new: &Texts) -> Vec<Hunk> {
 
 fn between(file: &str, old: &str, new: &str) -> Vec<Hunk> {
     let [old, new] = [old, new].map(|text| text.lines().map(str::to_owned).collect::<Vec<_>>());
-    let start = old.iter().zip(&new).take_while(|(old, new)| old == new).count();
-    let end = old[start..].iter().rev().zip(new[start..].iter().rev()).take_while(|(old, new)| old == new).count();
-    let (old, new) = (&old[start..old.len() - end], &new[start..new.len() - end]);
-    let equal = if old.len().saturating_mul(new.len()) <= PAIRS_MAX { common(old, new) } else { Vec::new() };
     let (mut hunks, mut i, mut j) = (Vec::new(), 0, 0);
-    for (next_i, next_j) in equal.into_iter().chain([(old.len(), new.len())]) {
+    for (next_i, next_j) in common(&old, &new).into_iter().chain([(old.len(), new.len())]) {
         if (i, j) != (next_i, next_j) {
             let (removed, added) = (old[i..next_i].to_vec(), new[j..next_j].to_vec());
-            hunks.push(Hunk { file: file.to_owned(), at: start + j, removed, added });
+            hunks.push(Hunk { file: file.to_owned(), at: j, removed, added });
         }
         (i, j) = (next_i + 1, next_j + 1);
     }

@@ -163,10 +163,9 @@ impl Programs {
             ClientTime::Ticks => "timeouts and timers",
             ClientTime::Unused | ClientTime::Ignored => "timeouts, timers and the clocks of clients",
         };
-        let within = self
-            .stores
-            .contains(&Store::Postgres)
-            .then_some("races within one request, except where it waits for a lock, or one write at a time waits for its commit");
+        let within = self.stores.contains(&Store::Postgres).then_some(
+            "races within one request, except where it waits for a lock, or one write at a time waits for its commit",
+        );
         within.map(str::to_owned).into_iter().chain([format!("{time}; {clients}"), faults.to_owned()]).collect()
     }
 }

@@ -20,6 +20,7 @@ mod attempt;
 mod forget;
 mod novelty;
 mod run;
+mod stall;
 mod sweep;
 
 use std::cmp::Reverse;
@@ -34,6 +35,8 @@ use rustc_hash::FxBuildHasher;
 use self::attempt::{ATTEMPTS, Attempt};
 use self::novelty::Novelty;
 use self::run::Run;
+pub use self::stall::Stall;
+use self::stall::Watcher;
 use self::sweep::Sweeper;
 use super::breach::Breach;
 use super::line::{Event, Line};
@@ -41,6 +44,7 @@ use super::log::{Cursor, Log};
 use super::mismatch::Mismatch;
 use super::misspelling::Misspelling;
 use super::model::{Model, State};
+use super::unseen::Unseen;
 use crate::cluster::Trigger;
 use crate::exit::Exit;
 use crate::sort::Arrange;
@@ -160,12 +164,24 @@ impl Outcome {
 
 /// Searches for a run of `model` that explains `log`. It visits at most `states_max` states, plus a few for each line.
 pub fn check(model: &Model, log: &Log, states_max: usize, bounds: &Bounds<'_>) -> Outcome {
+    check_watched(model, log, states_max, bounds, &mut |_| Continue(()))
+}
+
+/// Like [`check`]. `watcher` hears of a line that takes long, and may end the search with a reason.
+pub fn check_watched(
+    model: &Model,
+    log: &Log,
+    states_max: usize,
+    bounds: &Bounds<'_>,
+    watcher: Watcher<'_>,
+) -> Outcome {
     let breach = Breach::first(model, log);
     let mut attempts = ATTEMPTS.into_iter();
     loop {
         let attempt = attempts.next().expect("the last attempt is exact");
         let mut search = Search::new(model, log, log.lines.len(), states_max, bounds, attempt);
         search.has_breach = breach.is_some();
+        search.watcher = Some(&mut *watcher);
         let verdict = search.run().break_value().unwrap_or_else(|| Verdict::exhausted(&search.model));
         let is_final = verdict == Verdict::Accepted || search.is_misspelt() || !bounds.should_continue();
         match verdict {
@@ -306,6 +322,7 @@ struct Search<'a> {
     forgotten: usize,
     has_lost_points: bool,
     has_breach: bool,
+    watcher: Option<Watcher<'a>>,
     /// What was found when the search lost patience with the furthest line.
     misspelling: Option<Misspelling>,
     /// Indexed by node: the index of its first line if the log begins midway. Empty otherwise.
@@ -344,6 +361,7 @@ impl<'a> Search<'a> {
             forgotten: 0,
             has_lost_points: false,
             has_breach: false,
+            watcher: None,
             misspelling: None,
             first_lines: nodes.map(|node| first_line(node).unwrap_or(usize::MAX)).collect(),
         }
@@ -514,6 +532,14 @@ impl<'a> Search<'a> {
         }
         let stuck_states =
             if self.draining_before.is_some() { 0 } else { self.limits.states - self.states_at_progress };
+        if Stall::is_due(stuck_states)
+            && let Some(watcher) = &mut self.watcher
+        {
+            let line = self.log.lines.get(self.furthest);
+            let unseen = Unseen::of(&self.model, &line);
+            watcher(Stall { place: self.log.place(line.number), states: stuck_states, unseen })
+                .map_break(Verdict::Undecided)?;
+        }
         let gives_up = match stuck_states {
             PATIENCE_STATES => {
                 self.misspelling = Misspelling::of(&self.model, &self.log.lines.get(self.furthest));

@@ -7,6 +7,7 @@
 use std::fmt;
 
 use super::{Payload, Value};
+use crate::subsequence;
 
 /// One difference between two values.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -177,25 +178,7 @@ fn has_slots(before: &[Value], after: &[Value]) -> bool {
 
 /// The positions of a longest common subsequence, ascending, and at the end the two lengths.
 fn alignment(before: &[Value], after: &[Value]) -> Vec<(usize, usize)> {
-    // length[i][j]: of a longest common subsequence of before[i..] and after[j..].
-    let mut length = vec![vec![0_usize; after.len() + 1]; before.len() + 1];
-    for (i, old) in before.iter().enumerate().rev() {
-        for (j, new) in after.iter().enumerate().rev() {
-            length[i][j] = if old == new { length[i + 1][j + 1] + 1 } else { length[i + 1][j].max(length[i][j + 1]) };
-        }
-    }
-    let (mut i, mut j) = (0, 0);
-    let mut pairs = Vec::new();
-    while i < before.len() && j < after.len() {
-        if before[i] == after[j] {
-            pairs.push((i, j));
-            (i, j) = (i + 1, j + 1);
-        } else if length[i + 1][j] >= length[i][j + 1] {
-            i += 1;
-        } else {
-            j += 1;
-        }
-    }
+    let mut pairs = subsequence::common(before, after);
     pairs.push((before.len(), after.len()));
     pairs
 }

@@ -16,6 +16,20 @@ fn unlogged_steps_fill_gaps_unless_the_log_is_complete() {
 }
 
 #[test]
+fn value_that_the_protocol_never_shows_ends_the_search() {
+    let log = example("election.ndjson").replace("Vote", "Greeting");
+    let sentence = r#"log:2: the protocol has never shown a message with the name "Greeting""#;
+    assert_ends(check("raft", log, ""), Exit::Undecided, sentence);
+}
+
+#[test]
+fn value_that_the_protocol_never_shows_is_named_during_the_search() {
+    let log = example("election.ndjson").replace(r#""durable.term": 1"#, r#""durable.term": 0"#);
+    let note = "line 3: not explained after 10,000 states: the protocol has never shown a state with";
+    assert_ends(check("raft --max-states 11000", log, ""), Exit::Undecided, note);
+}
+
+#[test]
 fn unlogged_crash_needs_a_budget() {
     let with = |options: &str| check(&format!("{ONE_ELECTION} {options}"), example("lost-vote.ndjson"), "");
     assert_rejected(with("--crashes 1"), 2);

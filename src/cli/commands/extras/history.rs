@@ -30,7 +30,7 @@ pub(super) fn check(session: &Session<'_>, args: &HistoryArgs, streams: &mut Str
         Err(error) => return bounded.unreadable(error),
     };
     warn(&history.doubts().iter().map(|doubt| format!("{name}: {doubt}")).collect::<Vec<_>>(), args.strict, streams)?;
-    let mut outcome = bounded.search(|bounds| history::check(&history, args.limits.max_states, bounds));
+    let mut outcome = bounded.search(|bounds| history::check(&history, args.limits.states_max(), bounds));
     bounded.explain(&mut outcome.verdict);
     match args.output {
         FormatArg::Text => write!(streams.out, "{}", report::history::checked(&outcome, &history, &name))?,
