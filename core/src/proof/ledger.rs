@@ -2,7 +2,9 @@
 
 use super::Obstacle;
 use crate::engine::{Path, Stage, Statistics, StopReason};
-use crate::system::{Explain, FairnessOverride, Preserved, PropertySet, SymmetryVerifier, Unverified};
+use crate::system::{
+    ConditionVerifier, Explain, FairnessOverride, Preserved, PropertySet, SymmetryVerifier, Unverified, Verification,
+};
 
 /// Gives a reduction its share of work, applies the limits, and takes its results.
 pub trait Supervisor {
@@ -111,6 +113,32 @@ impl<'a> Ledger<'a> {
     pub(super) fn obstruct(&mut self, obstacle: Obstacle) -> StopReason {
         self.proof.obstacle = Some(obstacle);
         StopReason::Reduced
+    }
+
+    /// A pair of members that an assumption or one of these properties tells apart, in a state that the verifier has.
+    /// The calls of the model must be [verified](Self::refuted_exchange) first: a wrong
+    /// renaming can have images without end.
+    pub(super) fn exchange_seen_by_conditions(
+        &mut self,
+        verifier: &mut dyn ConditionVerifier,
+        properties: PropertySet,
+        pairs: &[[usize; 2]],
+    ) -> Result<Option<[usize; 2]>, StopReason> {
+        let stage = std::mem::replace(&mut self.proof.stage, Stage::Verifying);
+        let refuted = loop {
+            let (verification, work) = verifier.verify(pairs, properties.intersection(self.open));
+            if work > 0 {
+                self.note_bytes(verifier.bytes());
+                self.report(work, 0)?;
+            }
+            match verification {
+                Verification::Unfinished => {}
+                Verification::Preserved => break None,
+                Verification::Refuted(pair) => break Some(pair),
+            }
+        };
+        self.enter(stage);
+        Ok(refuted)
     }
 
     pub(super) fn note_skipped_facts(&mut self, has_skipped: bool) {

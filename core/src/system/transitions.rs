@@ -3,8 +3,8 @@
 //! The groups of methods are one trait, because released programs override methods of several groups in one `impl`.
 
 use super::{
-    Batch, Census, FairInstance, FairInstances, Feature, Label, NodeSystem, Observation, Oversight, Preserved,
-    PropertyCard, PropertySet, StarSystem, Successors, SymmetryVerifier, TimerClaims, Vacuity, Word,
+    Batch, Census, ConditionVerifier, FairInstance, FairInstances, Feature, Label, NodeSystem, Observation, Oversight,
+    Preserved, PropertyCard, PropertySet, StarSystem, Successors, SymmetryVerifier, TimerClaims, Vacuity, Word,
 };
 #[cfg(doc)]
 use super::{Feature, PropertyKind, ShowsIn};
@@ -167,6 +167,12 @@ pub trait TransitionSystem: Send + Sync {
     /// It is valid only for a search that supports all [features](Self::features).
     #[doc(hidden)]
     fn nodes(&self) -> Option<Box<dyn NodeSystem + '_>> {
+        None
+    }
+
+    /// A verifier without any state yet, if the system has [nodes](Self::nodes).
+    #[doc(hidden)]
+    fn condition_verifier(&self) -> Option<Box<dyn ConditionVerifier + '_>> {
         None
     }
 

@@ -12,7 +12,7 @@ interface NodeState {
   name: string; kind: "role" | "store" | "client"; role: string; command?: string; state?: Value; storage?: Value;
   paused?: boolean; panic?: string; tasks?: Task[]; tables?: { title: string; columns: string[]; rows: string[][] }[];
 }
-interface Caveat { level: "warning" | "note"; sentence: string; run?: string[] }
+interface Caveat { level: "error" | "warning" | "note"; sentence: string; run?: string[]; command?: string }
 interface Step { kind: string; action: { message?: Value; timer?: Value; choice?: Value } }
 interface Call { client: string; turn: number; operation: Value; answer: Value; invoked: number; returned: number | null }
 interface Excerpt {
@@ -48,7 +48,7 @@ interface Run {
 }
 
 interface Verdict { property: string; verdict: string; steps: number | null; code: string | null; not_tested: string | null }
-interface Status { done: boolean; distinct: number; ended: string | null; verdicts: Verdict[]; caveats: Caveat[] }
+interface Status { done: boolean; distinct: number; ended: string | null; verdicts: Verdict[]; caveats: Caveat[]; tone: string }
 interface Search { limits: { from?: number; afterEdit?: boolean }; status?: Status; error?: string }
 interface Revision { id: string; error: string | null; follows: boolean; outdated: string | null }
 interface Machine { states: Value[][]; edges: [number, number, string][]; expanded: number; is_complete: boolean }

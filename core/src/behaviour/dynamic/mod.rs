@@ -3,6 +3,7 @@
 mod declaring;
 mod history;
 mod reader;
+mod samples;
 mod usage;
 
 use std::any::Any;
@@ -452,6 +453,10 @@ impl Behaviour for Dynamic {
 
     fn read(&self, condition: usize, _: usize, view: NodeView) -> u32 {
         self.reader(condition).read(&self.data, view)
+    }
+
+    fn read_history(&self, _: usize, history: u32) -> u32 {
+        history
     }
 
     fn judge(&self, condition: usize, view: View<'_>) -> Option<Evidence> {
