@@ -9,7 +9,7 @@ from __future__ import annotations
 import ast
 from functools import cache
 
-from ._context import context, own_places
+from ._context import context, is_typo, own_places
 from ._frames import Frame
 from ._probes import FUNCTIONS, blocks, numbers, reached
 from ._show import variables
@@ -32,6 +32,7 @@ class Recording:
         self._frames: list[Frame] = []
         self._resumed: list[Place] = []
         self._failed: list[Place] = []
+        self._is_typo = False
         self._variables: dict[Place, dict[str, Any]] = {}
         """By the first line of a function: its variables when the step last left it."""
 
@@ -53,6 +54,7 @@ class Recording:
 
     def fail(self, error: BaseException) -> None:
         self._failed = own_places(error)[-1:]
+        self._is_typo = is_typo(error)
 
     def excerpts(self) -> list[dict[str, Any]]:
         """In the order in which the step has entered the functions."""
@@ -70,7 +72,7 @@ class Recording:
                     turn = min((self._seen[path, n] for n in span if (path, n) in self._seen), default=0)
                     excerpt = {"file": context.files[path], "name": name, "line": span[0], "text": text}
                     own = self._variables.get((path, function.lineno)) or self._variables.get((path, span[0]), {})
-                    found.append((turn, {**excerpt, **marked, "locals": variables(own.items())}))
+                    found.append((turn, {**excerpt, **marked, "typo": self._is_typo, "locals": variables(own.items())}))
         return [excerpt for _, excerpt in sorted(found, key=lambda pair: pair[0])]
 
     def _ran(self, body: list[Any], path: str) -> Iterator[int]:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from types import FunctionType
 
-from ._context import PROPERTY, context, only_while_loading, own_places, refuse, source_line, suggestion
+from ._context import PROPERTY, context, is_typo, only_while_loading, own_places, refuse, source_line, suggestion
 from ._history import Recorder, kinds
 from ._nodes import RETURN, Durable, Ref
 from ._reach import Reach, place
@@ -90,13 +90,15 @@ class Condition:
         """Where it fails and what it has read, or None without evidence. Only reports need it, so searches skip it."""
         code = self.function.__code__
         self.failed_at = [(code.co_filename, code.co_firstlineno)]
+        has_typo = False
         try:
             if self.evaluate(request) is None:
                 return None
         except Exception as error:
             self.failed_at = own_places(error)[-1:]
+            has_typo = is_typo(error)
         values = context.scene.values()
-        finding = {"read": [[f"{subject}.{name}", value] for subject, name, value in values]}
+        finding = {"typo": has_typo, "read": [[f"{subject}.{name}", value] for subject, name, value in values]}
         places = [{"file": context.files[path], "line": line} for path, line in self.failed_at if path in context.files]
         return {**finding, "fields": [name for _, name, _ in values], **(places[0] if places else {})}
 

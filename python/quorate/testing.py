@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shlex
 import shutil
 import subprocess
@@ -29,9 +30,12 @@ _DIFFERS = 1
 class CheckFailed(AssertionError):
     """A property is violated, or a result differs from the spec. The message has the counterexample."""
 
+    violated: tuple[str, ...] = ()
+    """The properties that should hold and do not. An exception in a handler violates `handlers-behave`."""
+
 
 class CheckError(Exception):
-    """There is no verdict: the model or an option is invalid, a limit was reached, or nothing was tested.
+    """There is no verdict: the model has a typo, an option is invalid, a limit was reached, or nothing was tested.
 
     It is no `CheckFailed`, so a test that expects a violation does not pass by accident.
     """
@@ -55,7 +59,7 @@ def check(target: str | os.PathLike[str], /, *, params: dict[str, Any] | None = 
     """
     __tracebackhide__ = True
     folder = _folder_with(target, Path(sys._getframe(1).f_globals.get("__file__", "test")).resolve().parent)
-    words = [f"--param={name}={_text(value)}" for name, value in (params or {}).items()]
+    words = [f"--param={name}={_param(value)}" for name, value in (params or {}).items()]
     words += [word for name, value in options.items() for word in _option(name, value)]
     program = _program()
     # The model should find the packages that the test has.
@@ -68,8 +72,8 @@ def check(target: str | os.PathLike[str], /, *, params: dict[str, Any] | None = 
         )
         if ran.returncode:
             shown = shlex.join(["quorate", "check", os.fspath(target), *words])
-            kind = CheckFailed if ran.returncode == _DIFFERS else CheckError
-            raise kind(f"`{shown}` in {folder} exits with {ran.returncode}\n\n{ran.stdout}{ran.stderr}".rstrip())
+            message = f"`{shown}` in {folder} exits with {ran.returncode}\n\n{ran.stdout}{ran.stderr}".rstrip()
+            raise _failure(message, file) if ran.returncode == _DIFFERS else CheckError(message)
         report: dict[str, Any] = json.loads(file.read_text(encoding="utf-8"))
     for checked in report["checks"]:
         for warning in (it for it in checked.get("caveats", ()) if it["level"] == "warning"):
@@ -85,6 +89,23 @@ def check(target: str | os.PathLike[str], /, *, params: dict[str, Any] | None = 
         skipped = f"skipped {count} larger check{'s' * (count > 1)}"
         warnings.warn(f'{skipped}; pass `size="all"`, or `size="small"` to confirm that', CheckWarning, stacklevel=2)
     return report
+
+
+def _failure(message: str, report: Path) -> Exception:
+    failure = CheckFailed(message)
+    for checked in json.loads(report.read_text(encoding="utf-8"))["checks"]:
+        violated = tuple(it["property"] for it in checked.get("failures", ()) if it["word"] == "violated")
+        grounds = [it.get("grounds") or {} for it in checked.get("findings", ()) if it["property"] in violated]
+        if any(it.get("typo") for it in grounds):
+            return CheckError(f"the model has a typo: {message}")
+        failure.violated += violated
+    return failure
+
+
+def _param(value: Any) -> str:
+    """A string is quoted, but for a plain word or number, whose type the parameter decides."""
+    needs_quotes = isinstance(value, str) and not re.fullmatch(r"0|(?!0)\w[\w.-]*", value)
+    return json.dumps(value, ensure_ascii=False) if needs_quotes else _text(value)
 
 
 def _folder_with(target: str | os.PathLike[str], start: Path) -> Path:

@@ -58,6 +58,52 @@ class Testing(ProjectCase):
         for text in ("CheckFailed", "an update is lost", "client1 -> redis: SET count 1", "crashes="):
             self.assertIn(text, failure)
 
+    def counter(self, step="self.n += 1", claim="counter.n < 1", head=""):
+        self.model(f"""
+            {head}
+            class Counter(Node):
+                n = 0
+                owner = None
+                @action(when=lambda self: self.n < 2000)
+                def add(self):
+                    {step}
+            counter = Counter.one()
+            @always
+            def small():
+                assert {claim}
+            """)
+
+    def test_a_typo_is_no_violation(self):
+        for typo in [{"step": "self.n += onee"}, {"step": "[].apend(1)"}, {"claim": "counter.n < LIMT"}]:
+            self.counter(**typo)
+            self.assertIn("CheckError: the model has a typo", self.call("'model.py'"))
+        for step in ["assert self.n", "self.n = self.owner + 1"]:
+            self.counter(step)
+            self.assertIn("CheckFailed", self.call("'model.py'"))
+
+    def test_a_failure_names_its_property_and_a_string_stays_a_string(self):
+        self.counter(claim="counter.n < 1, repr(MODE)", head='MODE = param("mode", "a", options=["a", "1", "true", "07"])')
+        test = """
+            from quorate.testing import CheckFailed, check
+            for mode in ["1", "true", "07"]:
+                try:
+                    check("model.py", params={"mode": mode})
+                except CheckFailed as failure:
+                    print(*failure.violated, repr(mode) in str(failure))
+            """
+        ran = self.python(str(self.write("test_it.py", test)))
+        self.assertEqual(ran.stdout, "small True\n" * 3, ran.stderr)
+
+    def test_sarif_points_at_the_model_and_shortens_a_long_run(self):
+        self.folder = self.write("project/.git/HEAD", "").parents[1] / "models"
+        self.counter(claim="counter.n < 1010", head="# Its property has no description.")
+        (run,) = json.loads(self.quorate("check model.py --output sarif", 1))["runs"]
+        place = run["results"][0]["locations"][0]["physicalLocation"]
+        self.assertEqual((place["artifactLocation"]["uri"], place["region"]["startLine"]), ("models/model.py", 12))
+        flow = run["results"][0]["codeFlows"][0]["threadFlows"][0]["locations"]
+        self.assertEqual((len(flow), flow[499]["location"]["message"]["text"]), (1000, "13 steps are left out"))
+        self.assertTrue(all(rule["shortDescription"]["text"] for rule in run["tool"]["driver"]["rules"]))
+
     def test_a_spec_fails_where_it_differs(self):
         self.write("race.py", RACE)
         spec = 'protocol = "../race.py"\n[[check]]\nname = "two"\nparams.clients = 2\n'

@@ -1,6 +1,7 @@
 //! The account of a run, and of each of its checks.
 
 use std::cell::OnceCell;
+use std::collections::BTreeMap;
 
 use super::caveat::Caveat;
 use super::change::ChangeAccount;
@@ -10,7 +11,7 @@ use super::reasons::{Reason, failing_traces, reasons, severity};
 use super::run::RunResult;
 use super::shared::{Shared, distinct, standing};
 use crate::caveats::Level;
-use crate::cluster::Entry;
+use crate::cluster::{Entry, find_entry};
 use crate::run::CheckResult;
 use crate::sort::Arrange;
 use crate::trace::Trace;
@@ -24,6 +25,8 @@ pub(crate) struct Account<'a> {
     pub(crate) changes: Vec<ChangeAccount<'a>>,
     /// The distinct caveats of all checks, the most severe first.
     pub(crate) caveats: Vec<Shared<'a>>,
+    /// The file of each protocol that is loaded from one.
+    pub(crate) model_files: BTreeMap<&'a str, String>,
 }
 
 /// What is known about one check.
@@ -74,7 +77,10 @@ impl<'a> Account<'a> {
             }
         };
         let checks = run.checks.iter().zip(standing).enumerate().map(check).collect();
-        Self { run, checks, changes, caveats }
+        let protocols = run.checks.iter().map(|checked| checked.check.instance.protocol.as_str());
+        let with_file = |protocol| Some((protocol, find_entry(run.catalogue, protocol)?.file()?.to_owned()));
+        let model_files = protocols.filter_map(with_file).collect();
+        Self { run, checks, changes, caveats, model_files }
     }
 
     /// The checks by severity. Each group keeps its order.

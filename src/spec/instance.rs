@@ -30,6 +30,7 @@ pub(super) fn params(reader: &mut Reader, node: &Node, names: Option<&Names<'_>>
 
 fn value(reader: &mut Reader, Entry { node, .. }: &Entry, parameter: &Parameter) -> Option<ParamValue> {
     let (name, domain) = (parameter.name, &parameter.domain);
+    let option = |word: &dyn ToString| ParamValue::Choice(word.to_string());
     let value = match (domain, &node.form) {
         // A number that does not fit `usize` is out of bounds for every parameter.
         (Domain::Count { .. }, Form::Whole(whole)) => ParamValue::Count(usize::try_from(*whole).unwrap_or(usize::MAX)),
@@ -38,6 +39,9 @@ fn value(reader: &mut Reader, Entry { node, .. }: &Entry, parameter: &Parameter)
             let meant = named(word, options.iter().map(|(option, _)| *option));
             ParamValue::Choice(meant.unwrap_or(word).to_owned())
         }
+        // A command line has no quotes around an option such as "1".
+        (Domain::Choice { .. }, Form::Whole(whole)) if domain.contains(&option(whole)) => option(whole),
+        (Domain::Choice { .. }, Form::Flag(flag)) if domain.contains(&option(flag)) => option(flag),
         (Domain::Count { .. } | Domain::Flag { .. } | Domain::Choice { .. }, _) => {
             reader.wrong_type(node, &domain.to_string());
             return None;

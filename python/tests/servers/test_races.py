@@ -46,7 +46,9 @@ class Races(Shells):
     def test_failure_only_in_a_race_is_reported_with_its_run(self):
         clients = ['[ "$(r exists name)" = 1 ] || [ "$(r setnx name ann)" = 1 ]'] * 2
         self.shells(clients)
-        self.check(0, "fails only in a race", "SETNX name ann 0")
+        self.check(0, "fails only in a race", "run: .quorate/")
+        (run,) = self.folder.glob(".quorate/*.txt")
+        self.assertIn("SETNX name ann  0", run.read_text())
         self.shells(clients, 'race_failures = "violation"')
         self.check(1, "fails only in a race")
         self.shells(clients, 'race_failures = "allowed"')

@@ -136,7 +136,8 @@ impl Report<'_> {
         streams: &mut Streams<'_>,
     ) {
         repository::name_from_root(self.session, &mut checked, &mut followup);
-        let account = self.account(&checked, &followup, exit);
+        let mut account = self.account(&checked, &followup, exit);
+        repository::rename(self.session, account.model_files.values_mut());
         outputs.end(streams, &account, names_files_from_root);
         if github::is_here(self.session) {
             github::annotate(&account, outputs, streams);

@@ -10,13 +10,18 @@ use crate::run::{CheckResult, Followup};
 /// Names the specs of these checks, and the changed files, from the root of the repository, with `/` between folders. Where there is no
 /// root, or a file is not below it, its name stays.
 pub(crate) fn name_from_root(session: &Session<'_>, checked: &mut [CheckResult], followup: &mut Followup) {
-    let Some(root) = root(session) else { return };
     let specs = checked.iter_mut().filter_map(|checked| Some(&mut checked.check.place.as_mut()?.0));
     let places = followup.comparison.iter_mut().flat_map(|comparison| {
         let changes = comparison.changes.iter_mut().map(|change| &mut change.place);
         changes.chain(comparison.surveys.iter_mut().map(|survey| &mut survey.place))
     });
-    for file in specs.chain(places.flatten().map(|place| &mut place.file)) {
+    rename(session, specs.chain(places.flatten().map(|place| &mut place.file)));
+}
+
+/// The same for any files.
+pub(super) fn rename<'f>(session: &Session<'_>, files: impl Iterator<Item = &'f mut String>) {
+    let Some(root) = root(session) else { return };
+    for file in files {
         if let Some(name) = from(&root, &session.folder.join(&*file)) {
             *file = name;
         }

@@ -1,7 +1,11 @@
 //! SARIF 2.1.0, for code scanning: a rule for each property, a result for each failure and caveat.
 //!
-//! A result is located at its changed line or else at its check in the spec, and its trace is a code flow. An expected violation is no result.
+//! A result is located at its line in the model or else at its check, and its trace is a code flow. An expected
+//! violation is no result.
+//!
 //! GitHub requires more than the standard: a location with columns for each result, description and help for each rule.
+
+use std::path::Path;
 
 use indexmap::IndexMap;
 use serde_json::{Value as Json, json};
@@ -10,10 +14,54 @@ use crate::account::{Account, Caveat, ChangeAccount, CheckAccount, Finding, OUT_
 use crate::exit::Exit;
 use crate::run::against::Place;
 use crate::run::{CheckConclusion, CheckOutcome, Failure};
+use crate::sort::Arrange;
 use crate::spec::CheckRequest;
-use crate::trace::standstill;
+use crate::trace::{Trace, standstill};
 
 const SCHEMA: &str = "https://json.schemastore.org/sarif-2.1.0.json";
+/// GitHub rejects a file with more results.
+const RESULTS_MAX: usize = 25_000;
+/// GitHub shows so many steps of a flow, and rejects a file with ten times as many.
+const FLOW_MAX: usize = 1_000;
+/// The same for the locations of a result.
+const LOCATIONS_MAX: usize = 100;
+/// GitHub's limits for the texts of a rule.
+const NAME_CHARS_MAX: usize = 255;
+const DESCRIPTION_CHARS_MAX: usize = 1_024;
+
+/// A check, and the lines that a result about it points at.
+struct Site<'a> {
+    check: &'a CheckRequest,
+    model_file: Option<&'a str>,
+    lines: Option<Json>,
+}
+
+impl<'a> Site<'a> {
+    fn of(account: &'a Account<'_>, check: &'a CheckRequest) -> Self {
+        let model_file = account.model_files.get(check.instance.protocol.as_str()).map(String::as_str);
+        Self { check, model_file, lines: None }
+    }
+
+    /// Points at lines of a file, whose path begins in the folder of the model.
+    fn in_model(&self, lines: Option<(&str, u32, u32)>) -> Self {
+        let lines = self.model_file.zip(lines).map(|(model, (file, first, last))| {
+            location(&Path::new(model).with_file_name(file).to_string_lossy(), first as usize, last as usize)
+        });
+        Self { lines, ..*self }
+    }
+
+    /// The `[[check]]` line in the spec.
+    fn in_spec(&self) -> Option<Json> {
+        let (file, line) = self.check.place.as_ref()?;
+        Some(location(file, *line, *line))
+    }
+
+    /// A protocol in Rust has no file. Without a spec it is reported at `Cargo.toml`.
+    fn location(&self) -> Json {
+        let known = self.lines.clone().or_else(|| self.in_spec());
+        known.unwrap_or_else(|| location(self.model_file.unwrap_or("Cargo.toml"), 1, 1))
+    }
+}
 
 /// The rules, in order of first use.
 #[derive(Default)]
@@ -29,11 +77,12 @@ impl Rules {
             return ix;
         }
         self.ids.push(id.to_owned());
+        let description = description(if about.trim().is_empty() { id } else { about });
         self.rules.push(json!({
             "id": id,
-            "name": id,
-            "shortDescription": message(about),
-            "fullDescription": message(about),
+            "name": id.chars().take(NAME_CHARS_MAX).collect::<String>(),
+            "shortDescription": description,
+            "fullDescription": description,
             "help": message("Run `quorate check` to repeat the check, and `quorate explore` to open its trace."),
             "defaultConfiguration": { "level": "error" },
         }));
@@ -52,10 +101,15 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
     }
     let mut all: Vec<Json> = account.changes.iter().map(|change| of_change(account, change, &mut rules)).collect();
     for check in account.failures_first() {
+        let site = Site::of(account, &check.result.check);
         if !check.is_explained {
-            all.extend(results(check, &mut rules));
+            all.extend(results(&site, check, &mut rules));
         }
-        all.extend(check.notable().map(|caveat| of_caveat(&check.result.check, caveat, &mut rules)));
+        all.extend(check.notable().map(|caveat| of_caveat(&site, caveat, &mut rules)));
+    }
+    if all.len() > RESULTS_MAX {
+        all.arrange_by_key(|result| ["error", "warning", "note"].iter().position(|level| result["level"] == *level));
+        all.truncate(RESULTS_MAX);
     }
     let document = json!({
         "$schema": SCHEMA,
@@ -78,21 +132,21 @@ pub(in crate::report) fn report(account: &Account<'_>) -> String {
     crate::text::document::text(&document)
 }
 
-fn results(of_check: &CheckAccount<'_>, rules: &mut Rules) -> Vec<Json> {
+fn results(site: &Site<'_>, of_check: &CheckAccount<'_>, rules: &mut Rules) -> Vec<Json> {
     let checked = of_check.result;
-    let check = &checked.check;
     let of_run = |rules: &mut Rules, word: &str, sentence: &str| {
         let rule = rules.ix(&format!("quorate/{word}"), "A check could not be run");
-        vec![result(check, rules, rule, "error", word, sentence, None)]
+        vec![result(site, rules, rule, "error", word, sentence, None)]
     };
     match &checked.conclusion {
         CheckConclusion::Unsupported(unsupported) => {
             let (word, sentence) = checked.conclusion.error().unwrap_or_default();
             let rule = rules.ix(&format!("quorate/{word}"), "The model does only what quorate can explore");
-            let mut result = result(check, rules, rule, "error", word, &sentence, of_check.findings().first());
-            if let Some((file, line)) = unsupported.refusal.place() {
-                let place = json!({ "artifactLocation": { "uri": uri(file) }, "region": { "startLine": line } });
-                result["relatedLocations"] = json!([{ "physicalLocation": place }]);
+            let place = unsupported.refusal.place();
+            let site = site.in_model(place.map(|(file, line)| (file, line, line)));
+            let mut result = result(&site, rules, rule, "error", word, &sentence, of_check.findings().first());
+            if let (Some((file, line)), None) = (place, &site.lines) {
+                result["relatedLocations"] = json!([location(file, line as usize, line as usize)]);
             }
             vec![result]
         }
@@ -103,7 +157,7 @@ fn results(of_check: &CheckAccount<'_>, rules: &mut Rules) -> Vec<Json> {
         CheckConclusion::Skipped => Vec::new(),
         CheckConclusion::OutOfTime => of_run(rules, "out-of-time", OUT_OF_TIME),
         CheckConclusion::Searched(outcome) => {
-            outcome.failures.iter().map(|failure| of_failure(of_check, outcome, failure, rules)).collect()
+            outcome.failures.iter().map(|failure| of_failure(site, of_check, outcome, failure, rules)).collect()
         }
     }
 }
@@ -118,36 +172,27 @@ fn of_change(account: &Account<'_>, change: &ChangeAccount<'_>, rules: &mut Rule
         None => rules.ix("quorate/changed", "The verdicts and counts are those of the base"),
     };
     let level = change.level.word();
-    let mut result = result(check, rules, rule, level, &change.word.to_lowercase(), "", change.finding.as_ref());
+    let lines = change.place.map(|Place { file, line, .. }| location(file, *line, *line));
+    let site = Site { lines, ..Site::of(account, check) };
+    let mut result = result(&site, rules, rule, level, &change.word.to_lowercase(), "", change.finding.as_ref());
     result["message"] = message(&format!("{}\n{}", change.title, change.lines().join("\n")));
-    if let Some(Place { file, line, .. }) = change.place {
-        let region = json!({ "startLine": line, "startColumn": 1, "endLine": line + 1, "endColumn": 1 });
-        result["locations"] =
-            json!([{ "physicalLocation": { "artifactLocation": { "uri": uri(file) }, "region": region } }]);
+    if site.lines.is_some() {
         let checks = change.check_ixs.iter().map(|ix| &account.run.checks[*ix].check);
         let places: IndexMap<_, _> =
-            checks.filter_map(|check| Some((check.place.as_ref()?, location(check)))).collect();
-        result["relatedLocations"] = places.into_values().collect();
+            checks.filter_map(|check| Some((check.place.as_ref()?, Site::of(account, check).in_spec()?))).collect();
+        result["relatedLocations"] = places.into_values().take(LOCATIONS_MAX).collect();
     }
     result
 }
 
-fn of_caveat(check: &CheckRequest, caveat: &Caveat, rules: &mut Rules) -> Json {
+fn of_caveat(site: &Site<'_>, caveat: &Caveat, rules: &mut Rules) -> Json {
     let rule = rules.ix(&format!("quorate/{}", caveat.kind.name()), caveat.kind.meaning());
+    let site = site.in_model(caveat.lines.as_ref().map(|lines| (lines.file.as_str(), lines.line, lines.last_line)));
     // The sentence distinguishes the caveats of one check.
-    let mut result = result(check, rules, rule, caveat.level.word(), &caveat.sentence, &caveat.text(), None);
-    // Without a spec, the check has no place of its own.
-    if let (Some(lines), None) = (&caveat.lines, &check.place) {
-        let file = std::path::Path::new(&check.instance.protocol).with_file_name(&lines.file);
-        result["locations"][0]["physicalLocation"] = json!({
-            "artifactLocation": { "uri": uri(&file.to_string_lossy()) },
-            "region": { "startLine": lines.line, "endLine": lines.last_line },
-        });
-    }
-    result
+    result(&site, rules, rule, caveat.level.word(), &caveat.sentence, &caveat.text(), None)
 }
 
-fn of_failure(of_check: &CheckAccount<'_>, outcome: &CheckOutcome, failure: &Failure, rules: &mut Rules) -> Json {
+fn of_failure(site: &Site<'_>, of_check: &CheckAccount<'_>, outcome: &CheckOutcome, failure: &Failure, rules: &mut Rules) -> Json {
     let check = &of_check.result.check;
     let card = failure.property_ix().map(|ix| &outcome.properties[ix]);
     let rule = match card {
@@ -159,11 +204,13 @@ fn of_failure(of_check: &CheckAccount<'_>, outcome: &CheckOutcome, failure: &Fai
     let finding = trace_of(outcome, failure).and_then(|trace| of_check.finding(trace));
     let mut lines = vec![failure_text(of_check.result, outcome, failure)];
     lines.extend(finding.into_iter().flat_map(Finding::explanation));
-    result(check, rules, rule, level, failure.word(), &lines.join("\n"), finding)
+    let place = finding.and_then(|finding| finding.labels.finding()?.place());
+    let site = site.in_model(place.map(|(file, line)| (file, line, line)));
+    result(&site, rules, rule, level, failure.word(), &lines.join("\n"), finding)
 }
 
 fn result(
-    check: &CheckRequest,
+    site: &Site<'_>,
     rules: &Rules,
     rule_ix: usize,
     level: &str,
@@ -171,6 +218,7 @@ fn result(
     sentence: &str,
     finding: Option<&Finding<'_>>,
 ) -> Json {
+    let check = site.check;
     let text = format!("{}: {}: {sentence}", check.instance.protocol, check.name);
     let id = &rules.ids[rule_ix];
     let mut result = json!({
@@ -179,14 +227,18 @@ fn result(
         "level": level,
         "kind": "fail",
         "message": message(&text),
-        "locations": [location(check)],
+        "locations": [site.location()],
         // Identifies the failure even after its line has moved.
         "partialFingerprints": { "quorateCheck/v1": format!("{id}|{}|{word}", check.name) },
     });
+    if let (Some(_), Some(in_spec)) = (&site.lines, site.in_spec()) {
+        result["relatedLocations"] = json!([in_spec]);
+    }
     if let Some(finding) = finding {
+        let Trace { claim, property, .. } = finding.trace;
         result["codeFlows"] = json!([{
-            "message": message(&finding.trace.claim),
-            "threadFlows": [{ "locations": flow(check, finding) }],
+            "message": message(if claim.is_empty() { property } else { claim }),
+            "threadFlows": [{ "locations": flow(&site.location(), finding) }],
         }]);
     }
     result
@@ -197,18 +249,26 @@ fn message(text: &str) -> Json {
     json!({ "text": text.replace('{', "{{").replace('}', "}}") })
 }
 
-/// The `[[check]]` line in the spec. A check from the command line has none, and is reported at `Cargo.toml`.
-fn location(check: &CheckRequest) -> Json {
-    let (file, line) = check.place.as_ref().map_or(("Cargo.toml", 1), |(file, line)| (file.as_str(), *line));
+/// The start of a text that fits into the description of a rule, where each brace counts twice.
+fn description(text: &str) -> Json {
+    let mut count = 0;
+    let fits = |character: &char| {
+        count += 1 + usize::from(matches!(character, '{' | '}'));
+        count <= DESCRIPTION_CHARS_MAX
+    };
+    message(&text.chars().take_while(fits).collect::<String>())
+}
+
+/// Whole lines, from 1.
+fn location(file: &str, first: usize, last: usize) -> Json {
     json!({ "physicalLocation": {
         "artifactLocation": { "uri": uri(file) },
-        "region": { "startLine": line, "startColumn": 1, "endLine": line, "endColumn": "[[check]]".len() + 1 },
+        "region": { "startLine": first, "startColumn": 1, "endLine": last + 1, "endColumn": 1 },
     } })
 }
 
-/// A location for each step. All of them point to the check, because steps have no source position.
-fn flow(check: &CheckRequest, finding: &Finding<'_>) -> Vec<Json> {
-    let place = location(check);
+/// A location for each step, but for the middle of a long run. All are at `place`: steps have no source position.
+fn flow(place: &Json, finding: &Finding<'_>) -> Vec<Json> {
     let at = |text: String, order: usize, importance: &str| {
         let mut location = place.clone();
         location["message"] = message(&text);
@@ -224,6 +284,11 @@ fn flow(check: &CheckRequest, finding: &Finding<'_>) -> Vec<Json> {
     }
     let last = flow.len() + 1;
     flow.push(at(finding.trace.evidence.clone(), last, "essential"));
+    if flow.len() > FLOW_MAX {
+        let middle = FLOW_MAX / 2 - 1..flow.len() - FLOW_MAX / 2;
+        let gap = at(format!("{} steps are left out", middle.len()), middle.start + 1, "essential");
+        flow.splice(middle, [gap]);
+    }
     flow
 }
 

@@ -4,6 +4,7 @@ use super::detail::Layout;
 use crate::account::{Caveat, Shared};
 use crate::caveats::{Kind, Level};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, paint};
+use crate::run::Warning;
 use crate::text::visible::visible;
 use crate::text::wrap::hanging;
 
@@ -22,9 +23,20 @@ fn block(caveat: &Caveat, sentence: &str, indent: usize, layout: Layout<'_>) -> 
         _ => hanging(layout.width, indent, &format!("{word}: {text}")).replacen(word, &paint(style, word), 1),
     };
     let margin = " ".repeat(indent + 2);
-    block.extend(caveat.exhibits().iter().map(|line| format!("{margin}{}\n", visible(line))));
+    let exhibits = saved_run(caveat, layout).map_or_else(|| caveat.exhibits(), |line| vec![line]);
+    block.extend(exhibits.iter().map(|line| format!("{margin}{}\n", visible(line))));
     block.extend(caveat.advice().map(|advice| hanging(layout.width, indent + 2, &visible(&advice))));
     block
+}
+
+/// A line that names a file with the caveat's run. A report in full has the run itself.
+fn saved_run(caveat: &Caveat, layout: Layout<'_>) -> Option<String> {
+    let Warning::Declared(declared) = caveat.warning()? else { return None };
+    if declared.run().len() < 2 || layout.is_full() {
+        return None;
+    }
+    let lines: Vec<_> = declared.run().iter().map(|line| visible(line)).collect();
+    Some(format!("run: {}", layout.saved(&lines.join("\n"), "txt")?))
 }
 
 fn is_shown(caveat: &Caveat, layout: Layout<'_>) -> bool {

@@ -127,6 +127,11 @@ impl<'a> Layout<'a> {
 
     /// The name of a file with this code, or the code itself if no file can be written.
     pub(in crate::report) fn short_name(self, code: &str) -> String {
-        self.folder.and_then(|folder| save(folder, code).ok()).unwrap_or_else(|| code.to_owned())
+        self.saved(code, "q1").unwrap_or_else(|| code.to_owned())
+    }
+
+    /// The name of a file with this content, if one can be written.
+    pub(super) fn saved(self, content: &str, extension: &str) -> Option<String> {
+        save(self.folder?, content, extension).ok()
     }
 }

@@ -17,6 +17,9 @@ pub struct Grounds {
     /// The names of those fields.
     #[serde(skip_serializing)]
     pub fields: Vec<String>,
+    /// Whether the code fails through a slip, such as an unknown name, and not through what the run has done.
+    #[serde(rename = "typo", skip_serializing_if = "std::ops::Not::not")]
+    pub is_typo: bool,
 }
 
 impl Grounds {

@@ -48,6 +48,9 @@ pub struct Excerpt {
     pub waits: Vec<u32>,
     /// The line at which the step has failed, if it has.
     pub fails: Vec<u32>,
+    /// See [`Grounds::is_typo`](super::Grounds::is_typo).
+    #[serde(rename = "typo", skip_serializing)]
+    pub is_typo: bool,
     /// The name and the value of each variable when the step leaves the function.
     pub locals: Vec<(String, String)>,
 }
