@@ -1,5 +1,6 @@
 """A model among the tools of a Python project: tests, the debugger, and editors."""
 
+import json
 import os
 import shlex
 import subprocess
