@@ -19,3 +19,12 @@ class StoredFormats(Case):
         self.quorate("check programs.toml", 1, "outcome is violated")
         self.quorate("report merge programs-share.json --load programs.toml", 1, "count is 1 instead of 2")
         self.quorate("replay programs-trace.json --load programs.toml", 0, "confirmed")
+
+    def test_a_run_whose_random_values_had_numbers(self):
+        shutil.copytree(PYTHON / "tests/released/e6f1fd72", self.folder, dirs_exist_ok=True)
+        self.quorate("replay token.q1 --load token.toml", 0, "confirmed")
+
+    def test_a_run_from_before_writes_could_overlap(self):
+        shutil.copytree(PYTHON / "tests/released/4372359c", self.folder, dirs_exist_ok=True)
+        self.quorate("replay autocommit-trace.json --load autocommit.toml", 0, "confirmed")
+        self.quorate("trace show autocommit-trace.json --load autocommit.toml", 0, "client0 -> postgres")
