@@ -6,9 +6,8 @@ use serde::Deserialize;
 
 use super::surroundings::{Connection, DefaultTiming, RolePair};
 use super::{Term, name};
-use crate::behaviour::Mark;
 use crate::model::{Budget, Defaults, DeviationCard, Domain, NetworkKind, ParamValue, Parameter, Time};
-use crate::system::{FairClass, Fairness, Lane, LaneKind, Level, PropertyCard, PropertyKind, PropertySet};
+use crate::system::{FairClass, Fairness, Lane, LaneKind, Level, Mark, PropertyCard, PropertyKind, PropertySet};
 
 /// Symmetry stores the number of a node in a byte.
 const NODES_MAX: usize = 255;
@@ -49,6 +48,8 @@ pub(crate) struct Declared {
     pub(crate) faults: Option<serde_json::Value>,
     /// Phrases for the bounds that the model itself sets.
     pub(crate) not_explored: Vec<String>,
+    /// What its parameters assume away, each with the options of a check that shows the failure.
+    pub(crate) idealises: Vec<[String; 2]>,
     /// Code that treats symmetric nodes in an order. A symmetry that does not hold is reported with it.
     pub(crate) asymmetries: Vec<String>,
     pub(crate) properties: Vec<Condition>,
