@@ -88,6 +88,8 @@ class Model:
 
     def former(self, label: str) -> str | Json:
         """An option as version 0.3 saved it."""
+        if label not in self._steps:
+            return label
         state, move = self._steps[label]
         return _option_of(move, self._wording.former_label(state, move))
 

@@ -83,7 +83,9 @@ class Testing(ProjectCase):
             self.assertIn("CheckFailed", self.call("'model.py'"))
 
     def test_a_failure_names_its_property_and_a_string_stays_a_string(self):
-        self.counter(claim="counter.n < 1, repr(MODE)", head='MODE = param("mode", "a", options=["a", "1", "true", "07"])')
+        self.counter(
+            claim="counter.n < 1, repr(MODE)", head='MODE = param("mode", "a", options=["a", "1", "true", "07"])'
+        )
         test = """
             from quorate.testing import CheckFailed, check
             for mode in ["1", "true", "07"]:

@@ -130,6 +130,7 @@ impl Program {
             slips: (!self.launcher.is_python()).then(|| Slips::new(model, &answer)),
             store_steps: stores::steps().filter(|_| offers("store_actions")),
             has_labels: offers("labels"),
+            has_formers: offers("formers"),
             has_probes: offers("probes"),
             has_sources: offers("sources"),
             has_caveats: offers("caveats"),
@@ -154,6 +155,7 @@ struct Instance {
     slips: Option<Slips>,
     store_steps: Option<StoreSteps>,
     has_labels: bool,
+    has_formers: bool,
     has_probes: bool,
     has_sources: bool,
     has_caveats: bool,
@@ -382,6 +384,15 @@ impl Handlers for Instance {
 
     fn has_internals(&self) -> bool {
         self.shows
+    }
+
+    fn has_former_options(&self) -> bool {
+        self.has_formers
+    }
+
+    fn former_option(&self, option: &Term) -> Option<Term> {
+        let request = Term::record([("op", "former".into()), ("value", option.clone())]);
+        self.has_formers.then(|| self.pool.call(&request))?.ok()?.get("value").cloned()
     }
 
     fn show(&self, node: usize, state: &Term) -> Option<ShownNode> {

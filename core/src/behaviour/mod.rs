@@ -279,6 +279,9 @@ pub(crate) trait Declaring {
     fn lanes(&self) -> Vec<Lane>;
     fn setting(&self) -> Option<String>;
     fn has_internals(&self) -> bool;
+    fn has_former_options(&self) -> bool;
+    /// An option as an earlier version of the model saved it.
+    fn former_option(&self, option: Input) -> Option<Value>;
     fn fields(&self, node: usize) -> &[String];
     fn name_for_readers(&self, node: usize, name: &str) -> Option<&str>;
     fn token_words(&self, tag: &str) -> Option<&str>;

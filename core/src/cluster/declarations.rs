@@ -2,14 +2,14 @@
 
 use super::blocked::blocked;
 use super::caveats::reach;
-use super::explain::label_of_step;
+use super::explain::{action, label_of_step};
 use super::nodes::Life;
 use super::stepping::Stepper;
-use super::steps::Steps;
-use crate::behaviour::{Declaring, Kind, Reason};
+use super::steps::{Step, Steps};
+use crate::behaviour::{Declaring, Input, Kind, Reason};
 use crate::refusal::Breakdown;
 use crate::system::{
-    BlockedStep, Caveat, Declarations, Grounds, Handler, Lane, Reach, Rejections, ShownNode, ValuesOf, Word,
+    Action, BlockedStep, Caveat, Declarations, Grounds, Handler, Lane, Reach, Rejections, ShownNode, ValuesOf, Word,
 };
 
 impl Declarations for Steps {
@@ -24,6 +24,10 @@ impl Declarations for Steps {
 
     fn has_internals(&self) -> bool {
         declaring(self).is_some_and(Declaring::has_internals)
+    }
+
+    fn has_former_options(&self) -> bool {
+        declaring(self).is_some_and(Declaring::has_former_options)
     }
 
     fn role(&self, node: usize) -> &str {
@@ -97,6 +101,16 @@ impl Declarations for Steps {
     }
 }
 
+/// The choice with this index, as an earlier version of the model saved it.
+pub(super) fn former_action(steps: &Steps, state: &[Word], index: usize) -> Option<Action> {
+    let declaring = declaring(steps).filter(|it| it.has_former_options())?;
+    let Action::Choose { node: name, key, .. } = action(steps, state, index) else { return None };
+    let Step::OfNode(node, step) = steps.nth_step(state, index) else { return None };
+    let (choice, place) = steps.graphs().lists().option(steps.words().state(node, state[node]), step.number)?;
+    let choice = declaring.former_option(Input::Option { options: choice.options, place })?;
+    Some(Action::Choose { node: name, key, choice })
+}
+
 fn declaring(steps: &Steps) -> Option<&dyn Declaring> {
     steps.graphs().behaviour().declaring()
 }
@@ -129,5 +143,10 @@ fn failure(steps: &Steps, before: Option<&[Word]>, state: &[Word]) -> Option<Gro
         return None;
     };
     let failed = excerpts.into_iter().find(|excerpt| !excerpt.fails.is_empty())?;
-    Some(Grounds { line: Some(failed.fails[0]), file: Some(failed.file), ..Grounds::default() })
+    Some(Grounds {
+        line: Some(failed.fails[0]),
+        file: Some(failed.file),
+        is_typo: failed.is_typo,
+        ..Grounds::default()
+    })
 }

@@ -3,6 +3,7 @@
 use super::any::AnyCluster;
 use super::census::{census, oversights};
 use super::checkpoint::{follows_rules_of, restore, save};
+use super::declarations::former_action;
 use super::explain::{action, snapshot};
 use super::forward::forward;
 use super::judge::vacuity;
@@ -209,6 +210,10 @@ impl Explain for AnyCluster {
 
     fn action(&self, state: &[Word], index: usize) -> Action {
         action(&self.steps, state, index)
+    }
+
+    fn former_action(&self, state: &[Word], index: usize) -> Option<Action> {
+        former_action(&self.steps, state, index)
     }
 
     fn snapshot(&self, state: &[Word]) -> Snapshot {

@@ -123,6 +123,18 @@ pub trait Handlers: Send + Sync {
         false
     }
 
+    /// Whether saved runs may have other options in their choices.
+    #[doc(hidden)]
+    fn has_former_options(&self) -> bool {
+        false
+    }
+
+    /// An option as an earlier version of the model saved it. Replay accepts both.
+    #[doc(hidden)]
+    fn former_option(&self, _option: &Term) -> Option<Term> {
+        None
+    }
+
     /// The state or the disk of a node, as readers see it.
     #[doc(hidden)]
     fn show(&self, node: usize, state: &Term) -> Option<ShownNode> {

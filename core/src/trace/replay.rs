@@ -76,9 +76,13 @@ pub fn replay(system: &dyn Explain, trace: &Trace, property_ix: usize) -> Replay
 /// Like [`replay`], but also returns the path if it is confirmed.
 pub fn retake(system: &dyn Explain, trace: &Trace, property_ix: usize) -> (Replay, Option<Path>) {
     let initial = system.initial();
-    let recorded = json(&trace.start);
+    let recorded = json(&comparable_start(system, trace.start.clone()));
     let is_start = |state: &State| {
-        system.former_snapshot(state).iter().chain([&system.snapshot(state)]).any(|it| json(it) == recorded)
+        system
+            .former_snapshot(state)
+            .into_iter()
+            .chain([system.snapshot(state)])
+            .any(|it| json(&comparable_start(system, it)) == recorded)
     };
     let (starts, others): (Vec<State>, Vec<State>) = initial.into_iter().partition(is_start);
     let ending = trace.ending.as_ref().map_or(engine::Ending::Found, Ending::of_path);
@@ -88,14 +92,20 @@ pub fn retake(system: &dyn Explain, trace: &Trace, property_ix: usize) -> (Repla
         return (start_differs(&trace.start, others.iter().map(|state| system.snapshot(state))), None);
     }
     for (step_ix, step) in trace.steps.iter().enumerate() {
-        let transitions = transitions(system, &ends(&here));
+        let states = ends(&here);
+        let transitions = transitions(system, &states);
         let mut recorded = json(&step.action);
         // Where the network keeps what it delivers, older traces call some further copies deliveries.
         let again = |it: &&Transition| json(&it.action.first_arrival()) == recorded;
         if trace.instance.environment.keeps_delivered() && !transitions.iter().any(|it| it.json == recorded) {
             recorded = transitions.iter().find(again).map_or(Json::Null, |it| it.json.clone());
         }
-        let is_recorded = |it: &&Transition| it.json == recorded || it.former_json.as_ref() == Some(&recorded);
+        // A former action may be expensive to find.
+        let is_current = transitions.iter().any(|it| it.json == recorded);
+        let is_recorded = |it: &&Transition| match is_current {
+            true => it.json == recorded,
+            false => system.former_action(&states[it.from], it.index).is_some_and(|former| json(&former) == recorded),
+        };
         let mut next: Vec<Path> = Vec::new();
         for transition in transitions.iter().filter(is_recorded) {
             let mut path = here[transition.from].clone();
@@ -114,6 +124,14 @@ pub fn retake(system: &dyn Explain, trace: &Trace, property_ix: usize) -> (Repla
         None => judge(system, &here, trace.steps.len(), property_ix),
         Some(_) => judge_ending(system, &here, trace.steps.len(), property_ix),
     }
+}
+
+/// An initial state without its open choices, if a saved run may have others. Its steps show whether it still fits.
+pub(super) fn comparable_start(system: &dyn Explain, mut start: Snapshot) -> Snapshot {
+    if system.declarations().is_some_and(|it| it.has_former_options()) {
+        start.nodes.iter_mut().for_each(|node| node.choices.clear());
+    }
+    start
 }
 
 fn ends(paths: &[Path]) -> Vec<State> {
@@ -143,7 +161,6 @@ struct Transition {
     index: usize,
     action: Action,
     json: Json,
-    former_json: Option<Json>,
     to: State,
     /// Whether it is neither a fault nor optional.
     goes_on: bool,
@@ -159,16 +176,7 @@ fn transitions(system: &dyn Explain, states: &[State]) -> Vec<Transition> {
             successor.apply(&mut to);
             let action = system.action(state, index);
             let goes_on = successor.is_onward();
-            let former_json = system.former_action(state, index).map(|former| json(&former));
-            transitions.push(Transition {
-                from,
-                index,
-                json: json(&action),
-                former_json,
-                action: action.written(),
-                to,
-                goes_on,
-            });
+            transitions.push(Transition { from, index, json: json(&action), action: action.written(), to, goes_on });
         }
     }
     transitions

@@ -63,7 +63,21 @@ FLAG = Difference(
     lambda constant: type(constant) is bool,
     "`hsetnx` and `sismember` return a bool here, and 0 or 1 in redis-py; test it with `if` or `not`",
 )
-_READS = ("blmove", "blpop", "brpop", "get", "getdel", "getset", "hget", "hgetall", "lmove", "lpop", "lrange", "mget", "rpop")
+_READS = (
+    "blmove",
+    "blpop",
+    "brpop",
+    "get",
+    "getdel",
+    "getset",
+    "hget",
+    "hgetall",
+    "lmove",
+    "lpop",
+    "lrange",
+    "mget",
+    "rpop",
+)
 BYTES = Difference(
     lambda call: _name(call.func) in _READS,
     (),

@@ -192,7 +192,13 @@ fn of_caveat(site: &Site<'_>, caveat: &Caveat, rules: &mut Rules) -> Json {
     result(&site, rules, rule, caveat.level.word(), &caveat.sentence, &caveat.text(), None)
 }
 
-fn of_failure(site: &Site<'_>, of_check: &CheckAccount<'_>, outcome: &CheckOutcome, failure: &Failure, rules: &mut Rules) -> Json {
+fn of_failure(
+    site: &Site<'_>,
+    of_check: &CheckAccount<'_>,
+    outcome: &CheckOutcome,
+    failure: &Failure,
+    rules: &mut Rules,
+) -> Json {
     let check = &of_check.result.check;
     let card = failure.property_ix().map(|ix| &outcome.properties[ix]);
     let rule = match card {

@@ -4,7 +4,7 @@ use super::Dynamic;
 use super::samples::samples;
 use crate::behaviour::{Declaring, Input, Kind, NodeView, Reason, View, WorldView};
 use crate::running::{attempt, quietly};
-use crate::system::{Caption, Caveat, Grounds, Lane, Rejections, ShownNode, ValuesOf};
+use crate::system::{Caption, Caveat, Grounds, Lane, Rejections, ShownNode, Value, ValuesOf};
 
 impl Declaring for Dynamic {
     fn lanes(&self) -> Vec<Lane> {
@@ -17,6 +17,14 @@ impl Declaring for Dynamic {
 
     fn has_internals(&self) -> bool {
         self.code.code.has_internals()
+    }
+
+    fn has_former_options(&self) -> bool {
+        self.code.code.has_former_options()
+    }
+
+    fn former_option(&self, option: Input) -> Option<Value> {
+        self.code.code.former_option(self.payload(option)).map(|former| Value::of(&former))
     }
 
     fn fields(&self, node: usize) -> &[String] {

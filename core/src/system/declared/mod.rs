@@ -31,6 +31,9 @@ pub trait Declarations {
     /// Whether states and messages have parts that belong to a library. Readers then get labels and shown nodes only.
     fn has_internals(&self) -> bool;
 
+    /// Whether saved runs may have other options in their choices than the model has now.
+    fn has_former_options(&self) -> bool;
+
     /// The name of the role of a node.
     fn role(&self, node: usize) -> &str;
 

@@ -10,7 +10,7 @@ use crate::system::{Action, CALL_TAG, Explain, PropertyKind, Snapshot, Successor
 use crate::trace::endless::evidence;
 use crate::trace::format::json;
 use crate::trace::record::step_between;
-use crate::trace::replay::{Replay, nearest, replay, retake};
+use crate::trace::replay::{Replay, comparable_start, nearest, replay, retake};
 use crate::trace::written::Written;
 use crate::trace::{Bounds, Contrast, Ending, Part, Step, Trace};
 
@@ -121,7 +121,8 @@ pub(in crate::trace) fn path_of(system: &dyn Explain, trace: &Trace) -> Option<P
 
 /// The initial state with these nodes and messages. What an observer records is no behaviour of the protocol.
 fn initial(system: &dyn Explain, start: &Snapshot, likeness: Likeness) -> Option<Box<[Word]>> {
-    let unobserved = |state: Snapshot| likeness.of(&Snapshot { history: Value::Unit, ..state });
+    let unobserved =
+        |state: Snapshot| likeness.of(&Snapshot { history: Value::Unit, ..comparable_start(system, state) });
     let start = unobserved(start.clone());
     system.initial().into_iter().find(|state| unobserved(system.snapshot(state)) == start)
 }
@@ -138,10 +139,10 @@ fn unobserved(step: &Step) -> Json {
 fn taking(system: &dyn Explain, here: &[Word], action: &Action, likeness: Likeness) -> Vec<(usize, Box<[Word]>)> {
     let mut successors = Successors::default();
     system.successors(here, &mut successors);
-    let alike = |likeness: Likeness| -> Vec<_> {
+    let alike = |likeness: Likeness, action_of: &dyn Fn(usize) -> Option<Action>| -> Vec<_> {
         let wanted = likeness.of(action);
         let all = successors.iter().enumerate();
-        let taken = all.filter(|(index, _)| likeness.of(&system.action(here, *index)) == wanted);
+        let taken = all.filter(|(index, _)| action_of(*index).is_some_and(|own| likeness.of(&own) == wanted));
         let with_target = taken.map(|(index, successor)| {
             let mut next = Box::from(here);
             successor.apply(&mut next);
@@ -149,8 +150,15 @@ fn taking(system: &dyn Explain, here: &[Word], action: &Action, likeness: Likene
         });
         with_target.collect()
     };
-    let equal = alike(Likeness::Exact);
-    if equal.is_empty() { alike(likeness) } else { equal }
+    let current = |index| Some(system.action(here, index));
+    let mut taken = alike(Likeness::Exact, &current);
+    if taken.is_empty() {
+        taken = alike(likeness, &current);
+    }
+    if taken.is_empty() {
+        taken = alike(Likeness::Exact, &|index| system.former_action(here, index));
+    }
+    taken
 }
 
 /// Like [`contrast`], for any sequence of steps. `keeps_delivered` is whether delivered messages stay in flight.
