@@ -89,8 +89,8 @@ def timing(
     out although its answer could still come. The search is cut where a loop repeats a call to a peer that has more
     than `late` abandoned ones, and the report then says so.
 
-    `horizon` is the number of seconds up to which `now()` can be read. Unless `tick` is given, a check that finds nothing
-    is repeated with shorter ticks, so that the clock also shows the times in between.
+    `horizon` is the number of seconds up to which `now()` can be read. Unless `tick` is given, a check that finds
+    nothing is repeated with shorter ticks, so that the clock also shows the times in between.
     """
     only_while_loading("`timing`")
     if timeouts != "unlimited" and not _is_count(timeouts) or not _is_count(late):

@@ -47,7 +47,13 @@ class Cuts(Case):
         self.check("late_polling_api.py", UNDECIDED, LATE, edits={"class Holder": "timing(late=1)\nclass Holder"})
         for search in ("full", "decoupled"):
             self.check(f"horizon_leak.py --search {search}", UNDECIDED, HORIZON)
-        for kind in ("eventually", "eventually_always", "always_possible", "no_deadlock", "leads_to(when=lambda: True)"):
+        for kind in (
+            "eventually",
+            "eventually_always",
+            "always_possible",
+            "no_deadlock",
+            "leads_to(when=lambda: True)",
+        ):
             self.check("horizon_goal.py", UNDECIDED, HORIZON, edits={"@eventually": f"@{kind}"})
             self.check("horizon_goal.py", HOLDS, HORIZON, edits={"@eventually": f"@{kind}", '"active"': '"running"'})
 

@@ -92,7 +92,7 @@ class Comparison(Case):
         self.assertEqual(sorted(name for name in lost if not name.startswith(but)), [], self.context)
 
     def assert_not_hidden(self, whole: Result, cut: Result, but: tuple[str, ...] = ()) -> None:
-        """Like `assert_kept`. If the second check names a bound, only `eventually` says something of the runs beyond it."""
+        """Like `assert_kept`. If the second check names a bound, only `eventually` covers the runs beyond it."""
         up_to_bound = ("always", "step", "sometimes", *BRANCHING, "leads", "settles")
         self.assert_kept(whole, cut, up_to_bound if cut.warned("bound-reached") else but)
 

@@ -3,9 +3,11 @@
 use super::nodes::{CHANGED, Reader};
 use super::steps::Steps;
 use super::words::Words;
+use crate::behaviour::Declaring;
+use crate::system::LaneKind;
 
 /// The version of the transition rules, saved with the number of nodes. It is 0 in checkpoints that predate it.
-const RULES: u32 = 4;
+const RULES: u32 = 5;
 /// Up to this version, the representative of an orbit was chosen by number. A resumed search keeps doing so.
 const RULES_BY_NUMBER: u32 = 2;
 const RULES_SHIFT: u32 = 24;
@@ -41,7 +43,8 @@ pub(super) fn restore(steps: &Steps, saved: &[u32]) -> Result<(), String> {
 
 /// Whether the saved states are still valid under the current rules. Version 0 handled time differently and did not
 /// save which messages were stale. Before version 2 a crash lost at most one save. Version 4 corrected timeouts, calls
-/// between tasks, and the deadlocks that assumptions made.
+/// between tasks, and the deadlocks that assumptions made. Version 5 gave databases a clock, and let calls fail to any
+/// server that is down.
 pub(super) fn follows_rules_of(words: &Words, saved: &[u32]) -> bool {
     let rules = words.rules();
     let outline = words.graphs().behaviour().outline();
@@ -49,5 +52,13 @@ pub(super) fn follows_rules_of(words: &Words, saved: &[u32]) -> bool {
     let as_before_1 = rules.environment().timing().is_none() && !rules.drops_stale();
     let as_before_2 = rules.targets().loose_saves.iter().all(|most| *most <= 1);
     let as_before_4 = !rules.has_timeouts() && outline.marks.is_empty() && outline.assumptions.is_empty();
-    (version >= 1 || as_before_1) && (version >= 2 || as_before_2) && (version >= 4 || as_before_4)
+    let lanes = words.graphs().behaviour().declaring().map(Declaring::lanes).unwrap_or_default();
+    let as_before_5 = outline.servers.iter().all(|(server, _)| {
+        let is_store = lanes.iter().any(|it| it.kind == LaneKind::Store && it.name == outline.members[*server].name);
+        if is_store { outline.last_tick == 0 } else { !rules.targets().crashing[*server] }
+    });
+    (version >= 1 || as_before_1)
+        && (version >= 2 || as_before_2)
+        && (version >= 4 || as_before_4)
+        && (version >= 5 || as_before_5)
 }

@@ -10,7 +10,7 @@ use super::settings::{Quantity, WalkSettings};
 use super::strategy::Chooser;
 use crate::engine::{Ending, Path};
 use crate::system::{
-    ActionKind, Explain, FairnessOverride, Label, PropertyKind, PropertySet, ShowsIn, Successors, Word,
+    ActionKind, Explain, FairnessOverride, Label, PropertyKind, PropertySet, ShowsIn, Successors, Word, is_wrong_start,
 };
 
 /// The properties of a system, grouped by when a walk evaluates them.
@@ -128,7 +128,7 @@ impl WalkContext<'_> {
             counted: vec![0.0; self.settings.quantities.len()],
         };
         walker.arrive(true);
-        let wrong_starts = self.groups.in_steps.filter(|ix| self.system.evidence(&walker.state, ix).is_some());
+        let wrong_starts = self.groups.in_steps.filter(|ix| is_wrong_start(self.system, &walker.state, ix));
         walker.note(wrong_starts, Ending::Found);
         walker.go(&mut rng);
         walker.finish()

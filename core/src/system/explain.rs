@@ -110,6 +110,12 @@ pub trait Explain: TransitionSystem {
     }
 }
 
+/// Whether `state` is the initial one, and a step property claims something else of it. Only a cluster has such claims.
+#[doc(hidden)]
+pub fn is_wrong_start(system: &dyn Explain, state: &[Word], property_ix: usize) -> bool {
+    system.declarations().is_some() && system.evidence(state, property_ix).is_some()
+}
+
 /// Delegates deadlock and liveness checking to other systems. See [`Explain::second_search`].
 #[allow(unused_variables, reason = "the defaults ignore their arguments")]
 pub trait SecondSearch: Sync {

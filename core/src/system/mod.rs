@@ -50,7 +50,7 @@ pub use declared::{
 #[doc(hidden)]
 pub use declared::{Compiled, Excerpt, Handler};
 pub use evidence::Evidence;
-pub use explain::{Explain, SecondSearch, SecondSystems};
+pub use explain::{Explain, SecondSearch, SecondSystems, is_wrong_start};
 #[doc(hidden)]
 pub use fairness::TimerClaims;
 pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level};

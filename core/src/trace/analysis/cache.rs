@@ -10,7 +10,7 @@ use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
 
 use crate::engine::{Ending, Path};
-use crate::system::{Action, Explain, PropertySet, ShowsIn, StepKind, Successors, Word, is_deadlock};
+use crate::system::{Action, Explain, PropertySet, ShowsIn, StepKind, Successors, Word, is_deadlock, is_wrong_start};
 
 pub(in crate::trace) type State = Box<[Word]>;
 
@@ -118,15 +118,15 @@ pub(in crate::trace) fn shows_in_step(system: &dyn Explain, before: &State, afte
         && !system.step_findings(before, after, PropertySet::EMPTY.with(property_ix)).is_empty()
 }
 
-/// Whether a property has a finding in `state`. Step and liveness properties have no findings in a state.
+/// Whether a property has a finding in `state`. A step property can have one at the start, and liveness has none.
 pub(in crate::trace) fn shows(system: &dyn Explain, state: &State, property_ix: usize) -> bool {
-    let finds = !system.findings(state, PropertySet::EMPTY.with(property_ix)).is_empty();
-    let somewhere = match system.properties()[property_ix].kind.shows_in() {
-        ShowsIn::State => true,
-        ShowsIn::Deadlock => finds && is_deadlock(system, state, property_ix),
-        ShowsIn::Step | ShowsIn::Graph => false,
-    };
-    finds && somewhere
+    let finds = || !system.findings(state, PropertySet::EMPTY.with(property_ix)).is_empty();
+    match system.properties()[property_ix].kind.shows_in() {
+        ShowsIn::State => finds(),
+        ShowsIn::Deadlock => finds() && is_deadlock(system, state, property_ix),
+        ShowsIn::Step => is_wrong_start(system, state, property_ix),
+        ShowsIn::Graph => false,
+    }
 }
 
 /// Whether only faults are enabled.

@@ -22,7 +22,7 @@ use super::build::Built;
 use super::context::Context;
 use crate::auto::Decided;
 use crate::engine::{Ending, Finding, Path};
-use crate::system::PropertyKind;
+use crate::system::{PropertyKind, is_wrong_start};
 
 pub(super) fn settle(context: &Context<'_>, built: &mut Built<'_>, decided: &mut Decided) -> Settled {
     let lifted = assumptions::lift(context, built, decided).unwrap_or_default();
@@ -43,7 +43,7 @@ fn judge_start(inquiry: &mut Inquiry<'_>) {
     for property_ix in inquiry.cleared().iter().filter(|ix| searched.properties()[*ix].kind == PropertyKind::AlwaysStep)
     {
         let system = inquiry.decisions.deciding(property_ix).system.as_deref().unwrap_or(searched);
-        if let Some(start) = system.initial().into_iter().find(|start| system.evidence(start, property_ix).is_some()) {
+        if let Some(start) = system.initial().into_iter().find(|start| is_wrong_start(system, start, property_ix)) {
             let path = Path { states: vec![start], steps: Vec::new(), ending: Ending::Found };
             inquiry.decisions.findings_mut()[property_ix] = Some(Finding { depth: 0, path: Some(path) });
         }
