@@ -19,6 +19,7 @@ macro_rules! modules {
 pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "__init__",
     "_ambient",
+    "_clock",
     "_context",
     "_declare",
     "_environment",
@@ -74,6 +75,7 @@ pub(crate) const LIBRARY: &[(&str, &str)] = &modules![
     "stores/_node",
     "stores/_queue",
     "stores/_redis",
+    "stores/_comparisons",
     "stores/_released",
     "stores/_session",
     "stores/_source",

@@ -26,9 +26,10 @@ use stateright::actor::Id;
 use self::data::Data;
 pub(crate) use self::data::Kind;
 use self::outline::Declaration;
-pub(crate) use self::outline::{ConditionInfo, Mark, MemberInfo, Outline, Reads};
+pub(crate) use self::outline::{ConditionInfo, MemberInfo, Outline, Reads};
 pub(crate) use self::typed::Erase;
 use crate::refusal::Breakdown;
+pub(crate) use crate::system::Mark;
 use crate::system::{
     Caption, Caveat, Evidence, Grounds, Handler, Lane, Linearization, Omissions, Oversight, Rejections, ShownNode,
     Value, ValuesOf,
@@ -278,6 +279,9 @@ pub(crate) trait Declaring {
     fn lanes(&self) -> Vec<Lane>;
     fn setting(&self) -> Option<String>;
     fn has_internals(&self) -> bool;
+    fn has_former_options(&self) -> bool;
+    /// An option as an earlier version of the model saved it.
+    fn former_option(&self, option: Input) -> Option<Value>;
     fn fields(&self, node: usize) -> &[String];
     fn name_for_readers(&self, node: usize, name: &str) -> Option<&str>;
     fn token_words(&self, tag: &str) -> Option<&str>;

@@ -54,6 +54,8 @@ pub struct Setting {
     pub has_duplicates: bool,
     /// Whether it is timed, if the protocol declares the opposite.
     pub is_timed: Option<bool>,
+    /// The tick, if it is one of the `finer_ticks_ms` that the protocol declares.
+    pub tick_ms: Option<u32>,
 }
 
 /// The code of one instance. Nodes are numbered from 0, in the order of the roles.
@@ -119,6 +121,18 @@ pub trait Handlers: Send + Sync {
     #[doc(hidden)]
     fn has_internals(&self) -> bool {
         false
+    }
+
+    /// Whether saved runs may have other options in their choices.
+    #[doc(hidden)]
+    fn has_former_options(&self) -> bool {
+        false
+    }
+
+    /// An option as an earlier version of the model saved it. Replay accepts both.
+    #[doc(hidden)]
+    fn former_option(&self, _option: &Term) -> Option<Term> {
+        None
     }
 
     /// The state or the disk of a node, as readers see it.

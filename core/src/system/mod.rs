@@ -9,6 +9,7 @@
 
 mod batch;
 mod census;
+mod cuts;
 mod deadlock;
 mod declared;
 mod evidence;
@@ -34,10 +35,13 @@ pub(crate) use batch::{BATCH_STATES, BatchStep, Change, Column, Edit};
 #[doc(hidden)]
 pub use census::Lines;
 pub use census::{Census, Oversight, Variety};
+#[doc(hidden)]
+pub use cuts::{Shortcuts, is_cut_before_goal};
 pub use deadlock::is_deadlock;
 pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked};
+pub(crate) use declared::Mark;
 #[doc(hidden)]
-pub use declared::Omissions;
+pub use declared::{BlockedStep, Omissions};
 #[doc(hidden)]
 pub use declared::{
     Caption, Caveat, CaveatKind, Declarations, Grounds, Lane, LaneKind, Meaning, Reach, Rejections, ShownNode,
@@ -46,14 +50,14 @@ pub use declared::{
 #[doc(hidden)]
 pub use declared::{Compiled, Excerpt, Handler};
 pub use evidence::Evidence;
-pub use explain::{Explain, SecondSearch, SecondSystems};
+pub use explain::{Explain, SecondSearch, SecondSystems, is_wrong_start};
 #[doc(hidden)]
 pub use fairness::TimerClaims;
 pub use fairness::{FairClass, FairInstance, FairInstances, Fairness, FairnessOverride, Level};
 pub use label::Label;
 pub use labeller::{Labelled, Labeller};
 pub use linearization::Linearization;
-pub(crate) use obligations::{Obligation, Obligations, may_stop};
+pub(crate) use obligations::{Obligation, Obligations, is_starved, may_stop};
 pub use observable::{ObservableCard, ObservableKind};
 pub use observation::Observation;
 pub(crate) use property::KnownFindings;

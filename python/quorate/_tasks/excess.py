@@ -7,6 +7,7 @@ lost, or its receiver is down, the run is one of the real program. The run is cu
 
 from __future__ import annotations
 
+from .._context import context
 from .calls import EXCESS, bound_reached, place_of
 from .identity import canonical
 from .waits import RETURN
@@ -68,13 +69,18 @@ def _queued(request: Json, outcome: Json, waiting_in: tuple[str, ...]) -> Json |
         if kind == "send":
             to, message = arguments
             ((call, sent),) = message.items()
-            if call == RETURN or "await" not in sent:
+            # A session has the name of its task, and no task is kept for this request.
+            if call == RETURN or "await" not in sent or _opens_session(to, sent):
                 return None
             effects.append(["send", to, {call: {**sent, EXCESS: True}}])
         elif kind not in _OF_WAITING:
             return None
     behind = sorted([*before.get(BEHIND, {}).get("#set", ()), *earlier], key=repr)
     return {"state": {**before, BEHIND: {"#set": behind}}, "effects": effects}
+
+
+def _opens_session(to: int, fields: Json) -> bool:
+    return bool(context.nodes[to]._role._is_store and fields.get("opens") in ("once", "again"))
 
 
 def _replies(value: Any) -> Iterator[list[Any]]:

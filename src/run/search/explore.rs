@@ -13,21 +13,10 @@ use crate::spec::CheckRequest;
 use crate::system::PropertyCard;
 
 pub(super) fn explore(context: &Context<'_>, built: &Built<'_>) -> Result<Decided, CheckConclusion> {
-    let Context { check, entry, options, hardware, progress, .. } = *context;
+    let Context { check, entry, hardware, progress, .. } = *context;
     let system = &*built.system;
     let properties = system.properties();
-    let settings = Settings {
-        threads: options.threads,
-        limits: check.limits,
-        stop_when: options.stop_when.unwrap_or_else(|| match check.programs {
-            // Each further state may start processes, also after a refusal.
-            Some(_) => StopWhen::Violated,
-            None => CheckRequest::stop_when(properties, &built.expected),
-        }),
-        paths: options.paths,
-        fairness: check.fairness,
-        remember_all: options.audit,
-    };
+    let settings = settings_of(context, built);
     if built.method != Method::Full {
         return built.searches.decide(system, &settings, progress).map_err(CheckConclusion::Rejected);
     }
@@ -37,6 +26,22 @@ pub(super) fn explore(context: &Context<'_>, built: &Built<'_>) -> Result<Decide
     let resources = Resources { disk: hardware.disk, workers: hardware.link.map(|link| Workers { link, job: &job }) };
     let decisions = decide_with(system, &settings, progress, checkpoints.as_ref(), resources);
     decisions.map(Decided::from).map_err(CheckConclusion::Rejected)
+}
+
+pub(super) fn settings_of(context: &Context<'_>, built: &Built<'_>) -> Settings {
+    let Context { check, options, .. } = *context;
+    Settings {
+        threads: options.threads,
+        limits: check.limits,
+        stop_when: options.stop_when.unwrap_or_else(|| match check.programs {
+            // Each further state may start processes, also after a refusal.
+            Some(_) => StopWhen::Violated,
+            None => CheckRequest::stop_when(built.system.properties(), &built.expected),
+        }),
+        paths: options.paths,
+        fairness: check.fairness,
+        remember_all: options.audit,
+    }
 }
 
 /// The settings that must match for a checkpoint to be resumed.

@@ -6,6 +6,7 @@ mod explain;
 mod explore;
 mod judge;
 mod replay;
+mod settle;
 mod survey;
 
 use std::time::Instant;
@@ -18,6 +19,7 @@ use self::explain::explain;
 use self::explore::explore;
 use self::judge::judge;
 use self::replay::replay;
+use self::settle::settle;
 use self::survey::survey;
 use super::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use super::judge::{Failure, failures_of};
@@ -59,14 +61,16 @@ pub(crate) fn search_with(
 }
 
 fn take_steps(context: &Context<'_>) -> Result<CheckOutcome, CheckConclusion> {
-    let built = build(context)?;
+    let mut built = build(context)?;
     let build_time = context.started.elapsed();
 
-    let decided = explore(context, &built)?;
+    let mut decided = explore(context, &built)?;
     let searched_at = Instant::now();
+    let settled = settle(context, &mut built, &mut decided);
     let (mut outcome, remarks) = survey(context, &built, decided);
+    settled.amend(&mut outcome.warnings);
 
-    let runs = replay(context, built.system, &mut outcome)?;
+    let runs = replay(context, built.system, &settled, &mut outcome)?;
     // Only now, because a refusal that `replay` finds comes with its run.
     let declared = remarks.declared.map_err(CheckConclusion::of_breakdown)?;
 

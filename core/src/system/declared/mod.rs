@@ -6,6 +6,7 @@ mod caption;
 mod caveat;
 mod finding;
 mod handler;
+mod mark;
 mod node;
 mod omissions;
 mod rejections;
@@ -14,8 +15,9 @@ pub use caption::{Caption, Meaning};
 pub use caveat::{Caveat, CaveatKind, Reach};
 pub use finding::Grounds;
 pub use handler::{Compiled, Excerpt, Handler};
+pub(crate) use mark::Mark;
 pub use node::{Lane, LaneKind, ShownNode, ShownTable, ShownTask};
-pub use omissions::Omissions;
+pub use omissions::{BlockedStep, Omissions};
 pub use rejections::{Rejections, ValuesOf};
 
 /// The declarations of a model. States are those of its system. A search never calls these methods.
@@ -28,6 +30,9 @@ pub trait Declarations {
 
     /// Whether states and messages have parts that belong to a library. Readers then get labels and shown nodes only.
     fn has_internals(&self) -> bool;
+
+    /// Whether saved runs may have other options in their choices than the model has now.
+    fn has_former_options(&self) -> bool;
 
     /// The name of the role of a node.
     fn role(&self, node: usize) -> &str;
@@ -52,6 +57,10 @@ pub trait Declarations {
 
     /// The label of the message, timer or option of the transition with this index.
     fn label(&self, state: &[u32], index: usize) -> Option<String>;
+
+    /// The steps other than faults that assumptions block, in the first of these states that has any. With `looks_ahead`
+    /// the states that follow them count too.
+    fn blocked(&self, states: &[Box<[u32]>], looks_ahead: bool) -> Vec<BlockedStep>;
 
     /// The grounds of a property's finding in `state`, or in the step to it from `before`.
     fn grounds(&self, before: Option<&[u32]>, state: &[u32], property_ix: usize) -> Option<Grounds>;
