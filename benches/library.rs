@@ -1,6 +1,6 @@
 //! The protocol library as users check it, on one thread.
 //!
-//! `cargo bench --profile release -p quorate-models --bench library -- [proofs] [bugs] [goals] [deviations] [phases]`
+//! `cargo bench --profile release -p quorate-models --bench library -- [sizes] [proofs] [bugs] [goals] [deviations] [phases]`
 //!
 //! Times are in U, the time of a full search of Raft with its defaults, so that they compare across machines.
 
@@ -19,6 +19,23 @@ use quorate_models::CATALOGUE;
 use serde_json::Value as Json;
 
 const UNIT: &str = "raft --property election-safety --search full";
+
+/// The sizes that people deploy, without any option about searches.
+const SIZES: &[&str] = &[
+    "paxos --crashes 1",
+    r#"paxos -p acceptors=5 --crashes {total=1,of=["acceptor"]}"#,
+    "raft --crashes 1",
+    r#"redis-lock -p clients=4 --crashes {total=1,of=["client"]}"#,
+    r#"zookeeper-lock -p clients=4 --assume timely-sessions --crashes {total=1,of=["client"]}"#,
+    "version-column -p clients=4 --crashes 1",
+    "redlock -p masters=5 --assume ttl-outlasts-owners",
+    r#"lease-lock -p clients=6 -p guard=2 --timing {mode="timed",delay=1} --crashes {total=1,of=["client"]}"#,
+    "optimistic -p clients=6",
+    "multi-paxos -p replicas=5 --property agreement",
+    "two-phase-commit -p participants=5 --crashes 1 --property agreement",
+    "three-phase-commit -p participants=5 --crashes 1 --property agreement",
+    "raft -p servers=5 --property election-safety",
+];
 
 /// Instances, and one of their properties.
 const PROOFS: &[(&str, &str)] = &[
@@ -211,12 +228,13 @@ fn main() {
     for part in parts {
         println!("\n{part}");
         match part.as_str() {
+            "sizes" => SIZES.iter().for_each(|words| check(words, unit * 40).print(words, unit)),
             "proofs" => proofs(PROOFS, unit, unit * 100),
             "goals" => proofs(GOALS, unit, unit * 100),
             "bugs" => BUGS.iter().for_each(|words| check(words, unit * 6).print(words, unit)),
             "deviations" => deviations(unit),
             "phases" => phases(unit),
-            _ => panic!("the parts are proofs, bugs, goals, deviations and phases"),
+            _ => panic!("the parts are sizes, proofs, bugs, goals, deviations and phases"),
         }
     }
 }

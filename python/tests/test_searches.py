@@ -10,7 +10,7 @@ class Searches(Case):
             self.copy(f"../benches/models/{name}.py")
 
     def test_the_reduced_search_names_a_handler_that_counts_duplicates(self):
-        note = "`draw()` changes `last` of counter each time that it arrives again; try --search commuting"
+        note = "`draw()` changes `last` of counter each time that it arrives again"
         self.quorate("check tickets.py --search reduced", 3, "the reduced search gives up", note)
 
     def test_the_reduced_search_notices_a_count_that_needs_a_timer_in_between(self):

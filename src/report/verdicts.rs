@@ -1,9 +1,8 @@
 //! The verdicts of a check in a few words.
 
-use super::numbers::counted;
 use crate::cluster::HANDLERS_BEHAVE;
 use crate::engine::Verdict;
-use crate::run::{CheckOutcome, CheckResult};
+use crate::run::CheckResult;
 use crate::spec::{CheckRequest, Expected};
 use crate::system::PropertyCard;
 

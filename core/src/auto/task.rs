@@ -275,7 +275,12 @@ impl Coverage {
         self.vacuities.extend(other.vacuities);
         let unused: Vec<_> = other.unused.into_iter().filter(|it| !self.unused.contains(it)).collect();
         self.unused.extend(unused);
-        self.omissions = self.omissions.take().or(other.omissions);
+        match (&mut self.omissions, other.omissions) {
+            // Each part may reach bounds of its own.
+            (Some(own), Some(other)) => own.raised.extend(other.raised),
+            (own @ None, other) => *own = other,
+            (Some(_), None) => {}
+        }
         self.has_skipped_facts |= other.has_skipped_facts;
         self.fingerprint = self.fingerprint.or(other.fingerprint);
     }

@@ -27,6 +27,39 @@ fn a_large_model_is_proved_by_the_reduced_search_without_options() {
 }
 
 #[test]
+fn at_a_limit_every_format_says_what_is_known_and_why_each_search_gave_up() {
+    let empty = Empty::new("attempts");
+    let formats = ["json", "junit", "markdown", "sarif", "html"];
+    let outputs: String = formats.iter().map(|format| format!(" --output {format}={format}.out")).collect();
+    let words = format!("check raft -p servers=5 -p terms=3 --property election-safety,elects --memory 12M{outputs}");
+    let (code, out, err) = empty.run(&words.split(' ').collect::<Vec<_>>());
+    assert_eq!(code, Some(3), "{out}{err}");
+    let files = formats.map(|format| std::fs::read_to_string(empty.0.join(format!("{format}.out"))).unwrap());
+    for report in files.iter().chain([&out]) {
+        for part in [
+            " in the first ",
+            "random walks found nothing",
+            "the reduced search ran out of memory",
+            "the reduced search leaves out elects",
+            "the commuting search ran out of memory",
+            "the decoupled search ",
+        ] {
+            assert!(report.contains(part), "{part}: {report}");
+        }
+    }
+}
+
+#[test]
+fn searches_that_run_side_by_side_give_the_verdicts_and_counts_of_one_thread() {
+    let [alone, together] = [1, 3].map(|threads| {
+        let check = report("side-by-side", &format!("optimistic -p clients=5 --threads {threads}"));
+        (check["properties"].clone(), check["statistics"]["distinct"].clone())
+    });
+    assert!(alone.0.as_array().unwrap().iter().any(|it| it["verdict"] == "holds" && it["search"].is_string()));
+    assert_eq!(alone, together);
+}
+
+#[test]
 fn a_small_or_limited_check_gets_the_full_search() {
     assert_check("raft -p terms=1 --property election-safety", 0, &["holds\n", "every reachable state was seen"]);
     assert_check("raft --property election-safety --max-states 1500000", 3, &["the limit on states was reached"]);
@@ -50,7 +83,7 @@ fn a_run_that_needs_duplicates_is_no_counterexample_on_a_network_without_them() 
     assert_check(
         &format!("{words} unordered"),
         3,
-        &["the reduced search cannot decide it", "--search full decides it"],
+        &["the reduced search cannot decide it", "the runs that it found do not replay"],
     );
     assert_check(&format!("{words} duplicating"), 1, &["found by the reduced search; a shorter run may exist"]);
 }

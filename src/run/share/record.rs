@@ -9,7 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::caveats::Levels;
 use crate::cluster::{Entry, Instance};
-use crate::engine::{Cuts, Decisions, Ended, Finding, Limits, Method, SearchRun, Statistics, StopReason, Subtotals};
+use crate::engine::{
+    Attempt, Cuts, Decisions, Ended, Finding, Limits, Method, SearchRun, Statistics, StopReason, Subtotals,
+};
 use crate::model::{NoOpDelivery, Reductions};
 use crate::run::checked::{CheckConclusion, CheckOutcome, CheckResult};
 use crate::run::confirm::faults::TakenSteps;
@@ -90,6 +92,8 @@ enum ConclusionRecord {
 struct OutcomeRecord {
     properties: Vec<PropertyRecord>,
     searches: Vec<SearchRecord>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    attempts: Vec<Attempt>,
     #[serde(default, skip_serializing_if = "Cuts::is_empty")]
     cuts: Cuts,
     failures: Vec<Failure>,
@@ -179,6 +183,7 @@ impl OutcomeRecord {
             properties: outcome.properties.iter().enumerate().map(property).collect(),
             searches: outcome.decisions.searches().iter().map(SearchRecord::of).collect(),
             cuts: outcome.decisions.cuts().clone(),
+            attempts: outcome.decisions.attempts().to_vec(),
             failures: outcome.failures.clone(),
             warnings: outcome.warnings.clone(),
             census: outcome.census.clone(),
@@ -193,6 +198,7 @@ impl OutcomeRecord {
         let Self {
             properties: records,
             searches,
+            attempts,
             cuts,
             failures,
             warnings,
@@ -213,6 +219,7 @@ impl OutcomeRecord {
             searches.into_iter().enumerate().map(|(ix, search)| search.restore(ix == 0, entry, instance));
         let mut decisions = Decisions::new(searches.next().ok_or("the share has a check without a search")??, findings);
         *decisions.cuts_mut() = cuts;
+        decisions.add_attempts(attempts);
         for search in searches {
             decisions.add(search?);
         }
