@@ -16,6 +16,7 @@
 //! | `machines` | searches on disk and on several processes |
 //! | `manual` | the examples of the manual |
 //! | `mutations` | protocols with a guard taken away turn their checks red |
+//! | `one_more` | an expected violation of safety survives one more client |
 //! | `oracles` | shipped protocols against truths from outside: tables in papers, and searches without reductions |
 //! | `overflow` | an overflow in a protocol is a violation in every profile |
 //! | `pages` | links lead somewhere, also those in messages and comments |
@@ -46,6 +47,7 @@ mod logs;
 mod machines;
 mod manual;
 mod mutations;
+mod one_more;
 mod oracles;
 mod overflow;
 mod pages;
