@@ -9,10 +9,10 @@ use proptest::prelude::*;
 use proptest::test_runner::{TestCaseResult, TestRunner};
 use quorate::cluster::Cluster;
 use quorate::engine::{Ended, Exploration, Limits, Settings, Silent, Verdict, explore};
-use quorate::model::{Environment, NoOpDelivery, Protocol, Reductions, Time};
+use quorate::model::{Environment, NetworkKind, NoOpDelivery, Protocol, Reductions, Time};
 
 use super::actors::lively::Lively;
-use super::actors::table::reducible;
+use super::actors::table::{reducible, repeat_stale_messages};
 use super::agreement::everything;
 use super::environments::any_environment;
 
@@ -59,13 +59,17 @@ fn compare<P: Protocol + Clone>(protocol: &P, environment: &Environment, counts:
 #[test]
 fn reductions_change_no_verdict() {
     let counts = Counts::default();
-    let cases = (reducible(), any_environment(), prop::bool::ANY);
+    let cases = (reducible(), any_environment(), prop::bool::ANY, prop::bool::weighted(0.4));
     let config = super::sampled(1_000);
     let floor = super::effort::floor(20);
-    let compared = TestRunner::new(config).run(&cases, |(drawn, mut environment, allows_stale)| {
+    let compared = TestRunner::new(config).run(&cases, |(mut drawn, mut environment, allows_stale, repeats)| {
         if allows_stale {
             (environment.time, environment.no_op) = (Time::Asynchronous, NoOpDelivery::Wait);
             (environment.corruptions, environment.pauses) = Default::default();
+        }
+        if allows_stale && repeats {
+            repeat_stale_messages(&mut drawn);
+            environment.network = NetworkKind::Duplicating;
         }
         compare(&drawn, &environment, &counts)?;
         compare(&Lively(drawn), &environment, &counts)

@@ -169,6 +169,17 @@ pub fn reducible() -> impl Strategy<Value = Drawn> {
     })
 }
 
+/// Makes sure that a [`reducible`] protocol sends stale messages: role `a` starts in its last state, and the others repeat
+/// message 0 to it on a timer.
+pub fn repeat_stale_messages(drawn: &mut Drawn) {
+    drawn.roles[0].0.start.iter_mut().for_each(|row| row.next = Next::Become(STATE_COUNT - 1));
+    let Table { start, on_timeout, .. } = &mut drawn.roles[1].0;
+    start[0].acts.push(Act::SetTimer(0, 1, 1));
+    for row in on_timeout.iter_mut().step_by(TIMER_COUNT.into()) {
+        row.acts = vec![Act::Multicast(&[0], 0), Act::SetTimer(0, 1, 1)];
+    }
+}
+
 /// A protocol whose nodes ignore many messages, answer some without a change, and resend on a timer. It rarely sends
 /// without a cause, so most have few states. Half of those with three nodes are [`reducible`].
 pub fn talkative() -> impl Strategy<Value = Drawn> {
