@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use super::board::{Board, Job};
 use super::census::CensusOf;
 use super::checked::{CheckConclusion, CheckResult};
+use super::confirm::witnesses::excuse_ruled_out;
 use super::interrupt::{Hurry, Interrupt, Until};
 use super::memory::memory_share;
 use super::restrictions::undecidable;
@@ -201,6 +202,8 @@ impl<'a> Runner<'a> {
                     outcome.decisions.first_mut().statistics.elapsed_us += started.elapsed().as_micros() as u64;
                 }
                 checked.apply_hints(entry, job.named);
+                // At the deadline, the witnesses stay missing.
+                let _ = cancel::within(deadline, || excuse_ruled_out(&mut checked, entry, job.named, progress));
                 checked.warn_without_property(entry, job.named);
                 // A repetition that was stopped finds nothing.
                 checked.compare_with_not_tested(!progress.interrupted());

@@ -120,7 +120,19 @@ fn a_witness_that_is_on_or_named_must_be_reached() {
         3,
         &["-p leases=1 -p sticky=true tests lease-exclusive"],
     );
-    assert_check("raft -p terms=1", 3, &["two-leaders are never reached"]);
+    assert_check("raft -p terms=1 --property two-leaders", 3, &["never reached"]);
+}
+
+#[test]
+fn a_witness_that_an_option_rules_out_is_not_tested() {
+    assert_check("raft -p terms=1", 0, &["a check without -p terms=1 tests ", "two-leaders"]);
+    assert_check("version-column -p seats=2 -p clients=1", 0, &["a check without -p clients=1 tests conflict"]);
+    assert_check("zookeeper-lock --assume timely-sessions", 0, &["a check without --assume timely-sessions tests "]);
+    assert_check("redis-lock --pauses 1", 0, &["-p expiry=event tests expiry"]);
+    // Each of these rules it out alone.
+    assert_check("version-column -p clients=1 -p guard=advisory", 0, &["without -p clients=1 -p guard=advisory tests"]);
+    // Here the deviation does, and no parameter.
+    assert_check("version-column -p saves=2 --deviation retry-without-reading --keep-going", 1, &["unreachable"]);
 }
 
 #[test]
