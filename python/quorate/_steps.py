@@ -34,7 +34,7 @@ TASKS = "~tasks"
 def step(request: Json) -> Json:
     op, me = request["op"], context.nodes[request["node"]]
     state = request.get("state") or request.get("disk") or {}
-    has_clock = settings.last_tick() and me._role._has_own_code()
+    has_clock = settings.last_tick() and (me._role._has_own_code() or me._role._calls_functions)
     if op == "tick" and me._role.on_tick is Node.on_tick and not has_clock:
         return {"state": state, "effects": [], **({"store_action": {}} if me._role._is_store else {})}
     running.node = node = restore(me._role, state)

@@ -9,7 +9,9 @@ use crate::behaviour::dynamic::erased;
 use crate::dynamic::description::{Condition, Declared};
 use crate::dynamic::memo::Memoised;
 use crate::dynamic::{DynamicProtocol, Setting, name};
-use crate::model::{Defaults, DeviationCard, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions, Time};
+use crate::model::{
+    Defaults, DeviationCard, Hints, NetworkKind, ParamValue, Parameter, ProtocolInfo, Reductions, Time,
+};
 use crate::system::{Explain, ObservableCard, PropertyCard};
 
 /// The instances that stay alive after their last use. Each may own processes.
@@ -75,14 +77,20 @@ impl DynamicEntry {
     fn checked_instance(&self, instance: &Instance) -> Result<Arc<Memoised>, String> {
         let code = self.instance(instance)?;
         let declared = &code.code.description().0;
-        let usual = Setting { network: declared.network, has_duplicates: false, is_timed: None };
+        let usual = Setting { network: declared.network, has_duplicates: false, is_timed: None, tick_ms: None };
         let mut setting = Setting { network: instance.environment.network, ..usual };
         if declared.reads_setting {
             let is_timed = instance.environment.timing().is_some();
             setting.has_duplicates = instance.environment.duplicates.total.allows_any();
             setting.is_timed = (is_timed == (declared.defaults().time == Time::Asynchronous)).then_some(is_timed);
         }
-        if declared.reads_network && setting != usual { self.instance_on(instance, Some(setting)) } else { Ok(code) }
+        let tick_ms = instance.environment.timing().map(|timing| timing.tick_ms);
+        setting.tick_ms = tick_ms.filter(|ms| declared.finer_ticks_ms().contains(ms));
+        if declared.reads_network && setting != usual || setting.tick_ms.is_some() {
+            self.instance_on(instance, Some(setting))
+        } else {
+            Ok(code)
+        }
     }
 
     fn instance_on(&self, instance: &Instance, setting: Option<Setting>) -> Result<Arc<Memoised>, String> {
@@ -163,6 +171,13 @@ impl Entry for DynamicEntry {
 
     fn not_explored(&self) -> Vec<&'static str> {
         self.declared.not_explored.iter().map(|phrase| name(phrase)).collect()
+    }
+
+    fn hints(&self, instance: &Instance) -> Hints {
+        // Another instance costs a process, and can only drop what the defaults assume.
+        let own = (!self.declared.idealises.is_empty()).then(|| self.instance(instance).ok()).flatten();
+        let all = own.iter().flat_map(|own| &own.code.description().0.idealises);
+        all.fold(Hints::default(), |hints, [premise, options]| hints.assumes_if(true, name(premise), name(options)))
     }
 
     fn default_faults(&self, instance: &Instance) -> Option<String> {

@@ -48,6 +48,8 @@ pub(crate) struct Declared {
     pub(crate) faults: Option<serde_json::Value>,
     /// Phrases for the bounds that the model itself sets.
     pub(crate) not_explored: Vec<String>,
+    /// What its parameters assume away, each with the options of a check that shows the failure.
+    pub(crate) idealises: Vec<[String; 2]>,
     /// Code that treats symmetric nodes in an order. A symmetry that does not hold is reported with it.
     pub(crate) asymmetries: Vec<String>,
     pub(crate) properties: Vec<Condition>,
@@ -228,6 +230,10 @@ impl Declared {
     /// The length of a tick in milliseconds and the last tick, if nodes read their clocks.
     pub(crate) fn clock(&self) -> Option<(u32, u32)> {
         self.timing.as_ref().filter(|timing| timing.last_tick > 0).map(|timing| (timing.tick_ms, timing.last_tick))
+    }
+
+    pub(crate) fn finer_ticks_ms(&self) -> &[u32] {
+        self.timing.as_ref().map_or(&[], |timing| &timing.finer_ticks_ms)
     }
 
     pub(crate) fn has_pool(&self, one: &str, other: &str) -> bool {

@@ -4,7 +4,8 @@
 
 use super::{
     Batch, Census, ConditionVerifier, FairInstance, FairInstances, Feature, Label, NodeSystem, Observation, Oversight,
-    Preserved, PropertyCard, PropertySet, StarSystem, Successors, SymmetryVerifier, TimerClaims, Vacuity, Word,
+    Preserved, PropertyCard, PropertySet, Shortcuts, StarSystem, Successors, SymmetryVerifier, TimerClaims, Vacuity,
+    Word,
 };
 #[cfg(doc)]
 use super::{Feature, PropertyKind, ShowsIn};
@@ -292,6 +293,12 @@ pub trait TransitionSystem: Send + Sync {
     /// Number of calls into the model's code so far, excluding cache hits.
     fn calls(&self) -> u64 {
         0
+    }
+
+    /// How its rules may have left out runs so far.
+    #[doc(hidden)]
+    fn shortcuts(&self) -> Shortcuts {
+        Shortcuts::default()
     }
 
     /// A hash of everything that the model's code has produced so far, if available. Two systems behaved identically if
