@@ -43,7 +43,12 @@ impl CheckResult {
                 }
                 _ => continue,
             }
-            outcome.warnings.push(Warning::Off { property, options: options.to_owned(), is_named });
+            outcome.warnings.push(Warning::Off {
+                property,
+                options: options.to_owned(),
+                is_named,
+                is_ruled_out: false,
+            });
         }
         if is_proved(&outcome.properties, &outcome.decisions) {
             outcome.warnings.extend(

@@ -36,6 +36,9 @@ pub enum Warning {
         options: String,
         #[serde(default)]
         is_named: bool,
+        /// Whether an option of the check has turned it off.
+        #[serde(default)]
+        is_ruled_out: bool,
     },
     /// The assumptions rule out every delivery.
     #[doc(hidden)]

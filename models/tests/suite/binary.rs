@@ -140,7 +140,7 @@ fn every_ignored_copy_of_a_message_is_in_the_trace() {
 
 #[test]
 fn verdicts_are_aligned_after_long_kinds() {
-    assert_check("etcd-lock -p clients=1", 3, &["always           holds", "always-possible  holds"]);
+    assert_check("etcd-lock -p clients=1", 0, &["always           holds", "always-possible  holds"]);
 }
 
 #[test]

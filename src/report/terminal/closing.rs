@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 
 use crate::account::{Headline, Tone};
 use crate::report::style::{BAD, DOUBTFUL, FAINT, GOOD, paint};
-use crate::run::{CheckOutcome, CheckResult};
+use crate::run::{CheckOutcome, CheckResult, Warning};
 use crate::text::visible::visible;
 use crate::text::wrap::hanging;
 
@@ -17,15 +17,26 @@ pub(super) fn off_line(checked: &CheckResult, outcome: &CheckOutcome, property_i
     for (ix, options) in property_ixs.iter().filter_map(|ix| Some((*ix, checked.options_for(*ix)?))) {
         groups.entry(options).or_default().push(&outcome.properties[ix].name);
     }
+    if groups.is_empty() {
+        return String::new();
+    }
     let count = format!("{} not tested", groups.values().map(Vec::len).sum::<usize>());
-    let line = match groups.len() {
-        0 => return String::new(),
-        1..=NAMED_GROUPS_MAX => {
-            let parts = groups.iter().map(|(options, names)| format!("{options} tests {}", names.join(", ")));
-            format!("{count}: {}", Vec::from_iter(parts).join("; "))
-        }
-        _ => format!("{count}: they are off, and --verbose says what turns them on"),
+    let group_count = groups.len();
+    // The user may not know what their own options have cost, so those are always named.
+    let is_chosen = |group: &str| {
+        outcome
+            .warnings
+            .iter()
+            .any(|it| matches!(it, Warning::Off { options, is_ruled_out: true, .. } if options == group))
     };
+    groups.retain(|options, _| group_count <= NAMED_GROUPS_MAX || is_chosen(options));
+    let mut parts =
+        Vec::from_iter(groups.iter().map(|(options, names)| format!("{options} tests {}", names.join(", "))));
+    if parts.len() < group_count {
+        let rest = if parts.is_empty() { "they" } else { "the others" };
+        parts.push(format!("{rest} are off, and --verbose says what turns them on"));
+    }
+    let line = format!("{count}: {}", parts.join("; "));
     hanging(width, 2, &line).replacen(&count, &paint(FAINT, &count), 1)
 }
 

@@ -52,7 +52,7 @@ pub(in crate::run) fn excuse_ruled_out(
             for (property_ix, property) in missing.extract_if(.., |(_, name)| reached.contains(name)) {
                 outcome.failures.retain(|failure| *failure != Failure::WitnessMissing { property_ix });
                 let options = format!("a check without {without}");
-                outcome.warnings.push(Warning::Off { property, options, is_named: false });
+                outcome.warnings.push(Warning::Off { property, options, is_named: false, is_ruled_out: true });
             }
         }
     }
