@@ -31,11 +31,14 @@ impl Inspected for Decoupled {
         (Guard::CoveredCosts, Family::Clients, 142),
         (Guard::Overdue, Family::Clients, 17),
         (Guard::EndlessWaits, Family::Clients, 97),
-        (Guard::Renewals, Family::Clients, 3),
+        (Guard::Renewals, Family::TwistedClients, 121),
         (Guard::Stalls, Family::Clients, 35),
         (Guard::Lapses, Family::Clients, 27),
         (Guard::SymmetricSteps, Family::Clients, 42),
         (Guard::SymmetricConditions, Family::Clients, 97),
+        (Guard::SymmetricAssumptions, Family::TwistedTables, 1_239),
+        (Guard::AssumedReadings, Family::TwistedTables, 57),
+        (Guard::EndingDelays, Family::TwistedClients, 623),
     ];
 
     fn case_count(family: Family) -> u32 {
@@ -52,6 +55,7 @@ impl Inspected for Decoupled {
         case.judge(case.all(), result.cleared, &result.found, tally)?;
         tally.add("larger", !compare_states(case, &result)?);
         tally.add("timed", case.system.features().contains(&Feature::Timed));
+        tally.add("assumed", case.system.features().contains(&Feature::Assumptions));
         tally.add("connected", case.system.features().contains(&Feature::Connections));
         tally.add("symmetric", result.is_symmetric);
         Ok(())
@@ -61,7 +65,9 @@ impl Inspected for Decoupled {
         let searched = tally.of("cases") - tally.of("declined");
         assert!(tally.of("cleared").min(tally.of("found")) > searched);
         if matches!(family, Family::Clients | Family::TwistedClients) {
-            assert!(["timed", "connected", "symmetric"].iter().all(|what| tally.of(what) * 10 > searched));
+            // Most assumptions are about nodes, which rules timed mode out.
+            assert!(tally.of("timed") * 10 > searched - tally.of("assumed"));
+            assert!(["connected", "symmetric"].iter().all(|what| tally.of(what) * 10 > searched));
             assert!(["larger", "declined"].iter().all(|what| tally.of(what) * 10 < searched));
             // A few systems have most of the undecided properties, so a small sample may have more.
             let odds = if is_thorough() { 10 } else { 6 };

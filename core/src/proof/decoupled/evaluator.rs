@@ -165,6 +165,7 @@ impl Evaluator {
         scene: &Scene,
         is_wanted: &mut dyn FnMut(Evaluation) -> bool,
     ) -> Result<Option<(Vec<Passage>, Evaluation)>, Stop> {
+        tables.spend(4 + scene.menus.len() as u64)?;
         let centres = scene.centres.map(|centre| self.reading(tables, None, centre));
         let key = (scene.left, centres.into_iter().chain(scene.menus.iter().map(|menu| menu.number)).collect());
         if self.searched.contains(&key) {
@@ -205,6 +206,7 @@ impl Evaluator {
         };
         let _ =
             self.each(&mut space.tables, &scene, state.left, (&mut vec![[centre; 2]], &mut Vec::new()), &mut keep)?;
+        space.tables.spend(8 * state.sets.len() as u64)?;
         let mut narrow = state.clone();
         for (leaf, set) in narrow.sets.iter_mut().enumerate() {
             let is_kept = |member: &Member| kept.contains(&(leaf, self.of_parts[&member.part]));

@@ -83,6 +83,7 @@ impl Orbits {
     }
 
     pub(super) fn image(&mut self, space: &mut Space<'_, '_>, state: &State, exchange: usize) -> State {
+        space.tables.add_work(state.sets.len() as u64);
         let mut image = State { centre: space.tables.exchanged_centre(state.centre, exchange), ..state.clone() };
         for set in &mut image.sets {
             *set = *self.set_images.entry((*set, exchange)).or_insert_with(|| {

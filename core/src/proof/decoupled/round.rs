@@ -11,6 +11,8 @@ use crate::trace::settled;
 
 /// A round replays at most this many findings of one property.
 pub(super) const REPLAYS_MAX: usize = 8;
+/// Symmetry is verified after each of the first states, and then after so many.
+const VERIFIED_STATES: usize = 64;
 
 /// A combination with its evaluation, and the centre and the cost of the branch if it is a step.
 pub(super) struct Unconfirmed {
@@ -83,7 +85,9 @@ impl<'r, 'a> Round<'r, 'a> {
                 return Err(Stop::Done);
             }
             // A wrong exchange leads to states that no run reaches, and those may have no end.
-            self.verify()?;
+            if distinct < VERIFIED_STATES || distinct.is_multiple_of(VERIFIED_STATES) {
+                self.verify()?;
+            }
             if !self.doubted().is_empty() || !doubted.is_empty() && doubted.intersection(open).is_empty() {
                 return Err(Stop::Doubt(self.doubted()));
             }

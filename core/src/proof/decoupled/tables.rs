@@ -198,7 +198,7 @@ impl<'r, 'a> Tables<'r, 'a> {
 
     pub(super) fn exchanged_centre(&mut self, centre: Centre, exchange: usize) -> Centre {
         *self.centre_images.entry((centre, exchange)).or_insert_with(|| {
-            self.work += 8 * MOVE_WORK;
+            self.work += 3 * MOVE_WORK;
             self.star.exchanged_centre(centre, exchange)
         })
     }
@@ -206,7 +206,7 @@ impl<'r, 'a> Tables<'r, 'a> {
     pub(super) fn exchanged_part(&mut self, part: Part, exchange: usize) -> Part {
         self.work += 1;
         *self.part_images.entry((part, exchange)).or_insert_with(|| {
-            self.work += 8 * MOVE_WORK;
+            self.work += 3 * MOVE_WORK;
             self.star.exchanged_part(part, exchange)
         })
     }
@@ -220,6 +220,11 @@ impl<'r, 'a> Tables<'r, 'a> {
         self.ledger.statistics().distinct = distinct as u64;
         self.ledger.statistics().generated += edge_count as u64;
         self.queued = queued as u64;
+    }
+
+    /// Counts work that the next call of [`spend`](Self::spend) reports.
+    pub(super) fn add_work(&mut self, work: u64) {
+        self.work += work;
     }
 
     #[inline]

@@ -80,7 +80,7 @@ impl<'t> Tails<'t> {
         while let Some(whole) = open.pop() {
             for mut tail in components(whole) {
                 let (before, link_count) = (tail.states.clone(), tail.links.len());
-                space.tables.spend((8 * before.len() + link_count) as u64)?;
+                space.tables.spend((6 * before.len() * before[0].1.sets.len() + link_count) as u64)?;
                 self.prune(space, &mut tail)?;
                 for (_, state) in &mut tail.states {
                     let is_possible = is_affordable(space, state.left, &state.sets);
