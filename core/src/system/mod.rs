@@ -39,6 +39,7 @@ pub use census::{Census, Oversight, Variety};
 pub use cuts::{Shortcuts, is_cut_before_goal};
 pub use deadlock::is_deadlock;
 pub(crate) use deadlock::{IDLE_STATES_MAX, deadlocked};
+pub(crate) use declared::Mark;
 #[doc(hidden)]
 pub use declared::{BlockedStep, Omissions};
 #[doc(hidden)]
