@@ -51,6 +51,7 @@ mod overflow;
 mod pages;
 mod progress;
 mod raft;
+mod reach;
 mod runners;
 mod searches;
 mod small_checks;

@@ -295,6 +295,14 @@ impl<'a> Graphs<'a> {
         self.computed(slot, event).is_some_and(|step| self.step(step).is_known)
     }
 
+    /// Whether some run may deliver a message to a word: the step is known, or the message may be dead there.
+    pub(super) fn may_deliver(&self, (node, message): Receipt, word: Word) -> bool {
+        let slot = self.slot_ids.get(&(node as usize, word));
+        let event = self.event_ids.get_index_of(&(node as usize, Cause::Message(message)));
+        let step = slot.zip(event).and_then(|(slot, event)| self.computed(*slot, event as EventId));
+        step.map(|step| self.step(step)).is_some_and(|step| step.is_known || step.is_answer())
+    }
+
     /// The step for an event. `None` if the event is not enabled.
     #[inline]
     pub(super) fn compute(&mut self, slot: SlotId, event: EventId) -> Option<StepId> {

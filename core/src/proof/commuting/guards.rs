@@ -44,6 +44,8 @@ pub enum Guard {
     RenamedInstances,
     /// Liveness is declined if an unordered network duplicates without a bound.
     BoundedDuplicates,
+    /// A delivery that differs from its image refutes the exchange, if some run may take it.
+    IrregularDeliveries,
     /// An exchange of members renames the history too.
     RenamedHistory,
     /// An exchange of members changes the result of no assumption.
@@ -62,7 +64,7 @@ pub enum Guard {
 
 impl Guard {
     /// Every guard.
-    pub const ALL: [Self; 27] = [
+    pub const ALL: [Self; 28] = [
         Self::Confirmation,
         Self::Cycles,
         Self::Harmless,
@@ -83,6 +85,7 @@ impl Guard {
         Self::SymmetricConditions,
         Self::RenamedInstances,
         Self::BoundedDuplicates,
+        Self::IrregularDeliveries,
         Self::RenamedHistory,
         Self::SymmetricAssumptions,
         Self::AssumedReadings,

@@ -63,7 +63,7 @@
 //! reach the last step, because it learns each step that is enabled. It cannot erase or reorder that step either, because
 //! it learns the answers to dead messages and the skipped side of each diamond. So there is no such run.
 //!
-//! **Symmetry** (`images`, `orbits`). An exchange of two members is used only if it maps each call of the model, and each
+//! **Symmetry** (`images`, `orbits`). An exchange of two members is used only if it maps each call of a run, and each
 //! result of a condition, to an equal one. That includes the calls which record facts, so the history is renamed like a
 //! node. Each answer then holds for the images of its state. A state is replaced by an image, its edge keeps the
 //! exchanges, and fairness follows each instance through them. A property that names a member refutes only the exchanges

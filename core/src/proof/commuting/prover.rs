@@ -14,7 +14,10 @@ use super::timers;
 use super::walks::walk;
 use crate::engine::{Path, StopReason};
 use crate::proof::{Ledger, Obstacle, Stage, WorkLimit, decidable};
-use crate::system::{EventSystem, Explain, FairnessOverride, Level, PropertyKind, PropertySet, ShowsIn, Vacuity, Word};
+use crate::system::{
+    EventSystem, Explain, FairnessOverride, Irregular, Level, Preserved, PropertyKind, PropertySet, ShowsIn,
+    SymmetryVerifier, Vacuity, Word,
+};
 use crate::trace::settled;
 
 /// Walks end when a batch adds less than one known step in this many, or after [`BATCHES_MAX`].
@@ -93,13 +96,15 @@ struct Prover<'p, 'a> {
     tuning: Tuning,
     /// The liveness properties that need each change of their readings.
     watched: PropertySet,
+    /// The verifier of calls, and the deliveries that it has listed. `None` until it is needed.
+    calls: Option<(Box<dyn SymmetryVerifier + 'a>, Vec<Irregular>)>,
     /// The work of the current graphs that was reported.
     reported_work: u64,
 }
 
 impl<'p, 'a> Prover<'p, 'a> {
     fn new(ledger: &'p mut Ledger<'a>, tuning: Tuning) -> Self {
-        Self { ledger, tuning, watched: PropertySet::EMPTY, reported_work: 0 }
+        Self { ledger, tuning, watched: PropertySet::EMPTY, calls: None, reported_work: 0 }
     }
 
     /// Calls `inspect` after each round that counts.
@@ -136,6 +141,8 @@ impl<'p, 'a> Prover<'p, 'a> {
         let valid_count = model.images.valid().len();
         while let Some(pair) = self.refuted_exchange(model)? {
             model.images.refute(pair);
+            // An orbit is listed with only one of the exchanges that it refutes.
+            self.calls.take_if(|(_, irregular)| !irregular.is_empty());
         }
         self.ledger.enter(Stage::Learning);
         model.images.learn(&mut model.network.graphs, &mut |graphs| self.poll(graphs))?;
@@ -145,12 +152,29 @@ impl<'p, 'a> Prover<'p, 'a> {
     fn refuted_exchange(&mut self, model: &mut Model<'_>) -> Result<Option<[usize; 2]>, StopReason> {
         let pairs = model.images.valid_pairs();
         let Some(verifier) = model.conditions.verifier().filter(|_| !pairs.is_empty()) else { return Ok(None) };
-        let by_call =
-            if self.tuning.lacks(Guard::SymmetricSteps) { None } else { self.ledger.refuted_exchange(&pairs)? };
+        let by_call = if self.tuning.lacks(Guard::SymmetricSteps) {
+            None
+        } else {
+            self.refuted_by_call(&model.network.graphs, &pairs)?
+        };
         if by_call.is_some() || self.tuning.lacks(Guard::SymmetricConditions) {
             return Ok(by_call);
         }
         self.ledger.exchange_seen_by_conditions(verifier, PropertySet::ALL, &pairs)
+    }
+
+    /// Diamonds also try deliveries that no run has, such as two values in one ballot. Those need not be symmetric,
+    /// because an answer is computed from the real calls of the stored state, and only runs are renamed.
+    fn refuted_by_call(&mut self, graphs: &Graphs<'_>, pairs: &[[usize; 2]]) -> Result<Option<[usize; 2]>, StopReason> {
+        let (verifier, irregular) = self.calls.get_or_insert_with(|| {
+            let verifier = self.ledger.system().symmetry_verifier(Preserved::RegularStepsAndFairness);
+            (verifier.expect("a system with exchanges has a verifier"), Vec::new())
+        });
+        let refuted = self.ledger.verify(&mut **verifier, pairs)?;
+        irregular.extend(verifier.take_irregular());
+        let may_occur =
+            |it: &&Irregular| graphs.may_deliver(it.receipt, it.word) && !graphs.lacks(Guard::IrregularDeliveries);
+        Ok(refuted.or_else(|| Some(irregular.iter().find(may_occur)?.pair)))
     }
 
     /// Whether all exchanges of a round are valid, and all its answers are those of the graphs as they are now.

@@ -12,6 +12,8 @@ pub enum Preserved {
     Steps,
     /// Also what fairness depends on: which timers are optional, and which are set again.
     StepsAndFairness,
+    /// The same, but irregular deliveries are only listed, as with [`NodeSteps`](Self::NodeSteps).
+    RegularStepsAndFairness,
 }
 
 /// Why a verification has not passed.

@@ -205,7 +205,7 @@ impl Answer {
         let damages = if call.event == NodeEvent::Crash { graphs.damages(call.node, &call.before) } else { Vec::new() };
         let mut renewed = Vec::new();
         let mut optional = Vec::new();
-        if preserved == Preserved::StepsAndFairness {
+        if matches!(preserved, Preserved::StepsAndFairness | Preserved::RegularStepsAndFairness) {
             renewed.extend(graphs.renewed(call.node, state, call.event).iter().map(|set| set.timer));
             let timers = graphs.lists().timers(&result.after).iter().map(|set| set.timer);
             optional.extend(timers.filter(|timer| graphs.behaviour().has_mark(Input::Timer(*timer), Mark::Optional)));

@@ -180,7 +180,11 @@ impl<'a> Verifier<'a> {
 
     /// `None` if a difference in this call refutes the exchange.
     fn as_irregular(&self, call: Call, exchange: &Exchange) -> Option<Irregular> {
-        let (Call::Deliver { state, message }, Preserved::NodeSteps) = (call, self.preserved) else { return None };
+        let (Call::Deliver { state, message }, Preserved::NodeSteps | Preserved::RegularStepsAndFairness) =
+            (call, self.preserved)
+        else {
+            return None;
+        };
         let (node, state) = self.names.value(state).at_node();
         // A search does not know which corrupted payloads it has delivered.
         let is_listed = !self.graphs.rules().targets().corrupting[node] && self.irregular.len() < IRREGULAR_MAX;
