@@ -37,6 +37,7 @@ impl Inspected for Commuting {
         (Guard::SymmetricSteps, Family::Peers, 52),
         (Guard::SymmetricConditions, Family::Peers, 158),
         (Guard::BoundedDuplicates, Family::Peers, 104_797),
+        (Guard::IrregularDeliveries, Family::TwistedPeers, 122),
         (Guard::RenamedHistory, Family::TwistedPeers, 961),
         (Guard::SymmetricAssumptions, Family::TwistedPeers, 57),
         (Guard::AssumedReadings, Family::TwistedPeers, 0),
