@@ -53,6 +53,7 @@ mod overflow;
 mod pages;
 mod progress;
 mod raft;
+mod reach;
 mod runners;
 mod searches;
 mod small_checks;
