@@ -34,14 +34,30 @@ impl Unseen {
             }
         };
         let saved: Pattern = line.rest.requirements().filter(|one| one.path.keys()[0] == "saved").cloned().collect();
-        Self::among(model, input, &line.input, kinds)
-            .or_else(|| Self::among(model, "a state", &line.before, &[Kind::State]))
-            .or_else(|| Self::among(model, "a state", &line.state, &[Kind::State]))
-            .or_else(|| Self::among(model, "a node", &saved, &[Kind::Storage]))
+        Self::among(model, input, &line.input, &mut kinds.iter().flat_map(|kind| values(model, *kind)))
+            .or_else(|| Self::between_nodes(model, line))
+            .or_else(|| Self::among(model, "a state", &line.before, &mut values(model, Kind::State)))
+            .or_else(|| Self::among(model, "a state", &line.state, &mut values(model, Kind::State)))
+            .or_else(|| Self::among(model, "a node", &saved, &mut values(model, Kind::Storage)))
     }
 
-    /// The shortest start of the pattern that no value of these kinds matches.
-    fn among(model: &Model, noun: &str, pattern: &Pattern, kinds: &[Kind]) -> Option<Self> {
+    /// The line's message, if only other nodes have sent or received one like it.
+    fn between_nodes(model: &Model, line: &Line) -> Option<Self> {
+        let from = line.from.or(line.node.filter(|_| line.event == Event::Send));
+        let to = line.to.or(line.node.filter(|_| line.event == Event::Receive));
+        from.or(to)?;
+        let has_ends = |message| {
+            let (sender, receiver) = model.ends(message);
+            from.is_none_or(|node| node == sender) && to.is_none_or(|node| node == receiver)
+        };
+        let numbered = (0..).zip(values(model, Kind::Message));
+        let mut messages = numbered.filter_map(|(message, value)| has_ends(message).then_some(value));
+        let name = |node: Option<usize>| node.map_or("any node", |node| &model.names.nodes[node]);
+        Self::among(model, &format!("a message from {} to {}", name(from), name(to)), &line.input, &mut messages)
+    }
+
+    /// The shortest start of the pattern that none of the values matches.
+    fn among(model: &Model, noun: &str, pattern: &Pattern, values: &mut dyn Iterator<Item = Value>) -> Option<Self> {
         let names = &model.names;
         // The name comes first, because the fields depend on it.
         let (mut requirements, fields): (Vec<_>, Vec<_>) =
@@ -49,7 +65,7 @@ impl Unseen {
         requirements.extend(fields);
         let mut unmet_ix = 0;
         let mut shown = BTreeSet::new();
-        for value in kinds.iter().flat_map(|kind| values(model, *kind)) {
+        for value in values {
             let ix = requirements.iter().position(|one| !one.is_met(&value, names))?;
             if ix > unmet_ix {
                 unmet_ix = ix;

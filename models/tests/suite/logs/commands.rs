@@ -27,6 +27,8 @@ fn value_that_the_protocol_never_shows_is_named_during_the_search() {
     let log = example("election.ndjson").replace(r#""durable.term": 1"#, r#""durable.term": 0"#);
     let note = "line 3: not explained after 10,000 states: the protocol has never shown a state with";
     assert_ends(check("raft --max-states 11000", log, ""), Exit::Undecided, note);
+    let log = example("election.ndjson").replace(r#""to": "server0""#, r#""to": "server1""#);
+    assert_ends(check("raft --max-states 11000", log, ""), Exit::Undecided, "a message from server1 to server1 with");
 }
 
 #[test]
