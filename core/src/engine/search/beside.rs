@@ -7,51 +7,12 @@ use std::sync::mpsc::{Receiver, channel};
 use std::sync::{Mutex, PoisonError};
 
 use super::super::block::Block;
-use super::super::exploration::{Statistics, StopReason};
+use super::super::exploration::StopReason;
 use super::super::halt::Halt;
 use super::super::progress::Phase;
 use super::Search;
-use crate::system::{Explain, PropertySet};
-
-/// The properties that other searches have decided.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Elsewhere {
-    pub(crate) found: PropertySet,
-    /// Those without a finding in any run.
-    pub(crate) cleared: PropertySet,
-    /// Whether the check may stop with their findings.
-    pub(crate) is_enough: bool,
-}
-
-/// Where a full search stands before a level. A second search begins again at depth 0.
-#[derive(Clone, Copy)]
-pub(crate) struct Outlook<'a> {
-    pub(crate) system: &'a dyn Explain,
-    pub(crate) statistics: &'a Statistics,
-    /// The properties that it searches for, and that have no finding.
-    pub(crate) open: PropertySet,
-}
-
-/// What the other searches do beside one level.
-pub(crate) enum Turn<'a> {
-    Idle(Elsewhere),
-    /// Work that reads nothing of the full search.
-    Busy(Box<dyn FnOnce() -> Elsewhere + Send + 'a>),
-}
-
-/// The other searches.
-pub(crate) trait Beside: Sync {
-    fn turn(&self, outlook: Outlook<'_>) -> Turn<'_>;
-}
-
-impl<F: Fn(&Statistics, PropertySet) -> Elsewhere + Sync> Beside for F {
-    fn turn(&self, outlook: Outlook<'_>) -> Turn<'_> {
-        Turn::Idle(self(outlook.statistics, outlook.open))
-    }
-}
-
-/// The result of a turn that runs on another thread.
-pub(super) struct PendingTurn(Mutex<Receiver<Elsewhere>>);
+use super::others::{Elsewhere, Outlook, Turn};
+use crate::system::PropertySet;
 
 impl Search<'_> {
     /// Gives the others their turn, and computes the next level unless enough is decided.
@@ -68,7 +29,7 @@ impl Search<'_> {
                 Some(Turn::Busy(work)) => {
                     let (sender, receiver) = channel();
                     scope.spawn(move || sender.send(work()));
-                    self.turn = Some(PendingTurn(Mutex::new(receiver)));
+                    self.turn = Some(Mutex::new(receiver));
                 }
             }
             if self.found_enough() {
@@ -100,7 +61,7 @@ impl Search<'_> {
     }
 
     fn end_turn(&mut self, receive: fn(&Receiver<Elsewhere>) -> Option<Elsewhere>) -> Result<(), StopReason> {
-        let Some(PendingTurn(receiver)) = &mut self.turn else { return Ok(()) };
+        let Some(receiver) = &mut self.turn else { return Ok(()) };
         let Some(elsewhere) = receive(receiver.get_mut().unwrap_or_else(PoisonError::into_inner)) else {
             return Ok(());
         };
