@@ -128,7 +128,8 @@ def connect(one: Any | Sequence[Any], other: Any | Sequence[Any]) -> None:
     the node that is called is down, further calls can fail too. If both roles call each other, that is the second one.
     """
     settings.connections |= _pairs("connect", one, other)
-    for server in other if isinstance(other, list | tuple) else [other]:
+    servers: Any = other if isinstance(other, list | tuple) else [other]
+    for server in servers:
         settings.servers.update(dict.fromkeys(_pairs("connect", one, server), server._role_name))
 
 

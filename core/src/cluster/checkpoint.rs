@@ -44,7 +44,7 @@ pub(super) fn restore(steps: &Steps, saved: &[u32]) -> Result<(), String> {
 /// Whether the saved states are still valid under the current rules. Version 0 handled time differently and did not
 /// save which messages were stale. Before version 2 a crash lost at most one save. Version 4 corrected timeouts, calls
 /// between tasks, and the deadlocks that assumptions made. Version 5 gave databases a clock, and let calls fail to any
-/// server that is down.
+/// server that is down. It also changed the sessions of ZooKeeper, which alone has ordered connections.
 pub(super) fn follows_rules_of(words: &Words, saved: &[u32]) -> bool {
     let rules = words.rules();
     let outline = words.graphs().behaviour().outline();
@@ -60,5 +60,5 @@ pub(super) fn follows_rules_of(words: &Words, saved: &[u32]) -> bool {
     (version >= 1 || as_before_1)
         && (version >= 2 || as_before_2)
         && (version >= 4 || as_before_4)
-        && (version >= 5 || as_before_5)
+        && (version >= 5 || as_before_5 && outline.ordered.is_empty())
 }
