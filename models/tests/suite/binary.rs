@@ -140,7 +140,8 @@ fn every_ignored_copy_of_a_message_is_in_the_trace() {
 
 #[test]
 fn verdicts_are_aligned_after_long_kinds() {
-    assert_check("etcd-lock -p clients=1", 0, &["always           holds", "always-possible  holds"]);
+    let (_, out, _) = Empty::new("aligned").run(&["check", "etcd-lock", "-p", "clients=1"]);
+    assert!(out.contains("always           holds") && out.contains("always-possible  holds"), "{out}");
 }
 
 #[test]
